@@ -346,6 +346,7 @@ spec:
                 description: Whether applications may write to the topics here.
                 enum:
                 - Allowed
+                - Opening
                 - Denied
                 - null
                 nullable: true

@@ -156,7 +156,7 @@ pub struct KafkaMirrorStatus {
     /// What the mirror is doing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phase: Option<MirrorPhase>,
-    /// Whether applications may write to the topics here.
+    /// Whether applications may write to the topics here. `Opening`: the ACLs that deny it are being deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes: Option<MirrorWrites>,
     /// Everything that was written to the other cluster before this time is here.
@@ -207,6 +207,7 @@ pub enum MirrorPhase {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum MirrorWrites {
     Allowed,
+    Opening,
     Denied,
 }
 

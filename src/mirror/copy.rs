@@ -2,6 +2,7 @@
 //! positions. A partition that can't be read or written holds up no other.
 
 use super::partition::Copied;
+use super::problems::no_answer;
 use super::session::Session;
 use crate::kafka::log::LogPart;
 use crate::kafka::records::{Extract, Run, committed};
@@ -61,10 +62,7 @@ impl Session {
                     }
                 }
                 Err(error) => {
-                    let text = format!(
-                        "broker {leader} of the other cluster doesn't answer: {}",
-                        error.explain()
-                    );
+                    let text = no_answer(&format!("broker {leader} of the other cluster"), &error);
                     self.clients.problems.report(THEIR_BROKERS, &text);
                     self.silent.insert(leader, Instant::now() + SILENT);
                     self.is_outdated = true;

@@ -1,6 +1,7 @@
 //! What isn't copied, and what somebody has to do about it.
 
 use super::report::LISTED;
+use crate::kafka::KafkaError;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -62,4 +63,13 @@ impl Problems {
     pub fn present(&self) -> Vec<String> {
         self.lists().present.values().take(LISTED).cloned().collect()
     }
+}
+
+/// The message for the other cluster, or one of its brokers, if a request fails.
+pub fn no_answer(who: &str, error: &KafkaError) -> String {
+    format!(
+        "{who} doesn't answer: {}; check its address and credentials in spec.source, firewalls, and that \
+         spec.source.morePorts lists the other ports of its brokers",
+        error.explain()
+    )
 }

@@ -1,7 +1,7 @@
 //! The mirror's process: follows its role, copies, and reports.
 
 use super::notices::{self, Said};
-use super::problems::Problems;
+use super::problems::{Problems, no_answer};
 use super::report::{LISTED, Report};
 use super::roles::{self, Mark, Notice, Peer, Situation, State, Step};
 use super::session::{Clients, Session, find_brokers};
@@ -9,7 +9,7 @@ use super::settings::{Settings, own_name};
 use super::{divergence, report_topic, source};
 use crate::api::{MirrorPhase, MirrorRole, PromotionEffect, PromotionLoss, TopicBehind};
 use crate::kafka::bootstrap::{self, ConnectionError};
-use crate::kafka::{KafkaAdmin, KafkaClient, KafkaError};
+use crate::kafka::{KafkaClient, KafkaError};
 use crate::runtime::shutdown::Shutdown;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 /// The other cluster counts as gone if it hasn't answered for this time.
 const GONE: SignedDuration = SignedDuration::from_secs(10);
 /// A cluster without a mirror counts as closed if no log has grown for this time.
-const QUIET: Duration = Duration::from_secs(10);
+pub(super) const QUIET: Duration = Duration::from_secs(10);
 /// Consumer groups get this time to read the rest on a closed cluster.
 const READ_REST: SignedDuration = SignedDuration::from_secs(10);
 
@@ -84,8 +84,12 @@ impl Source {
     fn is_drained(&self) -> bool {
         let Some(session) = &self.session else { return false };
         if self.peer.is_none() {
+            // A log that can't be read doesn't grow either, so each one must have been read during the quiet time.
+            let is_seen = Timestamp::now()
+                .checked_sub(QUIET)
+                .is_ok_and(|since| session.is_complete_since(since));
             let is_complete = session.missing().values().all(|records| *records == 0);
-            return is_complete && session.last_growth.elapsed() >= QUIET;
+            return is_seen && is_complete && session.last_growth.elapsed() >= QUIET;
         }
         let Some(closed) = self.closed else { return false };
         let is_read = session.followed.unread == 0 || Timestamp::now().duration_since(closed) > READ_REST;
@@ -105,8 +109,7 @@ impl Source {
 impl Mirror {
     pub(super) async fn start(settings: Arc<Settings>, target: Arc<KafkaClient>) -> Result<Self, RunError> {
         let topic = settings.own_name();
-        let cluster = target.describe_cluster(false).await.map_err(RunError::Report)?;
-        find_brokers(&target).await.map_err(RunError::Report)?;
+        let cluster = find_brokers(&target).await.map_err(RunError::Report)?;
         let last = report_topic::read(&target, &topic).await.map_err(RunError::Report)?;
         if last.is_none() {
             report_topic::create(&target, &topic).await.map_err(RunError::Report)?;
@@ -193,11 +196,10 @@ impl Mirror {
         if !source.is_due("peer", PEER) {
             return Ok(());
         }
-        let unreachable = |error: KafkaError| format!("the other cluster doesn't answer: {}", error.explain());
+        let unreachable = |error: KafkaError| no_answer("the other cluster", &error);
         let client = Arc::clone(&source.client);
-        let cluster = client.describe_cluster(false).await.map_err(unreachable)?;
+        let cluster = find_brokers(&client).await.map_err(unreachable)?;
         if source.peer_topic.is_none() && source.is_due("peer topic", REFRESH) {
-            find_brokers(&client).await.map_err(unreachable)?;
             let found = report_topic::find_peer(&client, &self.report.cluster_id).await;
             source.peer_topic = found.map_err(unreachable)?;
         }

@@ -7,7 +7,7 @@ use super::problems::Problems;
 use super::progress::Progress;
 use super::settings::Settings;
 use crate::kafka::log_client::{LogRange, Transactional};
-use crate::kafka::views::PartitionState;
+use crate::kafka::views::{ClusterView, PartitionState};
 use crate::kafka::{Endpoint, Endpoints, KafkaAdmin, KafkaClient, KafkaError, TopicId, TopicPartition};
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -98,7 +98,8 @@ impl Session {
     pub async fn refresh(&mut self) -> Result<(), KafkaError> {
         let asked = Timestamp::now();
         self.is_outdated = false;
-        self.source_brokers = find_brokers(&self.clients.source).await?;
+        let source = find_brokers(&self.clients.source).await?;
+        self.source_brokers = source.brokers.iter().map(|broker| broker.id).collect();
         find_brokers(&self.clients.target).await?;
         let theirs = self.clients.source.partitions().await?;
         let settings = Arc::clone(&self.clients.settings);
@@ -106,6 +107,7 @@ impl Session {
         let wanted: Vec<&PartitionState> = wanted
             .filter(|one| !one.internal && settings.has_topic(&one.topic))
             .collect();
+        self.report_offline(&wanted);
         let ours = self.clients.target.partitions().await?;
         self.create_topics(&wanted, &ours).await?;
         let here = ours
@@ -139,6 +141,18 @@ impl Session {
             self.known = Some(asked);
         }
         Ok(())
+    }
+
+    fn report_offline(&self, wanted: &[&PartitionState]) {
+        const ABOUT: &str = "partitions without a leader";
+        let Some(first) = wanted.iter().find(|one| one.leader.is_none()) else {
+            return self.clients.problems.solve(ABOUT);
+        };
+        let text = format!(
+            "{}-{} isn't copied: it has no leader on the other cluster; start one of the brokers {:?} there",
+            first.topic, first.partition, first.replicas
+        );
+        self.clients.problems.report(ABOUT, &text);
     }
 
     /// Everything that was written to the copied topics before this time is here.
@@ -317,8 +331,8 @@ pub async fn positions(client: &KafkaClient, group: &str) -> Result<BTreeMap<Top
         .collect())
 }
 
-/// Asks a cluster for its brokers, and uses them from now on. Returns their ids.
-pub async fn find_brokers(client: &KafkaClient) -> Result<Vec<i32>, KafkaError> {
+/// Asks a cluster for its brokers, and uses them from now on.
+pub async fn find_brokers(client: &KafkaClient) -> Result<ClusterView, KafkaError> {
     let view = client.describe_cluster(false).await?;
     let brokers = view.brokers.iter().map(|broker| Endpoint {
         node_id: Some(broker.id),
@@ -333,7 +347,7 @@ pub async fn find_brokers(client: &KafkaClient) -> Result<Vec<i32>, KafkaError> 
         brokers: brokers.collect(),
         controllers: Vec::new(),
     });
-    Ok(view.brokers.iter().map(|broker| broker.id).collect())
+    Ok(view)
 }
 
 /// Partitions by leader, without those that have none.

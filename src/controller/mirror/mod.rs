@@ -9,3 +9,4 @@ pub(crate) mod closed;
 mod permissions;
 pub(crate) mod reconcile;
 mod status;
+mod write_access;

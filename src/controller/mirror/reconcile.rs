@@ -2,26 +2,25 @@
 
 use super::cache::{MirrorCache, MirrorsCache};
 use super::status::{self, Seen};
+use super::write_access::{still_denied, writers};
 use super::{certificate, permissions};
-use crate::api::{KafkaMirror, MirrorPhase, MirrorRole};
+use crate::api::{KafkaMirror, MirrorPhase, MirrorRole, MirrorWrites};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::internal_acls;
 use crate::controller::requeue::Requeue;
 use crate::controller::resource::{self, ReadyState};
-use crate::controller::user::reconcile::name_of as name_of_user;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::request;
-use crate::kafka::{AclFilter, AclResourceType, KafkaError};
+use crate::kafka::KafkaError;
 use crate::mirror::report::Report;
 use crate::mirror::roles::State;
 use crate::mirror::settings::{Settings, own_name};
 use crate::model::names::ClusterKey;
 use crate::model::ports;
 use crate::model::principals::MIRROR;
-use crate::planner::acl::fence;
 use crate::render::ObjectKind;
 use crate::render::mirror::{self as render, MirrorInput};
 use crate::runtime::metrics::{MirrorGauges, Outcome};
@@ -179,12 +178,12 @@ async fn one(
         // The pod says that this cluster is closed as soon as it knows its new role, so Kafka has to reject writes first.
         let writers = writers(context, handle, mirror).await?;
         if !writers.is_empty() {
-            let names: Vec<&str> = writers.iter().map(String::as_str).take(5).collect();
-            let text = format!("wait: Kafka is about to reject writes of {}", names.join(", "));
+            let text = format!("wait: Kafka is about to reject writes of {}", few(&writers));
             return Ok(Seen {
                 report,
                 state: ReadyState::waiting("Closing", &text),
                 phase: Some(MirrorPhase::Promoting),
+                is_opening: false,
             });
         }
     }
@@ -203,6 +202,19 @@ async fn one(
     };
     let objects: Vec<HashedObject> = render::objects(&input).into_iter().map(HashedObject::from).collect();
     apply::all(context, &handle.key.namespace, &objects).await?;
+    let was_open = mirror.status.as_ref().and_then(|status| status.writes) == Some(MirrorWrites::Allowed);
+    if !was_open && mirror.spec.role == MirrorRole::Primary && report.as_ref().is_some_and(|report| report.open) {
+        let denied = still_denied(context, handle, mirror).await?;
+        if !denied.is_empty() {
+            let text = format!("wait: Kafka is about to accept writes of {}", few(&denied));
+            return Ok(Seen {
+                report,
+                state: ReadyState::waiting("Opening", &text),
+                phase: Some(MirrorPhase::Promoting),
+                is_opening: true,
+            });
+        }
+    }
     let pod = context
         .stores
         .pod(&handle.key.namespace, &format!("{}-0", render::name_of(mirror)));
@@ -253,24 +265,12 @@ async fn without_consent(context: &Context, mirror: &KafkaMirror) -> Result<Opti
     }))
 }
 
-/// `KafkaUser`s that can still write to the mirrored topics.
-async fn writers(
-    context: &Context,
-    handle: &ClusterHandle,
-    mirror: &KafkaMirror,
-) -> Result<BTreeSet<String>, ReconcileError> {
-    let filter = AclFilter {
-        resource_type: Some(AclResourceType::Topic),
-        ..AclFilter::default()
-    };
-    let acls = handle.admin.describe_acls(filter).await.map_err(unread)?;
-    let users = context.stores.users_of(&handle.key);
-    let names: BTreeSet<String> = users.iter().map(|user| name_of_user(user)).collect();
-    let is_user = |principal: &String| {
-        let name = principal.strip_prefix("User:").unwrap_or_default();
-        names.contains(name) || names.contains(name.split('~').next().unwrap_or_default())
-    };
-    let mut writers = fence::writers(acls, &mirror.spec.topics);
-    writers.retain(is_user);
-    Ok(writers)
+/// The first few principals, for a message.
+fn few(principals: &BTreeSet<String>) -> String {
+    principals
+        .iter()
+        .map(String::as_str)
+        .take(5)
+        .collect::<Vec<_>>()
+        .join(", ")
 }

@@ -4,7 +4,7 @@
 use super::cache::MirrorCache;
 use super::closed;
 use crate::api::conditions::{condition, merge};
-use crate::api::{ConditionStatus, KafkaMirror, KafkaMirrorStatus, MirrorPhase, MirrorRole};
+use crate::api::{ConditionStatus, KafkaMirror, KafkaMirrorStatus, MirrorPhase, MirrorRole, MirrorWrites};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
@@ -27,6 +27,8 @@ pub struct Seen {
     pub state: ReadyState,
     /// Overrides the phase of the report.
     pub phase: Option<MirrorPhase>,
+    /// The mirror allows writes, but Kafka still denies them to some users.
+    pub is_opening: bool,
 }
 
 impl Seen {
@@ -35,6 +37,7 @@ impl Seen {
             report: None,
             state,
             phase: Some(MirrorPhase::Preparing),
+            is_opening: false,
         }
     }
 
@@ -51,6 +54,7 @@ impl Seen {
                 report,
                 state: ReadyState::waiting("PodNotRunning", &text),
                 phase: Some(MirrorPhase::Preparing),
+                is_opening: false,
             };
         }
         let phase = report.as_ref().map(|report| report.phase).unwrap_or_default();
@@ -68,6 +72,7 @@ impl Seen {
             report,
             state,
             phase: None,
+            is_opening: false,
         }
     }
 
@@ -164,7 +169,11 @@ fn status(mirror: &KafkaMirror, old: &KafkaMirrorStatus, seen: &Seen, now: Times
     KafkaMirrorStatus {
         observed_generation: mirror.metadata.generation,
         phase: Some(phase),
-        writes: Some(closed::writes(mirror, report.map(|report| report.open))),
+        writes: Some(if seen.is_opening {
+            MirrorWrites::Opening
+        } else {
+            closed::writes(mirror, report.map(|report| report.open))
+        }),
         complete_until: numbers
             .and(until)
             .map(|until| until.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()),

@@ -41,6 +41,7 @@ use uuid::Uuid;
 const HOST: &str = "localhost";
 const BROKER: BrokerId = BrokerId(1);
 const UNKNOWN_TOPIC: i16 = 3;
+const NOT_LEADER: i16 = 6;
 const UNKNOWN_TOPIC_ID: i16 = 100;
 const OFFSET_OUT_OF_RANGE: i16 = 1;
 /// `timestamp` of a `ListOffsets` request for the first offset.
@@ -68,6 +69,8 @@ pub struct State {
     pub rejected: usize,
     /// Error codes with which topics of these names can't be created.
     pub forbids: BTreeMap<String, i16>,
+    /// Topics whose partition has no leader.
+    pub offline: Vec<String>,
 }
 
 #[derive(Default)]
@@ -140,6 +143,7 @@ impl State {
     fn fetch(&self, wanted: &TopicPartition, from: i64) -> PartitionData {
         let data = PartitionData::default().with_partition_index(wanted.partition);
         match self.logs.get(wanted) {
+            Some(_) if self.offline.contains(&wanted.topic) => data.with_error_code(NOT_LEADER),
             None => data.with_error_code(UNKNOWN_TOPIC),
             Some(log) if from < log.start || from > log.end => data.with_error_code(OFFSET_OUT_OF_RANGE),
             Some(log) => {
@@ -207,6 +211,11 @@ fn values_of(batch: &Bytes) -> Vec<String> {
 
 fn text(value: &str) -> StrBytes {
     StrBytes::from_string(value.to_owned())
+}
+
+fn position(offset: i64, note: Option<StrBytes>) -> Position {
+    let note = note.map(|note| note.to_string()).unwrap_or_default();
+    Position { offset, note }
 }
 
 /// Groups answers for partitions by topic.
@@ -297,8 +306,13 @@ fn metadata(script: Script, state: &Arc<Mutex<State>>) -> Script {
                 let Some(id) = state.topics.get(name) else {
                     return answer.with_error_code(UNKNOWN_TOPIC);
                 };
+                let leader = if state.offline.contains(name) {
+                    BrokerId(-1)
+                } else {
+                    BROKER
+                };
                 let partition = MetadataResponsePartition::default()
-                    .with_leader_id(BROKER)
+                    .with_leader_id(leader)
                     .with_replica_nodes(vec![BROKER])
                     .with_isr_nodes(vec![BROKER]);
                 answer.with_topic_id(*id).with_partitions(vec![partition])
@@ -457,15 +471,8 @@ fn positions(script: Script, state: &Arc<Mutex<State>>) -> Script {
             let group = state.positions.entry(request.group_id.to_string()).or_default();
             let topics = request.topics.into_iter().map(|topic| {
                 let partitions = topic.partitions.into_iter().map(|one| {
-                    let note = one.committed_metadata.map(|note| note.to_string()).unwrap_or_default();
                     let id = TopicPartition::new(topic.name.to_string(), one.partition_index);
-                    group.insert(
-                        id,
-                        Position {
-                            offset: one.committed_offset,
-                            note,
-                        },
-                    );
+                    group.insert(id, position(one.committed_offset, one.committed_metadata));
                     OffsetCommitResponsePartition::default().with_partition_index(one.partition_index)
                 });
                 OffsetCommitResponseTopic::default()
@@ -480,15 +487,8 @@ fn positions(script: Script, state: &Arc<Mutex<State>>) -> Script {
             let group = state.open.positions.entry(request.group_id.to_string()).or_default();
             let topics = request.topics.into_iter().map(|topic| {
                 let partitions = topic.partitions.into_iter().map(|one| {
-                    let note = one.committed_metadata.map(|note| note.to_string()).unwrap_or_default();
                     let id = TopicPartition::new(topic.name.to_string(), one.partition_index);
-                    group.insert(
-                        id,
-                        Position {
-                            offset: one.committed_offset,
-                            note,
-                        },
-                    );
+                    group.insert(id, position(one.committed_offset, one.committed_metadata));
                     TxnOffsetCommitResponsePartition::default().with_partition_index(one.partition_index)
                 });
                 TxnOffsetCommitResponseTopic::default()

@@ -3,8 +3,9 @@
 mod fake_cluster;
 
 use super::report::Report;
-use super::run::Mirror;
+use super::run::{Mirror, QUIET};
 use super::settings::{Settings, own_name};
+use crate::api::MirrorRole;
 use crate::kafka::bootstrap;
 use fake_cluster::{FakeCluster, State};
 use std::sync::Arc;
@@ -19,13 +20,19 @@ struct Sites {
     west: FakeCluster,
     /// Credentials for the two clusters.
     files: [TempDir; 2],
+    role: MirrorRole,
+    /// Where the mirror looks for east.
+    source: String,
 }
 
 impl Sites {
     async fn start() -> Self {
         let files = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let east = FakeCluster::start("east", files[0].path()).await;
         Self {
-            east: FakeCluster::start("east", files[0].path()).await,
+            role: MirrorRole::Standby,
+            source: east.address(),
+            east,
             west: FakeCluster::start("west", files[1].path()).await,
             files,
         }
@@ -35,8 +42,9 @@ impl Sites {
     async fn mirror(&self, until: impl Future<Output = ()>) {
         let spec = serde_json::json!({
             "cluster": "west",
+            "role": self.role,
             "source": {
-                "bootstrapServers": [self.east.address()],
+                "bootstrapServers": [self.source],
                 "authentication": {"type": "Mtls", "secretName": "east"},
             },
             "topics": [{"name": "*"}],
@@ -222,6 +230,46 @@ async fn a_copy_that_somebody_deletes_is_made_again() {
         sites.until_copied("orders", &["1", "2"]).await;
         sites.east.state().write("orders", &["3"]);
         sites.until_copied("orders", &["1", "2", "3"]).await;
+    };
+    sites.mirror(steps).await;
+}
+
+#[tokio::test]
+async fn a_move_from_another_kafka_waits_for_a_partition_without_a_leader() {
+    let mut sites = Sites::start().await;
+    sites.east.state().create("orders");
+    sites.east.state().write("orders", &["1"]);
+    sites.mirror(sites.until_copied("orders", &["1"])).await;
+    sites.east.state().write("orders", &["2"]);
+    sites.east.state().offline.push("orders".into());
+    sites.role = MirrorRole::Primary;
+    let steps = async {
+        tokio::time::sleep(QUIET.mul_f32(1.3)).await;
+        let report = sites.until_reported("anything", |_| true).await;
+        assert!(!report.open, "record 2 would be lost");
+        assert!(report.problems[0].contains("orders-0"), "{report:?}");
+        sites.east.state().offline.clear();
+        let report = sites.until_reported("the new role", |report| report.open).await;
+        assert!(report.problems.is_empty(), "{report:?}");
+    };
+    sites.mirror(steps).await;
+    assert_eq!(sites.west.state().values("orders"), ["1", "2"]);
+}
+
+#[tokio::test]
+async fn a_blocked_port_is_reported_with_its_address_and_what_to_check() {
+    let mut sites = Sites::start().await;
+    // Bound, so that nobody else gets the port, but not listening.
+    let closed = tokio::net::TcpSocket::new_v4().unwrap();
+    closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    sites.source = closed.local_addr().unwrap().to_string();
+    let steps = async {
+        let report = sites
+            .until_reported("the problem", |report| !report.problems.is_empty())
+            .await;
+        for part in [sites.source.as_str(), "spec.source.morePorts"] {
+            assert!(report.problems[0].contains(part), "{report:?}");
+        }
     };
     sites.mirror(steps).await;
 }

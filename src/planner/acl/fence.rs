@@ -62,6 +62,11 @@ pub fn writers(acls: Vec<AclBinding>, closed: &[Pattern]) -> BTreeSet<String> {
         .collect()
 }
 
+/// Whether this is one of the ACLs that close these topics.
+pub fn is_denial(acl: &AclBinding, closed: &[Pattern]) -> bool {
+    closed.iter().any(|pattern| *acl == denial(&acl.principal, pattern))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

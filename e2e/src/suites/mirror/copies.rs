@@ -2,14 +2,14 @@
 //! groups follow.
 
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail, ensure};
 
 use super::sites::{Sites, WEST, connect, write};
 use super::{evidence, sites};
 use crate::harness::Report;
-use crate::harness::client_pod::{BIN, HURRY};
+use crate::harness::client_pod::BIN;
 
 /// Records per second, and for how many seconds.
 const RATE: usize = 500;
@@ -39,6 +39,10 @@ fn new_topic(sites: &Sites<'_>) -> Result<()> {
         connect()
     );
     sites.east.run(60, &create)?;
+    let list = format!("{BIN}/kafka-topics.sh {} --list", connect());
+    timed(sites, "the topic is on west", || {
+        Ok(sites.west.run(60, &list)?.contains("pay-new"))
+    })?;
     for (compression, header) in [
         ("none", "a:1,a:2"),
         ("gzip", "b:1"),
@@ -107,43 +111,40 @@ fn exactly_once(sites: &Sites<'_>) -> Result<()> {
 }
 
 fn groups(sites: &Sites<'_>) -> Result<()> {
-    let read = |client, wait: u32| {
-        let line = format!(
-            "{BIN}/kafka-console-consumer.sh {} --topic payments --group app --from-beginning --timeout-ms {wait} \
-             2>/dev/null | wc -l",
-            connect()
-        );
-        let client: &crate::harness::client_pod::Client<'_> = client;
-        client.run(90, &line)
-    };
-    let first = read(&sites.east, 8000)?;
-    ensure!(
-        first.trim() == (RATE * SECONDS).to_string(),
-        "the group has read {first} records on east"
+    let mut read = 0;
+    sites
+        .context
+        .wait_until("the group has read all records on east", Duration::from_mins(1), || {
+            read += sites::read_on(&sites.east, "payments")?;
+            Ok((read == RATE * SECONDS).then_some(()))
+        })?;
+    // Column 4 is the position.
+    let positions = format!(
+        "{BIN}/kafka-consumer-groups.sh {} --describe --group app | awk '$2 == \"payments\" && $4 != \"-\"' | wc -l",
+        connect()
     );
-    thread::sleep(Duration::from_secs(10));
-    let again = read(&sites.west, 8000)?;
-    ensure!(
-        again.trim() == "0",
-        "the group reads {} records again on west",
-        again.trim()
-    );
+    timed(sites, "the group's positions are on west", || {
+        Ok(sites.west.run(60, &positions)?.trim() == "6")
+    })?;
+    // The consumer may have stored earlier positions first. The mirror copies them every 3 s.
+    thread::sleep(Duration::from_secs(6));
+    let again = sites::read_on(&sites.west, "payments")?;
+    ensure!(again == 0, "the group reads {again} records again on west");
+    Ok(())
+}
+
+/// Waits until something has happened, and prints how long it took.
+fn timed(sites: &Sites<'_>, what: &str, is_so: impl Fn() -> Result<bool>) -> Result<()> {
+    let begun = Instant::now();
+    sites
+        .context
+        .wait_until(what, Duration::from_mins(1), || Ok(is_so()?.then_some(())))?;
+    evidence(format!("{what} after {:.0} s", begun.elapsed().as_secs_f64()));
     Ok(())
 }
 
 fn read_only(sites: &Sites<'_>) -> Result<()> {
-    let line = format!(
-        "printf '{HURRY}' > /tmp/hurry; cat /secrets/app-kafka-credentials/client.properties >> /tmp/hurry; \
-         echo stray | {BIN}/kafka-console-producer.sh --bootstrap-server \
-         $(cat /secrets/app-kafka-credentials/bootstrap.servers) --command-config /tmp/hurry --topic payments"
-    );
-    let attempt = sites.west.attempt(60, &line)?;
-    let text = &attempt.text;
-    ensure!(
-        text.contains("AuthorizationException"),
-        "the write wasn't rejected: {}",
-        attempt.tail()
-    );
+    sites::rejects_writes(&sites.west, "payments")?;
     write(&sites.east, "payments", "after", 1)?;
     sites.same_records("payments", Duration::from_secs(30))?;
     sites::wait(sites.context, WEST, "CaughtUp", Duration::from_secs(30)).map(drop)

@@ -87,6 +87,7 @@ fn fail_over(sites: &Sites<'_>) -> Result<()> {
 fn come_back(sites: &Sites<'_>) -> Result<()> {
     scale(sites, false)?;
     crate::harness::resources::wait_ready(sites.context, EAST, "pk/orders", Duration::from_mins(3))?;
+    let begun = Instant::now();
     sites
         .context
         .wait_until("east knows that it was replaced", Duration::from_mins(1), || {
@@ -106,6 +107,15 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
         })?;
     let lost = format!("{TOO_LARGE}-0: {LOST} records from offset 0 on exist only here");
     sites::wait_problem(sites.context, EAST, &lost)?;
+    sites
+        .context
+        .wait_until("east has a Deny for the application", Duration::from_mins(1), || {
+            sites::rejects_writes(&sites.east, TOO_LARGE).map(Some)
+        })?;
+    evidence(format!(
+        "east rejects writes {:.0} s after it was Ready",
+        begun.elapsed().as_secs_f64()
+    ));
     let delete = format!("{BIN}/kafka-topics.sh {} --delete --topic {TOO_LARGE}", connect());
     sites.east.run(60, &delete)?;
     let [follow, switch] = runbook("\n## Come back\n")?;

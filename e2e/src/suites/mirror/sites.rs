@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
-use crate::harness::client_pod::{BIN, Client};
+use crate::harness::client_pod::{BIN, Client, HURRY};
 use crate::harness::{Context, diagnosis, install, resources};
 
 pub const EAST: &str = "east";
@@ -34,7 +34,9 @@ metadata: {{name: orders, namespace: {namespace}}}
 spec:
   highAvailability: {{replicationFactor: 1, minInSyncReplicas: 1}}
   maintenance: {{singleReplicaPartitions: Restart}}
-  tuning: {{config: {{group.initial.rebalance.delay.ms: "0"}}}}
+  tuning:
+    config: {{group.initial.rebalance.delay.ms: "0"}}
+    jvm: {{options: ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]}}
   nodePools:
   - name: node
     roles: [Controller, Broker]
@@ -223,6 +225,15 @@ pub fn wait_writable(context: &Context, client: &Client<'_>, topic: &str, tag: &
     })
 }
 
+/// Reads what the group `app` hasn't read of a topic yet, and returns the number of records.
+pub fn read_on(client: &Client<'_>, topic: &str) -> Result<usize> {
+    let line = format!(
+        "{BIN}/kafka-console-consumer.sh {} --topic {topic} --group app --from-beginning --timeout-ms 6000 2>/dev/null | wc -l",
+        connect()
+    );
+    Ok(client.run(90, &line)?.trim().parse()?)
+}
+
 /// How a tool connects as the application.
 pub fn connect() -> String {
     format!(
@@ -252,4 +263,21 @@ pub fn write(client: &Client<'_>, topic: &str, tag: &str, count: usize) -> Resul
         connect()
     );
     client.run(60, &line).map(drop)
+}
+
+/// Fails unless Kafka denies the application to write to the topic.
+pub fn rejects_writes(client: &Client<'_>, topic: &str) -> Result<()> {
+    let line = format!(
+        "printf '{HURRY}' > /tmp/hurry; cat /secrets/app-kafka-credentials/client.properties >> /tmp/hurry; \
+         echo stray | {BIN}/kafka-console-producer.sh --bootstrap-server \
+         $(cat /secrets/app-kafka-credentials/bootstrap.servers) --command-config /tmp/hurry --topic {topic}"
+    );
+    let attempt = client.attempt(60, &line)?;
+    let text = &attempt.text;
+    ensure!(
+        text.contains("AuthorizationException"),
+        "the write wasn't rejected: {}",
+        attempt.tail()
+    );
+    Ok(())
 }

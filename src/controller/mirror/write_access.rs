@@ -1,0 +1,70 @@
+//! Reads from Kafka's ACLs which users can write to the mirrored topics.
+
+use crate::api::{KafkaMirror, KafkaUser};
+use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::user::principals::name_of;
+use crate::kafka::{AclBinding, AclFilter, AclResourceType};
+use crate::planner::acl::bindings::bindings;
+use crate::planner::acl::fence;
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+/// `KafkaUser`s that can still write to the mirrored topics.
+pub async fn writers(
+    context: &Context,
+    handle: &ClusterHandle,
+    mirror: &KafkaMirror,
+) -> Result<BTreeSet<String>, ReconcileError> {
+    let users = UsersByName::of(context, handle);
+    let mut writers = fence::writers(topic_acls(handle).await?, &mirror.spec.topics);
+    writers.retain(|principal| users.get(principal).is_some());
+    Ok(writers)
+}
+
+/// `KafkaUser`s to which Kafka denies writes to the mirrored topics, although their resources don't ask for that.
+pub async fn still_denied(
+    context: &Context,
+    handle: &ClusterHandle,
+    mirror: &KafkaMirror,
+) -> Result<BTreeSet<String>, ReconcileError> {
+    let users = UsersByName::of(context, handle);
+    let mut acls = topic_acls(handle).await?;
+    acls.retain(|acl| {
+        let is_unwanted = |user: &KafkaUser| !bindings(&user.spec, &acl.principal).contains(acl);
+        fence::is_denial(acl, &mirror.spec.topics) && users.get(&acl.principal).is_some_and(is_unwanted)
+    });
+    Ok(acls.into_iter().map(|acl| acl.principal).collect())
+}
+
+async fn topic_acls(handle: &ClusterHandle) -> Result<Vec<AclBinding>, ReconcileError> {
+    let filter = AclFilter {
+        resource_type: Some(AclResourceType::Topic),
+        ..AclFilter::default()
+    };
+    handle
+        .admin
+        .describe_acls(filter)
+        .await
+        .map_err(|source| ReconcileError::Kafka {
+            what: "read the ACLs of topics",
+            source: Box::new(source),
+        })
+}
+
+/// The users of a cluster by their name in Kafka.
+struct UsersByName(HashMap<String, Arc<KafkaUser>>);
+
+impl UsersByName {
+    fn of(context: &Context, handle: &ClusterHandle) -> Self {
+        let users = context.stores.users_of(&handle.key).into_iter();
+        Self(users.map(|user| (name_of(&user), user)).collect())
+    }
+
+    fn get(&self, principal: &str) -> Option<&KafkaUser> {
+        let name = principal.strip_prefix("User:")?;
+        let found = self.0.get(name).or_else(|| self.0.get(name.split('~').next()?));
+        found.map(Arc::as_ref)
+    }
+}
