@@ -89,8 +89,8 @@ pub enum Command {
 
 #[derive(Clone, Debug, Args)]
 pub struct UpArgs {
-    /// Number of Kubernetes nodes. Each has its own network and zone (a, b, c …).
-    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=9))]
+    /// Number of Kubernetes nodes. Each has its own network and zone (a, b, c …). With 0, only the API server runs.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=9))]
     pub nodes: u8,
     /// Kafka versions whose images are loaded on the nodes.
     #[arg(long, num_args = 1.., default_values_t = [crate::versions::DEFAULT_KAFKA.to_owned()])]

@@ -113,6 +113,9 @@ fn api_server_answers(spec: &Spec) -> Result<()> {
 }
 
 fn nodes_and_dns(spec: &Spec) -> Result<()> {
+    if spec.nodes == 0 {
+        return Ok(());
+    }
     let template = "jsonpath={range .items[*]}{.status.conditions[?(@.type==\"Ready\")].status}{\" \"}{end}";
     let ready = exec::output(kubectl(spec)?.args(["get", "nodes", "-o", template]))?;
     let count = ready.split_whitespace().filter(|status| *status == "True").count();

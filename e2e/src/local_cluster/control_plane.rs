@@ -25,6 +25,9 @@ pub fn start(spec: &Spec) -> Result<()> {
     fs::write(&policy, AUDIT_POLICY).with_context(|| format!("write {}", policy.display()))?;
     etcd(spec)?;
     api_server(spec)?;
+    if spec.nodes == 0 {
+        return Ok(());
+    }
     let mut scheduler = Command::new(spec.program("kube-scheduler")?);
     scheduler
         .arg(kubeconfig(spec, "scheduler"))
@@ -35,6 +38,9 @@ pub fn start(spec: &Spec) -> Result<()> {
 
 /// Starts the programs that exit if the API server doesn't answer within seconds.
 pub fn start_clients(spec: &Spec) -> Result<()> {
+    if spec.nodes == 0 {
+        return Ok(());
+    }
     controller_manager(spec)?;
     let mut proxy = Command::new(spec.program("kube-proxy")?);
     // Commands in the control network reach Services and cluster DNS through this kube-proxy. It waits 30 s for the

@@ -26,12 +26,13 @@ use crate::{checks, digest, exec, paths};
 
 /// Files and folders that the image is compiled from. `images/operator/Dockerfile.dockerignore` lists the same
 /// ones.
-const SOURCES: [&str; 6] = [
+const SOURCES: [&str; 7] = [
     "Cargo.toml",
     "Cargo.lock",
     "rust-toolchain.toml",
     "src",
     "e2e/Cargo.toml",
+    "e2e/scale",
     "e2e/src",
 ];
 const VERSION: &str = env!("CARGO_PKG_VERSION");

@@ -10,6 +10,7 @@ mod operator_rbac;
 mod quorum;
 pub(crate) mod readme;
 mod rolling_updates;
+mod scale;
 mod smoke;
 
 use anyhow::Result;
@@ -66,6 +67,7 @@ pub const ALL: &[Suite] = &[
     rolling_updates::SUITE,
     quorum::SUITE,
     mirror::SUITE,
+    scale::SUITE,
     operator_rbac::SUITE,
 ];
 

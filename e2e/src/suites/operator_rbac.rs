@@ -87,7 +87,9 @@ fn run(context: &Context) -> Result<Report> {
         };
         entries.iter().any(of)
     };
-    let mut others = ALL.iter().filter(|suite| suite.operator && suite.name != SUITE.name);
+    let mut others = ALL
+        .iter()
+        .filter(|suite| suite.operator && !suite.namespaces.is_empty());
     if let Some(missing) = others.find(|suite| !suite.namespaces.iter().any(&seen)) {
         report.skip(name, &format!("suite {} hasn't run on this cluster", missing.name));
         return Ok(report);

@@ -1,0 +1,169 @@
+//! Responses about nodes, the quorum and partitions.
+
+use kafka_protocol::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
+use kafka_protocol::messages::describe_cluster_response::DescribeClusterBroker;
+use kafka_protocol::messages::describe_log_dirs_response::{
+    DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic,
+};
+use kafka_protocol::messages::describe_quorum_response::{PartitionData, ReplicaState, TopicData};
+use kafka_protocol::messages::describe_topic_partitions_response::{
+    Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
+};
+use kafka_protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
+use kafka_protocol::messages::{
+    ApiKey, ApiVersionsResponse, BrokerId, DescribeClusterRequest, DescribeClusterResponse, DescribeLogDirsRequest,
+    DescribeLogDirsResponse, DescribeQuorumResponse, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,
+    MetadataResponse, TopicName,
+};
+use uuid::Uuid;
+
+use super::state::{Cluster, Topic};
+
+/// Feature levels of Kafka 4.3.
+const FEATURES: [(&str, i16); 2] = [("metadata.version", 30), ("kraft.version", 1)];
+/// Endpoint type of KIP-919.
+const CONTROLLERS: i8 = 2;
+/// Kafka's pages have 2000 partitions, and the existing topics have 10.
+const TOPICS_OF_PAGE: usize = 200;
+const LOG_END: i64 = 1000;
+const GIB: i64 = 1 << 30;
+
+pub fn api_versions() -> ApiVersionsResponse {
+    let mut response = ApiVersionsResponse::default().with_finalized_features_epoch(1);
+    for api in ApiKey::iter() {
+        let (one, range) = (ApiVersion::default().with_api_key(api as i16), api.valid_versions());
+        response
+            .api_keys
+            .push(one.with_min_version(range.min).with_max_version(range.max));
+    }
+    for (name, level) in FEATURES {
+        let supported = SupportedFeatureKey::default().with_name(name.into());
+        response.supported_features.push(supported.with_max_version(level));
+        let finalized = FinalizedFeatureKey::default().with_name(name.into());
+        response
+            .finalized_features
+            .push(finalized.with_max_version_level(level));
+    }
+    response
+}
+
+impl Topic {
+    fn id(self) -> Uuid {
+        Uuid::from_u64_pair(1, self.number as u64)
+    }
+
+    /// Up to three brokers in a row. The first one leads.
+    fn replicas(self, partition: i32, brokers: &[BrokerId]) -> impl Iterator<Item = BrokerId> {
+        let first = self.number + partition.unsigned_abs() as usize;
+        (0..brokers.len().min(3)).filter_map(move |next| brokers.get((first + next) % brokers.len()).copied())
+    }
+}
+
+impl Cluster {
+    fn active_controller(&self) -> BrokerId {
+        BrokerId(self.voters.keys().next().copied().unwrap_or(-1))
+    }
+
+    fn broker_ids(&self) -> Vec<BrokerId> {
+        self.brokers.iter().copied().map(BrokerId).collect()
+    }
+
+    pub fn describe(&self, request: &DescribeClusterRequest) -> DescribeClusterResponse {
+        let ids = match request.endpoint_type {
+            CONTROLLERS => self.voters.keys().copied().map(BrokerId).collect(),
+            _ => self.broker_ids(),
+        };
+        let nodes = ids
+            .into_iter()
+            .map(|id| DescribeClusterBroker::default().with_broker_id(id));
+        DescribeClusterResponse::default()
+            .with_cluster_id(self.id.clone().into())
+            .with_controller_id(self.active_controller())
+            .with_brokers(nodes.collect())
+    }
+
+    pub fn quorum(&self) -> DescribeQuorumResponse {
+        let now = jiff::Timestamp::now().as_millisecond();
+        let replica = |id: &i32| {
+            ReplicaState::default()
+                .with_replica_id(BrokerId(*id))
+                .with_replica_directory_id(self.voters.get(id).copied().unwrap_or_default())
+                .with_log_end_offset(LOG_END)
+                .with_last_fetch_timestamp(now)
+                .with_last_caught_up_timestamp(now)
+        };
+        let observers = self.brokers.iter().filter(|id| !self.voters.contains_key(id));
+        let log = PartitionData::default()
+            .with_leader_id(self.active_controller())
+            .with_leader_epoch(1)
+            .with_high_watermark(LOG_END)
+            .with_current_voters(self.voters.keys().map(replica).collect())
+            .with_observers(observers.map(replica).collect());
+        let topic = TopicData::default().with_topic_name(TopicName("__cluster_metadata".into()));
+        DescribeQuorumResponse::default().with_topics(vec![topic.with_partitions(vec![log])])
+    }
+
+    pub fn metadata(&self) -> MetadataResponse {
+        let brokers = self.broker_ids();
+        let topics = self.topics.iter().map(|(name, topic)| {
+            let partitions = (0..topic.partitions).map(|index| {
+                let replicas = || topic.replicas(index, &brokers);
+                MetadataResponsePartition::default()
+                    .with_partition_index(index)
+                    .with_leader_id(replicas().next().unwrap_or_default())
+                    .with_isr_nodes(replicas().collect())
+                    .with_replica_nodes(replicas().collect())
+            });
+            let answer = MetadataResponseTopic::default().with_name(Some(name.clone().into()));
+            answer.with_topic_id(topic.id()).with_partitions(partitions.collect())
+        });
+        MetadataResponse::default().with_topics(topics.collect())
+    }
+
+    pub fn partition_page(&self, request: DescribeTopicPartitionsRequest) -> DescribeTopicPartitionsResponse {
+        let brokers = self.broker_ids();
+        let mut rest = self.topics.range(request.cursor.unwrap_or_default().topic_name.0..);
+        let topics = rest.by_ref().take(TOPICS_OF_PAGE).map(|(name, topic)| {
+            let partitions = (0..topic.partitions).map(|index| {
+                let replicas = || topic.replicas(index, &brokers);
+                DescribeTopicPartitionsResponsePartition::default()
+                    .with_partition_index(index)
+                    .with_leader_id(replicas().next().unwrap_or_default())
+                    .with_isr_nodes(replicas().collect())
+                    .with_replica_nodes(replicas().collect())
+            });
+            let answer = DescribeTopicPartitionsResponseTopic::default().with_name(Some(name.clone().into()));
+            answer.with_topic_id(topic.id()).with_partitions(partitions.collect())
+        });
+        let page = DescribeTopicPartitionsResponse::default().with_topics(topics.collect());
+        page.with_next_cursor(
+            rest.next()
+                .map(|(name, _)| Cursor::default().with_topic_name(name.clone().into())),
+        )
+    }
+
+    pub fn log_dirs(&self, broker: i32, request: &DescribeLogDirsRequest) -> DescribeLogDirsResponse {
+        let brokers = self.broker_ids();
+        let wanted = self.topics.iter().filter(|_| request.topics.is_none());
+        let topics = wanted.filter_map(|(name, topic)| {
+            let own = (0..topic.partitions).filter(|index| topic.replicas(*index, &brokers).any(|id| id == broker));
+            let log = |index| {
+                DescribeLogDirsPartition::default()
+                    .with_partition_index(index)
+                    .with_partition_size(1 << 20)
+            };
+            let logs: Vec<_> = own.map(log).collect();
+            (!logs.is_empty()).then(|| {
+                DescribeLogDirsTopic::default()
+                    .with_name(name.clone().into())
+                    .with_partitions(logs)
+            })
+        });
+        let directory = DescribeLogDirsResult::default()
+            .with_log_dir(self.files.get("log.dirs").cloned().unwrap_or_default().into())
+            .with_total_bytes(100 * GIB)
+            .with_usable_bytes(90 * GIB)
+            .with_topics(topics.collect());
+        DescribeLogDirsResponse::default().with_results(vec![directory])
+    }
+}

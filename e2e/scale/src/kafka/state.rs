@@ -1,0 +1,137 @@
+//! What the scripted clusters store.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::net::{IpAddr, Ipv4Addr};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
+use bytes::Bytes;
+use kafka_protocol::messages::create_acls_request::AclCreation;
+use kafka_protocol::protocol::StrBytes;
+use tokio_rustls::TlsAcceptor;
+use uuid::Uuid;
+
+/// Each node gets the next loopback address.
+const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 1, 0, 1);
+
+#[derive(Default)]
+pub struct Locked<T>(Mutex<T>);
+
+impl<T> Locked<T> {
+    pub fn lock(&self) -> MutexGuard<'_, T> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[derive(Default)]
+pub struct Clusters {
+    by_namespace: Locked<HashMap<String, Arc<Locked<Cluster>>>>,
+    nodes: Locked<HashMap<IpAddr, Node>>,
+    existing_topics: u32,
+}
+
+#[derive(Clone)]
+pub struct Node {
+    pub id: i32,
+    pub cluster: Arc<Locked<Cluster>>,
+    pub internal: TlsAcceptor,
+    pub for_clients: Option<TlsAcceptor>,
+}
+
+pub type Settings = BTreeMap<String, String>;
+
+#[derive(Default)]
+pub struct Cluster {
+    pub id: String,
+    /// Directory ids by node id.
+    pub voters: BTreeMap<i32, Uuid>,
+    pub brokers: BTreeSet<i32>,
+    pub topics: BTreeMap<StrBytes, Topic>,
+    /// Settings in the brokers' files.
+    pub files: Settings,
+    /// Dynamic settings by type and name of their resource.
+    pub dynamic: HashMap<(i8, StrBytes), Settings>,
+    /// Iterations by user and mechanism.
+    pub passwords: BTreeMap<StrBytes, BTreeMap<i8, i32>>,
+    pub acls: Vec<AclCreation>,
+    /// Encoded responses that list all partitions, so that this program leaves the CPU to the operator.
+    pub responses: HashMap<ResponseKey, Bytes>,
+}
+
+#[derive(PartialEq, Eq, Hash)]
+pub struct ResponseKey {
+    pub api: i16,
+    /// `None` if all nodes give the same response.
+    pub node: Option<i32>,
+    pub request: Bytes,
+}
+
+#[derive(Clone, Copy)]
+pub struct Topic {
+    /// Counts from 1. The topic's id and the place of its replicas follow from it.
+    pub number: usize,
+    pub partitions: i32,
+}
+
+impl Clusters {
+    /// Each cluster begins with this number of topics.
+    pub fn with_topics(existing_topics: u32) -> Self {
+        Self {
+            existing_topics,
+            ..Self::default()
+        }
+    }
+
+    pub fn of(&self, namespace: &str) -> Arc<Locked<Cluster>> {
+        let new = || {
+            let mut cluster = Cluster::default();
+            for number in 0..self.existing_topics {
+                cluster.add_topic(format!("department.service.events-{number}").into(), 10);
+            }
+            Arc::new(Locked(Mutex::new(cluster)))
+        };
+        Arc::clone(self.by_namespace.lock().entry(namespace.to_owned()).or_insert_with(new))
+    }
+
+    /// Returns the address at which the node answers from now on.
+    pub fn start(&self, node: Node) -> IpAddr {
+        let mut nodes = self.nodes.lock();
+        let count = u32::try_from(nodes.len()).unwrap_or_default();
+        let address = Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + count).into();
+        nodes.insert(address, node);
+        address
+    }
+
+    pub fn node_at(&self, address: IpAddr) -> Option<Node> {
+        self.nodes.lock().get(&address).cloned()
+    }
+}
+
+impl Cluster {
+    /// `voters` is a list of `id@host:port:directory`, as `kafka-storage format` takes it.
+    pub fn format(&mut self, id: &str, voters: &str) {
+        id.clone_into(&mut self.id);
+        self.voters.extend(voters.split(',').filter_map(|voter| {
+            let directory = BASE64_URL_SAFE_NO_PAD.decode(voter.rsplit(':').next()?).ok()?;
+            Some((
+                voter.split('@').next()?.parse::<i32>().ok()?,
+                Uuid::from_slice(&directory).ok()?,
+            ))
+        }));
+    }
+
+    pub fn add_broker<'a>(&mut self, id: i32, properties: impl Iterator<Item = &'a str>) {
+        let pairs = properties.filter_map(|line| line.split_once('='));
+        self.files
+            .extend(pairs.map(|(key, value)| (key.to_owned(), value.to_owned())));
+        if self.brokers.insert(id) {
+            self.responses.clear();
+        }
+    }
+
+    pub fn add_topic(&mut self, name: StrBytes, partitions: i32) {
+        let number = self.topics.len() + 1;
+        self.topics.entry(name).or_insert(Topic { number, partitions });
+        self.responses.clear();
+    }
+}

@@ -1,0 +1,47 @@
+//! Measures the operator with more or larger clusters than one computer can run. `cargo e2e bench scale` starts it.
+//!
+//! The operator's binary, the API server, TLS and Kafka's protocol are real. This program plays everything else: the
+//! controllers of Kubernetes, the kubelets, and all Kafka nodes.
+
+mod api;
+mod kafka;
+mod kubernetes;
+mod measure;
+mod operator;
+mod resources;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::Result;
+use clap::Parser;
+
+#[derive(Parser)]
+struct Arguments {
+    /// The operator's binary.
+    #[arg(long)]
+    operator: PathBuf,
+    /// The API server's audit log. The operator's log is written beside it.
+    #[arg(long)]
+    audit_log: PathBuf,
+    /// The memory limit that the operator plans with. It isn't enforced.
+    #[arg(long, default_value = "256Mi")]
+    memory_limit: String,
+    #[command(flatten)]
+    size: resources::Size,
+}
+
+#[tokio::main]
+async fn main() -> Result<()> {
+    let arguments = Arguments::parse();
+    let _ = tokio_rustls::rustls::crypto::aws_lc_rs::default_provider().install_default();
+    let api = api::ApiServer(kube::Client::try_default().await?);
+    let kafka = Arc::new(kafka::state::Clusters::with_topics(arguments.size.existing_topics));
+    let operator = operator::Operator::start(&arguments.operator, &arguments.audit_log, &arguments.memory_limit)?;
+    let run = measure::Run::new(&api, &kafka, &operator, &arguments.size);
+    tokio::select! {
+        ended = tokio::spawn(kafka::server::serve(Arc::clone(&kafka))) => ended?,
+        ended = Box::pin(kubernetes::play(&api, &kafka)) => ended,
+        ended = Box::pin(run.all()) => ended,
+    }
+}

@@ -1,0 +1,188 @@
+//! The measurements of a run, in their order. Each is printed as `name value unit`.
+
+use std::collections::HashSet;
+use std::pin::pin;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use serde_json::{Value, json};
+use tokio::time::{sleep, timeout};
+
+use crate::api::{ApiServer, CLUSTER, Kind, POD, SERVICE, TOPIC, USER, items, text};
+use crate::kafka::state::Clusters;
+use crate::operator::{self, Operator};
+use crate::resources::{NAME, Size, namespace};
+
+/// A run fails if nothing has happened for this time.
+const LIMIT: Duration = Duration::from_mins(10);
+/// Time in which the operator finishes what follows `Ready`.
+const SETTLE: Duration = Duration::from_secs(10);
+/// The operator repeats each of its checks within this time.
+const IDLE: Duration = Duration::from_mins(1);
+const SAMPLES: u32 = 5;
+
+pub struct Run<'a> {
+    api: &'a ApiServer,
+    kafka: &'a Clusters,
+    operator: &'a Operator,
+    size: &'a Size,
+}
+
+impl<'a> Run<'a> {
+    pub fn new(api: &'a ApiServer, kafka: &'a Clusters, operator: &'a Operator, size: &'a Size) -> Self {
+        Self {
+            api,
+            kafka,
+            operator,
+            size,
+        }
+    }
+
+    pub async fn all(&self) -> Result<()> {
+        self.create().await?;
+        sleep(SETTLE).await;
+        self.idle().await?;
+        sampled("edit_to_effect", async |sample| self.edit(sample).await).await?;
+        sampled("deleted_service_back", async |sample| self.repair(sample).await).await?;
+        if self.size.has_separate_controllers() {
+            sampled("broker_restart", async |sample| self.restart(sample).await).await?;
+            let rsa = json!({"spec": {"security": {"tls": {"keyAlgorithm": "Rsa4096"}}}});
+            self.api.of(CLUSTER, &namespace(0)).merge(NAME, rsa).await?;
+            sampled("deleted_service_back_during_rsa_keys", async |sample| {
+                self.repair(sample).await
+            })
+            .await?;
+        }
+        print("memory_peak", self.operator.memory("VmHWM")?, "MiB");
+        let abandoned = operator::abandoned_reconciliations().await?;
+        ensure!(abandoned == 0.0, "{abandoned} reconciliations took too long");
+        Ok(())
+    }
+
+    async fn create(&self) -> Result<()> {
+        let (begun, clusters) = (Instant::now(), self.size.clusters);
+        let one = async |number| self.size.create(self.api, &namespace(number)).await;
+        stream::iter(0..clusters)
+            .map(Ok)
+            .try_for_each_concurrent(8, one)
+            .await?;
+        self.until_ready(CLUSTER, clusters).await?;
+        for kind in [TOPIC, USER] {
+            self.until_ready(kind, clusters * self.size.applications).await?;
+        }
+        print("all_ready", begun.elapsed().as_secs_f64(), "s");
+        print("all_ready_operator_cpu", self.operator.cpu()?, "s");
+        let requests = self.operator.requests_since(0)?;
+        print(
+            "all_ready_requests",
+            (requests.reads + requests.writes).into(),
+            "requests",
+        );
+        Ok(())
+    }
+
+    async fn until_ready(&self, kind: Kind, count: u32) -> Result<()> {
+        let mut changes = pin!(self.api.of(kind, "").changes());
+        let (mut ready, mut waiting) = (HashSet::new(), None);
+        while ready.len() < usize::try_from(count)? {
+            let object = timeout(LIMIT, changes.next()).await.ok().flatten();
+            let object =
+                object.with_context(|| format!("{} of {count} {}s are Ready: {waiting:?}", ready.len(), kind.2))?;
+            if is_ready(&object) {
+                ready.insert(text(&object, "/metadata/uid").to_owned());
+            } else {
+                waiting = object.get("status").map(Value::to_string);
+            }
+        }
+        Ok(())
+    }
+
+    async fn idle(&self) -> Result<()> {
+        let (position, cpu) = (self.operator.audit_position()?, self.operator.cpu()?);
+        sleep(IDLE).await;
+        let requests = self.operator.requests_since(position)?;
+        print(
+            "idle_cpu",
+            (self.operator.cpu()? - cpu) / IDLE.as_secs_f64() * 1000.0,
+            "milli-cores",
+        );
+        print("idle_reads", requests.reads.into(), "requests/min");
+        print("idle_writes", requests.writes.into(), "requests/min");
+        print("idle_memory", self.operator.memory("VmRSS")?, "MiB");
+        Ok(())
+    }
+
+    /// Samples are spread over the clusters.
+    fn namespace(&self, sample: u32) -> String {
+        namespace(sample * self.size.clusters / SAMPLES)
+    }
+
+    /// Changes a setting in the resource, and waits until Kafka has it.
+    async fn edit(&self, sample: u32) -> Result<()> {
+        const KEY: &str = "log.retention.ms";
+        let (namespace, value) = (self.namespace(sample), (100_000_000 + sample).to_string());
+        let edit = json!({"spec": {"tuning": {"config": {KEY: value}}}});
+        self.api.of(CLUSTER, &namespace).merge(NAME, edit).await?;
+        let cluster = self.kafka.of(&namespace);
+        until(async || cluster.lock().default_setting(KEY) == Some(&value)).await
+    }
+
+    async fn repair(&self, sample: u32) -> Result<()> {
+        let (services, name) = (self.api.of(SERVICE, &self.namespace(sample)), format!("{NAME}-nodes"));
+        services.delete(&name).await?;
+        until(async || services.get(&name).await.is_ok()).await
+    }
+
+    /// Asks for the restart of one broker, and waits for its new pod. A scripted broker starts at once, so this is the time
+    /// of the operator's checks.
+    async fn restart(&self, sample: u32) -> Result<()> {
+        let (pods, name) = (
+            self.api.of(POD, &namespace(0)),
+            format!("{NAME}-brokers0-{}-0", 100 + sample),
+        );
+        let before = pods.get(&name).await?;
+        let request = json!({"metadata": {"annotations": {"productionkafka.dev/restart": "now"}}});
+        pods.merge(&name, request).await?;
+        let is_new = |pod: Value| text(&pod, "/metadata/uid") != text(&before, "/metadata/uid") && is_ready(&pod);
+        until(async || pods.get(&name).await.is_ok_and(is_new)).await
+    }
+}
+
+fn is_ready(object: &Value) -> bool {
+    let mut conditions = items(object, "/status/conditions").iter();
+    conditions.any(|one| text(one, "/type") == "Ready" && text(one, "/status") == "True")
+}
+
+async fn until(is_so: impl AsyncFn() -> bool) -> Result<()> {
+    let begun = Instant::now();
+    while !is_so().await {
+        ensure!(begun.elapsed() < LIMIT, "no effect after {LIMIT:?}");
+        sleep(Duration::from_millis(20)).await;
+    }
+    Ok(())
+}
+
+/// Prints the median and the longest time of a step.
+async fn sampled(name: &str, step: impl AsyncFn(u32) -> Result<()>) -> Result<()> {
+    let mut times = Vec::new();
+    for sample in 0..SAMPLES {
+        sleep(Duration::from_millis(500)).await;
+        let begun = Instant::now();
+        step(sample).await.with_context(|| format!("measure {name}"))?;
+        times.push(begun.elapsed());
+    }
+    times.sort();
+    for (which, time) in [("median", times.get(times.len() / 2)), ("max", times.last())] {
+        print(
+            &format!("{name}_{which}"),
+            time.context("no samples")?.as_secs_f64(),
+            "s",
+        );
+    }
+    Ok(())
+}
+
+fn print(name: &str, value: f64, unit: &str) {
+    println!("{name} {} {unit}", (value * 100.0).round() / 100.0);
+}

@@ -1,0 +1,102 @@
+//! The operator's process, and what it has used.
+
+use std::fs::{self, File};
+use std::io::{BufRead as _, BufReader, Seek as _, SeekFrom};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio::process::{Child, Command};
+
+use crate::api::text;
+
+const METRICS: &str = "127.0.0.1:8080";
+
+pub struct Operator {
+    process: Child,
+    audit_log: PathBuf,
+}
+
+/// Requests to the API server, without watches and the Lease.
+#[derive(Default)]
+pub struct Requests {
+    pub reads: u32,
+    pub writes: u32,
+}
+
+impl Operator {
+    /// The process ends when the value is dropped.
+    pub fn start(program: &Path, audit_log: &Path, memory_limit: &str) -> Result<Self> {
+        let log = File::create(audit_log.with_file_name("operator.log"))?;
+        let mut command = Command::new(program);
+        command.env("MEMORY_LIMIT", memory_limit);
+        command
+            .args(["run", "--http-address", METRICS])
+            .stdout(log.try_clone()?)
+            .stderr(log);
+        Ok(Self {
+            process: command.kill_on_drop(true).spawn().context("start the operator")?,
+            audit_log: audit_log.to_owned(),
+        })
+    }
+
+    fn read(&self, file: &str) -> Result<String> {
+        let id = self.process.id().context("the operator has ended")?;
+        Ok(fs::read_to_string(format!("/proc/{id}/{file}"))?)
+    }
+
+    /// A line of `/proc/PID/status` in MiB: `VmRSS` is the resident memory, `VmHWM` its peak.
+    pub fn memory(&self, name: &str) -> Result<f64> {
+        let status = self.read("status")?;
+        let kib = status
+            .lines()
+            .find_map(|line| line.strip_prefix(name)?.split_whitespace().nth(1));
+        Ok(kib.context("the operator has ended")?.parse::<f64>()? / 1024.0)
+    }
+
+    /// CPU time in seconds: fields 14 and 15 of proc_pid_stat(5), in hundredths.
+    pub fn cpu(&self) -> Result<f64> {
+        let stat = self.read("stat")?;
+        let ticks = stat.split_whitespace().skip(13).take(2).map(str::parse::<f64>);
+        Ok(ticks.sum::<Result<f64, _>>()? / 100.0)
+    }
+
+    /// The current end of the audit log, for [`Self::requests_since`].
+    pub fn audit_position(&self) -> Result<u64> {
+        Ok(fs::metadata(&self.audit_log)?.len())
+    }
+
+    pub fn requests_since(&self, position: u64) -> Result<Requests> {
+        let mut log = BufReader::new(File::open(&self.audit_log)?);
+        log.seek(SeekFrom::Start(position))?;
+        let own = |line: &String| line.contains(r#""userAgent":"productionkafka/"#) && !line.contains("/leases");
+        let lines = log.lines().map_while(Result::ok).filter(own);
+        let mut requests = Requests::default();
+        for entry in lines.filter_map(|line| serde_json::from_str(&line).ok()) {
+            match text(&entry, "/verb") {
+                "watch" => {}
+                "get" | "list" => requests.reads += 1,
+                _ => requests.writes += 1,
+            }
+        }
+        Ok(requests)
+    }
+}
+
+/// Number of reconciliations that were cancelled because they took too long.
+pub async fn abandoned_reconciliations() -> Result<f64> {
+    let mut connection = TcpStream::connect(METRICS).await?;
+    connection.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await?;
+    let mut metrics = String::new();
+    connection.read_to_string(&mut metrics).await?;
+    anyhow::ensure!(
+        metrics.contains("\"completed\""),
+        "the operator reports no reconciliations"
+    );
+    let lines = metrics
+        .lines()
+        .filter(|line| line.contains("_total{") && line.contains("\"abandoned\""));
+    let counts = lines.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok());
+    Ok(counts.fold(0.0, |sum, count| sum + count))
+}
