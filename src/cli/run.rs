@@ -1,5 +1,6 @@
 //! `run`: the operator. Starts the watches, waits for leadership, then reconciles. Exits if it loses the lease.
 
+use crate::api::Quantity;
 use crate::controller::kafka_connector::RealConnector;
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch_cache::WatchCache;
@@ -9,6 +10,7 @@ use crate::k8s::access::{Kubernetes, MANAGER};
 use crate::k8s::applied_cache::AppliedCache;
 use crate::k8s::client::{self, ClientError, Clients};
 use crate::k8s::memory_budget::MemoryBudget;
+use crate::model::quantities;
 use crate::runtime::lease::config::{LeaseConfig, LeaseError};
 use crate::runtime::lease::{LeaderElection, Leadership, Outcome};
 use crate::runtime::memory_limit;
@@ -53,6 +55,9 @@ pub struct Args {
     /// ServiceAccount in whose annotation an admission policy of the chart reads who leads; none: there's no such policy.
     #[arg(long, env = "LEADER_ANNOUNCEMENT")]
     leader_announcement: Option<String>,
+    /// Memory that the operator may use, such as `1Gi`. Default: the limit of its container, or 256Mi without one.
+    #[arg(long, env = "MEMORY_LIMIT", value_parser = bytes)]
+    memory_limit: Option<usize>,
     #[arg(long, env = "LOG_FORMAT", default_value = "text")]
     log_format: LogFormat,
     /// What is logged, for example `info` or `productionkafka=debug`.
@@ -64,6 +69,13 @@ pub struct Args {
     /// Lead only while holding the Lease. Off is for one process alone.
     #[arg(long, env = "LEADER_ELECT", default_value_t = true, action = clap::ArgAction::Set)]
     leader_elect: bool,
+}
+
+fn bytes(text: &str) -> Result<usize, &'static str> {
+    let bytes = quantities::bytes(&Quantity(text.to_owned())).filter(|bytes| *bytes >= 32 * quantities::MIB);
+    bytes
+        .and_then(|bytes| bytes.try_into().ok())
+        .ok_or("write a size of at least 32Mi, such as 512Mi or 1Gi")
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -109,7 +121,7 @@ async fn operate(args: Args) -> Result<(), RunError> {
     let synced = health.readiness_gate("watches");
     let serving = tokio::spawn(server.serve(health, metrics.clone(), shutdown.clone()));
     let clients = client::connect().await?;
-    let memory = MemoryBudget::of_container(memory_limit::read());
+    let memory = MemoryBudget::of_container(args.memory_limit.or_else(memory_limit::read));
     let stores = Arc::new(WatchCache::new(&Arc::new(memory)));
     let triggers = WorkQueue::default();
     let namespaces: Vec<String> = args
@@ -233,6 +245,14 @@ mod tests {
     struct Line {
         #[command(flatten)]
         args: Args,
+    }
+
+    #[test]
+    fn the_memory_limit_is_a_quantity_and_a_forgotten_unit_is_rejected() {
+        assert_eq!(bytes("1Gi"), Ok(1 << 30));
+        for wrong in ["512", "512m", "1 GB", ""] {
+            assert!(bytes(wrong).is_err(), "{wrong}");
+        }
     }
 
     #[tokio::test]

@@ -41,7 +41,7 @@ impl Environment {
         Self {
             now: jiff::Timestamp::now,
             random: |bytes| aws_lc_rs::rand::fill(bytes).is_ok(),
-            keys_for: std::time::Duration::from_secs(45),
+            keys_for: std::time::Duration::from_secs(1),
         }
     }
 }

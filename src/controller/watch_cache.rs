@@ -9,7 +9,7 @@ use super::endpoints::Slice;
 use super::kafka_pods::KafkaPod;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::k8s::memory_budget::{Excess, MemoryBudget};
-use crate::k8s::object_cache::{ResourceCache, Shares, Table, WatchNamespace, feed, lock};
+use crate::k8s::object_cache::{ResourceCache, Shares, Table, WatchNamespace, feed, lock, rows_of};
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
 use crate::model::names::ClusterKey;
 use k8s_openapi::api::core::v1::Pod;
@@ -158,18 +158,16 @@ impl WatchCache {
     /// Number of endpoints of a Service that accept connections; `None` if it has no EndpointSlice.
     pub fn ready_endpoints(&self, namespace: &str, service: &str) -> Option<usize> {
         let slices = lock(&self.slices);
-        let rows = slices.values().flat_map(|table| &table.rows);
-        let own = rows.filter(|((of, _), slice)| of == namespace && slice.service == service);
+        let own = rows_of(&slices, namespace).filter(|(_, slice)| slice.service == service);
         own.map(|(_, slice)| slice.ready).reduce(|one, other| one + other)
     }
 
     /// The cluster's Kafka pods, sorted by name.
     pub fn pods_of(&self, cluster: &ClusterKey) -> Vec<KafkaPod> {
         let pods = lock(&self.pods);
-        let mut found: Vec<KafkaPod> = pods
-            .values()
-            .flat_map(|table| table.rows.values())
-            .filter(|pod| pod.namespace == cluster.namespace && pod.cluster.as_ref() == Some(&cluster.name))
+        let mut found: Vec<KafkaPod> = rows_of(&pods, &cluster.namespace)
+            .map(|(_, pod)| pod)
+            .filter(|pod| pod.cluster.as_ref() == Some(&cluster.name))
             .cloned()
             .collect();
         found.sort_by(|one, other| one.name.cmp(&other.name));

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Mutex, PoisonError};
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ObjectKey {
     pub kind: ObjectKind,
     pub namespace: String,
@@ -83,8 +83,13 @@ impl AppliedCache {
 
 /// Hash of a desired object. Valid only within this process.
 pub fn content_hash(body: &serde_json::Value) -> u64 {
+    text_hash(&body.to_string())
+}
+
+/// The same for an object that is JSON text already.
+pub fn text_hash(json: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
-    body.to_string().hash(&mut hasher);
+    json.hash(&mut hasher);
     hasher.finish()
 }
 

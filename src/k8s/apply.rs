@@ -7,6 +7,7 @@ use super::access::{ANNOTATIONS_MANAGER, Kubernetes, MANAGER};
 use super::applied_cache::{AppliedObject, ObjectKey, content_hash};
 use super::compare;
 use super::exact_fields;
+pub use super::hashed_object::HashedObject;
 use super::owned_objects::child_meta;
 use super::ownership::refuse_foreign;
 use super::request::{api, call, get, guard, is_code};
@@ -48,20 +49,6 @@ pub fn key_of(namespace: &str, child: &DesiredObject) -> ObjectKey {
     ObjectKey::new(child.kind, namespace, &child.name)
 }
 
-/// A desired object with its hash, so that the hash is computed only once.
-#[derive(Clone, Debug)]
-pub struct HashedObject {
-    pub child: DesiredObject,
-    pub hash: u64,
-}
-
-impl From<DesiredObject> for HashedObject {
-    fn from(child: DesiredObject) -> Self {
-        let hash = content_hash(&child.body);
-        Self { child, hash }
-    }
-}
-
 /// Applies one object, unless it's unchanged.
 pub async fn child(kubernetes: &Kubernetes, namespace: &str, child: &DesiredObject) -> Result<Applied, ReconcileError> {
     let key = key_of(namespace, child);
@@ -75,11 +62,13 @@ pub async fn child(kubernetes: &Kubernetes, namespace: &str, child: &DesiredObje
 /// Applies several independent objects concurrently. Each is tried even if others fail; returns the first error.
 pub async fn all(kubernetes: &Kubernetes, namespace: &str, wishes: &[HashedObject]) -> Result<(), ReconcileError> {
     let unsettled = wishes.iter().filter_map(|wish| {
-        let key = key_of(namespace, &wish.child);
+        let key = wish.key(namespace);
         (!is_settled(kubernetes, &key, wish.hash)).then_some((key, wish))
     });
     let work: Vec<_> = unsettled
-        .map(|(key, wish)| write_if_different(kubernetes, key, &wish.child, wish.hash))
+        .map(
+            |(key, wish)| async move { Box::pin(write_if_different(kubernetes, key, &wish.object(), wish.hash)).await },
+        )
         .collect();
     run_concurrently(work).await?;
     Ok(())
@@ -104,7 +93,7 @@ pub fn is_settled(kubernetes: &Kubernetes, key: &ObjectKey, wanted: u64) -> bool
 
 /// Whether the API server has accepted exactly this desired object.
 pub fn is_written(kubernetes: &Kubernetes, namespace: &str, wish: &HashedObject) -> bool {
-    let known = kubernetes.ledger.get(&key_of(namespace, &wish.child));
+    let known = kubernetes.ledger.get(&wish.key(namespace));
     known.is_some_and(|known| known.wish == wish.hash)
 }
 
@@ -210,14 +199,14 @@ pub async fn unwatched(
     namespace: &str,
     wish: &HashedObject,
 ) -> Result<Applied, ReconcileError> {
-    let key = key_of(namespace, &wish.child);
-    write_if_different(kubernetes, key, &wish.child, wish.hash).await
+    let key = wish.key(namespace);
+    write_if_different(kubernetes, key, &wish.object(), wish.hash).await
 }
 
 /// Creates an object that a live read in the same reconciliation found missing.
 pub async fn absent(kubernetes: &Kubernetes, namespace: &str, wish: &HashedObject) -> Result<(), ReconcileError> {
-    let key = key_of(namespace, &wish.child);
-    let live = patch(kubernetes, &key, &stamped(&wish.child).body).await?;
+    let key = wish.key(namespace);
+    let live = patch(kubernetes, &key, &stamped(&wish.object()).body).await?;
     record(kubernetes, key, wish.hash, &live);
     Ok(())
 }

@@ -12,6 +12,7 @@ pub(crate) mod eviction;
 pub(crate) mod eviction_backoff;
 pub(crate) mod exact_fields;
 pub(crate) mod finalizers;
+mod hashed_object;
 pub mod memory_budget;
 pub(crate) mod mounts;
 pub mod object_cache;

@@ -6,8 +6,9 @@ use kube::ResourceExt;
 use kube::core::DeserializeGuard;
 use kube::runtime::watcher::Event;
 use serde::Serialize;
-use std::collections::HashMap;
-use std::hash::Hash;
+use std::collections::{BTreeMap, HashMap};
+use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The operator reads only annotations with this prefix.
@@ -60,6 +61,8 @@ pub enum RowState {
 pub struct ResourceCache<K> {
     tables: Mutex<Shares<Row<K>>>,
     memory: Arc<MemoryBudget>,
+    /// False while every row has always been current. Then an event needn't go through all rows to count the others.
+    has_exceptions: AtomicBool,
 }
 
 impl<K: Counted> ResourceCache<K> {
@@ -67,6 +70,7 @@ impl<K: Counted> ResourceCache<K> {
         Self {
             tables: Mutex::default(),
             memory: Arc::clone(memory),
+            has_exceptions: AtomicBool::new(false),
         }
     }
 
@@ -85,6 +89,8 @@ impl<K: Counted> ResourceCache<K> {
             CacheEvent::Listed(_, row) | CacheEvent::Set(_, row) => Some(row.state),
             _ => None,
         };
+        self.has_exceptions
+            .fetch_or(state.is_some_and(|state| state != RowState::Current), Ordering::Relaxed);
         table.feed(event);
         state
     }
@@ -143,9 +149,7 @@ impl<K: Counted> ResourceCache<K> {
     /// The objects of a namespace that satisfy `is`, by name.
     pub fn select(&self, namespace: &str, is: impl Fn(&K) -> bool) -> Vec<Arc<K>> {
         let tables = lock(&self.tables);
-        let rows = tables.values().flat_map(|table| &table.rows);
-        let mut found: Vec<Arc<K>> = rows
-            .filter(|((of, _), _)| of == namespace)
+        let mut found: Vec<Arc<K>> = rows_of(&tables, namespace)
             .filter_map(|(_, row)| Some(&row.kept.as_ref()?.object))
             .filter(|object| is(object))
             .map(Arc::clone)
@@ -156,21 +160,22 @@ impl<K: Counted> ResourceCache<K> {
 
     /// How many objects have a current version that isn't kept.
     pub fn unreadable(&self) -> usize {
-        self.count(|_, state| state != RowState::Current)
+        self.count_exceptions(|_, _| true)
     }
 
     /// Whether the current version of each object of a namespace is kept.
     pub fn is_complete(&self, namespace: &str) -> bool {
-        self.count(|of, state| of == namespace && state != RowState::Current) == 0
+        rows_of(&lock(&self.tables), namespace).all(|(_, row)| row.state == RowState::Current)
     }
 
     /// Names of ignored objects whose status doesn't say so yet, at most this many. Each is returned once.
     pub fn take_untold(&self, namespace: &str, most: usize) -> Vec<String> {
         let mut tables = lock(&self.tables);
-        let rows = tables.values_mut().flat_map(|table| &mut table.rows);
-        let untold = rows.filter(|((of, _), row)| {
-            of == namespace && row.kept.is_none() && !row.is_told && matches!(row.state, RowState::TooLarge(_))
-        });
+        let rows = tables
+            .values_mut()
+            .flat_map(|table| table.rows.range_mut(keys_of(namespace)));
+        let untold =
+            rows.filter(|(_, row)| row.kept.is_none() && !row.is_told && matches!(row.state, RowState::TooLarge(_)));
         let told = untold.take(most).map(|((_, name), row)| {
             row.is_told = true;
             name.clone()
@@ -189,9 +194,7 @@ impl<K: Counted> ResourceCache<K> {
     /// Ignores the newest objects of a namespace until this many bytes are free. Returns how many are.
     pub fn ignore(&self, namespace: &str, bytes: usize) -> usize {
         let mut tables = lock(&self.tables);
-        let rows = tables.values().flat_map(|table| &table.rows);
-        let own = rows.filter(|((of, _), _)| of == namespace);
-        let mut newest: Vec<_> = own
+        let mut newest: Vec<_> = rows_of(&tables, namespace)
             .filter_map(|(key, row)| Some((row.kept.as_ref()?.object.creation_timestamp(), key.clone())))
             .collect();
         newest.sort_by(|one, other| other.cmp(one));
@@ -203,6 +206,7 @@ impl<K: Counted> ResourceCache<K> {
             let rows = tables.values_mut().flat_map(Table::all_rows);
             for row in rows.filter_map(|rows| rows.get_mut(&key)) {
                 if let Some(kept) = row.kept.take() {
+                    self.has_exceptions.store(true, Ordering::Relaxed);
                     row.is_told = false;
                     row.state = RowState::TooLarge(kept.memory.bytes);
                     // Two lists may share an object.
@@ -223,13 +227,18 @@ impl<K: Counted> ResourceCache<K> {
                 replaced: 0,
             })
         };
-        self.count(|namespace, state| matches!(state, RowState::TooLarge(bytes) if fits(namespace, bytes))) > 0
+        self.count_exceptions(|namespace, state| matches!(state, RowState::TooLarge(bytes) if fits(namespace, bytes)))
+            > 0
     }
 
-    fn count(&self, is: impl Fn(&str, RowState) -> bool) -> usize {
+    fn count_exceptions(&self, is: impl Fn(&str, RowState) -> bool) -> usize {
         let tables = lock(&self.tables);
+        if !self.has_exceptions.load(Ordering::Relaxed) {
+            return 0;
+        }
         let rows = tables.values().flat_map(|table| &table.rows);
-        rows.filter(|((namespace, _), row)| is(namespace, row.state)).count()
+        rows.filter(|((namespace, _), row)| row.state != RowState::Current && is(namespace, row.state))
+            .count()
     }
 }
 
@@ -249,21 +258,21 @@ impl<K: Counted> Default for ResourceCache<K> {
 
 /// A set of objects fed by one watch. A restarted watch replaces its share when its list is complete.
 pub(crate) struct Table<K, V> {
-    pub(crate) rows: HashMap<K, V>,
-    fresh: Option<HashMap<K, V>>,
+    pub(crate) rows: BTreeMap<K, V>,
+    fresh: Option<BTreeMap<K, V>>,
 }
 
 impl<K, V> Table<K, V> {
     /// The rows, and those of the list that isn't complete yet.
-    fn all_rows(&mut self) -> impl Iterator<Item = &mut HashMap<K, V>> {
+    fn all_rows(&mut self) -> impl Iterator<Item = &mut BTreeMap<K, V>> {
         std::iter::once(&mut self.rows).chain(&mut self.fresh)
     }
 }
 
-impl<K: Hash + Eq + Clone, V> Table<K, V> {
+impl<K: Ord + Clone, V> Table<K, V> {
     pub(crate) fn new() -> Self {
         Self {
-            rows: HashMap::new(),
+            rows: BTreeMap::new(),
             fresh: None,
         }
     }
@@ -271,9 +280,9 @@ impl<K: Hash + Eq + Clone, V> Table<K, V> {
     /// Applies an event; returns the keys that vanished with the end of a list.
     pub(crate) fn feed(&mut self, event: CacheEvent<K, V>) -> Vec<K> {
         match event {
-            CacheEvent::Start => self.fresh = Some(HashMap::new()),
+            CacheEvent::Start => self.fresh = Some(BTreeMap::new()),
             CacheEvent::Listed(key, value) => {
-                self.fresh.get_or_insert_with(HashMap::new).insert(key, value);
+                self.fresh.get_or_insert_with(BTreeMap::new).insert(key, value);
             }
             CacheEvent::End => {
                 let fresh = self.fresh.take().unwrap_or_default();
@@ -326,6 +335,20 @@ pub type WatchNamespace = Option<String>;
 
 /// Rows by namespace and name, per watch.
 pub(crate) type Shares<V> = HashMap<WatchNamespace, Table<(String, String), V>>;
+
+/// The rows of one namespace. Finding them takes no longer if other namespaces have many.
+pub(crate) fn rows_of<'a, V>(
+    tables: &'a Shares<V>,
+    namespace: &str,
+) -> impl Iterator<Item = (&'a (String, String), &'a V)> {
+    tables
+        .values()
+        .flat_map(move |table| table.rows.range(keys_of(namespace)))
+}
+
+fn keys_of(namespace: &str) -> Range<(String, String)> {
+    (namespace.to_owned(), String::new())..(namespace.to_owned(), char::MAX.to_string())
+}
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)

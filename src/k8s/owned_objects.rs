@@ -87,9 +87,9 @@ impl OwnedObjects {
     }
 
     pub fn child(&self, key: &ObjectKey) -> Option<CachedMeta> {
-        lock(&self.tables)
-            .values()
-            .find_map(|table| table.rows.get(key).cloned())
+        let tables = lock(&self.tables);
+        let mut of_kind = tables.iter().filter(|((kind, _), _)| *kind == key.kind);
+        of_kind.find_map(|(_, table)| table.rows.get(key).cloned())
     }
 
     pub fn has_child(&self, key: &ObjectKey) -> bool {
@@ -100,9 +100,8 @@ impl OwnedObjects {
     pub fn children_of(&self, cluster: &ClusterKey) -> Vec<(ObjectKey, CachedMeta)> {
         let tables = lock(&self.tables);
         let mut found: Vec<_> = tables
-            .values()
-            .flat_map(|table| &table.rows)
-            .filter(|(key, meta)| key.namespace == cluster.namespace && meta.cluster.as_ref() == Some(&cluster.name))
+            .iter()
+            .flat_map(|((kind, _), table)| rows_of_cluster(table, *kind, cluster))
             .map(|(key, meta)| (key.clone(), meta.clone()))
             .collect();
         found.sort_by(|one, other| one.0.name.cmp(&other.0.name));
@@ -115,10 +114,11 @@ impl OwnedObjects {
         let claims = tables
             .iter()
             .filter(|((kind, _), _)| *kind == ObjectKind::PersistentVolumeClaim);
-        let of_cluster = claims.flat_map(|(_, table)| &table.rows).filter(|(key, meta)| {
-            meta.leaving && key.namespace == cluster.namespace && meta.cluster.as_ref() == Some(&cluster.name)
-        });
-        of_cluster.map(|(key, _)| key.name.clone()).collect()
+        let of_cluster = claims.flat_map(|((kind, _), table)| rows_of_cluster(table, *kind, cluster));
+        of_cluster
+            .filter(|(_, meta)| meta.leaving)
+            .map(|(key, _)| key.name.clone())
+            .collect()
     }
 }
 
@@ -129,6 +129,16 @@ pub(crate) fn cluster_of(meta: &ObjectMeta) -> Option<ClusterKey> {
         namespace: meta.namespace.clone().unwrap_or_default(),
         name,
     })
+}
+
+fn rows_of_cluster<'a>(
+    table: &'a Table<ObjectKey, CachedMeta>,
+    kind: ObjectKind,
+    cluster: &ClusterKey,
+) -> impl Iterator<Item = (&'a ObjectKey, &'a CachedMeta)> {
+    let from = table.rows.range(ObjectKey::new(kind, &cluster.namespace, "")..);
+    let of_namespace = from.take_while(move |(key, _)| key.namespace == cluster.namespace);
+    of_namespace.filter(move |(_, meta)| meta.cluster.as_ref() == Some(&cluster.name))
 }
 
 fn row<K>(kind: ObjectKind, object: &PartialObjectMeta<K>) -> (ObjectKey, CachedMeta) {

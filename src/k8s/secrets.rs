@@ -81,12 +81,11 @@ fn decoded(SecretData(data): SecretData) -> SecretData {
 /// Applies a Secret. Sends no request if the desired Secret hasn't changed and its deletion marker still exists.
 pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, wish: &HashedObject) -> Result<(), ReconcileError> {
     let namespace = &names.namespace;
-    let secret = &wish.child;
-    let key = secret_key(namespace, &secret.name);
+    let key = wish.key(namespace);
     let sentinel = ObjectKey {
         kind: ObjectKind::ConfigMap,
         namespace: namespace.clone(),
-        name: render::deletion_marker_name(&secret.name),
+        name: render::deletion_marker_name(&wish.name),
     };
     let seen = kubernetes.objects.child(&sentinel);
     if let (Some(known), Some(seen)) = (kubernetes.ledger.get(&key), &seen)
@@ -102,11 +101,11 @@ pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, wish: &HashedOb
 /// Creates a Secret that a live read has just found missing.
 pub async fn make(kubernetes: &Kubernetes, names: &ClusterNames, wish: &HashedObject) -> Result<(), ReconcileError> {
     apply::absent(kubernetes, &names.namespace, wish).await?;
-    let key = secret_key(&names.namespace, &wish.child.name);
+    let key = secret_key(&names.namespace, &wish.name);
     let sentinel = ObjectKey::new(
         ObjectKind::ConfigMap,
         &names.namespace,
-        &render::deletion_marker_name(&wish.child.name),
+        &render::deletion_marker_name(&wish.name),
     );
     let seen = kubernetes.objects.child(&sentinel);
     ensure_deletion_marker(kubernetes, names, (&key, &sentinel), seen).await
@@ -123,7 +122,7 @@ pub async fn retire(
     if *is_empty {
         return Ok(());
     }
-    let name = &empty.child.name;
+    let name = &empty.name;
     if read(kubernetes, &names.namespace, name)
         .await?
         .is_some_and(|SecretData(data)| !data.is_empty())

@@ -40,11 +40,18 @@ fn cas_are_replaced_even_if_creating_keys_takes_long() {
             let mut simulation = Simulation::ready().await;
             clock::slow_keys();
             simulation.kill();
+            simulation.tick().await;
             simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
                 let now = json!(clock::now().to_string());
                 resource["metadata"]["annotations"][format!("productionkafka.dev/replace-{authority}")] = now;
             });
             assert!(is_said(&mut simulation).await, "{authority}");
+            simulation.delete("services", "orders-nodes");
+            simulation.tick().await;
+            assert!(
+                simulation.get("services", "orders-nodes").is_some(),
+                "repairs don't wait for keys"
+            );
             for _ in 0..3 {
                 simulation.settle().await.unwrap();
                 Simulation::pass_time(8 * 86_400);

@@ -9,10 +9,11 @@ use crate::api::{ProductionKafka, ProductionKafkaSpec};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
+use crate::k8s::apply::HashedObject;
 use crate::k8s::{apply, request};
 use crate::model::names::{ClusterKey, cluster_key};
 use crate::model::{Cluster, ClusterNames};
-use crate::render::{self, ACCEPTED, DesiredObject, ObjectKind};
+use crate::render::{self, ACCEPTED, ObjectKind};
 use kube::ResourceExt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -33,7 +34,7 @@ struct Text {
 pub struct AcceptedSpec {
     pub generation: i64,
     spec: Option<ProductionKafkaSpec>,
-    child: DesiredObject,
+    child: HashedObject,
 }
 
 impl AcceptedSpec {
@@ -50,11 +51,11 @@ impl AcceptedSpec {
         Self {
             generation: text.generation,
             spec: text.spec,
-            child: render::accepted_config_map(cluster, &json),
+            child: render::accepted_config_map(cluster, &json).into(),
         }
     }
 
-    pub fn child(&self) -> &DesiredObject {
+    pub fn child(&self) -> &HashedObject {
         &self.child
     }
 }
@@ -68,10 +69,8 @@ pub async fn store(
 ) -> Result<(), ReconcileError> {
     let known = last.take().filter(|known| known.generation == cluster.generation);
     let accepted = known.unwrap_or_else(|| AcceptedSpec::new(cluster, spec));
-    let child = accepted.child.clone();
-    *last = Some(accepted);
-    apply::child(context, &cluster.names.namespace, &child).await?;
-    Ok(())
+    let accepted = last.insert(accepted);
+    apply::all(context, &cluster.names.namespace, std::slice::from_ref(&accepted.child)).await
 }
 
 /// Returns the resource with the spec and generation that were accepted last.

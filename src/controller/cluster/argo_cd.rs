@@ -2,14 +2,14 @@
 //! doesn't apply. All other objects without an owner are rendered with these annotations.
 
 use crate::controller::context::Context;
-use crate::k8s::apply;
+use crate::k8s::apply::{self, HashedObject};
 use crate::model::names::ClusterKey;
+use crate::render::ObjectKind;
 use crate::render::labels::kept_by_argo_cd;
-use crate::render::{DesiredObject, ObjectKind};
 use std::collections::BTreeSet;
 
 /// Sends no request if all PVCs have the annotations. What Kubernetes rejects is tried again in the next reconciliation.
-pub async fn keep_claims(context: &Context, key: &ClusterKey, applied: &[&DesiredObject]) {
+pub async fn keep_claims(context: &Context, key: &ClusterKey, applied: &[&HashedObject]) {
     let claims = applied
         .iter()
         .filter(|child| child.kind == ObjectKind::PersistentVolumeClaim);

@@ -63,9 +63,9 @@ impl Templates<'_> {
     pub async fn apply(&self, sets: &[&HashedObject]) -> Result<(), ReconcileError> {
         let nodes = self.cluster.nodes(self.identity);
         let work = sets.iter().filter_map(|wish| {
-            let node = nodes.iter().find(|node| node.names.stateful_set == wish.child.name);
+            let node = nodes.iter().find(|node| node.names.stateful_set == wish.name);
             let takes = node.map_or(Takes::AtOnce, |node| self.takes(node, wish));
-            let key = apply::key_of(&self.cluster.names.namespace, &wish.child);
+            let key = wish.key(&self.cluster.names.namespace);
             // No watch event reports that a pod can't be created, so the StatefulSet is read each time.
             let waits = (!matches!(takes, Takes::Missing { .. })).then(|| mark(wish, &takes));
             let mut settled = waits.into_iter().chain([wish.hash]);
@@ -84,7 +84,7 @@ impl Templates<'_> {
         }
         let runs = self.pods.iter().find(|pod| pod.name == node.names.pod);
         match runs.map(|pod| pod.revision.clone().unwrap_or_default()) {
-            Some(runs) if Some(runs.as_str()) == revision(&wish.child.body) => Takes::AtOnce,
+            Some(runs) if Some(&runs) == self.revisions.get(&wish.name) => Takes::AtOnce,
             Some(runs) => Takes::InTurn { runs },
             None => Takes::Missing {
                 fails_elsewhere: self.unstartable(node.id).is_some()
@@ -170,10 +170,10 @@ async fn apply_template(
     takes: Takes,
 ) -> Result<(), ReconcileError> {
     let live = request::get(context, &key).await?;
-    let kept = live.as_ref().filter(|live| takes.keeps(live, &wish.child));
+    let kept = live.as_ref().filter(|live| takes.keeps(live, &wish.object()));
     let (child, mark) = match kept {
-        Some(live) => (with_template_of(live, &wish.child), mark(wish, &takes)),
-        None => (wish.child.clone(), wish.hash),
+        Some(live) => (with_template_of(live, &wish.object()), mark(wish, &takes)),
+        None => (wish.object(), wish.hash),
     };
     let look = apply::compared(&key, live, &child)?;
     apply::settle(context, key, look, mark).await?;
@@ -217,9 +217,9 @@ impl<'a> Change<'a> {
         namespace: &str,
         wish: &'a HashedObject,
     ) -> Result<Option<Self>, ReconcileError> {
-        let key = apply::key_of(namespace, &wish.child);
+        let key = wish.key(namespace);
         let live = request::get(context, &key).await?;
-        let live = live.filter(|live| revision(&live.data) != revision(&wish.child.body));
+        let live = live.filter(|live| revision(&live.data) != revision(&wish.object().body));
         Ok(live.map(|live| Self {
             context,
             key,
@@ -229,13 +229,13 @@ impl<'a> Change<'a> {
     }
 
     pub async fn make(&self) -> Result<(), ReconcileError> {
-        self.write(&self.wish.child, self.wish.hash).await
+        self.write(&self.wish.object(), self.wish.hash).await
     }
 
     /// Restores the template that the pod runs, because the pod isn't restarted after all.
     pub async fn take_back(&self) -> Result<(), ReconcileError> {
         let runs = revision(&self.live.data).unwrap_or_default().to_owned();
-        let child = with_template_of(&self.live, &self.wish.child);
+        let child = with_template_of(&self.live, &self.wish.object());
         self.write(&child, mark(self.wish, &Takes::InTurn { runs })).await
     }
 

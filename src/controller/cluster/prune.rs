@@ -6,11 +6,11 @@ use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply;
+use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::owned_objects::CachedMeta;
 use crate::model::ClusterNames;
 use crate::model::names::ClusterKey;
-use crate::render::{DesiredObject, ObjectKind};
+use crate::render::ObjectKind;
 use std::collections::BTreeSet;
 
 /// Deletes the objects that `leftovers` returns.
@@ -18,7 +18,7 @@ pub async fn run(
     context: &Context,
     key: &ClusterKey,
     owner_uid: &str,
-    wanted: &[&DesiredObject],
+    wanted: &[&HashedObject],
     pods: &[KafkaPod],
 ) -> Result<(), ReconcileError> {
     let children = context.objects.children_of(key);
@@ -38,7 +38,7 @@ pub async fn run(
 pub fn leftovers<'a>(
     children: &'a [(ObjectKey, CachedMeta)],
     (cluster, owner_uid): (&str, &str),
-    wanted: &[&DesiredObject],
+    wanted: &[&HashedObject],
     pods: &[KafkaPod],
 ) -> Vec<(&'a ObjectKey, &'a CachedMeta)> {
     let names: BTreeSet<(ObjectKind, &str)> = wanted.iter().map(|child| (child.kind, child.name.as_str())).collect();
@@ -104,11 +104,11 @@ mod tests {
             child(ObjectKind::Secret, "secret", Some("me")),
             child(ObjectKind::Job, "job", Some("me")),
         ];
-        let wanted = [&DesiredObject {
+        let wanted = [&HashedObject::from(crate::render::DesiredObject {
             kind: ObjectKind::ConfigMap,
             name: "wanted".into(),
             body: serde_json::Value::Null,
-        }];
+        })];
         let pods = [KafkaPod {
             config_maps: vec!["old-but-mounted".into()],
             ..KafkaPod::default()

@@ -23,7 +23,7 @@ use crate::k8s::apply::{self, HashedObject};
 use crate::model::ObservedListeners;
 use crate::model::names::{self, ClusterKey};
 use crate::render::input::Input;
-use crate::render::{self, DesiredObject, DisruptionsAllowed, ObjectKind};
+use crate::render::{self, DisruptionsAllowed, ObjectKind};
 use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -72,8 +72,13 @@ pub async fn reconcile(
     }
     memory.leaving = context.objects.leaving_claims(&key);
     let result = Box::pin(reconcile_objects(context, (resource, users), &key, memory)).await;
+    let has_keys_left = std::mem::take(&mut memory.certificates.is_unfinished);
     let result = result.map(|ended| Requeue {
-        again: again(ended.again, resource, memory),
+        again: if has_keys_left {
+            Duration::ZERO
+        } else {
+            again(ended.again, resource, memory)
+        },
         ..ended
     });
     if let Err(error) = &result {
@@ -200,13 +205,20 @@ async fn reconcile_objects(
     Box::pin(upkeep.reconcile(identity, problems, memory)).await
 }
 
-/// Ends the reconciliation. The next ones create the missing certificates.
+/// Ends the reconciliation. The next ones create the missing certificates. That may take minutes, so the objects through
+/// which clients reach the running nodes are repaired meanwhile.
 async fn create_certificates(
     context: &Context,
     resource: &ProductionKafka,
     missing: usize,
     memory: &mut ClusterCache,
 ) -> Result<Requeue, ReconcileError> {
+    let last = memory.rendered.iter().flat_map(|rendered| &rendered.before);
+    let network = last.filter(|object| matches!(object.kind, ObjectKind::Service | ObjectKind::NetworkPolicy));
+    let network: Vec<HashedObject> = network.cloned().collect();
+    if let Err(error) = apply::all(context, &resource.namespace().unwrap_or_default(), &network).await {
+        tracing::warn!(error = %error.chain(), "can't repair a Service or NetworkPolicy; continuing with the certificates");
+    }
     memory.problem = Some(Problem {
         reason: status::CREATING_CERTIFICATES,
         text: format!("{missing} certificates are missing; the operator is creating them"),
@@ -276,7 +288,7 @@ async fn children(
     let key = names::cluster_key(&cluster.names);
     problems.or(apply::all(context, &key.namespace, &rendered.before).await, ())?;
     let sets = rendered.mountable(|wish| apply::is_written(context, &key.namespace, wish));
-    let sets: Vec<&HashedObject> = sets.filter(|wish| !unborn.contains_key(&wish.child.name)).collect();
+    let sets: Vec<&HashedObject> = sets.filter(|wish| !unborn.contains_key(&wish.name)).collect();
     problems.or(templates.apply(&sets).await, ())?;
     if problems.first().is_some() {
         return Ok(());
@@ -288,8 +300,8 @@ async fn children(
         controllers: true,
     };
     let budgets = render::budgets(cluster, spare, KafkaPod::any_combined(pods));
-    let all = rendered.children().chain(&budgets);
-    let kept: Vec<&DesiredObject> = all.chain(accepted).collect();
+    let budgets: Vec<HashedObject> = budgets.into_iter().map(HashedObject::from).collect();
+    let kept: Vec<&HashedObject> = rendered.children().chain(&budgets).chain(accepted).collect();
     argo_cd::keep_claims(context, &key, &kept).await;
     problems.or(prune::run(context, &key, &cluster.uid, &kept, pods).await, ())
 }

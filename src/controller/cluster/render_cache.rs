@@ -2,7 +2,6 @@
 
 use super::status;
 use crate::k8s::apply::HashedObject;
-use crate::k8s::memory_budget;
 use crate::model::{Cluster, ClusterState, ObservedListeners};
 use crate::planner::security_controls;
 use crate::render::input::Input;
@@ -40,20 +39,23 @@ impl RenderedCluster {
     }
 
     fn new(input: &Input<'_>) -> Self {
-        let wishes = render::desired_objects(input).into_iter().map(HashedObject::from);
-        let (stateful_sets, before): (Vec<HashedObject>, Vec<HashedObject>) =
-            wishes.partition(|wish| wish.child.kind == ObjectKind::StatefulSet);
-        let all: Vec<&DesiredObject> = before.iter().chain(&stateful_sets).map(|wish| &wish.child).collect();
+        let objects = render::desired_objects(input);
+        let weak = status::of_objects(&objects.iter().collect::<Vec<_>>());
+        let revisions = objects.iter().filter_map(revision).collect();
+        let (stateful_sets, before): (Vec<HashedObject>, Vec<HashedObject>) = objects
+            .into_iter()
+            .map(HashedObject::from)
+            .partition(|object| object.kind == ObjectKind::StatefulSet);
         Self {
-            bytes: all.iter().map(|child| memory_budget::estimate(&child.body)).sum(),
-            weak: status::of_objects(&all),
+            bytes: before.iter().chain(&stateful_sets).map(HashedObject::bytes).sum(),
+            weak,
             cluster: input.cluster.clone(),
             identity: input.identity.clone(),
             operator_image: input.operator_image.to_owned(),
             certificates: input.certificates.clone(),
             withheld: input.withhold_voters.clone(),
             found: input.found.clone(),
-            revisions: stateful_sets.iter().filter_map(|wish| revision(&wish.child)).collect(),
+            revisions,
             before,
             stateful_sets,
         }
@@ -70,22 +72,19 @@ impl RenderedCluster {
     }
 
     /// Every object, in the order in which they're applied.
-    pub fn children(&self) -> impl Iterator<Item = &DesiredObject> {
-        self.before.iter().chain(&self.stateful_sets).map(|wish| &wish.child)
+    pub fn children(&self) -> impl Iterator<Item = &HashedObject> {
+        self.before.iter().chain(&self.stateful_sets)
     }
 
     /// StatefulSets of which every mounted ConfigMap has been written. Without one of them, a pod would never start.
     pub fn mountable(&self, is_written: impl Fn(&HashedObject) -> bool) -> impl Iterator<Item = &HashedObject> {
-        let maps = self
-            .before
-            .iter()
-            .filter(|wish| wish.child.kind == ObjectKind::ConfigMap);
+        let maps = self.before.iter().filter(|wish| wish.kind == ObjectKind::ConfigMap);
         let missing: BTreeSet<&str> = maps
             .filter(|wish| !is_written(wish))
-            .map(|wish| wish.child.name.as_str())
+            .map(|wish| wish.name.as_str())
             .collect();
         let sets = self.stateful_sets.iter();
-        sets.filter(move |wish| !mounted(&wish.child).any(|name| missing.contains(name)))
+        sets.filter(move |wish| missing.is_empty() || !mounted(&wish.object()).any(|name| missing.contains(name)))
     }
 }
 

@@ -15,6 +15,7 @@ use crate::controller::kafka_pods::KafkaPod;
 use crate::controller::user::acl_jobs;
 use crate::k8s::access::MANAGER;
 use crate::k8s::applied_cache::ObjectKey;
+use crate::k8s::apply::HashedObject;
 use crate::k8s::apply::{self, Look, WISH};
 use crate::k8s::compare;
 use crate::model::Node;
@@ -29,14 +30,20 @@ impl Draft<'_> {
     pub(crate) async fn objects(&self, rendered: &RenderedCluster, plan: &mut Plan) -> Result<(), ReconcileError> {
         let accepted = AcceptedSpec::new(self.cluster, &self.resource.spec);
         let budgets = render::budgets(self.cluster, self.spare(), KafkaPod::any_combined(&self.pods));
+        let budgets: Vec<HashedObject> = budgets.into_iter().map(HashedObject::from).collect();
         let identity = render::identity_config_map(&self.cluster.names, &self.identity);
         let identity = (self.facts.identity.as_ref() != Some(&self.identity)).then_some(identity);
         let stored = self.certificates.iter();
-        let secrets = stored.flat_map(Stored::kept).map(|wish| &wish.child);
+        let secrets = stored.flat_map(Stored::kept).map(HashedObject::object);
         let routes = render::routes(self.cluster, &self.identity);
         let own = rendered.children().chain(&budgets).chain([accepted.child()]);
-        let all = own.chain(&identity).chain(secrets).chain(&routes);
-        let looks = apply::run_concurrently(all.map(|child| self.compared(child)).collect()).await?;
+        let all: Vec<DesiredObject> = own
+            .map(HashedObject::object)
+            .chain(identity)
+            .chain(secrets)
+            .chain(routes)
+            .collect();
+        let looks = apply::run_concurrently(all.iter().map(|child| self.compared(child)).collect()).await?;
         for look in looks {
             match look {
                 Ok(change) => plan.objects.extend(change),
@@ -164,12 +171,12 @@ impl Draft<'_> {
     fn leftovers(
         &self,
         rendered: &RenderedCluster,
-        (accepted, budgets): (&DesiredObject, &[DesiredObject]),
+        (accepted, budgets): (&HashedObject, &[HashedObject]),
         plan: &mut Plan,
     ) {
         let key = cluster_key(&self.cluster.names);
         let all = rendered.children().chain(budgets);
-        let wanted: Vec<&DesiredObject> = all.chain([accepted]).collect();
+        let wanted: Vec<&HashedObject> = all.chain([accepted]).collect();
         let goes = |pod: &&KafkaPod| {
             let mut restarts = plan.restarts.iter().flat_map(|step| &step.pods);
             restarts.any(|restart| restart.pod == pod.name)
@@ -210,10 +217,12 @@ impl Draft<'_> {
     }
 }
 
-fn is_file_of(child: &DesiredObject, node: &Node<'_>) -> bool {
-    let labels = child.body.pointer("/metadata/labels");
-    let id = labels.and_then(|labels| labels.get(NODE_ID)).and_then(Value::as_str);
-    child.kind == ObjectKind::ConfigMap && id == Some(node.id.to_string().as_str())
+fn is_file_of(child: &HashedObject, node: &Node<'_>) -> bool {
+    let is_of_node = |map: DesiredObject| {
+        let labels = map.body.pointer("/metadata/labels");
+        labels.and_then(|labels| labels.get(NODE_ID)).and_then(Value::as_str) == Some(node.id.to_string().as_str())
+    };
+    child.kind == ObjectKind::ConfigMap && is_of_node(child.object())
 }
 
 fn change(action: Action, key: &ObjectKey, fields: Vec<String>) -> ObjectChange {

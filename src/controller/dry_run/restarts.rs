@@ -9,6 +9,7 @@ use crate::controller::cluster::render_cache::RenderedCluster;
 use crate::controller::cluster::snapshot::log_recovery::{self, StartupDelays};
 use crate::controller::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
+use crate::k8s::apply::HashedObject;
 use crate::k8s::{compare, request};
 use crate::model::ClusterState;
 use crate::planner::rolling_update::{
@@ -168,8 +169,9 @@ impl<'a> Rolling<'a> {
         let set = self.set_name(victim.node).unwrap_or_default();
         let pod = format!("{set}-0");
         let live = self.live.iter().find(|live| live.name_any() == pod);
-        let wanted = self.rendered.stateful_sets.iter().find(|wish| wish.child.name == set);
-        let template = wanted.and_then(|wish| wish.child.body.pointer("/spec/template"));
+        let wanted = self.rendered.stateful_sets.iter().find(|wish| wish.name == set);
+        let wanted = wanted.map(HashedObject::object);
+        let template = wanted.as_ref().and_then(|set| set.body.pointer("/spec/template"));
         let differs = match (live, template) {
             (Some(live), Some(template)) => {
                 let live = serde_json::to_value(live).unwrap_or_default();
@@ -210,19 +212,21 @@ impl<'a> Rolling<'a> {
         let key = ObjectKey::new(ObjectKind::ConfigMap, &self.draft.cluster.names.namespace, &old);
         let old = request::get(self.draft.context, &key).await?;
         let old = old.and_then(|old| properties(&old.data).map(str::to_owned));
-        let new = self.config_map(template, volume).and_then(|map| properties(&map.body));
+        let new = self.config_map(template, volume);
+        let new = new.as_ref().and_then(|map| properties(&map.body));
         Ok(match (old, new) {
             (Some(old), Some(new)) => settings::of_files(&old, new),
             _ => Vec::new(),
         })
     }
 
-    fn config_map(&self, template: &Value, volume: &str) -> Option<&DesiredObject> {
+    fn config_map(&self, template: &Value, volume: &str) -> Option<DesiredObject> {
         let volumes = template.pointer("/spec/volumes")?.as_array()?;
         let is = |one: &&Value| one.get("name").and_then(Value::as_str) == Some(volume);
         let name = volumes.iter().find(is)?.pointer("/configMap/name")?.as_str()?;
         let mut all = self.rendered.children();
         all.find(|child| child.kind == ObjectKind::ConfigMap && child.name == name)
+            .map(HashedObject::object)
     }
 }
 

@@ -46,6 +46,8 @@ pub struct CertificateCache {
     pub written: Option<Arc<ClusterCertificates>>,
     /// Which certificates the brokers serve to clients.
     pub served: ServedCertificates,
+    /// The last reconciliation has left some certificates to the next one.
+    pub is_unfinished: bool,
 }
 
 /// Creates or updates the CAs, the certificates and their Secrets as the cluster needs them.
@@ -80,6 +82,7 @@ pub async fn ensure(
         trust.take(&wanted, leaf);
     }
     trust.missing = pace.missing;
+    cache.is_unfinished = pace.is_unfinished;
     trust.secrets = secrets_of(cluster, identity, &trust);
     let trust = Arc::new(trust);
     // Cached before it's written: if writing a Secret fails, it's written later with the same content.
@@ -109,7 +112,7 @@ pub async fn mirror_leaf(
 async fn write(context: &Context, cluster: &Cluster, trust: &ClusterCertificates) -> Result<(), ReconcileError> {
     let names = &cluster.names;
     let own = [names.cluster_ca(), names.clients_ca()];
-    let is_authority = |wish: &&HashedObject| trust.is_changing() && own.contains(&wish.child.name);
+    let is_authority = |wish: &&HashedObject| trust.is_changing() && own.contains(&wish.name);
     let (first, rest): (Vec<&HashedObject>, Vec<&HashedObject>) = trust.secrets.iter().partition(is_authority);
     for stage in [first, rest] {
         let work: Vec<_> = stage

@@ -1,5 +1,5 @@
 //! Limits how many keys one reconciliation generates. A 4096-bit RSA key takes about 1.3 s of CPU time (mean of 8 with
-//! openssl), and a reconciliation ends after 2 minutes. So a large cluster needs several reconciliations.
+//! openssl), and repairs have to wait meanwhile. So a large cluster gets its keys in many short reconciliations.
 
 use super::bundle::ClusterCertificates;
 use super::keys::StoredLeaf;
@@ -13,6 +13,8 @@ pub(crate) struct Pace {
     time: Duration,
     created: usize,
     pub missing: usize,
+    /// Whether any certificate is left for later, also one that can still be used.
+    pub is_unfinished: bool,
 }
 
 impl Pace {
@@ -22,6 +24,7 @@ impl Pace {
             time: context.world.keys_for,
             created: 0,
             missing: 0,
+            is_unfinished: false,
         }
     }
 
@@ -29,6 +32,7 @@ impl Pace {
     pub fn allows(&mut self) -> bool {
         let allowed = self.created == 0 || self.began.elapsed() < self.time;
         self.created += usize::from(allowed);
+        self.is_unfinished |= !allowed;
         allowed
     }
 

@@ -37,9 +37,7 @@ impl Stored {
     /// The Secrets that wouldn't change.
     pub fn kept(&self) -> impl Iterator<Item = &HashedObject> {
         let all = self.trust.iter().flat_map(|trust| &trust.secrets);
-        all.filter(|wish| {
-            wish.child.kind == ObjectKind::Secret && !self.due.iter().any(|(name, _)| *name == wish.child.name)
-        })
+        all.filter(|wish| wish.kind == ObjectKind::Secret && !self.due.iter().any(|(name, _)| *name == wish.name))
     }
 }
 

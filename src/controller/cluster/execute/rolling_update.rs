@@ -205,8 +205,8 @@ impl RollingUpdate<'_> {
                 lost_volume
             } else {
                 let set = node.names.stateful_set.as_str();
-                let wanted = self.set(set, restart).map(|wish| &wish.child);
-                eviction::dry_run_replacement(self.context, (namespace, set), (wanted, pod)).await?
+                let wanted = self.set(set, restart).map(HashedObject::object);
+                eviction::dry_run_replacement(self.context, (namespace, set), (wanted.as_ref(), pod)).await?
             };
             any |= why.is_some();
             if let Some(node) = nodes.iter_mut().find(|node| node.id == victim.node) {
@@ -219,7 +219,7 @@ impl RollingUpdate<'_> {
     /// The desired StatefulSet for the replacement pod; `None` if the existing StatefulSet isn't changed.
     fn set(&self, name: &str, restart: &Restart) -> Option<&HashedObject> {
         let mut sets = self.sets.iter().filter(|_| !restart.as_before);
-        sets.find(|wish| wish.child.name == name)
+        sets.find(|wish| wish.name == name)
     }
 
     /// Carries out a decision that is saved in the status. Returns the reason if Kubernetes or Kafka refuses it.

@@ -54,7 +54,7 @@ pub async fn ensure(
         .into_iter()
         .map(HashedObject::from)
         .collect();
-    let wanted = wishes.iter().map(|wish| (wish.child.name.clone(), wish.hash)).collect();
+    let wanted = wishes.iter().map(|wish| (wish.name.clone(), wish.hash)).collect();
     if known.is_current(&wanted, context.now()) {
         return Ok(Some(known.accepted.clone()));
     }
@@ -65,10 +65,10 @@ pub async fn ensure(
     };
     let mut accepted = accepted(&live, &wanted);
     for wish in &wishes {
-        let there = live.iter().find(|route| route.name_any() == wish.child.name);
-        if !there.is_some_and(|route| apply::is_as_wanted(route, &wish.child)) {
+        let there = live.iter().find(|route| route.name_any() == wish.name);
+        if !there.is_some_and(|route| apply::is_as_wanted(route, &wish.object())) {
             apply::unwatched(context, &cluster.names.namespace, wish).await?;
-            accepted.remove(&wish.child.name);
+            accepted.remove(&wish.name);
         }
     }
     for route in live.iter().filter(|route| is_left_over(route, cluster, &wanted)) {
