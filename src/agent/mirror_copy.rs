@@ -60,6 +60,6 @@ async fn copy(args: Args) -> Result<(), CopyError> {
         source,
     })?;
     let settings: Settings = serde_json::from_slice(&text).map_err(|source| CopyError::Settings { path, source })?;
-    crate::mirror::run(settings, (&args.tls, &args.source), &shutdown).await?;
+    crate::mirror::run(settings, &args.tls, &args.source, &shutdown).await?;
     Ok(())
 }

@@ -103,7 +103,7 @@ async fn text(args: &Args) -> Result<String, ConfigError> {
         .or(own.get("ca.crt"))
         .cloned()
         .unwrap_or_default();
-    file(args, &cluster, (&own, &ca), &listener.bootstrap_servers)
+    file(args, &cluster, &own, &ca, &listener.bootstrap_servers)
 }
 
 fn texts(secret: Secret) -> BTreeMap<String, String> {
@@ -115,7 +115,8 @@ fn texts(secret: Secret) -> BTreeMap<String, String> {
 fn file(
     args: &Args,
     cluster: &ProductionKafka,
-    (own, ca): (&BTreeMap<String, String>, &str),
+    own: &BTreeMap<String, String>,
+    ca: &str,
     bootstrap: &str,
 ) -> Result<String, ConfigError> {
     let text = |key: &str| own.get(key).map(String::as_str);
@@ -243,7 +244,7 @@ mod tests {
         };
         let own = [("username", "app"), ("password", "secret")];
         let own = own.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
-        let java = file(&args(Format::Java), &cluster(), (&own, "CA"), "scram:1").unwrap();
+        let java = file(&args(Format::Java), &cluster(), &own, "CA", "scram:1").unwrap();
         for line in [
             "linger.ms=0",
             "bootstrap.servers=scram:1",
@@ -251,11 +252,11 @@ mod tests {
         ] {
             assert!(java.lines().any(|found| found == line), "{line} isn't in\n{java}");
         }
-        let kcat = file(&args(Format::Kcat), &cluster(), (&own, "CA"), "scram:1").unwrap();
+        let kcat = file(&args(Format::Kcat), &cluster(), &own, "CA", "scram:1").unwrap();
         assert!(
             kcat.contains("sasl.password=secret") && !kcat.contains("linger"),
             "{kcat}"
         );
-        assert!(file(&args(Format::Java), &cluster(), (&BTreeMap::new(), "CA"), "x").is_err());
+        assert!(file(&args(Format::Java), &cluster(), &BTreeMap::new(), "CA", "x").is_err());
     }
 }

@@ -103,7 +103,7 @@ async fn look(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjec
         ask("read Secrets", certificates(client, namespace, names)),
         ask(
             "ask who may read Secrets",
-            readers::of_keys(client, (namespace, &args.name), account.as_ref())
+            readers::of_keys(client, namespace, &args.name, account.as_ref())
         ),
         ask("list KafkaUsers", users(client, namespace)),
     );

@@ -55,7 +55,7 @@ async fn write<K: Written>(context: &Context, namespace: &str, name: String) -> 
     });
     let (patch, parameters) = (Patch::Apply(&body), PatchParams::apply(MANAGER).force());
     let call = api.patch_status(&name, &parameters, &patch);
-    bounded("write status of", K::named_kind(), (namespace, &name), call).await?;
+    bounded("write status of", K::named_kind(), namespace, &name, call).await?;
     context.metrics.kube_write(K::named_kind(), Verb::Status);
     Ok(())
 }

@@ -114,13 +114,17 @@ pub trait Remembered {
 impl Remembered for ClusterCache {
     fn bytes(&self) -> usize {
         let rendered = self.rendered.as_ref().map_or(0, |rendered| rendered.bytes);
-        let partitions = self.kafka.as_ref().map_or(0, |kafka| kafka.partitions_bytes());
+        let partitions = self.observed.kafka.as_ref().map_or(0, |kafka| kafka.partitions_bytes());
         rendered + partitions + certificates(self)
     }
 
     fn forget(&mut self) {
         self.rendered = None;
-        self.kafka = self.kafka.as_ref().map(|kafka| Arc::new(kafka.without_partitions()));
+        self.observed.kafka = self
+            .observed
+            .kafka
+            .as_ref()
+            .map(|kafka| Arc::new(kafka.without_partitions()));
         // Users and topics need the certificates, unless somebody has put much else into their Secrets.
         let leaves = self.certificates.known.as_ref().map_or(0, |trust| trust.leaves.len());
         if certificates(self) > leaves * LARGEST_CERTIFICATE {

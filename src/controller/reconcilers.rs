@@ -119,7 +119,11 @@ impl Reconcilers {
         let mut cache = self.clusters.get(key).unwrap_or_default();
         let users = self.reports.get(key).unwrap_or_default();
         let ended = cluster::reconcile::reconcile(&self.context, &resource, &users, &mut cache).await;
-        let serves = cache.kafka.as_ref().is_some_and(|kafka| kafka.partitions.is_some());
+        let serves = cache
+            .observed
+            .kafka
+            .as_ref()
+            .is_some_and(|kafka| kafka.partitions.is_some());
         self.remember(&WorkItem::Cluster(key.clone()), &mut cache);
         match ClusterHandle::of(&cache, key, serves) {
             Some(handle) => self.handles.set(key, Arc::new(handle)),

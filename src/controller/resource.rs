@@ -154,7 +154,7 @@ pub fn without_finalizer(problem: &ReconcileError) -> ReadyState {
 }
 
 /// Whether the status reports `Ready` for the current generation of the resource.
-pub fn is_ready((observed, generation): (Option<i64>, Option<i64>), conditions: &[Condition]) -> bool {
+pub fn is_ready(observed: Option<i64>, generation: Option<i64>, conditions: &[Condition]) -> bool {
     observed == generation && conditions::is_true(conditions, "Ready")
 }
 

@@ -48,7 +48,8 @@ struct Watching {
 pub fn start(
     client: &kube::Client,
     namespaces: &[String],
-    (stores, metrics): (&Arc<WatchCache>, &Metrics),
+    stores: &Arc<WatchCache>,
+    metrics: &Metrics,
     triggers: &WorkQueue,
 ) {
     let shares: Vec<WatchNamespace> = if namespaces.is_empty() {
@@ -375,7 +376,7 @@ mod tests {
         let (stores, triggers) = (Arc::new(WatchCache::default()), WorkQueue::default());
         let namespaces = ["gone".to_owned(), "kafka".to_owned()];
         let metrics = Metrics::new("0.1.0");
-        start(&client_without_rights(), &namespaces, (&stores, &metrics), &triggers);
+        start(&client_without_rights(), &namespaces, &stores, &metrics, &triggers);
         tokio::time::timeout(Duration::from_mins(1), stores.wait_ready())
             .await
             .expect("the other namespace is served");
@@ -394,7 +395,7 @@ mod tests {
         let users = json!([user("future", "Quantum"), user("good", "ScramSha512")]);
         let (stores, triggers) = (Arc::new(WatchCache::default()), WorkQueue::default());
         let metrics = Metrics::new("0.1.0");
-        start(&client(users), &[], (&stores, &metrics), &triggers);
+        start(&client(users), &[], &stores, &metrics, &triggers);
         tokio::time::timeout(Duration::from_mins(1), stores.wait_ready())
             .await
             .expect("every watch lists");

@@ -276,7 +276,8 @@ pub async fn try_out(kubernetes: &Kubernetes, namespace: &str, child: &DesiredOb
 /// Sets annotations of the object with this uid, and nothing else.
 pub async fn annotate(
     kubernetes: &Kubernetes,
-    (key, uid): (&ObjectKey, &str),
+    key: &ObjectKey,
+    uid: &str,
     annotations: &BTreeMap<String, String>,
 ) -> Result<(), ReconcileError> {
     guard(kubernetes)?;
@@ -297,7 +298,8 @@ pub async fn annotate(
 /// Replaces the owners of exactly the version that was read. Server-side apply would keep the former owners.
 pub async fn give(
     kubernetes: &Kubernetes,
-    (key, live): (&ObjectKey, &DynamicObject),
+    key: &ObjectKey,
+    live: &DynamicObject,
     owner: &OwnerReference,
 ) -> Result<(), ReconcileError> {
     guard(kubernetes)?;

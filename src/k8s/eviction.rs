@@ -21,11 +21,13 @@ use kube::api::{Api, DeleteParams, PostParams};
 /// means the live one.
 pub async fn dry_run_replacement(
     kubernetes: &Kubernetes,
-    (namespace, set): (&str, &str),
-    (wanted, pod): (Option<&DesiredObject>, Option<&Pod>),
+    namespace: &str,
+    set: &str,
+    wanted: Option<&DesiredObject>,
+    pod: Option<&Pod>,
 ) -> Result<Option<String>, ReconcileError> {
     let sets: Api<StatefulSet> = Api::namespaced(kubernetes.client.clone(), namespace);
-    let live = bounded("get", "StatefulSet", (namespace, set), sets.get(set)).await?;
+    let live = bounded("get", "StatefulSet", namespace, set, sets.get(set)).await?;
     let seen = live.status.as_ref().and_then(|status| status.observed_generation);
     if seen < live.metadata.generation {
         return Ok(Some(format!(
@@ -93,7 +95,9 @@ impl Removal {
 /// Evicts or deletes the pod if it still has this uid.
 pub async fn evict_or_delete(
     kubernetes: &Kubernetes,
-    (namespace, name, uid): (&str, &str, &str),
+    namespace: &str,
+    name: &str,
+    uid: &str,
     how: How,
 ) -> Result<Removal, ReconcileError> {
     if !kubernetes.leads() {
@@ -109,10 +113,10 @@ pub async fn evict_or_delete(
             ..DeleteParams::default()
         };
         let deleted = pods.delete(name, &parameters);
-        bounded("delete", "Pod", (namespace, name), deleted).await.map(drop)
+        bounded("delete", "Pod", namespace, name, deleted).await.map(drop)
     } else {
-        let evicted = evict(&pods, (name, uid), how == How::DryRun);
-        bounded("evict", "Pod", (namespace, name), evicted).await
+        let evicted = evict(&pods, name, uid, how == How::DryRun);
+        bounded("evict", "Pod", namespace, name, evicted).await
     };
     match result {
         Ok(()) => {
@@ -159,7 +163,7 @@ fn is_admission(message: &str) -> bool {
 
 /// Used instead of `Api::evict`: kube 5 names its options `delete_options`, which the API server doesn't know, so the
 /// precondition would be lost.
-async fn evict(pods: &Api<Pod>, (name, uid): (&str, &str), dry_run: bool) -> Result<(), kube::Error> {
+async fn evict(pods: &Api<Pod>, name: &str, uid: &str, dry_run: bool) -> Result<(), kube::Error> {
     let eviction = Eviction {
         metadata: ObjectMeta {
             name: Some(name.to_owned()),

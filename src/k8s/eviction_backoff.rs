@@ -24,7 +24,7 @@ pub struct EvictionRefusal {
 
 impl EvictionRefusal {
     /// A rejected restart. `former`: the previous rejection of the same restart.
-    pub fn new(former: Option<&Self>, (decision, words): (String, String), now: Timestamp) -> Self {
+    pub fn new(former: Option<&Self>, decision: String, words: String, now: Timestamp) -> Self {
         let since = former.map_or(now, |former| former.since);
         Self {
             decision,
@@ -72,8 +72,10 @@ mod tests {
 
     #[test]
     fn retries_are_quick_at_first_and_rare_afterwards() {
-        let said = || ("restart node 1".to_owned(), "frozen".to_owned());
-        let mut refusal = EvictionRefusal::new(None, said(), at(100));
+        let refused = |last: Option<&EvictionRefusal>, now| {
+            EvictionRefusal::new(last, "restart node 1".to_owned(), "frozen".to_owned(), now)
+        };
+        let mut refusal = refused(None, at(100));
         assert_eq!(refusal.to_string(), "wait: restart node 1: frozen");
         for second in [101, 105, 109] {
             assert_eq!(
@@ -82,16 +84,16 @@ mod tests {
                 "{second}"
             );
             assert_eq!(refusal.rests(at(second)), None, "{second}");
-            refusal = EvictionRefusal::new(Some(&refusal), said(), at(second));
+            refusal = refused(Some(&refusal), at(second));
         }
-        refusal = EvictionRefusal::new(Some(&refusal), said(), at(110));
+        refusal = refused(Some(&refusal), at(110));
         let rest = |refusal: &EvictionRefusal, second| refusal.rests(at(second)).map(|rest| rest.as_secs());
         assert_eq!(
             [110, 115, 119].map(|second| rest(&refusal, second)),
             [Some(10), Some(5), Some(1)]
         );
         assert_eq!([120, 500, 50].map(|second| rest(&refusal, second)), [None, None, None]);
-        refusal = EvictionRefusal::new(Some(&refusal), said(), at(120));
+        refusal = refused(Some(&refusal), at(120));
         assert_eq!(rest(&refusal, 121), Some(9));
         assert!(refusal.is_of("restart node 1") && !refusal.is_of("restart node 2"));
     }

@@ -37,7 +37,7 @@ pub async fn add<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: &st
     let parameters = PatchParams::apply(MANAGER).force();
     let patch = Patch::Apply(&body);
     let call = api.patch(&name, &parameters, &patch);
-    bounded("set the finalizer of", K::named_kind(), (&namespace, &name), call).await?;
+    bounded("set the finalizer of", K::named_kind(), &namespace, &name, call).await?;
     Ok(())
 }
 
@@ -54,7 +54,7 @@ pub async fn remove<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: 
     };
     let patch = Patch::Merge(&body);
     let call = api.patch(&name, &parameters, &patch);
-    bounded("remove the finalizer of", K::named_kind(), (&namespace, &name), call).await?;
+    bounded("remove the finalizer of", K::named_kind(), &namespace, &name, call).await?;
     Ok(())
 }
 

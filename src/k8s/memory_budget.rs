@@ -94,19 +94,20 @@ impl MemoryBudget {
     pub fn reserve(self: &Arc<Self>, claim: &Claim<'_>) -> Option<Reservation> {
         let mut used = self.used();
         self.fits(&used, claim)
-            .then(|| self.taken(&mut used, claim.namespace, (claim.purpose, claim.bytes)))
+            .then(|| self.taken(&mut used, claim.namespace, claim.purpose, claim.bytes))
     }
 
     /// Counts memory that is in use already.
     pub fn count(self: &Arc<Self>, namespace: &str, bytes: usize) -> Reservation {
-        self.taken(&mut self.used(), namespace, (Purpose::Other, bytes))
+        self.taken(&mut self.used(), namespace, Purpose::Other, bytes)
     }
 
     fn taken(
         self: &Arc<Self>,
         used: &mut HashMap<String, Usage>,
         namespace: &str,
-        (purpose, bytes): (Purpose, usize),
+        purpose: Purpose,
+        bytes: usize,
     ) -> Reservation {
         let part = used.entry(namespace.to_owned()).or_default().part(purpose);
         *part = part.saturating_add(bytes);

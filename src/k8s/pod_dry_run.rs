@@ -40,7 +40,7 @@ pub async fn refusal(
         ..PostParams::default()
     };
     let created = pods.create(&parameters, &pod);
-    let Err(error) = bounded("rehearse", "Pod", (namespace, &name), created).await else {
+    let Err(error) = bounded("rehearse", "Pod", namespace, &name, created).await else {
         return Ok(None);
     };
     match answer(&error) {

@@ -32,7 +32,7 @@ pub async fn get(kubernetes: &Kubernetes, key: &ObjectKey) -> Result<Option<Dyna
 /// Whether a pod of this name exists, according to the API server.
 pub async fn pod_exists(kubernetes: &Kubernetes, namespace: &str, name: &str) -> Result<bool, ReconcileError> {
     let api: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
-    let found = bounded("get", "Pod", (namespace, name), api.get_metadata_opt(name)).await?;
+    let found = bounded("get", "Pod", namespace, name, api.get_metadata_opt(name)).await?;
     Ok(found.is_some())
 }
 
@@ -53,14 +53,15 @@ pub(super) async fn call<T>(
     key: &ObjectKey,
     future: impl Future<Output = Result<T, kube::Error>>,
 ) -> Result<T, ReconcileError> {
-    bounded(verb, key.kind.as_str(), (&key.namespace, &key.name), future).await
+    bounded(verb, key.kind.as_str(), &key.namespace, &key.name, future).await
 }
 
 /// Awaits a request to the API server, with a timeout. The error names the verb and the object.
 pub async fn bounded<T>(
     verb: &'static str,
     kind: &'static str,
-    (namespace, name): (&str, &str),
+    namespace: &str,
+    name: &str,
     future: impl Future<Output = Result<T, kube::Error>>,
 ) -> Result<T, ReconcileError> {
     let (namespace, name) = (namespace.to_owned(), name.to_owned());

@@ -77,7 +77,8 @@ pub async fn write_status<K: Written, S: Serialize>(
     bounded(
         "write status of",
         kind,
-        (&namespace, &name),
+        &namespace,
+        &name,
         api.patch_status(&name, &parameters, &patch),
     )
     .await?;

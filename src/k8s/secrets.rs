@@ -66,7 +66,7 @@ pub async fn of_user(kubernetes: &Kubernetes, user: &KafkaUser) -> Result<Option
     if is_ours && is_former {
         let owner = render::labels::owner("KafkaUser", &name, &uid.unwrap_or_default());
         // Failure is harmless: the data is already read, and if Kubernetes deletes the Secret first, it's created again.
-        if let Err(error) = apply::give(kubernetes, (&key, &object), &owner).await {
+        if let Err(error) = apply::give(kubernetes, &key, &object, &owner).await {
             tracing::warn!(secret = %key.name, error = %error.chain(), "a restored Secret still has its former owner");
         }
     }
@@ -95,7 +95,7 @@ pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, wish: &HashedOb
         return Ok(());
     }
     apply::unwatched(kubernetes, namespace, wish).await?;
-    ensure_deletion_marker(kubernetes, names, (&key, &sentinel), seen).await
+    ensure_deletion_marker(kubernetes, names, &key, &sentinel, seen).await
 }
 
 /// Creates a Secret that a live read has just found missing.
@@ -108,7 +108,7 @@ pub async fn make(kubernetes: &Kubernetes, names: &ClusterNames, wish: &HashedOb
         &render::deletion_marker_name(&wish.name),
     );
     let seen = kubernetes.objects.child(&sentinel);
-    ensure_deletion_marker(kubernetes, names, (&key, &sentinel), seen).await
+    ensure_deletion_marker(kubernetes, names, &key, &sentinel, seen).await
 }
 
 /// Empties a Secret that no pod mounts any more, because the operator may not delete Secrets and only an attacker could use
@@ -138,7 +138,8 @@ pub async fn retire(
 async fn ensure_deletion_marker(
     kubernetes: &Kubernetes,
     names: &ClusterNames,
-    (key, sentinel): (&ObjectKey, &ObjectKey),
+    key: &ObjectKey,
+    sentinel: &ObjectKey,
     seen: Option<CachedMeta>,
 ) -> Result<(), ReconcileError> {
     let namespace = &names.namespace;

@@ -88,7 +88,8 @@ impl KafkaClient {
     pub async fn commit_in_transaction(
         &self,
         transaction: &Transactional,
-        (group, coordinator): (&str, i32),
+        group: &str,
+        coordinator: i32,
         positions: BTreeMap<TopicPartition, Position>,
     ) -> Result<(), KafkaError> {
         let api = CommitInTransaction {
@@ -150,7 +151,8 @@ impl KafkaClient {
     /// Sets positions of a group. Kafka rejects them while the group has members.
     pub async fn set_positions(
         &self,
-        (group, coordinator): (&str, i32),
+        group: &str,
+        coordinator: i32,
         positions: BTreeMap<TopicPartition, Position>,
     ) -> Result<Result<(), BrokerError>, KafkaError> {
         let group = group.to_owned();

@@ -71,7 +71,7 @@ pub(super) async fn log_in(connection: &Connection, login: &Login) -> Result<(),
             mechanism,
             user,
             password,
-        } => with_scram(connection, *mechanism, (user, password)).await,
+        } => with_scram(connection, *mechanism, user, password).await,
     }
 }
 
@@ -98,7 +98,8 @@ fn checked(connection: &Connection, api: &'static str, code: i16, message: Optio
 async fn with_scram(
     connection: &Connection,
     mechanism: ScramMechanism,
-    (user, password): (&str, &Secret),
+    user: &str,
+    password: &Secret,
 ) -> Result<(), KafkaError> {
     let unreadable = || connection.fault("SaslAuthenticate", ProtocolFault::Undecodable);
     let mut random = [0_u8; 24];

@@ -283,7 +283,7 @@ impl Session {
         let positions: BTreeMap<TopicPartition, Position> = positions.collect();
         let (group, target) = (self.clients.settings.own_name(), &self.clients.target);
         target
-            .commit_in_transaction(&self.writer, (&group, self.coordinator), positions)
+            .commit_in_transaction(&self.writer, &group, self.coordinator, positions)
             .await?;
         target.commit(&mut self.writer).await?;
         self.partitions.extend(changed);

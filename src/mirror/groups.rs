@@ -63,7 +63,7 @@ impl Session {
                 (id.clone(), Position { offset, note })
             };
             let positions = offsets.iter().map(position).collect();
-            match target.set_positions((&group, *coordinator), positions).await? {
+            match target.set_positions(&group, *coordinator, positions).await? {
                 Ok(()) => self.followed.stored.entry(group).or_default().extend(offsets),
                 Err(error) => rejected.push(format!("{group} ({error})")),
             }

@@ -46,7 +46,7 @@ pub enum RunError {
 }
 
 /// Runs until a shutdown is requested. `tls` and `source` are folders with the credentials for the two clusters.
-pub async fn run(settings: Settings, (tls, source): (&Path, &Path), shutdown: &Shutdown) -> Result<(), RunError> {
+pub async fn run(settings: Settings, tls: &Path, source: &Path, shutdown: &Shutdown) -> Result<(), RunError> {
     let target = bootstrap::open(&settings.bootstrap, tls, "productionkafka-mirror").await?;
     let mut mirror = Mirror::start(Arc::new(settings), Arc::new(target)).await?;
     tokio::select! {

@@ -202,7 +202,7 @@ impl Session {
         let stored = self
             .clients
             .target
-            .set_positions((&group, self.coordinator), positions.collect());
+            .set_positions(&group, self.coordinator, positions.collect());
         if let Err(error) = stored.await? {
             self.clients
                 .problems
@@ -225,7 +225,7 @@ impl Session {
                 continue;
             };
             let here = one.ours.zip(ours.get(&one.id).copied());
-            match here.and_then(|here| self.start(&one, range, here)) {
+            match here.and_then(|(copy, ours)| self.start(&one, range, copy, ours)) {
                 Some(copied) => drop(self.partitions.insert(one.id, copied)),
                 None => drop(self.uncopied.insert(one.id, range.end - range.start)),
             }
@@ -248,7 +248,7 @@ impl Session {
     }
 
     /// Where to begin with a partition. `None` if it can't be copied.
-    fn start(&mut self, new: &New<'_>, theirs: LogRange, (copy, ours): (&PartitionState, LogRange)) -> Option<Copied> {
+    fn start(&mut self, new: &New<'_>, theirs: LogRange, copy: &PartitionState, ours: LogRange) -> Option<Copied> {
         let problems = Arc::clone(&self.clients.problems);
         let known = self.stored.remove(&new.id);
         let known = known.or_else(|| self.inherit(new, copy.topic_id, theirs));

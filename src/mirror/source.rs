@@ -63,7 +63,7 @@ async fn transport(authentication: &MirrorAuthentication, dir: &Path) -> Result<
             let (id, secret) = account(dir, ["client-id", "client-secret"]).await?;
             let endpoint = authentication.token_endpoint.as_deref().unwrap_or_default();
             let config = tls::anonymous(&ca)?;
-            Login::Token(token::request(endpoint, (&id, &secret), config).await?)
+            Login::Token(token::request(endpoint, &id, &secret, config).await?)
         }
     };
     Ok(Transport::Sasl(tls::anonymous(&ca)?, Arc::new(login)))

@@ -37,10 +37,11 @@ struct Answer {
 /// Returns an access token.
 pub async fn request(
     endpoint: &str,
-    account: (&str, &Secret),
+    id: &str,
+    secret: &Secret,
     config: Arc<ClientConfig>,
 ) -> Result<Secret, TokenError> {
-    let asked = tokio::time::timeout(LIMIT, ask(endpoint, account, config)).await;
+    let asked = tokio::time::timeout(LIMIT, ask(endpoint, id, secret, config)).await;
     let answer = asked.unwrap_or_else(|_| Err(format!("no answer within {LIMIT:?}")));
     answer.map_err(|problem| TokenError {
         endpoint: endpoint.to_owned(),
@@ -48,7 +49,7 @@ pub async fn request(
     })
 }
 
-async fn ask(endpoint: &str, (id, secret): (&str, &Secret), config: Arc<ClientConfig>) -> Result<Secret, String> {
+async fn ask(endpoint: &str, id: &str, secret: &Secret, config: Arc<ClientConfig>) -> Result<Secret, String> {
     let text = |error: &dyn std::fmt::Display| error.to_string();
     let uri: Uri = endpoint.parse().map_err(|error| text(&error))?;
     let host = uri.host().ok_or("it has no host")?.to_owned();

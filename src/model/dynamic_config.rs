@@ -105,7 +105,7 @@ pub fn is_pool(key: &str) -> bool {
 /// The next pool size to request on the way to `wanted` threads. `least` and `most` are the smallest and the largest
 /// pool of all brokers. Returns a size that every broker accepts; if there is none, one that brings the largest pool
 /// closer to the smallest.
-pub fn step((least, most): (u32, u32), wanted: u32) -> u32 {
+pub fn step(least: u32, most: u32, wanted: u32) -> u32 {
     let from = most.div_ceil(2).max(1);
     wanted.clamp(from, least.saturating_mul(2).max(from))
 }
@@ -145,7 +145,7 @@ mod tests {
         let walk = |mut current: u32, wanted: u32| {
             let mut seen = Vec::new();
             while current != wanted {
-                current = step((current, current), wanted);
+                current = step(current, current, wanted);
                 seen.push(current);
             }
             seen
@@ -163,7 +163,7 @@ mod tests {
         while pools != [32; 3] {
             let least = *pools.iter().min().unwrap();
             let most = *pools.iter().max().unwrap();
-            let next = step((least, most), 32);
+            let next = step(least, most, 32);
             assert!(accepts(most, next), "{pools:?} {next}");
             for pool in pools.iter_mut().filter(|pool| accepts(**pool, next)) {
                 *pool = next;

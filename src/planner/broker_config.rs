@@ -79,7 +79,7 @@ fn stepped(name: &str, wanted: &str, brokers: &Brokers) -> String {
     let sizes = brokers.values().filter_map(|entries| size(name, entries));
     let (least, most) = (sizes.clone().min(), sizes.max());
     match (least.zip(most), wanted.trim().parse()) {
-        (Some(sizes), Ok(wanted)) => dynamic_config::step(sizes, wanted).to_string(),
+        (Some((least, most)), Ok(wanted)) => dynamic_config::step(least, most, wanted).to_string(),
         _ => wanted.to_owned(),
     }
 }
@@ -127,7 +127,8 @@ pub fn key(edit: &ConfigOp) -> &str {
 pub fn topic_edits(
     topic: &str,
     wanted: &BTreeMap<String, String>,
-    (current, applied): (&BTreeMap<String, String>, &BTreeSet<String>),
+    current: &BTreeMap<String, String>,
+    applied: &BTreeSet<String>,
 ) -> Option<ConfigChange> {
     let set = wanted.iter().filter(|(name, value)| current.get(*name) != Some(value));
     let mut ops: Vec<ConfigOp> = set
@@ -321,8 +322,8 @@ mod tests {
             (PASSING_OF_TOPICS[0], "0:1"),
         ]);
         let applied = ["a", "c", "gone", PASSING_OF_TOPICS[0]].map(str::to_owned).into();
-        let ops = topic_edits("t", &wanted, (&current, &applied)).unwrap().ops;
+        let ops = topic_edits("t", &wanted, &current, &applied).unwrap().ops;
         assert_eq!(ops, [set("b", "2"), delete("c")]);
-        assert_eq!(topic_edits("t", &BTreeMap::new(), (&current, &BTreeSet::new())), None);
+        assert_eq!(topic_edits("t", &BTreeMap::new(), &current, &BTreeSet::new()), None);
     }
 }

@@ -80,7 +80,7 @@ impl Rotation {
     /// password is the same (`is_known`), it keeps working with all mechanisms, because applications may use any. A
     /// different one is set for one mechanism, and the old one works with the other until the overlap is over.
     #[must_use]
-    pub fn over(self, is_known: bool, (by_first, by_second): (bool, bool)) -> Self {
+    pub fn over(self, is_known: bool, by_first: bool, by_second: bool) -> Self {
         match (is_known, by_first, by_second) {
             (true, _, false) => self,
             // From the third password on, Kafka has it for both mechanisms.
@@ -248,8 +248,8 @@ mod tests {
 
     #[test]
     fn a_password_that_kafka_already_has_keeps_working() {
-        let over = |is_known, by: (bool, bool)| {
-            let rotation = Rotation::first(None, at(0)).over(is_known, by);
+        let over = |is_known, (by_first, by_second)| {
+            let rotation = Rotation::first(None, at(0)).over(is_known, by_first, by_second);
             (rotation.phase, rotation.generation, rotation.uses_second_mechanism())
         };
         assert_eq!(over(true, (true, false)), (Phase::Steady, 1, false));

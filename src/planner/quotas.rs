@@ -48,7 +48,8 @@ pub fn named(quotas: Option<&Quotas>) -> Vec<&'static str> {
 pub fn change(
     entity: QuotaEntity,
     wanted: Option<&Quotas>,
-    (actual, others): (Option<&QuotaValues>, &BTreeSet<String>),
+    actual: Option<&QuotaValues>,
+    others: &BTreeSet<String>,
 ) -> Option<QuotaChange> {
     let table = table(&wanted.cloned().unwrap_or_default()).into_iter();
     let differs = |(key, wanted): &(&str, Option<f64>)| {
@@ -86,7 +87,8 @@ mod tests {
             let change = change(
                 entity("app"),
                 wanted,
-                (actual, &BTreeSet::from(["controller_mutation_rate".to_owned()])),
+                actual,
+                &BTreeSet::from(["controller_mutation_rate".to_owned()]),
             )?;
             assert_eq!(change.entity, entity("app"));
             Some(change.ops.into_iter().collect::<Vec<_>>())

@@ -75,7 +75,7 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Container {
 /// broker starts with, which may change without a restart, and the master key for delegation tokens, which must not be
 /// in a ConfigMap, an argument or the environment. They're added to a copy of the configuration in the pod's
 /// `emptyDir` volume.
-pub fn check_files(kafka: &mut Container, (input, node): (&Input<'_>, &Node<'_>), hash: String) {
+pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, hash: String) {
     let mut line = format!("{TOOL} node-init configure");
     if node.roles.broker {
         let _ = write!(line, " --starting={}/{}", STARTING, starting::FILE);

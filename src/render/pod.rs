@@ -21,7 +21,7 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
     let revision = revision::revision_of(&template, &config_maps::stable_hash(input, node));
     // Added after the revision is calculated: the check takes effect when a node starts next, and causes no restart.
     if let Some(kafka) = template.spec.as_mut().and_then(|spec| spec.containers.first_mut()) {
-        containers::check_files(kafka, (input, node), config_maps::full_hash(input, node));
+        containers::check_files(kafka, input, node, config_maps::full_hash(input, node));
     }
     // Added after the revision is calculated: it matters only when a pod is scheduled, and causes no restart.
     let spread = template

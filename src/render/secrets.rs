@@ -52,7 +52,7 @@ pub fn acl_sync_tls_secret(cluster: &Cluster, texts: &Texts) -> DesiredObject {
 
 /// A node's key with its certificate chain, and the CAs that it trusts. For connections between nodes these are
 /// `node.pem` and `cluster-ca.crt`, for clients `server.pem` and `clients-ca.crt`.
-pub fn node_tls_secret(cluster: &Cluster, node: &Node<'_>, (name, texts): (&str, &Texts)) -> DesiredObject {
+pub fn node_tls_secret(cluster: &Cluster, node: &Node<'_>, name: &str, texts: &Texts) -> DesiredObject {
     let labels = labels::node_labels(&cluster.names, node);
     secret(labels::owned(cluster, name, labels), texts)
 }

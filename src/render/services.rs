@@ -81,7 +81,8 @@ fn bootstrap(cluster: &Cluster, listener: &ClientListener) -> DesiredObject {
     };
     annotated(
         cluster,
-        (listener, None),
+        listener,
+        None,
         &cluster.names.bootstrap_service(&listener.name),
         spec,
     )
@@ -97,7 +98,8 @@ fn broker(cluster: &Cluster, listener: &ClientListener, node: &Node<'_>) -> Desi
     };
     annotated(
         cluster,
-        (listener, Some(node.id)),
+        listener,
+        Some(node.id),
         &cluster.names.broker_service(&listener.name, node.id),
         spec,
     )
@@ -146,7 +148,8 @@ fn exposed(listener: &ClientListener) -> ServiceSpec {
 /// Service.
 fn annotated(
     cluster: &Cluster,
-    (listener, broker): (&ClientListener, Option<i32>),
+    listener: &ClientListener,
+    broker: Option<i32>,
     name: &str,
     spec: ServiceSpec,
 ) -> DesiredObject {

@@ -13,15 +13,10 @@ pub fn routes(cluster: &Cluster, identity: &ClusterState) -> Vec<DesiredObject> 
     for listener in by_name(cluster) {
         let Some(gateway) = gateway(listener) else { continue };
         let first = cluster.names.bootstrap_service(&listener.name);
-        all.push(route(cluster, listener, gateway, (&first, &gateway.bootstrap_host())));
+        all.push(route(cluster, listener, gateway, &first, &gateway.bootstrap_host()));
         for node in cluster.nodes(identity).iter().filter(|node| node.roles.broker) {
             let name = cluster.names.broker_service(&listener.name, node.id);
-            all.push(route(
-                cluster,
-                listener,
-                gateway,
-                (&name, &gateway.broker_host(node.id)),
-            ));
+            all.push(route(cluster, listener, gateway, &name, &gateway.broker_host(node.id)));
         }
     }
     all
@@ -33,7 +28,7 @@ fn gateway(listener: &ClientListener) -> Option<&Gateway> {
 }
 
 /// A TLSRoute has the same name as the Service that it leads to.
-fn route(cluster: &Cluster, listener: &ClientListener, gateway: &Gateway, (name, host): (&str, &str)) -> DesiredObject {
+fn route(cluster: &Cluster, listener: &ClientListener, gateway: &Gateway, name: &str, host: &str) -> DesiredObject {
     let mut parent = json!({"name": gateway.name});
     if let (Some(section), Some(parent)) = (&gateway.section_name, parent.as_object_mut()) {
         parent.insert("sectionName".into(), json!(section));

@@ -3,7 +3,7 @@
 //!
 //! Layers: cli → controller → k8s → {render, planner, pki} → model → api; kafka and runtime know nothing of clusters.
 
-use super::imports::{Imports, circles, imports, source_files, source_folder};
+use super::imports::{Imports, circles, imports, is_test_item, parsed, source_files, source_folder};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -211,4 +211,26 @@ fn no_source_file_is_too_long() {
         Vec::<String>::new(),
         "split files of more than {LONGEST_FILE} lines"
     );
+}
+
+/// A tuple would get around clippy's limit for the number of arguments.
+#[test]
+fn no_function_takes_several_arguments_as_a_tuple() {
+    struct Found(Vec<String>);
+    impl syn::visit::Visit<'_> for Found {
+        fn visit_signature(&mut self, function: &syn::Signature) {
+            let is_tuple =
+                |one: &syn::FnArg| matches!(one, syn::FnArg::Typed(one) if matches!(*one.pat, syn::Pat::Tuple(_)));
+            if function.inputs.len() > 1 && function.inputs.iter().any(is_tuple) {
+                self.0.push(function.ident.to_string());
+            }
+        }
+    }
+    let mut found = Found(Vec::new());
+    for path in source_files() {
+        for item in parsed(&path).items.iter().filter(|item| !is_test_item(item)) {
+            syn::visit::visit_item(&mut found, item);
+        }
+    }
+    assert_eq!(found.0, Vec::<String>::new(), "pass a struct instead");
 }

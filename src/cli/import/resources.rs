@@ -46,12 +46,12 @@ pub struct Made {
 /// Creates the resources, sorted by name in Kafka.
 pub fn of(snapshot: &Snapshot, cluster: &str, namespace: &str) -> Made {
     let mut made = Made::default();
-    topics(snapshot, (cluster, namespace), &mut made);
-    users(snapshot, (cluster, namespace), &mut made);
+    topics(snapshot, cluster, namespace, &mut made);
+    users(snapshot, cluster, namespace, &mut made);
     made
 }
 
-fn topics(snapshot: &Snapshot, (cluster, namespace): (&str, &str), made: &mut Made) {
+fn topics(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Made) {
     let mut taken = BTreeSet::new();
     for (name, topic) in snapshot.topics.iter().filter(|(name, _)| !is_internal(name)) {
         let resource = resource_name(name, 253, &mut taken);
@@ -73,7 +73,7 @@ fn topics(snapshot: &Snapshot, (cluster, namespace): (&str, &str), made: &mut Ma
     }
 }
 
-fn users(snapshot: &Snapshot, (cluster, namespace): (&str, &str), made: &mut Made) {
+fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Made) {
     let mut names: BTreeSet<String> = snapshot.passwords.clone();
     for acl in &snapshot.acls {
         match acl.principal.strip_prefix("User:") {
@@ -98,7 +98,7 @@ fn users(snapshot: &Snapshot, (cluster, namespace): (&str, &str), made: &mut Mad
     {
         let resource = resource_name(name, 60, &mut taken);
         let has_password = snapshot.passwords.contains(name);
-        let authentication = authentication(name, (&resource, has_password), made);
+        let authentication = authentication(name, &resource, has_password, made);
         let spec = KafkaUserSpec {
             cluster: cluster.to_owned(),
             authentication,
@@ -115,7 +115,7 @@ fn users(snapshot: &Snapshot, (cluster, namespace): (&str, &str), made: &mut Mad
 
 /// Kafka doesn't reveal passwords, so the password must come from a Secret. Until the Secret exists, the resource is
 /// rejected and the user in Kafka stays as it is.
-fn authentication(name: &str, (resource, scram): (&str, bool), made: &mut Made) -> UserAuthentication {
+fn authentication(name: &str, resource: &str, scram: bool, made: &mut Made) -> UserAuthentication {
     if scram {
         made.notes.push(format!(
             "user {name}: Kafka doesn't tell passwords. Put the present one into Secret {resource}-password, key password, with annotation \

@@ -51,7 +51,8 @@ fn somebody(subject: Subject, namespace: &str) -> Somebody {
 /// Everyone who may read the CA keys, except the operator and the components of Kubernetes.
 pub(super) async fn of_keys(
     client: &Client,
-    (namespace, cluster): (&str, &str),
+    namespace: &str,
+    cluster: &str,
     operator: Option<&Account>,
 ) -> Result<Vec<Reader>, kube::Error> {
     let operator = operator.map(Account::user);
@@ -70,7 +71,7 @@ pub(super) async fn of_keys(
     let people = people
         .into_iter()
         .filter(|one| one.user.is_none() || one.user != operator);
-    let judged = people.map(|one| reader(client, one, (namespace, cluster)));
+    let judged = people.map(|one| reader(client, one, namespace, cluster));
     let judged: Vec<Option<Reader>> = stream::iter(judged).buffered(AT_ONCE).try_collect().await?;
     Ok(judged.into_iter().flatten().collect())
 }
@@ -78,7 +79,8 @@ pub(super) async fn of_keys(
 async fn reader(
     client: &Client,
     somebody: Somebody,
-    (namespace, cluster): (&str, &str),
+    namespace: &str,
+    cluster: &str,
 ) -> Result<Option<Reader>, kube::Error> {
     let secret = |verb: &str, name: Option<String>| ResourceAttributes {
         verb: Some(verb.to_owned()),

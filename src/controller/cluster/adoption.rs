@@ -22,7 +22,8 @@ pub struct Adoption {
 pub async fn plan(
     cluster: &Cluster,
     identity: &ClusterState,
-    (admin, facts): (&dyn KafkaAdmin, &KafkaSnapshot),
+    admin: &dyn KafkaAdmin,
+    facts: &KafkaSnapshot,
 ) -> Result<Adoption, ReconcileError> {
     let seen = facts.brokers.iter().flat_map(|view| &view.brokers);
     let seen = unknown(cluster, identity, seen.map(|broker| broker.id));

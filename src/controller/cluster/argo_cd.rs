@@ -19,7 +19,7 @@ pub async fn keep_claims(context: &Context, key: &ClusterKey, applied: &[&Hashed
         if !is_unused || meta.leaving || meta.owner_uid.is_some() || meta.is_kept_by_argo_cd() {
             continue;
         }
-        if let Err(error) = apply::annotate(context, (&claim, &meta.uid), &kept_by_argo_cd()).await {
+        if let Err(error) = apply::annotate(context, &claim, &meta.uid, &kept_by_argo_cd()).await {
             tracing::warn!(claim = %claim.name, error = %error.chain(), "can't annotate a PersistentVolumeClaim");
         }
     }

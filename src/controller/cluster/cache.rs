@@ -25,71 +25,100 @@ use jiff::Timestamp;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Cache of one cluster.
+/// The caches of one cluster. Only the files that run the steps in order see all of them. A step gets its own.
 #[derive(Clone, Default)]
 pub struct ClusterCache {
     /// Uid of the `ProductionKafka` that this cache belongs to.
     pub uid: String,
     pub spec: SpecCache,
+    /// The validated cluster, for the reconciliation of users and topics.
+    pub cluster: Option<Arc<Cluster>>,
     pub state: StateCache,
+    pub listeners: ListenerCache,
     pub certificates: CertificateCache,
-    /// There's no memory for the newest version of the resource, so an older one is in force.
-    pub outgrown: Option<Problem>,
-    /// An error of this or the last reconciliation.
-    pub problem: Option<Problem>,
-    /// Number of consecutive reconciliations with such an error.
-    pub failures: u32,
+    /// The cluster's rendered objects, with the input that they were rendered from.
+    pub rendered: Option<Arc<RenderedCluster>>,
+    pub observed: Observations,
+    /// Result of the last check of the log levels.
+    pub log_levels: Option<LogLevels>,
+    /// Result of the last check of the dynamic broker configuration.
+    pub broker_config: Option<BrokerConfigState>,
+    pub feature_levels: FeatureLevelCache,
+    pub quorum: QuorumCache,
+    pub scaling: ScalingCache,
+    /// Why the brokers' volumes aren't replaced yet.
+    pub volumes: Option<String>,
+    pub restarts: RestartCache,
+    pub status: StatusCache,
+}
+
+/// What was observed last. Some of it is read less often than the cluster is reconciled.
+#[derive(Clone, Default)]
+pub struct Observations {
     pub client: Option<CachedClient>,
     pub kafka: Option<Arc<KafkaSnapshot>>,
     /// PVCs whose file system can only grow when the pod restarts.
     pub resizes: Resizes,
-    /// Disk usage of the brokers' volumes.
-    pub fill: DiskUsage,
-    /// Lag of the consumer groups.
-    pub lags: ConsumerLag,
+    /// Names of PVCs that are being deleted and still exist.
+    pub deleted_pvcs: BTreeSet<String>,
+    pub disk_usage: DiskUsage,
+    pub consumer_lag: ConsumerLag,
     /// When the first certificate expires.
     pub certificates_until: Option<Timestamp>,
     /// Pods that take long to become ready, and since when.
     pub delays: StartupDelays,
     /// End of each controller's metadata log, read while there is no active controller.
-    pub survivors: ControllerLogEnds,
-    /// The validated cluster, for the reconciliation of users and topics.
-    pub cluster: Option<Arc<Cluster>>,
-    pub listeners: ListenerCache,
-    /// The cluster's rendered objects, with the input that they were rendered from.
-    pub rendered: Option<Arc<RenderedCluster>>,
-    /// The last status that was written.
-    pub status: Option<ProductionKafkaStatus>,
+    pub log_ends: ControllerLogEnds,
+}
+
+#[derive(Clone, Default)]
+pub struct FeatureLevelCache {
     /// Progress of raising the feature levels to those of the Kafka version.
-    pub upgrade: Option<UpgradeStatus>,
+    pub status: Option<UpgradeStatus>,
     /// The feature level for which the registrations of removed controllers were last renewed, and when.
     pub renewed: Option<(String, Timestamp)>,
-    /// Progress of the partition reassignment, and the result of the last request.
-    pub rebalance: Option<RebalanceStatus>,
-    /// Result of the last check of the dynamic broker configuration.
-    pub settings: Option<BrokerConfigState>,
-    /// Result of the last check of the log levels.
-    pub log_levels: Option<LogLevels>,
-    /// Why the brokers' volumes aren't replaced yet.
-    pub disks: Option<String>,
+}
+
+#[derive(Clone, Default)]
+pub struct QuorumCache {
+    /// The next change of the voters, if they aren't the requested ones yet.
+    pub next: Option<String>,
+    /// The last attempt to change the voters.
+    pub voter_change: VoterChangeCache,
     /// Why the request to recover the quorum with one controller is rejected.
     pub recovery_refused: Option<String>,
     /// Why Kubernetes refused to delete a pod for that recovery.
     pub deletion_refused: Option<DeletionRefusal>,
-    /// Why the cluster doesn't hibernate although it should.
-    pub awake: Option<String>,
+}
+
+#[derive(Clone, Default)]
+pub struct ScalingCache {
+    /// Progress of the partition reassignment, and the result of the last request.
+    pub rebalance: Option<RebalanceStatus>,
     /// Why registered brokers that the resource doesn't know can't be adopted.
-    pub homeless: Option<String>,
-    /// The next change of the quorum's voters, if they aren't the requested ones yet.
-    pub voting: Option<String>,
+    pub adoption_blocked: Option<String>,
+}
+
+#[derive(Clone, Default)]
+pub struct RestartCache {
     /// Why Kubernetes rejected the planned restart.
-    pub restart_refused: Option<EvictionRefusal>,
-    /// The last attempt to change the quorum's voters.
-    pub voter_change: VoterChangeCache,
-    /// Names of PVCs that are being deleted and still exist.
-    pub leaving: BTreeSet<String>,
-    /// The finalizer for deletion protection couldn't be added or removed.
-    pub not_held: bool,
+    pub refused: Option<EvictionRefusal>,
     /// Reasons that blocked the rolling update last time, so that each event is published once.
-    pub holds: Vec<&'static str>,
+    pub blocked_by: Vec<&'static str>,
+}
+
+/// The last status, and what the next one says about the reconciliation itself.
+#[derive(Clone, Default)]
+pub struct StatusCache {
+    pub written: Option<ProductionKafkaStatus>,
+    /// An error of this or the last reconciliation.
+    pub problem: Option<Problem>,
+    /// Number of consecutive reconciliations with such an error.
+    pub failures: u32,
+    /// There's no memory for the newest version of the resource, so an older one is in force.
+    pub outgrown: Option<Problem>,
+    /// The finalizer for deletion protection couldn't be added or removed.
+    pub finalizer_failed: bool,
+    /// Why the cluster doesn't hibernate although it should.
+    pub hibernation_blocked: Option<String>,
 }

@@ -75,7 +75,7 @@ pub async fn reconcile_finalizer(context: &Context, resource: &ProductionKafka) 
     }
     let name = resource.name_any();
     let api: Api<ProductionKafka> = Api::namespaced(context.client.clone(), &namespace);
-    let live = bounded("get", "ProductionKafka", (&namespace, &name), api.get_opt(&name)).await?;
+    let live = bounded("get", "ProductionKafka", &namespace, &name, api.get_opt(&name)).await?;
     let Some(live) = live.filter(|live| live.uid() == resource.uid()) else {
         return Ok(false);
     };
@@ -88,7 +88,7 @@ pub async fn reconcile_finalizer(context: &Context, resource: &ProductionKafka) 
 /// Reads live whether the namespace is being deleted. Nothing may block that.
 async fn namespace_ends(context: &Context, name: &str) -> Result<bool, ReconcileError> {
     let api: Api<Namespace> = Api::all(context.client.clone());
-    let found = bounded("get", "Namespace", ("", name), api.get_opt(name)).await?;
+    let found = bounded("get", "Namespace", "", name, api.get_opt(name)).await?;
     Ok(found.is_none_or(|namespace| namespace.metadata.deletion_timestamp.is_some()))
 }
 
@@ -98,7 +98,8 @@ pub async fn cluster_exists(context: &Context, key: &ClusterKey) -> Result<bool,
     let found = bounded(
         "get",
         "ProductionKafka",
-        (&key.namespace, &key.name),
+        &key.namespace,
+        &key.name,
         api.get_opt(&key.name),
     )
     .await?;

@@ -19,7 +19,8 @@ const TRIED: [ObjectKind; 3] = [ObjectKind::Service, ObjectKind::NetworkPolicy, 
 pub async fn findings(
     context: &Context,
     cluster: &Cluster,
-    (zones, identity): (&Zones, Option<ClusterState>),
+    zones: &Zones,
+    identity: Option<ClusterState>,
     found: &ObservedListeners,
 ) -> Result<Findings, ReconcileError> {
     let identity = state::wanted(context, cluster, zones, identity)?;

@@ -99,7 +99,7 @@ impl SpecReview<'_> {
         let findings = match validate(self.resource, &facts) {
             Ok(cluster) => {
                 let zones = places(self.resource, &facts);
-                let findings = self.tried(&cluster, (&zones, &facts), cache).await?;
+                let findings = self.tried(&cluster, &zones, &facts, cache).await?;
                 if findings.0.is_empty() {
                     cache.refused = None;
                     cache.at_rest = encryption_at_rest::of_cluster(&cluster, &facts);
@@ -131,7 +131,8 @@ impl SpecReview<'_> {
     async fn tried(
         &self,
         cluster: &Cluster,
-        (zones, facts): (&Zones, &ValidationFacts),
+        zones: &Zones,
+        facts: &ValidationFacts,
         cache: &SpecCache,
     ) -> Result<Findings, ReconcileError> {
         let remembered = cache.accepted.as_ref().map(|accepted| accepted.generation);
@@ -139,7 +140,7 @@ impl SpecReview<'_> {
         if remembered.or(stored) == Some(cluster.generation) {
             return Ok(Findings::default());
         }
-        dry_run_apply::findings(self.context, cluster, (zones, facts.identity.clone()), self.listeners).await
+        dry_run_apply::findings(self.context, cluster, zones, facts.identity.clone(), self.listeners).await
     }
 
     /// Returns the facts for this generation: the cached ones, or newly read ones.
@@ -154,11 +155,11 @@ impl SpecReview<'_> {
         }
         let facts = self.gather(resource, cache, state).await?;
         if let Some(note) = validate::empty_zones(&resource.spec, &facts) {
-            writer::publish_event(context, resource, (EventType::Warning, "ZoneWithoutNodes"), &note).await;
+            writer::publish_event(context, resource, EventType::Warning, "ZoneWithoutNodes", &note).await;
         }
         for finding in validate::tolerated(&resource.spec, &facts) {
             let note = format!("accepted by an earlier version of the operator: {finding}");
-            writer::publish_event(context, resource, (EventType::Warning, "InvalidField"), &note).await;
+            writer::publish_event(context, resource, EventType::Warning, "InvalidField", &note).await;
         }
         Ok(facts)
     }

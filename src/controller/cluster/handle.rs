@@ -35,14 +35,14 @@ pub struct ClusterHandle {
 impl ClusterHandle {
     /// Returns `None` if Kafka was never reached. `serves`: at least one broker has answered.
     pub fn of(cache: &ClusterCache, key: &ClusterKey, serves: bool) -> Option<Self> {
-        let kafka = cache.kafka.clone()?;
+        let kafka = cache.observed.kafka.clone()?;
         let features = kafka.features.as_ref();
         let level = features.and_then(|features| features.finalized.get(METADATA).copied());
         let (cluster, trust) = (cache.cluster.clone()?, cache.certificates.known.clone()?);
         Some(Self {
             key: key.clone(),
             identity: cache.state.state()?.clone(),
-            admin: Arc::clone(&cache.client.as_ref()?.admin),
+            admin: Arc::clone(&cache.observed.client.as_ref()?.admin),
             metadata_version: level.map(i32::from),
             mark: mark(&cluster, &trust, &cache.listeners.assigned),
             found: cache.listeners.assigned.clone(),

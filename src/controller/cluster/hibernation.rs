@@ -70,19 +70,25 @@ impl KafkaReconcile<'_> {
         &self,
         reached: &Stage,
         state: &ClusterState,
-        (problems, memory): (Problems, &mut ClusterCache),
+        problems: Problems,
+        memory: &mut ClusterCache,
     ) -> Result<Requeue, ReconcileError> {
         // Users and topics wait without these two.
-        (memory.client, memory.kafka) = (None, None);
-        (memory.settings, memory.disks, memory.voting) = (None, None, None);
-        (memory.homeless, memory.recovery_refused) = (None, None);
-        memory.lags = ConsumerLag::default();
-        metrics::lags(self.context, self.resource, &memory.lags);
-        memory.certificates_until = self.trust.first_end(self.pods);
+        (memory.observed.client, memory.observed.kafka) = (None, None);
+        (memory.broker_config, memory.volumes, memory.quorum.next) = (None, None, None);
+        (memory.scaling.adoption_blocked, memory.quorum.recovery_refused) = (None, None);
+        memory.observed.consumer_lag = ConsumerLag::default();
+        metrics::lags(self.context, self.resource, &memory.observed.consumer_lag);
+        memory.observed.certificates_until = self.trust.first_end(self.pods);
         let status = self.build_status(state, &Snapshot::default(), None, memory);
-        let of = (status, last_status(memory, self.resource));
-        let status = status::hibernated(reached, self.cluster.generation, of, self.context.now());
-        memory.problem = problems.first().map(Problem::of);
+        let status = status::hibernated(
+            reached,
+            self.cluster.generation,
+            status,
+            last_status(memory, self.resource),
+            self.context.now(),
+        );
+        memory.status.problem = problems.first().map(Problem::of);
         let status = with_notices(status, self.resource, memory, self.context.now());
         write(self.context, self.resource, memory, status).await?;
         let is_done = *reached == Stage::Hibernated;

@@ -12,7 +12,7 @@ pub(crate) fn last_status<'a>(
     memory: &'a ClusterCache,
     resource: &'a ProductionKafka,
 ) -> Option<&'a ProductionKafkaStatus> {
-    memory.status.as_ref().or(resource.status.as_ref())
+    memory.status.written.as_ref().or(resource.status.as_ref())
 }
 
 /// Returns the status with the reconciliation's error, a blocked deletion and a rejected spec added.
@@ -22,11 +22,14 @@ pub(crate) fn with_notices(
     memory: &ClusterCache,
     now: jiff::Timestamp,
 ) -> ProductionKafkaStatus {
-    let status = match memory.problem.as_ref().or(memory.outgrown.as_ref()) {
-        Some(problem) => {
-            let of = (status, last_status(memory, resource));
-            status::failing((problem.reason, &problem.text), resource.metadata.generation, of, now)
-        }
+    let status = match memory.status.problem.as_ref().or(memory.status.outgrown.as_ref()) {
+        Some(problem) => status::failing(
+            problem,
+            resource.metadata.generation,
+            status,
+            last_status(memory, resource),
+            now,
+        ),
         None => status,
     };
     let deleted = resource.metadata.deletion_timestamp.as_ref();
@@ -69,5 +72,5 @@ pub(crate) async fn write(
     status: ProductionKafkaStatus,
 ) -> Result<(), ReconcileError> {
     metrics::publish(context, resource, &status, memory);
-    writer::write(context, resource, &mut memory.status, status).await
+    writer::write(context, resource, &mut memory.status.written, status).await
 }

@@ -32,9 +32,13 @@ impl KafkaReconcile<'_> {
             Subject::BrokerConfig => self.plan_broker_config(snapshot, memory).await,
             Subject::FeatureLevels => Ok(self.plan_feature_levels(progress, snapshot, memory)),
             Subject::ReplacedVolumes => Ok(self.plan_volume_reclaim(&progress.state, snapshot).await),
-            Subject::Quorum => self.plan_quorum(progress, snapshot, memory).await,
+            Subject::Quorum => self.plan_quorum(progress, snapshot, &mut memory.quorum).await,
             Subject::Decommission => self.plan_decommission(progress, snapshot).await,
-            Subject::Reassignment => self.plan_reassignment(progress, snapshot, memory).await,
+            Subject::Reassignment => {
+                let last = last_status(memory, self.resource).and_then(|status| status.rebalance.clone());
+                self.plan_reassignment(progress, snapshot, last, &mut memory.scaling)
+                    .await
+            }
             Subject::Volumes => self.plan_volumes(progress, snapshot, memory).await,
             Subject::Principals => {
                 let settled = self.settled(&progress.state);
@@ -47,8 +51,12 @@ impl KafkaReconcile<'_> {
     fn plan_log_levels(&self, state: &ClusterState, snapshot: &Snapshot, memory: &ClusterCache) -> Option<Action> {
         snapshot.admin.as_ref()?;
         let former = last_status(memory, self.resource).map(|status| status.loggers.as_slice());
-        let last = (memory.log_levels.as_ref(), former.unwrap_or_default());
-        let check = LogLevelCheck::plan((self.cluster, state), self.pods, last, self.context.now());
+        let check = LogLevelCheck::plan(
+            self.nodes(state),
+            memory.log_levels.as_ref(),
+            former.unwrap_or_default(),
+            self.context.now(),
+        );
         check.map(Action::SetLogLevels)
     }
 
@@ -62,13 +70,13 @@ impl KafkaReconcile<'_> {
             return Ok(None);
         };
         let (brokers, now) = (broker_config::serving_brokers(self.pods, facts), self.context.now());
-        let last = memory.settings.as_ref();
+        let last = memory.broker_config.as_ref();
         if brokers.is_empty() || last.is_some_and(|last| last.holds(self.cluster, &brokers, now)) {
             return Ok(None);
         }
         let plan = BrokerConfigPlan::new(self.cluster, admin, brokers, now).await?;
         if plan.is_empty() {
-            memory.settings = Some(plan.result(self.cluster, Vec::new()));
+            memory.broker_config = Some(plan.result(self.cluster, Vec::new()));
             return Ok(None);
         }
         Ok(Some(Action::AlterBrokerConfig(Box::new(plan))))
@@ -84,9 +92,9 @@ impl KafkaReconcile<'_> {
         let last = last_status(memory, self.resource).and_then(|status| status.upgrade.as_ref());
         let settled = self.settled(&progress.state);
         match feature_levels::plan(self.cluster, facts, settled, last, self.context.now()) {
-            FeatureLevelPlan::Wait(status) => memory.upgrade = status,
+            FeatureLevelPlan::Wait(status) => memory.feature_levels.status = status,
             FeatureLevelPlan::Begun(status) => {
-                memory.upgrade = Some(status);
+                memory.feature_levels.status = Some(status);
                 progress.open = true;
             }
             FeatureLevelPlan::Raise(level) => return Some(Action::RaiseFeatureLevel(level)),
@@ -120,7 +128,7 @@ impl KafkaReconcile<'_> {
         };
         let plan = volumes::plan(self.context, &input, admin).await?;
         progress.open |= plan.next.is_some();
-        memory.disks = plan.next;
+        memory.volumes = plan.next;
         Ok(plan.change.map(Action::SaveState))
     }
 }

@@ -24,7 +24,7 @@ pub async fn run(
     let children = context.objects.children_of(key);
     // A node without a pod may get one from the template of an earlier revision, which mounts earlier ConfigMaps.
     let all_run = pod_templates::all_have_pods(&children, pods);
-    let leftovers = leftovers(&children, (&key.name, owner_uid), wanted, pods).into_iter();
+    let leftovers = leftovers(&children, &key.name, owner_uid, wanted, pods).into_iter();
     for (child, meta) in leftovers.filter(|(child, _)| all_run || child.kind != ObjectKind::ConfigMap) {
         tracing::info!(kind = child.kind.as_str(), name = %child.name, "deleting an object that is no longer needed");
         apply::delete(context, child, &meta.uid).await?;
@@ -37,7 +37,8 @@ pub async fn run(
 /// wanted.
 pub fn leftovers<'a>(
     children: &'a [(ObjectKey, CachedMeta)],
-    (cluster, owner_uid): (&str, &str),
+    cluster: &str,
+    owner_uid: &str,
     wanted: &[&HashedObject],
     pods: &[KafkaPod],
 ) -> Vec<(&'a ObjectKey, &'a CachedMeta)> {
@@ -113,7 +114,7 @@ mod tests {
             config_maps: vec!["old-but-mounted".into()],
             ..KafkaPod::default()
         }];
-        let names: Vec<&str> = leftovers(&children, ("orders", "me"), &wanted, &pods)
+        let names: Vec<&str> = leftovers(&children, "orders", "me", &wanted, &pods)
             .iter()
             .map(|(child, _)| child.name.as_str())
             .collect();

@@ -1,9 +1,9 @@
-//! One pass over a `ProductionKafka`: observe, validate, render, decide, apply, say. It never waits: what isn't there yet
-//! is a status and a time to look again.
+//! One reconciliation of a `ProductionKafka`: validate, render, apply, then the steps with Kafka. It never sleeps. If it has
+//! to wait, it writes why to the status and returns when to run again.
 
 use super::accepted_spec::AcceptedSpec;
 use super::cache::ClusterCache;
-use super::certificates::{self, CertificateCache};
+use super::certificates::{self, CertificateCache, Subjects};
 use super::effective_spec::{EffectiveSpec, SpecReview};
 use super::execute::quorum_bootstrap;
 use super::pod_templates::Templates;
@@ -30,13 +30,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Checks a refused resource again this often: what it lacks may have been created.
+/// Interval between checks of a rejected resource. A missing Secret or storage class may have been created.
 const STALLED: Duration = Duration::from_secs(30);
 
-/// A resource that's held, or should be and isn't, is looked at this often.
-const HELD: Duration = Duration::from_secs(5);
+/// Interval between checks while the finalizer blocks a deletion or can't be updated.
+const FINALIZER_CHECK: Duration = Duration::from_secs(5);
 
-/// Runs one pass and writes the status it leads to. `memory` is what the last one has left.
+/// Runs one reconciliation and writes the status.
 pub async fn reconcile(
     context: &Context,
     resource: &ProductionKafka,
@@ -63,15 +63,15 @@ pub async fn reconcile(
         };
     }
     let is_outgrown = context.stores.clusters.is_too_large(&key.namespace, &key.name);
-    memory.outgrown = is_outgrown.then(Problem::outgrown);
+    memory.status.outgrown = is_outgrown.then(Problem::outgrown);
     if !ensure_protection(context, resource, memory).await? {
         return Ok(Requeue {
             outcome: Outcome::Completed,
             again: CALM,
         });
     }
-    memory.leaving = context.objects.leaving_claims(&key);
-    let result = Box::pin(reconcile_objects(context, (resource, users), &key, memory)).await;
+    memory.observed.deleted_pvcs = context.objects.leaving_claims(&key);
+    let result = Box::pin(reconcile_objects(context, resource, users, &key, memory)).await;
     let has_keys_left = std::mem::take(&mut memory.certificates.is_unfinished);
     let result = result.map(|ended| Requeue {
         again: if has_keys_left {
@@ -82,7 +82,7 @@ pub async fn reconcile(
         ..ended
     });
     if let Err(error) = &result {
-        memory.problem = Some(Problem::of(error));
+        memory.status.problem = Some(Problem::of(error));
         let status = notices::last_status(memory, resource).cloned().unwrap_or_default();
         let status = notices::with_notices(status, resource, memory, context.now());
         let written = notices::write(context, resource, memory, status).await;
@@ -93,7 +93,7 @@ pub async fn reconcile(
     result
 }
 
-/// Whether the cluster is looked after; that its finalizer can't be set keeps nobody from that.
+/// Updates the finalizer, and returns whether the cluster is still managed. A failure doesn't stop the reconciliation.
 async fn ensure_protection(
     context: &Context,
     resource: &ProductionKafka,
@@ -101,23 +101,23 @@ async fn ensure_protection(
 ) -> Result<bool, ReconcileError> {
     match deletion_protection::reconcile_finalizer(context, resource).await {
         Ok(served) => {
-            memory.not_held = false;
+            memory.status.finalizer_failed = false;
             Ok(served)
         }
         Err(ReconcileError::NotLeading) => Err(ReconcileError::NotLeading),
         Err(problem) if deletion_protection::is_managed(resource) => {
             tracing::warn!(error = %problem.chain(), "can't update the finalizer for deletion protection");
-            memory.not_held = true;
+            memory.status.finalizer_failed = true;
             Ok(true)
         }
         Err(problem) => Err(problem),
     }
 }
 
-/// Nobody tells of a finalizer that can be set by now, nor of the end of the namespace of a resource that's held in it.
+/// No event reports that the finalizer can be updated now, or that the namespace is being deleted, so check sooner.
 fn again(calm: Duration, resource: &ProductionKafka, memory: &ClusterCache) -> Duration {
-    if memory.not_held || deletion_protection::is_deletion_blocked(resource) {
-        calm.min(HELD)
+    if memory.status.finalizer_failed || deletion_protection::is_deletion_blocked(resource) {
+        calm.min(FINALIZER_CHECK)
     } else {
         calm
     }
@@ -126,11 +126,12 @@ fn again(calm: Duration, resource: &ProductionKafka, memory: &ClusterCache) -> D
 /// The steps up to the Kubernetes objects, then those with Kafka.
 async fn reconcile_objects(
     context: &Context,
-    (resource, users): (&ProductionKafka, &UsersReport),
+    resource: &ProductionKafka,
+    users: &UsersReport,
     key: &ClusterKey,
     memory: &mut ClusterCache,
 ) -> Result<Requeue, ReconcileError> {
-    memory.problem = None;
+    memory.status.problem = None;
     let effective = Box::pin(effective_spec(context, resource, key, memory)).await?;
     let Some(EffectiveSpec { cluster, zones }) = effective else {
         write_last_status(context, resource, memory).await?;
@@ -141,19 +142,24 @@ async fn reconcile_objects(
     };
     let mut problems = Problems::default();
     let claims = memory.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
-    let identity = state::ensure(context, &cluster, (&zones, claims), &mut memory.state).await;
+    let identity = state::ensure(context, &cluster, &zones, claims, &mut memory.state).await;
     let before = memory.state.state().cloned();
     let identity = problems.or_before(identity, before)?;
     let pods = context.stores.pods_of(key);
-    let stage = hibernation::stage_of(&cluster, &identity, &pods, &memory.leaving, context.now());
+    let stage = hibernation::stage_of(&cluster, &identity, &pods, &memory.observed.deleted_pvcs, context.now());
     let cluster = hibernation::rendered_as(cluster, &stage);
-    memory.awake = stage.blocked();
-    let found = listeners::ensure(context, &cluster, &identity, (&pods, &mut memory.listeners)).await;
+    memory.status.hibernation_blocked = stage.blocked();
+    let found = listeners::ensure(context, &cluster, &identity, &pods, &mut memory.listeners).await;
     let before = memory.rendered.is_some().then(|| memory.listeners.assigned.clone());
     let found = problems.or_before(found, before)?;
     memory.listeners.assigned.clone_from(&found);
     let known = &mut memory.certificates;
-    let trust = certificates::ensure(context, resource, (&cluster, &identity, &found), known).await;
+    let subjects = Subjects {
+        cluster: &cluster,
+        identity: &identity,
+        found: &found,
+    };
+    let trust = certificates::ensure(context, resource, subjects, known).await;
     if let Ok(trust) = &trust {
         known.written = Some(Arc::clone(trust));
     }
@@ -185,7 +191,7 @@ async fn reconcile_objects(
     let mut unborn = not_created(&templates, &found);
     unborn.extend(hibernation::held_back(&cluster, &identity, &stage));
     let accepted = memory.spec.accepted.as_ref();
-    children(&templates, (&rendered, &unborn), accepted, &mut problems).await?;
+    apply_objects(&templates, &rendered, &unborn, accepted, &mut problems).await?;
     memory.cluster = Some(cluster.clone());
     let upkeep = KafkaReconcile {
         context,
@@ -200,7 +206,7 @@ async fn reconcile_objects(
         unborn: &unborn,
     };
     if stage.is_resting() {
-        return upkeep.rest(&stage, &identity, (problems, memory)).await;
+        return upkeep.rest(&stage, &identity, problems, memory).await;
     }
     Box::pin(upkeep.reconcile(identity, problems, memory)).await
 }
@@ -219,7 +225,7 @@ async fn create_certificates(
     if let Err(error) = apply::all(context, &resource.namespace().unwrap_or_default(), &network).await {
         tracing::warn!(error = %error.chain(), "can't repair a Service or NetworkPolicy; continuing with the certificates");
     }
-    memory.problem = Some(Problem {
+    memory.status.problem = Some(Problem {
         reason: status::CREATING_CERTIFICATES,
         text: format!("{missing} certificates are missing; the operator is creating them"),
     });
@@ -240,7 +246,7 @@ async fn effective_spec(
         context,
         resource,
         key,
-        kafka: memory.kafka.as_deref(),
+        kafka: memory.observed.kafka.as_deref(),
         listeners: &memory.listeners.assigned,
     };
     review.effective_spec(&mut memory.spec, &mut memory.state).await
@@ -277,10 +283,11 @@ fn not_created(templates: &Templates<'_>, found: &ObservedListeners) -> BTreeMap
         .collect()
 }
 
-/// Applies all children, what pods mount and what protects them before the pods; prunes what's left over once all are there.
-async fn children(
+/// Applies all objects, the StatefulSets last. If that succeeds, deletes the objects that are no longer needed.
+async fn apply_objects(
     templates: &Templates<'_>,
-    (rendered, unborn): (&RenderedCluster, &BTreeMap<String, String>),
+    rendered: &RenderedCluster,
+    unborn: &BTreeMap<String, String>,
     accepted: Option<&AcceptedSpec>,
     problems: &mut Problems,
 ) -> Result<(), ReconcileError> {
@@ -294,7 +301,7 @@ async fn children(
         return Ok(());
     }
     let accepted = accepted.map(AcceptedSpec::child);
-    // What they say is decided once Kafka was asked; that they are wanted is known now.
+    // Only the names of the budgets matter here. Their content is decided once Kafka was observed.
     let spare = DisruptionsAllowed {
         brokers: true,
         controllers: true,

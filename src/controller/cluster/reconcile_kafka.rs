@@ -3,7 +3,7 @@
 use super::cache::ClusterCache;
 use super::certificates::bundle::ClusterCertificates;
 use super::certificates::{RotationRequests, reload};
-use super::execute::action::{Action, Progress, Subject};
+use super::execute::action::{Action, Basis, Progress, Subject};
 use super::execute::rolling_update::{PlannedRestart, RollingUpdate};
 use super::notices::{last_status, with_notices};
 use super::problems::{Problem, Problems};
@@ -14,7 +14,7 @@ use super::users_report::UsersReport;
 use crate::api::{ProductionKafka, ProductionKafkaStatus, conditions};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
 use crate::controller::requeue::{Requeue, retry};
 use crate::k8s::apply::{self, HashedObject};
 use crate::model::{Cluster, ClusterState};
@@ -56,7 +56,14 @@ impl KafkaReconcile<'_> {
         mut problems: Problems,
         memory: &mut ClusterCache,
     ) -> Result<Requeue, ReconcileError> {
-        let snapshot = self.observe(&state, memory).await;
+        let snapshot = self
+            .observe(
+                &state,
+                &memory.listeners.assigned,
+                &mut memory.certificates.served,
+                &mut memory.observed,
+            )
+            .await;
         let mut progress = self.act(state, &snapshot, &mut problems, memory).await?;
         let restart = problems.or(self.plan_restart(&progress.state, &snapshot, memory).await, None)?;
         let mut status = self.build_status(&progress.state, &snapshot, restart.as_ref(), memory);
@@ -68,8 +75,8 @@ impl KafkaReconcile<'_> {
             status.rollout = last_status(memory, self.resource).and_then(|last| last.rollout.clone());
         }
         problems.or(self.apply_budgets(&status).await, ())?;
-        memory.problem = problems.first().map(Problem::of);
-        if let Some(problem) = &memory.problem {
+        memory.status.problem = problems.first().map(Problem::of);
+        if let Some(problem) = &memory.status.problem {
             let names = &self.cluster.names;
             tracing::warn!(namespace = %names.namespace, name = %names.cluster, problem = problem.text, "one step failed; continuing with the others");
         }
@@ -77,7 +84,15 @@ impl KafkaReconcile<'_> {
         let is_calm = ready && conditions::is_true(&status.conditions, "FullyReplicated");
         let status = with_notices(status, self.resource, memory, self.context.now());
         let again = self
-            .conclude(action, (&progress.state, &snapshot), status, memory)
+            .conclude(
+                action,
+                Basis {
+                    state: &progress.state,
+                    snapshot: &snapshot,
+                },
+                status,
+                memory,
+            )
             .await?;
         let waits = [
             Some(again.unwrap_or(if is_calm { CALM } else { SOON })),
@@ -134,7 +149,7 @@ impl KafkaReconcile<'_> {
         action: Option<&Action>,
         memory: &ClusterCache,
     ) {
-        if let (Some(Action::ChangeVoters(_) | Action::DeletePods(_)), Some(next)) = (action, &memory.voting) {
+        if let (Some(Action::ChangeVoters(_) | Action::DeletePods(_)), Some(next)) = (action, &memory.quorum.next) {
             status.next_action = Some(next.clone());
         }
         if let Some(trouble) = &self.users.trouble {
@@ -143,8 +158,16 @@ impl KafkaReconcile<'_> {
         }
         let missing = memory.listeners.assigned.missing(self.cluster, state);
         let waits = missing.into_values().next();
-        if let Some(why) = memory.homeless.clone().or(waits) {
+        if let Some(why) = memory.scaling.adoption_blocked.clone().or(waits) {
             status.next_action = Some(format!("wait: {why}"));
+        }
+    }
+
+    pub(super) fn nodes<'s>(&'s self, state: &'s ClusterState) -> ClusterNodes<'s> {
+        ClusterNodes {
+            cluster: self.cluster,
+            state,
+            pods: self.pods,
         }
     }
 
@@ -204,7 +227,7 @@ impl KafkaReconcile<'_> {
             unreachable: &unreachable,
             at_rest: memory.spec.at_rest.as_deref(),
             rollout: planned,
-            unreadable: unreadable.as_deref().or(memory.recovery_refused.as_deref()),
+            unreadable: unreadable.as_deref().or(memory.quorum.recovery_refused.as_deref()),
             cluster: self.cluster,
             identity,
             assigned: &memory.listeners.assigned,
@@ -215,21 +238,21 @@ impl KafkaReconcile<'_> {
             survivors: &look.survivors.found,
             revisions: self.revisions,
             running: &self.trust.running,
-            certificates_until: memory.certificates_until,
+            certificates_until: memory.observed.certificates_until,
             protected: self.resource.spec.maintenance.deletion_protection,
-            held: !memory.not_held,
-            leaving: &memory.leaving,
+            held: !memory.status.finalizer_failed,
+            leaving: &memory.observed.deleted_pvcs,
             weak: self.weak,
             unborn: self.unborn,
-            fill: &memory.fill,
+            fill: &memory.observed.disk_usage,
             certificates: &certificates,
             ungiven: &self.trust.ungiven,
-            upgrade: memory.upgrade.as_ref(),
-            rebalance: memory.rebalance.as_ref(),
-            disks: memory.disks.as_deref(),
-            voting: memory.voting.as_deref(),
-            awake: memory.awake.as_deref(),
-            settings: memory.settings.as_ref(),
+            upgrade: memory.feature_levels.status.as_ref(),
+            rebalance: memory.scaling.rebalance.as_ref(),
+            disks: memory.volumes.as_deref(),
+            voting: memory.quorum.next.as_deref(),
+            awake: memory.status.hibernation_blocked.as_deref(),
+            settings: memory.broker_config.as_ref(),
             log_levels: memory.log_levels.as_ref(),
             now: self.context.now(),
         };
@@ -240,7 +263,7 @@ impl KafkaReconcile<'_> {
 /// The result of a reconciliation. Errors that repeat are retried more and more rarely.
 pub(crate) fn ended(problems: &Problems, is_ready: bool, again: Duration, memory: &mut ClusterCache) -> Requeue {
     let Some(problem) = problems.first() else {
-        memory.failures = 0;
+        memory.status.failures = 0;
         let outcome = if memory.spec.refused.is_some() {
             Outcome::Rejected
         } else if is_ready {
@@ -250,8 +273,8 @@ pub(crate) fn ended(problems: &Problems, is_ready: bool, again: Duration, memory
         };
         return Requeue { outcome, again };
     };
-    let again = again.min(retry(problem.first_retry(), memory.failures));
-    memory.failures = memory.failures.saturating_add(1);
+    let again = again.min(retry(problem.first_retry(), memory.status.failures));
+    memory.status.failures = memory.status.failures.saturating_add(1);
     Requeue {
         outcome: Outcome::Failed,
         again,

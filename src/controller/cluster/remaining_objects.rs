@@ -70,13 +70,24 @@ async fn read(
     context: &Context,
     names: &ClusterNames,
 ) -> Result<(Vec<StatefulSet>, Vec<PersistentVolumeClaim>), ReconcileError> {
-    let place = (names.namespace.as_str(), "");
     let parameters = ListParams::default().labels(&format!("{CLUSTER_LABEL}={}", names.cluster));
     let sets: Api<StatefulSet> = Api::namespaced(context.client.clone(), &names.namespace);
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(context.client.clone(), &names.namespace);
     let (sets, claims) = futures::future::try_join(
-        bounded("list", "StatefulSet", place, sets.list(&parameters)),
-        bounded("list", "PersistentVolumeClaim", place, claims.list(&parameters)),
+        bounded(
+            "list",
+            "StatefulSet",
+            names.namespace.as_str(),
+            "",
+            sets.list(&parameters),
+        ),
+        bounded(
+            "list",
+            "PersistentVolumeClaim",
+            names.namespace.as_str(),
+            "",
+            claims.list(&parameters),
+        ),
     )
     .await?;
     Ok((sets.items, claims.items))

@@ -96,7 +96,8 @@ fn unreadable(error: &str) -> String {
 pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
-    (zones, claims): (&Zones, Option<&[Claim]>),
+    zones: &Zones,
+    claims: Option<&[Claim]>,
     cache: &mut StateCache,
 ) -> Result<ClusterState, ReconcileError> {
     let old = load(context, &cluster.names, cache).await?;

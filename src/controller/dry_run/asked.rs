@@ -7,6 +7,7 @@ use crate::api::{ProductionKafka, ProductionKafkaStatus};
 use crate::controller::cluster::execute::broker_config::{BrokerConfigPlan, ConfigEdit, serving_brokers};
 use crate::controller::cluster::snapshot::kafka::{KafkaAccess, KafkaSnapshot};
 use crate::controller::cluster::snapshot::partitions;
+use crate::controller::kafka_pods::ClusterNodes;
 use crate::planner::rolling_update::KafkaView;
 use jiff::Timestamp;
 use std::time::Duration;
@@ -44,8 +45,12 @@ async fn answers(draft: &Draft<'_>) -> Result<Asked, String> {
     let stored = draft.certificates.as_ref();
     let stored = stored.ok_or("the Secrets with the certificates can't be read")?;
     let trust = stored.trust.as_ref().ok_or("there are no certificates yet")?;
-    let (connector, cluster) = (draft.context.connector.as_ref(), (draft.cluster, &draft.identity));
-    let access = KafkaAccess::open(connector, cluster, trust, &draft.pods, &mut None);
+    let nodes = ClusterNodes {
+        cluster: draft.cluster,
+        state: &draft.identity,
+        pods: &draft.pods,
+    };
+    let access = KafkaAccess::open(draft.context.connector.as_ref(), nodes, trust, &mut None);
     let access = access.ok_or("no pod has an address, or the operator's certificate can't be used")?;
     let first = tokio::time::timeout(REACHED, access.admin.describe_quorum(access.target())).await;
     let late = |bound: Duration| format!("no answer within {} s", bound.as_secs());

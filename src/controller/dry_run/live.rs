@@ -29,7 +29,7 @@ pub async fn as_applied(
 ) -> Result<(ProductionKafka, Option<ProductionKafka>), ReconcileError> {
     let (namespace, name) = (given.namespace().unwrap_or_default(), given.name_any());
     let api: Api<ProductionKafka> = Api::namespaced(context.client.clone(), &namespace);
-    let live = bounded("get", "ProductionKafka", (&namespace, &name), api.get_opt(&name)).await?;
+    let live = bounded("get", "ProductionKafka", &namespace, &name, api.get_opt(&name)).await?;
     let mut resource = given.clone();
     let Some(live) = live else {
         resource.metadata.uid = None;
@@ -59,13 +59,14 @@ pub async fn fill(context: &Context, key: &ClusterKey) -> Result<(), ReconcileEr
     children::<StatefulSet>(context, key, ObjectKind::StatefulSet).await?;
     children::<Job>(context, key, ObjectKind::Job).await?;
     let pods: Api<Pod> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded("list", "Pod", (&key.namespace, ""), pods.list(&ours(key))).await?;
+    let listed = bounded("list", "Pod", &key.namespace, "", pods.list(&ours(key))).await?;
     feed(listed.items, |event| drop(context.stores.pod_event(&None, event)));
     let users: Api<DeserializeGuard<KafkaUser>> = Api::namespaced(context.client.clone(), &key.namespace);
     let listed = bounded(
         "list",
         "KafkaUser",
-        (&key.namespace, ""),
+        &key.namespace,
+        "",
         users.list(&ListParams::default()),
     )
     .await;
@@ -83,7 +84,7 @@ where
 {
     let api: Api<K> = Api::namespaced(context.client.clone(), &key.namespace);
     let ours = ours(key);
-    let listed = bounded("list", kind.as_str(), (&key.namespace, ""), api.list_metadata(&ours)).await?;
+    let listed = bounded("list", kind.as_str(), &key.namespace, "", api.list_metadata(&ours)).await?;
     feed(listed.items, |event| {
         drop(context.objects.event(kind, &None, event));
     });
@@ -107,7 +108,7 @@ fn feed<O>(objects: Vec<O>, take: impl Fn(Event<O>)) {
 /// The operator's image according to the cluster's StatefulSets. If there are none, the default image of this binary.
 pub async fn operator_image(context: &Context, key: &ClusterKey) -> Result<String, ReconcileError> {
     let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded("list", "StatefulSet", (&key.namespace, ""), api.list(&ours(key))).await?;
+    let listed = bounded("list", "StatefulSet", &key.namespace, "", api.list(&ours(key))).await?;
     let image = |set: &StatefulSet| {
         let pod = set.spec.as_ref()?.template.spec.as_ref()?;
         let mut containers = pod.init_containers.iter().flatten();
@@ -120,6 +121,6 @@ pub async fn operator_image(context: &Context, key: &ClusterKey) -> Result<Strin
 /// The operator's namespace according to the cluster's network policies; `None` if there are none.
 pub async fn operator_namespace(context: &Context, key: &ClusterKey) -> Result<Option<String>, ReconcileError> {
     let api: Api<NetworkPolicy> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded("list", "NetworkPolicy", (&key.namespace, ""), api.list(&ours(key))).await?;
+    let listed = bounded("list", "NetworkPolicy", &key.namespace, "", api.list(&ours(key))).await?;
     Ok(listed.items.iter().find_map(render::operator_namespace))
 }

@@ -72,7 +72,7 @@ pub async fn draft(
     plan.notes.extend(validate::empty_zones(&resource.spec, &facts));
     let before = before.and_then(|before| validate(&before, &facts).ok());
     plan.capacity = capacity::change(before.as_ref(), &cluster);
-    let draft = Box::pin(Draft::new(context, &resource, (&cluster, &facts), operator_image)).await?;
+    let draft = Box::pin(Draft::new(context, &resource, &cluster, &facts, operator_image)).await?;
     draft.fill(&mut plan).await?;
     Ok(plan)
 }
@@ -88,7 +88,8 @@ impl<'a> Draft<'a> {
     async fn new(
         context: &'a Context,
         resource: &'a ProductionKafka,
-        (cluster, facts): (&'a Cluster, &'a ValidationFacts),
+        cluster: &'a Cluster,
+        facts: &'a ValidationFacts,
         operator_image: Option<&str>,
     ) -> Result<Self, ReconcileError> {
         let key = names::cluster_key(&cluster.names);
@@ -97,7 +98,7 @@ impl<'a> Draft<'a> {
         let identity = state::wanted(context, cluster, &zones, facts.identity.clone())?;
         let (identity, withheld) = quorum_bootstrap::look(context, cluster, &identity, &pods).await?;
         let found = listeners::look(context, cluster, &identity, &pods).await?;
-        let certificates = allowed(certificates::read(context, resource, cluster, (&identity, &found)).await)?;
+        let certificates = allowed(certificates::read(context, resource, cluster, &identity, &found).await)?;
         let of_pods = || NodeCertificates {
             serials: pods
                 .iter()

@@ -60,7 +60,7 @@ impl Draft<'_> {
             ));
         }
         self.access_rights(plan);
-        self.leftovers(rendered, (accepted.child(), &budgets), plan);
+        self.leftovers(rendered, accepted.child(), &budgets, plan);
         self.of_nodes_that_leave(rendered, plan);
         if deletion_protection::step(self.resource, false) != deletion_protection::Step::Nothing {
             plan.objects.push(ObjectChange {
@@ -171,7 +171,8 @@ impl Draft<'_> {
     fn leftovers(
         &self,
         rendered: &RenderedCluster,
-        (accepted, budgets): (&HashedObject, &[HashedObject]),
+        accepted: &HashedObject,
+        budgets: &[HashedObject],
         plan: &mut Plan,
     ) {
         let key = cluster_key(&self.cluster.names);
@@ -183,7 +184,7 @@ impl Draft<'_> {
         };
         let stays: Vec<KafkaPod> = self.pods.iter().filter(|pod| !goes(pod)).cloned().collect();
         let children = self.context.objects.children_of(&key);
-        for (child, _) in prune::leftovers(&children, (&key.name, &self.cluster.uid), &wanted, &stays) {
+        for (child, _) in prune::leftovers(&children, &key.name, &self.cluster.uid, &wanted, &stays) {
             plan.objects.push(change(Action::Delete, child, Vec::new()));
         }
     }

@@ -42,7 +42,8 @@ impl<'a> Rolling<'a> {
             context,
             draft.cluster,
             &draft.identity,
-            (&draft.pods, &StartupDelays::new()),
+            &draft.pods,
+            &StartupDelays::new(),
         )
         .await;
         let roll = RollingUpdate {

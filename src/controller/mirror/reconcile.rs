@@ -57,13 +57,14 @@ pub async fn reconcile(
             .set_mirror(&status::labels(key, name), &MirrorGauges::default());
     }
     cache.mirrors.retain(|name, _| !is_gone(name));
-    Some(run(context, key, (cluster, &mirrors), cache).await)
+    Some(run(context, key, cluster, &mirrors, cache).await)
 }
 
 async fn run(
     context: &Context,
     key: &ClusterKey,
-    (cluster, mirrors): (Option<&ClusterHandle>, &[Arc<KafkaMirror>]),
+    cluster: Option<&ClusterHandle>,
+    mirrors: &[Arc<KafkaMirror>],
     cache: &mut MirrorsCache,
 ) -> Result<Requeue, ReconcileError> {
     let mut requeue = Requeue {
@@ -82,7 +83,7 @@ async fn run(
                 let is_there = context.stores.clusters.get(&key.namespace, &key.name).is_some();
                 Ok(Seen::waiting(resource::without_cluster(key, is_there)))
             }
-            Some(handle) => one(context, handle, (mirror, &owners), cached).await,
+            Some(handle) => one(context, handle, mirror, &owners, cached).await,
         };
         let seen = seen.unwrap_or_else(|error| Seen::waiting(ReadyState::waiting("Failed", &error.chain())));
         if seen.is_changing(mirror) {
@@ -158,7 +159,8 @@ fn rejection(mirror: &KafkaMirror, owners: &Owners) -> Option<ReadyState> {
 async fn one(
     context: &Context,
     handle: &ClusterHandle,
-    (mirror, owners): (&KafkaMirror, &Owners),
+    mirror: &KafkaMirror,
+    owners: &Owners,
     cached: &mut MirrorCache,
 ) -> Result<Seen, ReconcileError> {
     if let Some(refusal) = rejection(mirror, owners) {

@@ -183,7 +183,7 @@ fn status(mirror: &KafkaMirror, old: &KafkaMirrorStatus, seen: &Seen, now: Times
             .map(|report| report.source_id.clone())
             .filter(|id| !id.is_empty()),
         epoch: report.map(|report| report.mark.epoch),
-        conditions: conditions(mirror, old, (seen, &problems, until), now),
+        conditions: conditions(mirror, old, seen, &problems, now),
         problems,
         next_action: Some(seen.state.message().to_owned()),
     }
@@ -192,7 +192,8 @@ fn status(mirror: &KafkaMirror, old: &KafkaMirrorStatus, seen: &Seen, now: Times
 fn conditions(
     mirror: &KafkaMirror,
     old: &KafkaMirrorStatus,
-    (seen, problems, until): (&Seen, &[String], Option<Timestamp>),
+    seen: &Seen,
+    problems: &[String],
     now: Timestamp,
 ) -> Vec<crate::api::Condition> {
     let generation = mirror.metadata.generation;
@@ -207,6 +208,7 @@ fn conditions(
     let mut more = Vec::new();
     if mirror.spec.role == MirrorRole::Standby && seen.report.is_some() {
         let tolerated = quantities::duration(&mirror.spec.tolerated_delay).unwrap_or(Duration::from_secs(30));
+        let until = seen.report.as_ref().and_then(|report| report.complete_until);
         let delay = until.map(|until| now.duration_since(until));
         let tolerated = SignedDuration::try_from(tolerated).unwrap_or(SignedDuration::MAX);
         let is_near = delay.is_some_and(|delay| delay <= tolerated);

@@ -136,7 +136,7 @@ pub fn next_step(
             "Kafka doesn't describe the topic yet",
         ));
     };
-    if let Some(change) = broker_config::topic_edits(&name, &topic.spec.config, (config, applied)) {
+    if let Some(change) = broker_config::topic_edits(&name, &topic.spec.config, config, applied) {
         return Step::Configure(change);
     }
     if let Some(wanted) = other_factor(topic, found) {

@@ -165,7 +165,7 @@ impl Live {
         };
         let mut page = ListParams::default().limit(PAGE);
         loop {
-            let listed = bounded("list", "KafkaTopic", (&cluster.namespace, ""), api.list(&page)).await?;
+            let listed = bounded("list", "KafkaTopic", &cluster.namespace, "", api.list(&page)).await?;
             listed.items.iter().for_each(|topic| live.note(topic, cluster));
             match listed.metadata.continue_.filter(|next| !next.is_empty()) {
                 Some(next) => page.continue_token = Some(next),

@@ -53,7 +53,7 @@ struct Outcome {
 }
 
 impl Outcome {
-    fn new((name, result): (String, Result<(), BrokerError>), (what, doing): (&'static str, &'static str)) -> Self {
+    fn new(name: String, result: Result<(), BrokerError>, what: &'static str, doing: &'static str) -> Self {
         Self {
             name,
             result,
@@ -84,7 +84,7 @@ impl Steps {
                 // The broker that reports partitions may not know a topic yet that the controller has created. Creating
                 // the topic again then fails, because it exists.
                 let result = result.or_else(is_there);
-                let outcome = Outcome::new((name, result), ("create topic", "Creating"));
+                let outcome = Outcome::new(name, result, "create topic", "Creating");
                 outcomes.push(Outcome {
                     edits,
                     is_new,
@@ -94,8 +94,8 @@ impl Steps {
         }
         if !self.partitions.is_empty() {
             let made = admin.create_partitions(self.partitions, false).await;
-            for made in made.map_err(|source| failed("add partitions", source))? {
-                outcomes.push(Outcome::new(made, ("add partitions to", "AddingPartitions")));
+            for (name, result) in made.map_err(|source| failed("add partitions", source))? {
+                outcomes.push(Outcome::new(name, result, "add partitions to", "AddingPartitions"));
             }
         }
         if !self.configure.is_empty() {
@@ -104,7 +104,7 @@ impl Steps {
             for ConfigChange { resource, ops } in self.configure {
                 let result = changed.remove(&resource).unwrap_or(Ok(()));
                 if let ConfigResource::Topic(name) = resource {
-                    let outcome = Outcome::new((name, result), ("configure topic", "Configuring"));
+                    let outcome = Outcome::new(name, result, "configure topic", "Configuring");
                     outcomes.push(Outcome { edits: ops, ..outcome });
                 }
             }
@@ -125,7 +125,7 @@ impl Pass<'_> {
     ) -> Result<Steps, ReconcileError> {
         let mut steps = Steps::default();
         for topic in self.staying.clone() {
-            match self.next(&topic, (handle, owners), learnt) {
+            match self.next(&topic, handle, owners, learnt) {
                 None => continue,
                 // Before the finalizer is in place, nothing is reported except why it can't be written.
                 Some(Step::Say(_) | Step::InPlace(_)) if !self.is_held(&topic) => continue,
@@ -165,7 +165,7 @@ impl Pass<'_> {
     }
 
     /// The next step for a topic; `None` if nothing new is known of it.
-    fn next(&mut self, topic: &KafkaTopic, (handle, owners): (&ClusterHandle, &Owners), learnt: bool) -> Option<Step> {
+    fn next(&mut self, topic: &KafkaTopic, handle: &ClusterHandle, owners: &Owners, learnt: bool) -> Option<Step> {
         let generation = topic.metadata.generation;
         let known = self.known.of(topic);
         if !learnt && known.settled.is_some() && known.settled == generation {

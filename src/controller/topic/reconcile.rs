@@ -6,6 +6,7 @@
 
 use super::cache::TopicsCache;
 use super::decide::{self, FINALIZER, has_finalizer, is_deleted, is_deleted_with_resource, name_of};
+use super::snapshot::Interest;
 use super::{CHUNK, HELD, PENDING, Pass, SOON, status};
 use crate::api::KafkaTopic;
 use crate::controller::cluster::handle::ClusterHandle;
@@ -78,12 +79,15 @@ impl Pass<'_> {
         self.known.nowhere.ended();
         let managed: Vec<String> = self.staying.iter().map(|topic| name_of(topic)).collect();
         let is_deleting = self.leaving.iter().any(|topic| has_finalizer(topic));
-        let pending = (&managed[..], self.known.pending || is_deleting);
+        let interest = Interest {
+            managed: &managed[..],
+            pending: self.known.pending || is_deleting,
+        };
         let facts = Some(handle.kafka.as_ref());
         let learnt = self
             .known
             .look
-            .refresh(handle.admin.as_ref(), facts, pending, self.context.now())
+            .refresh(handle.admin.as_ref(), facts, interest, self.context.now())
             .await?;
         let owners = decide::owners(&self.staying);
         self.known.pending = false;

@@ -13,6 +13,15 @@ use jiff::Timestamp;
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
+/// What a reconciliation needs to know.
+#[derive(Clone, Copy)]
+pub struct Interest<'a> {
+    /// Topics that have a resource.
+    pub managed: &'a [String],
+    /// Whether a change is on its way to the brokers.
+    pub pending: bool,
+}
+
 /// How long an observation is valid if no change is pending.
 const GOOD: Duration = Duration::from_mins(1);
 /// How long it's valid while a change is pending.
@@ -46,7 +55,7 @@ impl Look {
         &mut self,
         admin: &dyn KafkaAdmin,
         known: Option<&KafkaSnapshot>,
-        (managed, pending): (&[String], bool),
+        Interest { managed, pending }: Interest<'_>,
         now: Timestamp,
     ) -> Result<bool, ReconcileError> {
         let mut learnt = false;

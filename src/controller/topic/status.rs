@@ -19,7 +19,7 @@ use std::time::Duration;
 pub fn is_ready(topic: &KafkaTopic) -> bool {
     let generation = topic.metadata.generation;
     let status = topic.status.as_ref();
-    status.is_some_and(|status| resource::is_ready((status.observed_generation, generation), &status.conditions))
+    status.is_some_and(|status| resource::is_ready(status.observed_generation, generation, &status.conditions))
 }
 
 /// A status to write, and its hash.
@@ -59,7 +59,7 @@ impl Pass<'_> {
             };
             self.settle(&topic, &verdict);
             let found = self.known.look.topics.get(&name_of(&topic));
-            let status = status(self.context, &topic, &verdict, (found, &self.known.applied(&topic)));
+            let status = status(self.context, &topic, &verdict, found, &self.known.applied(&topic));
             if topic.status.as_ref() == Some(&status) {
                 self.known.of(&topic).said = None;
                 continue;
@@ -116,7 +116,7 @@ pub async fn write(
     verdict: &ReadyState,
     applied: &Applied,
 ) -> Result<(), ReconcileError> {
-    let wanted = status(context, topic, verdict, (None, applied));
+    let wanted = status(context, topic, verdict, None, applied);
     if topic.status.as_ref() == Some(&wanted) {
         return Ok(());
     }
@@ -127,7 +127,8 @@ fn status(
     context: &Context,
     topic: &KafkaTopic,
     verdict: &ReadyState,
-    (found, applied): (Option<&ExistingTopic>, &Applied),
+    found: Option<&ExistingTopic>,
+    applied: &Applied,
 ) -> KafkaTopicStatus {
     let old = topic.status.clone().unwrap_or_default();
     let conditions = verdict.conditions(&old.conditions, topic.metadata.generation, context.now());

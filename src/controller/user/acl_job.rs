@@ -62,7 +62,7 @@ pub fn ended(job: &Value, now: Timestamp) -> Option<End> {
 async fn pods(context: &Context, namespace: &str, job: &str) -> Result<Vec<Pod>, ReconcileError> {
     let api: Api<Pod> = Api::namespaced(context.client.clone(), namespace);
     let parameters = ListParams::default().labels(&format!("batch.kubernetes.io/job-name={job}"));
-    let list = request::bounded("list", "Pod", (namespace, ""), api.list(&parameters)).await?;
+    let list = request::bounded("list", "Pod", namespace, "", api.list(&parameters)).await?;
     let mut pods = list.items;
     pods.sort_by_key(ResourceExt::creation_timestamp);
     Ok(pods)

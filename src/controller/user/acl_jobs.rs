@@ -104,7 +104,7 @@ async fn has_ended(
                 || format!("{why}; see the Job's log"),
                 |cause| format!("its pod didn't start: {cause}"),
             );
-            blame(context, access, running, (&why, report.as_ref()));
+            blame(context, access, running, &why, report.as_ref());
             access.look = None;
             Ok(true)
         }
@@ -128,7 +128,7 @@ fn brought(access: &mut UsersCache, running: &mut RunningJob) {
 
 /// Notes which principals didn't get their ACLs, and why. If the Job's report names the principals that failed, the
 /// others aren't included.
-fn blame(context: &Context, access: &mut UsersCache, running: &RunningJob, (why, report): (&str, Option<&SyncReport>)) {
+fn blame(context: &Context, access: &mut UsersCache, running: &RunningJob, why: &str, report: Option<&SyncReport>) {
     let own = |principal: &str| report.and_then(|report| report.per_principal.get(principal)?.error.as_deref());
     let anyone = report.is_some_and(|report| report.per_principal.values().any(|one| one.error.is_some()));
     let general = report.and_then(|report| report.error.as_deref());
@@ -148,7 +148,8 @@ pub async fn run_acl_jobs(
     context: &Context,
     handle: &ClusterHandle,
     access: &mut UsersCache,
-    (wanted, bindings): (&[&PrincipalAcls], impl Fn(&PrincipalAcls) -> BTreeSet<AclBinding>),
+    wanted: &[&PrincipalAcls],
+    bindings: impl Fn(&PrincipalAcls) -> BTreeSet<AclBinding>,
 ) -> Result<Option<Duration>, ReconcileError> {
     if access.jobs.len() >= AT_ONCE {
         return Ok(Some(RUNNING));
@@ -309,6 +310,6 @@ async fn documents(
     );
     let api = request::api(context, kind, &key.namespace);
     let parameters = ListParams::default().labels(&selector);
-    let list = request::bounded("list", kind.as_str(), (&key.namespace, ""), api.list(&parameters)).await?;
+    let list = request::bounded("list", kind.as_str(), &key.namespace, "", api.list(&parameters)).await?;
     Ok(list.items)
 }

@@ -26,6 +26,13 @@ use kube::ResourceExt;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+/// A user's resource, and the cluster that it belongs to.
+#[derive(Clone, Copy)]
+pub struct ClusterUser<'a> {
+    pub handle: &'a ClusterHandle,
+    pub user: &'a KafkaUser,
+}
+
 /// Key of the Secret: the state of the rotation.
 const ROTATION: &str = "rotation.json";
 const CERTIFICATE: &str = "user.crt";
@@ -87,9 +94,10 @@ impl Seen {
 /// error is the state of a user that can't go on: it isn't a failure.
 pub async fn decide(
     context: &Context,
-    handle: &ClusterHandle,
-    (user, cached): (&KafkaUser, &mut UserCache),
-    (gathered, seen): (Gathered, &Seen),
+    ClusterUser { handle, user }: ClusterUser<'_>,
+    cached: &mut UserCache,
+    gathered: Gathered,
+    seen: &Seen,
 ) -> Result<Result<Texts, ReadyState>, ReconcileError> {
     let wanted = match user.spec.authentication.kind {
         UserAuthenticationType::External => return Ok(Ok(None)),
@@ -124,19 +132,20 @@ pub async fn decide(
         ClientAuth::Mtls => {
             certificate(
                 context,
-                handle,
-                (user, cached.former),
-                (gathered.own, seen.in_place_since),
+                ClusterUser { handle, user },
+                cached.former,
+                gathered.own,
+                seen.in_place_since,
             )
             .await?
         }
-        _ => Some(with_password(context, user, (gathered.own, source), seen)?),
+        _ => Some(with_password(context, user, gathered.own, source, seen)?),
     };
     let (Some(own), Some(authority)) = (own, handle.authorities(listener)) else {
         let verdict = ReadyState::waiting("AuthorityLost", &handle.trust.losses().join("; "));
         return Ok(Err(verdict));
     };
-    let texts = texts(handle, user, &own, (listener, &authority));
+    let texts = texts(handle, user, &own, listener, &authority);
     cached.own = Some(own);
     Ok(Ok(Some(texts)))
 }
@@ -162,7 +171,8 @@ fn asks_anew(user: &KafkaUser) -> bool {
 pub async fn keep(
     context: &Context,
     handle: &ClusterHandle,
-    (user, cached): (&KafkaUser, &mut UserCache),
+    user: &KafkaUser,
+    cached: &mut UserCache,
     texts: &BTreeMap<String, String>,
 ) -> Result<(), ReconcileError> {
     let (name, uid) = (user.name_any(), user.uid().unwrap_or_default());
@@ -215,7 +225,8 @@ fn facts<'a>(context: &Context, user: &'a KafkaUser, in_place_since: Option<Time
 fn with_password(
     context: &Context,
     user: &KafkaUser,
-    (own, source): (Option<StoredCredentials>, Option<String>),
+    own: Option<StoredCredentials>,
+    source: Option<String>,
     seen: &Seen,
 ) -> Result<StoredCredentials, ReconcileError> {
     let is_generated = source.is_none();
@@ -223,8 +234,11 @@ fn with_password(
         let mut rotation = Rotation::first(request(user), context.now());
         if let Some(before) = seen.foreign(user) {
             let has = |mechanism| before.mechanisms.contains(&mechanism);
-            let by = (has(ScramMechanism::Sha512), has(ScramMechanism::Sha256));
-            rotation = rotation.over(source.is_some(), by);
+            rotation = rotation.over(
+                source.is_some(),
+                has(ScramMechanism::Sha512),
+                has(ScramMechanism::Sha256),
+            );
         }
         rotation.iterations = Some(draw(context, is_generated, &seen.iterations)?);
         let text = source.map_or_else(|| context.random_text(), Ok)?;
@@ -284,9 +298,10 @@ fn draw(context: &Context, is_generated: bool, taken: &[u32]) -> Result<u32, Rec
 /// clients CA can't sign one.
 async fn certificate(
     context: &Context,
-    handle: &ClusterHandle,
-    (user, deleted): (&KafkaUser, Option<u32>),
-    (own, in_place_since): (Option<StoredCredentials>, Option<Timestamp>),
+    ClusterUser { handle, user }: ClusterUser<'_>,
+    deleted: Option<u32>,
+    own: Option<StoredCredentials>,
+    in_place_since: Option<Timestamp>,
 ) -> Result<Option<StoredCredentials>, ReconcileError> {
     let mut rotation = match &own {
         Some(own) => own.rotation.clone(),
@@ -329,7 +344,8 @@ fn texts(
     handle: &ClusterHandle,
     user: &KafkaUser,
     own: &StoredCredentials,
-    (listener, authority): (&ClientListener, &str),
+    listener: &ClientListener,
+    authority: &str,
 ) -> BTreeMap<String, String> {
     let name = name_of(user);
     let text = |key: &str| own.text(key).unwrap_or_default();

@@ -73,7 +73,7 @@ pub fn change(user: &KafkaUser, others: &Others, look: &Look) -> Change {
         let actual = look.quotas.get(&entity);
         change
             .quotas
-            .extend(quotas::change(entity, None, (actual, &others.quotas)));
+            .extend(quotas::change(entity, None, actual, &others.quotas));
         // The operator creates passwords for SCRAM users only. Any other password belongs to somebody else.
         if user.spec.authentication.kind == UserAuthenticationType::ScramSha512 {
             change.scram.deletions.extend(scram::removal(&name, look));
@@ -103,7 +103,8 @@ pub fn is_gone(user: &KafkaUser, access: &UsersCache) -> bool {
 pub async fn remove_finalizers(
     context: &Context,
     access: &mut UsersCache,
-    (leaving, others): (&[Arc<KafkaUser>], &HashSet<String>),
+    leaving: &[Arc<KafkaUser>],
+    others: &HashSet<String>,
 ) -> Result<bool, ReconcileError> {
     let waiting = leaving.iter().filter(|user| has_finalizer(user));
     let (free, kept): (Vec<_>, Vec<_>) = waiting

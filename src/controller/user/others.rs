@@ -37,7 +37,7 @@ impl Others {
     pub async fn recorded_live(context: &Context, user: &KafkaUser) -> Result<Option<Self>, ReconcileError> {
         let (namespace, name) = (user.namespace().unwrap_or_default(), user.name_any());
         let api: Api<KafkaUser> = Api::namespaced(context.client.clone(), &namespace);
-        let live = bounded("get", "KafkaUser", (&namespace, &name), api.get_opt(&name)).await?;
+        let live = bounded("get", "KafkaUser", &namespace, &name, api.get_opt(&name)).await?;
         let live = live.filter(|live| live.uid() == user.uid());
         Ok(live.as_ref().and_then(Self::recorded))
     }

@@ -98,7 +98,7 @@ impl Pass<'_> {
         acl_jobs::follow(self.context, handle, self.access).await?;
         let (newest, endangered) = (self.newest(), self.endangered());
         let admin = handle.admin.as_ref();
-        let is_full = refresh::refresh(admin, self.access, (newest, &endangered), self.context.now()).await?;
+        let is_full = refresh::refresh(admin, self.access, newest, &endangered, self.context.now()).await?;
         if let Some(look) = &self.access.look {
             self.access.report.impostors = Some(validation::impostors(look));
         }
@@ -111,9 +111,9 @@ impl Pass<'_> {
         self.revoke(handle).await?;
         let mut verdicts = self.prepare(handle, &refused, is_full).await?;
         self.rights_of(&refused);
-        self.change_kafka(handle, (&refused, is_full), &mut verdicts).await?;
+        self.change_kafka(handle, &refused, is_full, &mut verdicts).await?;
         self.jobs(handle, &refused, is_full).await?;
-        if !deletion::remove_finalizers(self.context, self.access, (&self.leaving, &self.names())).await? {
+        if !deletion::remove_finalizers(self.context, self.access, &self.leaving, &self.names()).await? {
             self.sooner(SOON);
         }
         Ok((verdicts, is_full))
@@ -242,7 +242,7 @@ impl Pass<'_> {
         };
         let (change, revocations) = self.changes_of_deleted_users(&look);
         let admin = handle.admin.as_ref();
-        revocation::carry_out(admin, revocations, (&mut self.access.known, &mut look)).await;
+        revocation::carry_out(admin, revocations, &mut self.access.known, &mut look).await;
         let scram = scram::carry_out(admin, &self.context.world, change.scram, &mut look).await;
         let limits = quotas::carry_out(admin, change.quotas, &mut look).await;
         // After a failure it's unknown what was written, so Kafka is observed again.
@@ -254,7 +254,8 @@ impl Pass<'_> {
     async fn change_kafka(
         &mut self,
         handle: &ClusterHandle,
-        (refused, is_full): (&HashMap<String, ReadyState>, bool),
+        refused: &HashMap<String, ReadyState>,
+        is_full: bool,
         verdicts: &mut BTreeMap<String, ReadyState>,
     ) -> Result<(), ReconcileError> {
         let Some(mut look) = self.access.look.take() else {
@@ -266,7 +267,7 @@ impl Pass<'_> {
             let actual = look.quotas.get(&entity);
             change
                 .quotas
-                .extend(quota::change(entity.clone(), Some(wanted), (actual, &BTreeSet::new())));
+                .extend(quota::change(entity.clone(), Some(wanted), actual, &BTreeSet::new()));
         }
         let admin = handle.admin.as_ref();
         let scram = scram::carry_out(admin, &self.context.world, change.scram, &mut look).await;
@@ -335,7 +336,7 @@ impl Pass<'_> {
             let more = deletion::change(user, others, look);
             change.scram.deletions.extend(more.scram.deletions);
             change.quotas.extend(more.quotas);
-            revocations.extend(revocation::of(user, others, (&*self.access, look)));
+            revocations.extend(revocation::of(user, others, &*self.access, look));
         }
         (change, revocations)
     }
@@ -363,9 +364,12 @@ impl Pass<'_> {
                 wanted.push(right.clone());
             }
         }
-        let users = (&self.staying[..], &self.leaving[..]);
-        let shall_have_none = (self.prunes(handle), handle.identity.principals);
-        let strays = validation::orphaned_acls(users, (look, &self.access.users), shall_have_none);
+        let users = validation::Users {
+            staying: &self.staying,
+            leaving: &self.leaving,
+            cached: &self.access.users,
+        };
+        let strays = validation::orphaned_acls(users, look, self.prunes(handle), handle.identity.principals);
         let (kept, closed) = (self.kept(), self.access.closed.clone());
         let nothing = BTreeSet::new();
         let strays = strays
@@ -380,7 +384,7 @@ impl Pass<'_> {
             }
             _ => kept.get(&right.principal).cloned().unwrap_or_default(),
         };
-        let again = acl_jobs::run_acl_jobs(self.context, handle, self.access, (&all, bindings)).await?;
+        let again = acl_jobs::run_acl_jobs(self.context, handle, self.access, &all, bindings).await?;
         if let Some(again) = again {
             self.wait(again);
         }
@@ -412,7 +416,7 @@ impl Pass<'_> {
 fn is_ready(user: &KafkaUser) -> bool {
     let generation = user.metadata.generation;
     let status = user.status.as_ref();
-    status.is_some_and(|status| resource::is_ready((status.observed_generation, generation), &status.conditions))
+    status.is_some_and(|status| resource::is_ready(status.observed_generation, generation, &status.conditions))
 }
 
 fn quota_changes(user: &KafkaUser, cached: &UserCache, look: &snapshot::Look) -> Vec<QuotaChange> {
@@ -422,7 +426,7 @@ fn quota_changes(user: &KafkaUser, cached: &UserCache, look: &snapshot::Look) ->
         let actual = look.quotas.get(&entity);
         let none = BTreeSet::new();
         let others = cached.others.as_ref().map_or(&none, |others| &others.quotas);
-        quota::change(entity.clone(), user.spec.quotas.as_ref(), (actual, others))
+        quota::change(entity.clone(), user.spec.quotas.as_ref(), actual, others)
     };
     cached.rights.iter().filter_map(change).collect()
 }

@@ -15,7 +15,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 pub async fn refresh(
     admin: &dyn KafkaAdmin,
     access: &mut UsersCache,
-    (newest, endangered): (Option<jiff::Timestamp>, &BTreeSet<String>),
+    newest: Option<jiff::Timestamp>,
+    endangered: &BTreeSet<String>,
     now: jiff::Timestamp,
 ) -> Result<bool, ReconcileError> {
     let last = access.look.as_ref();

@@ -22,7 +22,7 @@ pub struct Revocation {
 }
 
 /// The ACLs of a user that is being deleted, under each of its names.
-pub fn of(user: &KafkaUser, others: &Others, (access, look): (&UsersCache, &Look)) -> Vec<Revocation> {
+pub fn of(user: &KafkaUser, others: &Others, access: &UsersCache, look: &Look) -> Vec<Revocation> {
     let is_certain = access.is_alone && access.jobs.iter().all(|job| job.rights.is_some());
     let revocation = |name: String| {
         let principal = format!("User:{name}");
@@ -40,11 +40,7 @@ pub fn of(user: &KafkaUser, others: &Others, (access, look): (&UsersCache, &Look
 }
 
 /// Deletes the ACLs, and records that in `known` and `look`.
-pub async fn carry_out(
-    admin: &dyn KafkaAdmin,
-    revocations: Vec<Revocation>,
-    (known, look): (&mut AclState, &mut Look),
-) {
+pub async fn carry_out(admin: &dyn KafkaAdmin, revocations: Vec<Revocation>, known: &mut AclState, look: &mut Look) {
     if revocations.is_empty() {
         return;
     }

@@ -1,7 +1,7 @@
 //! Finds the users whose Secrets have to be checked in this reconciliation, and writes a limited number of Secrets.
 
 use super::cache::{UserCache, changes};
-use super::credentials::{self, Seen, Texts};
+use super::credentials::{self, ClusterUser, Seen, Texts};
 use super::others::Others;
 use super::ownership::Before;
 use super::principals::{has_finalizer, name_of};
@@ -106,7 +106,16 @@ impl Pass<'_> {
                 continue;
             }
             let texts = match gathered {
-                Ok(gathered) => credentials::decide(context, handle, (&user, &mut cached), (gathered, &seen)).await,
+                Ok(gathered) => {
+                    credentials::decide(
+                        context,
+                        ClusterUser { handle, user: &user },
+                        &mut cached,
+                        gathered,
+                        &seen,
+                    )
+                    .await
+                }
                 Err(error) => Err(error),
             };
             decided.push((user, cached, seen.before, texts));
@@ -114,7 +123,7 @@ impl Pass<'_> {
         let writes = decided.into_iter().map(|(user, mut cached, before, texts)| async move {
             let result = match texts {
                 Ok(Ok(texts)) => {
-                    let written = write(context, handle, (&user, &mut cached), (before, texts)).await;
+                    let written = write(context, ClusterUser { handle, user: &user }, &mut cached, before, texts).await;
                     written.map(|()| None)
                 }
                 Ok(Err(verdict)) => Ok(Some(verdict)),
@@ -145,7 +154,7 @@ impl Pass<'_> {
                 unseen = true;
                 continue;
             }
-            if cached.retry.is_some_and(|retry| now < retry) || !self.is_due(handle, (user, cached), is_full) {
+            if cached.retry.is_some_and(|retry| now < retry) || !self.is_due(handle, user, cached, is_full) {
                 continue;
             }
             if due.len() == CHUNK {
@@ -245,7 +254,7 @@ impl Pass<'_> {
         Ok(())
     }
 
-    fn is_due(&self, handle: &ClusterHandle, (user, cached): (&KafkaUser, &UserCache), is_full: bool) -> bool {
+    fn is_due(&self, handle: &ClusterHandle, user: &KafkaUser, cached: &UserCache, is_full: bool) -> bool {
         if cached.mark != Some(mark(user, handle)) {
             return true;
         }
@@ -284,12 +293,13 @@ impl Pass<'_> {
 /// and quotas don't belong to the resource. Only after that anything of the user is changed in Kafka.
 async fn write(
     context: &Context,
-    handle: &ClusterHandle,
-    (user, cached): (&KafkaUser, &mut UserCache),
-    (before, texts): (Option<Before>, Texts),
+    ClusterUser { handle, user }: ClusterUser<'_>,
+    cached: &mut UserCache,
+    before: Option<Before>,
+    texts: Texts,
 ) -> Result<(), ReconcileError> {
     if let Some(texts) = texts {
-        credentials::keep(context, handle, (user, &mut *cached), &texts).await?;
+        credentials::keep(context, handle, user, &mut *cached, &texts).await?;
     }
     let Some(before) = before else { return Ok(()) };
     // What Kafka has may already belong to the resource: the watch may not have delivered the status that says so.

@@ -144,7 +144,7 @@ pub async fn say(
     verdict: &ReadyState,
 ) -> Result<bool, ReconcileError> {
     let old = user.status.clone().unwrap_or_default();
-    let wanted = status(context, user, (cached, &old), verdict);
+    let wanted = status(context, user, cached, &old, verdict);
     let hash = resource_status::hash_of(&wanted);
     if wanted == old || cached.said == Some(hash) {
         cached.said = Some(hash);
@@ -158,7 +158,8 @@ pub async fn say(
 fn status(
     context: &Context,
     user: &KafkaUser,
-    (cached, old): (&UserCache, &KafkaUserStatus),
+    cached: &UserCache,
+    old: &KafkaUserStatus,
     verdict: &ReadyState,
 ) -> KafkaUserStatus {
     let conditions = verdict.conditions(&old.conditions, user.metadata.generation, context.now());

@@ -17,6 +17,14 @@ use kube::ResourceExt;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+/// The users of a cluster.
+#[derive(Clone, Copy)]
+pub struct Users<'a> {
+    pub staying: &'a [Arc<KafkaUser>],
+    pub leaving: &'a [Arc<KafkaUser>],
+    pub cached: &'a HashMap<String, UserCache>,
+}
+
 /// Maximum length of a message about the metadata of a Secret, in bytes.
 const LONGEST: usize = 400;
 /// Part of the subject of every certificate that the operator creates for itself and for nodes.
@@ -73,7 +81,7 @@ pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<St
         let finding = match (blocked_until(user, users), other) {
             (Some(until), _) => Some(Finding::Refused(of_certificate(user, until, handle))),
             (None, Some(other)) => Some(Finding::Refused(taken(user, other))),
-            (None, None) => judge(user, staying, (handle, users)),
+            (None, None) => judge(user, staying, handle, users),
         };
         match finding {
             Some(Finding::Refused(verdict)) => drop(judged.refused.insert(name, verdict)),
@@ -88,7 +96,8 @@ pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<St
 fn judge(
     user: &KafkaUser,
     staying: &[Arc<KafkaUser>],
-    (handle, users): (&ClusterHandle, &HashMap<String, UserCache>),
+    handle: &ClusterHandle,
+    users: &HashMap<String, UserCache>,
 ) -> Option<Finding> {
     let newer = newer(user, staying, users);
     if matches!(newer, Some(Finding::Refused(_))) {
@@ -200,9 +209,14 @@ fn reserved(name: &str, staying: &[Arc<KafkaUser>]) -> Option<String> {
 /// Principals with ACLs that nobody should have: users that are being deleted, replaced certificates, and the name that
 /// ACL Jobs don't use in this cluster. With `prunes`, also all principals without a `KafkaUser`.
 pub fn orphaned_acls(
-    (staying, leaving): (&[Arc<KafkaUser>], &[Arc<KafkaUser>]),
-    (look, users): (&Look, &HashMap<String, UserCache>),
-    (prunes, own): (bool, Principals),
+    Users {
+        staying,
+        leaving,
+        cached: users,
+    }: Users<'_>,
+    look: &Look,
+    prunes: bool,
+    own: Principals,
 ) -> Vec<String> {
     let jobs = own.of(ACL_JOB);
     let held = users

@@ -21,7 +21,7 @@ pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, find
             );
         }
         roles(pool, facts, findings);
-        volumes::check(pool, names, (identity, facts), findings);
+        volumes::check(pool, names, identity, facts, findings);
     }
     static_quorum(pools, identity, findings);
     removed(pools, facts, findings);

@@ -28,7 +28,7 @@ const OF_CLAIMS: [&str; 4] = [
 type Map = BTreeMap<String, String>;
 
 /// Checks the `labels` and `annotations` of the field `path`.
-pub fn check((labels, annotations): (&Map, &Map), path: &str, findings: &mut Findings) {
+pub fn check(labels: &Map, annotations: &Map, path: &str, findings: &mut Findings) {
     for (kind, map) in [("labels", labels), ("annotations", annotations)] {
         for key in map
             .keys()
@@ -53,7 +53,7 @@ pub fn check((labels, annotations): (&Map, &Map), path: &str, findings: &mut Fin
 
 /// Checks the metadata of Services and Secrets.
 pub fn of_object(metadata: &ExtraMetadata, path: &str, findings: &mut Findings) {
-    check((&metadata.labels, &metadata.annotations), path, findings);
+    check(&metadata.labels, &metadata.annotations, path, findings);
 }
 
 /// Checks the metadata of PVCs.

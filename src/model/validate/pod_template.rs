@@ -74,7 +74,7 @@ const LEAST_DOTS: u32 = 4;
 const LEAST_GRACE: i64 = 300;
 
 pub fn check(template: &PodTemplate, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
-    metadata::check((&template.labels, &template.annotations), path, findings);
+    metadata::check(&template.labels, &template.annotations, path, findings);
     metadata::selector(&template.node_selector, &format!("{path}.nodeSelector"), findings);
     for (index, constraint) in template.topology_spread_constraints.iter().enumerate() {
         let before = template.topology_spread_constraints.iter().take(index);

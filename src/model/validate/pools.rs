@@ -129,7 +129,7 @@ fn volumes(pool: &NodePool, path: &str, facts: &ValidationFacts, findings: &mut 
             }
             Some(_) => {}
         }
-        if asks_for_volumes(pool, (index, volume), facts) {
+        if asks_for_volumes(pool, index, volume, facts) {
             storage_class(volume.storage_class_name.as_deref(), &at, facts, findings);
         }
         claims.push(VolumeClaim {
@@ -141,7 +141,7 @@ fn volumes(pool: &NodePool, path: &str, facts: &ValidationFacts, findings: &mut 
 }
 
 /// Whether at least one node of the pool still needs a volume of this class. If not, the class needn't exist any more.
-fn asks_for_volumes(pool: &NodePool, (index, volume): (usize, &Volume), facts: &ValidationFacts) -> bool {
+fn asks_for_volumes(pool: &NodePool, index: usize, volume: &Volume, facts: &ValidationFacts) -> bool {
     let Some(identity) = &facts.identity else { return true };
     let nodes = facts.existing.iter().filter(|node| node.pool == pool.name);
     let has_it = |node: &&ExistingNode| {

@@ -11,7 +11,8 @@ use std::collections::BTreeSet;
 pub fn check(
     pool: &Pool,
     names: &ClusterNames,
-    (identity, facts): (&ClusterState, &ValidationFacts),
+    identity: &ClusterState,
+    facts: &ValidationFacts,
     findings: &mut Findings,
 ) {
     let mut reported = BTreeSet::new();

@@ -94,7 +94,7 @@ fn even_replicas(placement: &mut Placement<'_>, rules: Rules) -> bool {
             wanted: wanted_bytes(placement, giver, taker),
             allowed: 0..u64::MAX,
         };
-        hand_over(placement, candidates, (giver, taker), |replicas, may_go| {
+        hand_over(placement, candidates, giver, taker, |replicas, may_go| {
             let closest = |leads| replicas.closest(leads, &size, may_go);
             closest(false).or_else(|| closest(true))
         })
@@ -129,7 +129,7 @@ fn even_bytes(placement: &mut Placement<'_>, rules: Rules) -> bool {
             wanted: difference / 2,
             allowed: 1..difference,
         };
-        hand_over(placement, candidates, (giver, taker), |replicas, may_go| {
+        hand_over(placement, candidates, giver, taker, |replicas, may_go| {
             let both = [false, true].map(|leads| replicas.closest(leads, &size, may_go));
             both.into_iter().flatten().min()
         })
@@ -145,7 +145,8 @@ fn bounds(placement: &Placement<'_>) -> (u64, u64) {
 fn hand_over(
     placement: &mut Placement<'_>,
     candidates: &mut Candidates,
-    (giver, taker): (i32, i32),
+    giver: i32,
+    taker: i32,
     choose: impl FnOnce(&Replicas, &dyn Fn(usize) -> bool) -> Option<Found>,
 ) -> bool {
     let (Some(replicas), Some(rack)) = (candidates.get_mut(&giver), placement.rack(taker)) else {

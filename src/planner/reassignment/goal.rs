@@ -19,7 +19,8 @@ pub struct RequestedGoal {
 /// Returns what is left to do. Draining comes first, then a requested spread, then topics with another replication
 /// factor. A request counts once, and not before its time.
 pub fn requested_goal(
-    (request, resized): (Option<Timestamp>, bool),
+    request: Option<Timestamp>,
+    resized: bool,
     identity: &ClusterState,
     last: Option<&RebalanceStatus>,
     now: Timestamp,
@@ -86,7 +87,7 @@ mod tests {
     #[test]
     fn a_request_is_carried_out_once_and_not_before_its_time() {
         let open = |request: Option<i64>, last: Option<RebalanceStatus>| {
-            let asked = requested_goal((request.map(at), false), &identity(&[], &[]), last.as_ref(), at(100));
+            let asked = requested_goal(request.map(at), false, &identity(&[], &[]), last.as_ref(), at(100));
             asked.map(|asked| asked.goal)
         };
         let finished = |answered| Some(status(RebalancePhase::Finished, answered));
@@ -99,13 +100,13 @@ mod tests {
         assert_eq!(open(None, finished(None)), None);
         let moving = Some(status(RebalancePhase::Moving, None));
         assert_eq!(open(None, moving), Some(None), "taken back");
-        let resized = requested_goal((None, true), &identity(&[], &[]), None, at(100)).unwrap();
+        let resized = requested_goal(None, true, &identity(&[], &[]), None, at(100)).unwrap();
         assert_eq!(resized.goal, Some(RebalanceGoal::ReplicationFactor));
     }
 
     #[test]
     fn draining_comes_first_and_is_recorded_before_it_begins() {
-        let asked = requested_goal((Some(at(50)), true), &identity(&[102], &[103]), None, at(100)).unwrap();
+        let asked = requested_goal(Some(at(50)), true, &identity(&[102], &[103]), None, at(100)).unwrap();
         assert_eq!((asked.goal, asked.leaving.len()), (Some(RebalanceGoal::Drain), 2));
         let mut last = status(RebalancePhase::Moving, None);
         assert!(!asked.is_begun(None) && !asked.is_begun(Some(&last)));

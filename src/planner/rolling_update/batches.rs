@@ -51,7 +51,7 @@ pub(crate) fn next<'p, 'a>(
             continue;
         }
         match guards::judge(index, due, &alone(first)) {
-            Ok(warnings) => return Ok(grown(index, state, due, (first, warnings))),
+            Ok(warnings) => return Ok(grown(index, state, due, first, warnings)),
             Err(reasons) => against.add(reasons),
         }
     }
@@ -70,7 +70,8 @@ fn grown<'p, 'a>(
     index: &Index<'_>,
     state: &State,
     due: &'p [OutdatedPod<'a>],
-    (first, mut warnings): (&'p OutdatedPod<'a>, Vec<BlockedReason>),
+    first: &'p OutdatedPod<'a>,
+    mut warnings: Vec<BlockedReason>,
 ) -> (Vec<&'p OutdatedPod<'a>>, Vec<BlockedReason>) {
     let mut batch = alone(first);
     let may_join = |due: &OutdatedPod<'_>| {

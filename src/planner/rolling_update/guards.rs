@@ -56,14 +56,14 @@ pub(crate) fn judge(
     match view(world) {
         Err(reason) => against.push(reason),
         Ok(kafka) => {
-            brokers(index, (due, proposal), &mut verdict);
+            brokers(index, due, proposal, &mut verdict);
             for node in proposal
                 .go
                 .iter()
                 .map(|due| due.node)
                 .filter(|node| node.roles.controller)
             {
-                controller(world, kafka, (due, node), &mut verdict);
+                controller(world, kafka, due, node, &mut verdict);
             }
         }
     }
@@ -190,7 +190,7 @@ pub(crate) fn refusal(node: &Node) -> Option<BlockedReason> {
 
 /// Requires that the replicas of all other brokers are in sync, that enough stay in sync without the batch, and that
 /// a new version reaches the controllers first.
-fn brokers(index: &Index<'_>, (due, proposal): (&[OutdatedPod<'_>], &Proposal<'_, '_>), verdict: &mut Verdict) {
+fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '_>, verdict: &mut Verdict) {
     let world = index.world;
     if !proposal.go.iter().any(|due| due.node.roles.broker) {
         return;
@@ -240,7 +240,8 @@ fn spare(world: &PlannerInput<'_>, proposal: &Proposal<'_, '_>) -> Spare {
 fn controller(
     world: &PlannerInput<'_>,
     kafka: &KafkaView,
-    (due, node): (&[OutdatedPod<'_>], &Node),
+    due: &[OutdatedPod<'_>],
+    node: &Node,
     verdict: &mut Verdict,
 ) {
     let id = node.id;

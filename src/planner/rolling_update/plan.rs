@@ -42,11 +42,11 @@ pub fn plan(world: &PlannerInput<'_>) -> (Decision, State) {
 fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Decision {
     let world = index.world;
     if let Some(dead) = repair::repair(index, state, due) {
-        return restart(world, state, &[dead], (true, Vec::new()));
+        return restart(world, state, &[dead], true, Vec::new());
     }
     let ended = batches::ended(index, due);
     if !ended.is_empty() {
-        let decision = restart(world, state, &ended, (true, Vec::new()));
+        let decision = restart(world, state, &ended, true, Vec::new());
         return as_before(decision);
     }
     if let Some(batch) = state.batch.clone() {
@@ -62,7 +62,7 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
         return out_of_hours(index, due);
     }
     match batches::next(index, state, due) {
-        Ok((batch, warnings)) => restart(world, state, &batch, (false, warnings)),
+        Ok((batch, warnings)) => restart(world, state, &batch, false, warnings),
         Err(reasons) => hold(reasons),
     }
 }
@@ -95,7 +95,7 @@ fn under_way(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>], batc
     if !go.is_empty() {
         let proposal = Proposal { go, down: down.clone() };
         match guards::judge(index, due, &proposal) {
-            Ok(warnings) => return restart(world, state, &proposal.go, (false, warnings)),
+            Ok(warnings) => return restart(world, state, &proposal.go, false, warnings),
             Err(against) => reasons.add(against),
         }
         let members: Vec<Member> = batch
@@ -197,7 +197,8 @@ fn restart(
     world: &PlannerInput<'_>,
     state: &mut State,
     go: &[&OutdatedPod<'_>],
-    (repair, warnings): (bool, Vec<BlockedReason>),
+    repair: bool,
+    warnings: Vec<BlockedReason>,
 ) -> Decision {
     let canary = go.iter().any(|due| !state.proven.contains(&due.node.pool));
     let mut batch = state.batch.take().unwrap_or(Batch {

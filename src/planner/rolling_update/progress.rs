@@ -32,8 +32,8 @@ pub(crate) fn carried(index: &Index<'_>) -> State {
     let mut left = Vec::new();
     for member in &batch.members {
         if let Some(node) = world.node(member.node).filter(|node| !node.leaving) {
-            answer(world, &batch, (node, member), &mut state);
-            if settle(index, &batch, (node, member), &mut state) {
+            answer(world, &batch, node, member, &mut state);
+            if settle(index, &batch, node, member, &mut state) {
                 left.push(member.clone());
             }
         }
@@ -43,7 +43,7 @@ pub(crate) fn carried(index: &Index<'_>) -> State {
 }
 
 /// Whether a member still has to be deleted or waited for.
-fn settle(index: &Index<'_>, batch: &Batch, (node, member): (&Node, &Member), state: &mut State) -> bool {
+fn settle(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state: &mut State) -> bool {
     let Some(pod) = &node.pod else {
         return true;
     };
@@ -122,7 +122,7 @@ fn stuck(node: &Node) -> String {
 }
 
 /// Records the restart request as answered by the new pod. Because clocks differ, the pod may look older than the request.
-fn answer(world: &PlannerInput<'_>, batch: &Batch, (node, member): (&Node, &Member), state: &mut State) {
+fn answer(world: &PlannerInput<'_>, batch: &Batch, node: &Node, member: &Member, state: &mut State) {
     let (Some(pod), Some(asked)) = (&node.pod, node.restart_asked) else {
         return;
     };

@@ -135,7 +135,7 @@ impl Simulation {
         let since = self.long_ago();
         for node in self.nodes.iter_mut().filter(|node| ids.contains(&node.id)) {
             let before = node.pod.take();
-            let mut pod = current(node, before.as_ref(), (self.now, since));
+            let mut pod = current(node, before.as_ref(), self.now, since);
             if let Some(before) = before.filter(|_| restart.as_before) {
                 pod.runs.revision = before.runs.revision;
                 pod.runs.image = before.runs.image;
@@ -217,7 +217,7 @@ impl Simulation {
 }
 
 /// A ready pod that runs what the node wants.
-fn current(node: &Node, before: Option<&Pod>, (now, since): (Timestamp, Timestamp)) -> Pod {
+fn current(node: &Node, before: Option<&Pod>, now: Timestamp, since: Timestamp) -> Pod {
     let before = before.map(|pod| pod.uid.as_str()).unwrap_or_default();
     Pod {
         uid: format!("{before}+"),
@@ -233,7 +233,7 @@ fn recover(node: &mut Node, now: Timestamp, since: Timestamp) {
         Some(pod) if !matches!(pod.phase, Phase::Terminating { .. }) => pod.phase = Phase::Ready { since, restarts: 0 },
         before => {
             let before = before.take();
-            node.pod = Some(current(node, before.as_ref(), (now, since)));
+            node.pod = Some(current(node, before.as_ref(), now, since));
         }
     }
 }

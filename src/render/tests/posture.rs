@@ -133,11 +133,12 @@ fn only_identity_cas_and_volumes_survive_the_deletion_of_the_resource() {
     owned.push(cluster_ca_cert_secret(&world.cluster, &texts));
     owned.push(operator_tls_secret(&world.cluster, &texts));
     owned.push(acl_sync_tls_secret(&world.cluster, &texts));
-    owned.push(node_tls_secret(&world.cluster, &node, (&node.names.tls_secret, &texts)));
+    owned.push(node_tls_secret(&world.cluster, &node, &node.names.tls_secret, &texts));
     owned.push(node_tls_secret(
         &world.cluster,
         &node,
-        (&node.names.server_tls_secret, &texts),
+        &node.names.server_tls_secret,
+        &texts,
     ));
     for child in owned {
         let reference = &child.body["metadata"]["ownerReferences"][0];

@@ -15,6 +15,14 @@ use crate::render;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 
+/// The nodes and listeners that need certificates.
+#[derive(Clone, Copy)]
+pub struct Subjects<'a> {
+    pub cluster: &'a Cluster,
+    pub identity: &'a ClusterState,
+    pub found: &'a ObservedListeners,
+}
+
 /// What the certificates were issued for. The names in a node's certificate depend on its roles.
 #[derive(Clone, Debug)]
 pub(crate) struct CertificateInputs {
@@ -26,7 +34,8 @@ pub(crate) struct CertificateInputs {
 
 impl CertificateInputs {
     pub(crate) fn of(
-        (cluster, identity): (&Cluster, &ClusterState),
+        cluster: &Cluster,
+        identity: &ClusterState,
         found: ObservedListeners,
         requests: RotationRequests,
     ) -> Self {
@@ -81,7 +90,7 @@ pub(crate) fn secrets_of(cluster: &Cluster, identity: &ClusterState, trust: &Clu
     secrets.extend(texts(&names.acl_sync_tls()).map(|texts| render::acl_sync_tls_secret(cluster, texts)));
     for node in cluster.nodes(identity) {
         for name in [&node.names.tls_secret, &node.names.server_tls_secret] {
-            secrets.extend(texts(name).map(|texts| render::node_tls_secret(cluster, &node, (name, texts))));
+            secrets.extend(texts(name).map(|texts| render::node_tls_secret(cluster, &node, name, texts)));
         }
     }
     secrets.into_iter().map(HashedObject::from).collect()
@@ -93,7 +102,7 @@ pub(crate) fn nodes(cluster: &Cluster, identity: &ClusterState) -> Vec<(i32, Rol
 }
 
 impl ClusterCertificates {
-    pub(crate) fn without_leaves((cluster_ca, clients_ca): (StoredCa, StoredCa), made_for: CertificateInputs) -> Self {
+    pub(crate) fn without_leaves(cluster_ca: StoredCa, clients_ca: StoredCa, made_for: CertificateInputs) -> Self {
         Self {
             cluster_ca,
             clients_ca,
@@ -196,8 +205,12 @@ impl ClusterCertificates {
     pub(crate) fn is_current(
         &self,
         now: Timestamp,
-        (cluster, requests): (&Cluster, &RotationRequests),
-        (identity, found): (&ClusterState, &ObservedListeners),
+        Subjects {
+            cluster,
+            identity,
+            found,
+        }: Subjects<'_>,
+        requests: &RotationRequests,
     ) -> bool {
         let made_for = &self.made_for;
         self.missing == 0

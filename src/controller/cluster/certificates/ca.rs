@@ -83,7 +83,8 @@ pub async fn both(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,
-    (known, leaves): (Option<(&StoredCa, &StoredCa)>, &Leaves),
+    known: Option<(&StoredCa, &StoredCa)>,
+    leaves: &Leaves,
 ) -> Result<(StoredCa, StoredCa), ReconcileError> {
     let trusted = |keys: &[&str]| {
         let mut all = leaves.values().flat_map(|leaf| &leaf.data.0);

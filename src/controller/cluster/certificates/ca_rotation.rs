@@ -14,6 +14,19 @@ use crate::pki::{CaRotation, CertificateAuthority, OtherCa, RotationInput, Step}
 use jiff::Timestamp;
 use std::time::Duration;
 
+/// A CA as `productionkafka plan` sees it.
+pub(crate) struct PlannedCa<'a> {
+    pub stored: &'a StoredCa,
+    /// The CA in the external Secret, if the resource names one.
+    pub given: Option<&'a CertificateAuthority>,
+    /// `cluster` or `clients`.
+    pub what: &'a str,
+    /// What replacing it means for nodes and applications.
+    pub costs: &'a str,
+    /// When a new key was requested.
+    pub asked: Option<Timestamp>,
+}
+
 /// Whether all nodes serve the newest certificates. A CA rotation only continues if they do.
 #[derive(Clone, Copy)]
 pub(crate) struct ServedEverywhere {
@@ -24,7 +37,8 @@ pub(crate) struct ServedEverywhere {
 impl ServedEverywhere {
     pub fn of(
         context: &Context,
-        (cluster, identity): (&Cluster, &ClusterState),
+        cluster: &Cluster,
+        identity: &ClusterState,
         known: Option<&ClusterCertificates>,
         served: &ServedCertificates,
     ) -> Self {
@@ -45,7 +59,7 @@ impl ServedEverywhere {
         let between_nodes = each.all(|(id, pod)| pod.filter(runs).is_some_and(|pod| newest(pod, id)));
         Self {
             between_nodes,
-            to_clients: known.is_some_and(|known| served.all_shown((cluster, identity), known, &pods)),
+            to_clients: known.is_some_and(|known| served.all_shown(cluster, identity, known, &pods)),
         }
     }
 }
@@ -76,8 +90,8 @@ pub(crate) async fn rotate(
         shown: shown.to_clients,
     };
     let mut ungiven = Vec::new();
-    let (cluster_ca, one) = moved(context, cluster, (cluster_ca, &of_cluster), &mut ungiven).await?;
-    let (clients_ca, other) = moved(context, cluster, (clients_ca, &of_clients), &mut ungiven).await?;
+    let (cluster_ca, one) = moved(context, cluster, cluster_ca, &of_cluster, &mut ungiven).await?;
+    let (clients_ca, other) = moved(context, cluster, clients_ca, &of_clients, &mut ungiven).await?;
     let replaced = [
         (&cluster_ca, "cluster", &of_cluster),
         (&clients_ca, "clients", &of_clients),
@@ -87,7 +101,7 @@ pub(crate) async fn rotate(
     let mut trust = ClusterCertificates {
         replacing,
         ungiven,
-        ..ClusterCertificates::without_leaves((cluster_ca, clients_ca), made_for)
+        ..ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for)
     };
     trust.look_at(one);
     trust.look_at(other);
@@ -116,7 +130,8 @@ struct Asked {
 async fn moved(
     context: &Context,
     cluster: &Cluster,
-    (authority, asked): (StoredCa, &Asked),
+    authority: StoredCa,
+    asked: &Asked,
     ungiven: &mut Vec<String>,
 ) -> Result<(StoredCa, Option<Timestamp>), ReconcileError> {
     let (Some(secret), Some(succession)) = (&asked.given, authority.succession()) else {
@@ -148,26 +163,26 @@ async fn step(
         return Ok((authority, None));
     };
     let now = context.now();
-    let overlaps = (asked.before, asked.after);
-    let outlook = outlook(
-        (succession, asked.given.is_some()),
-        (asked.at, now),
-        overlaps,
-        asked.shown,
-    );
+    let outlook = RotationInput {
+        before: asked.before,
+        after: asked.after,
+        shown: asked.shown,
+        ..outlook(succession, asked.given.is_some(), asked.at, now)
+    };
     let step = succession.step(&outlook);
     if let Step::Stay { until } = step {
         return Ok((authority, until));
     }
     tracing::info!(secret = %asked.secret, ?step, "a CA changes");
-    let next = carried_out(context, cluster, (succession.clone(), step), asked).await?;
+    let next = carried_out(context, cluster, succession.clone(), step, asked).await?;
     Ok((StoredCa::whole(next), Some(now)))
 }
 
 async fn carried_out(
     context: &Context,
     cluster: &Cluster,
-    (succession, step): (CaRotation, Step),
+    succession: CaRotation,
+    step: Step,
     asked: &Asked,
 ) -> Result<CaRotation, ReconcileError> {
     let now = context.now();
@@ -195,25 +210,22 @@ async fn carried_out(
 }
 
 /// Returns what would happen to a CA, for `plan`. `None`: nothing.
-pub(crate) fn planned_rotation(
-    (authority, given): (&StoredCa, Option<&CertificateAuthority>),
-    cluster: &Cluster,
-    (what, costs): (&str, &str),
-    (asked, now): (Option<Timestamp>, Timestamp),
-) -> Option<String> {
-    let succession = authority.succession()?;
+pub(crate) fn planned_rotation(ca: &PlannedCa<'_>, cluster: &Cluster, now: Timestamp) -> Option<String> {
+    let PlannedCa {
+        stored,
+        given,
+        what,
+        costs,
+        asked,
+    } = *ca;
+    let succession = stored.succession()?;
     if let Some(next) = given.and_then(|given| succession.followed(given, now)) {
         return Some(match next.beside {
             Some(_) => format!("the {what} CA would be replaced by the one in its Secret: {costs}"),
             None => format!("the {what} CA has another certificate with the same key; nothing restarts"),
         });
     }
-    let step = succession.step(&outlook(
-        (succession, given.is_some()),
-        (asked, now),
-        (Duration::MAX, Duration::MAX),
-        false,
-    ));
+    let step = succession.step(&outlook(succession, given.is_some(), asked, now));
     let overlap = cluster.security.trust_overlap.as_secs();
     match step {
         Step::Begin => Some(format!(
@@ -231,18 +243,13 @@ pub(crate) fn planned_rotation(
 
 /// The operator doesn't renew a CA that somebody else has created, and doesn't replace one that comes from an external
 /// Secret.
-fn outlook(
-    (succession, given): (&CaRotation, bool),
-    (asked, now): (Option<Timestamp>, Timestamp),
-    (before, after): (Duration, Duration),
-    shown: bool,
-) -> RotationInput {
+fn outlook(succession: &CaRotation, given: bool, asked: Option<Timestamp>, now: Timestamp) -> RotationInput {
     RotationInput {
         now,
         asked: asked.filter(|_| !given),
-        before,
-        after,
-        shown,
+        before: Duration::MAX,
+        after: Duration::MAX,
+        shown: false,
         own: !given && succession.signer.facts().organisation.as_deref() == Some(ORGANISATION),
     }
 }

@@ -15,7 +15,8 @@ use std::collections::BTreeMap;
 /// Returns the certificate and when to check it again. `None` if it can't be issued now.
 pub(crate) async fn leaf(
     context: &Context,
-    (trust, pace): (&ClusterCertificates, &mut Pace),
+    trust: &ClusterCertificates,
+    pace: &mut Pace,
     wanted: &DesiredCertificate,
     stored: Option<StoredLeaf>,
 ) -> Result<Option<(StoredLeaf, Timestamp)>, ReconcileError> {

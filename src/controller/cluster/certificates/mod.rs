@@ -24,8 +24,9 @@ use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::secrets;
-use crate::model::{Cluster, ClusterState, ObservedListeners};
+use crate::model::Cluster;
 pub use annotations::RotationRequests;
+pub use bundle::Subjects;
 use bundle::{CertificateInputs, ClusterCertificates, secrets_of};
 use desired::desired_certificates;
 use issued::leaf;
@@ -54,13 +55,17 @@ pub struct CertificateCache {
 pub async fn ensure(
     context: &Context,
     resource: &ProductionKafka,
-    (cluster, identity, found): (&Cluster, &ClusterState, &ObservedListeners),
+    subjects: Subjects<'_>,
     cache: &mut CertificateCache,
 ) -> Result<Arc<ClusterCertificates>, ReconcileError> {
+    let Subjects {
+        cluster,
+        identity,
+        found,
+    } = subjects;
     let known = cache.known.clone();
     let requests = RotationRequests::of(resource);
-    let current =
-        |known: &&Arc<ClusterCertificates>| known.is_current(context.now(), (cluster, &requests), (identity, found));
+    let current = |known: &&Arc<ClusterCertificates>| known.is_current(context.now(), subjects, &requests);
     if let Some(known) = known.as_ref().filter(current) {
         write(context, cluster, known).await?;
         return Ok(Arc::clone(known));
@@ -68,14 +73,14 @@ pub async fn ensure(
     let wanted = desired_certificates(cluster, identity, found);
     let mut stored = stored_leaves(context, cluster, &wanted, known.as_deref()).await?;
     let authorities = known.as_deref().map(|known| (&known.cluster_ca, &known.clients_ca));
-    let authorities = ca::both(context, cluster, identity, (authorities, &stored)).await?;
-    let shown = ca_rotation::ServedEverywhere::of(context, (cluster, identity), known.as_deref(), &cache.served);
-    let made_for = CertificateInputs::of((cluster, identity), found.clone(), requests);
+    let authorities = ca::both(context, cluster, identity, authorities, &stored).await?;
+    let shown = ca_rotation::ServedEverywhere::of(context, cluster, identity, known.as_deref(), &cache.served);
+    let made_for = CertificateInputs::of(cluster, identity, found.clone(), requests);
     let mut trust = ca_rotation::rotate(context, (authorities, made_for, shown)).await?;
     let mut pace = Pace::of(context);
     for wanted in wanted {
         let stored = stored.remove(&wanted.secret);
-        let Some((leaf, until)) = leaf(context, (&trust, &mut pace), &wanted, stored).await? else {
+        let Some((leaf, until)) = leaf(context, &trust, &mut pace, &wanted, stored).await? else {
             continue;
         };
         trust.look_at(Some(until));
@@ -94,7 +99,8 @@ pub async fn ensure(
 /// The certificate of a mirror's pod: `known`, the stored one, or a new one. `None` if it can't be issued now.
 pub async fn mirror_leaf(
     context: &Context,
-    (cluster, trust): (&Cluster, &ClusterCertificates),
+    cluster: &Cluster,
+    trust: &ClusterCertificates,
     secret: &str,
     known: Option<StoredLeaf>,
 ) -> Result<Option<StoredLeaf>, ReconcileError> {
@@ -103,7 +109,7 @@ pub async fn mirror_leaf(
         Some(known) => Some(known),
         None => stored::read_leaf(context, cluster, &wanted).await?,
     };
-    let leaf = leaf(context, (trust, &mut Pace::of(context)), &wanted, stored).await?;
+    let leaf = leaf(context, trust, &mut Pace::of(context), &wanted, stored).await?;
     Ok(leaf.map(|(leaf, _)| leaf))
 }
 

@@ -59,7 +59,7 @@ pub struct NodeCertificates {
 
 impl NodeCertificates {
     /// Replaces the newest certificate, which expires at `end`. `by_time`: it's only replaced because of that.
-    pub fn replaced(&mut self, id: i32, (serial, by_time): (&str, bool), end: Option<Timestamp>) {
+    pub fn replaced(&mut self, id: i32, serial: &str, by_time: bool, end: Option<Timestamp>) {
         let last = self.serials.insert(id, serial.to_owned());
         if let (Some(serial), Some(not_after)) = (last, end) {
             let formers = self.formers.entry(id).or_default();

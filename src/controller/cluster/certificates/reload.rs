@@ -73,7 +73,8 @@ impl ServedCertificates {
     /// Whether every client listener of every broker served the right certificate at the last check.
     pub fn all_shown(
         &self,
-        (cluster, identity): (&Cluster, &ClusterState),
+        cluster: &Cluster,
+        identity: &ClusterState,
         trust: &ClusterCertificates,
         pods: &[KafkaPod],
     ) -> bool {
@@ -102,7 +103,8 @@ impl CertificateReload<'_> {
     pub async fn run(
         &self,
         admin: Option<&dyn KafkaAdmin>,
-        (found, reloads): (&ObservedListeners, &mut ServedCertificates),
+        found: &ObservedListeners,
+        reloads: &mut ServedCertificates,
     ) -> (Option<String>, BTreeSet<String>) {
         let nodes = self.cluster.nodes(self.identity);
         let listeners = self.listeners(&nodes, found);

@@ -3,6 +3,7 @@
 
 use super::annotations::RotationRequests;
 use super::bundle::{CertificateInputs, ClusterCertificates, secrets_of};
+use super::ca_rotation::PlannedCa;
 use super::desired::{DesiredCertificate, Layout, desired_certificates};
 use super::keys::StoredLeaf;
 use super::node_certificates::NodeCertificates;
@@ -56,7 +57,8 @@ pub async fn read(
     context: &Context,
     resource: &ProductionKafka,
     cluster: &Cluster,
-    (identity, found): (&ClusterState, &ObservedListeners),
+    identity: &ClusterState,
+    found: &ObservedListeners,
 ) -> Result<Stored, ReconcileError> {
     let wanted = desired_certificates(cluster, identity, found);
     let mut leaves = stored_leaves(context, cluster, &wanted, None).await?;
@@ -75,10 +77,10 @@ pub async fn read(
             authorities: Vec::new(),
         });
     }
-    let (cluster_ca, clients_ca) = ca::both(context, cluster, identity, (None, &leaves)).await?;
+    let (cluster_ca, clients_ca) = ca::both(context, cluster, identity, None, &leaves).await?;
     let requests = RotationRequests::of(resource);
-    let made_for = CertificateInputs::of((cluster, identity), found.clone(), requests);
-    let mut trust = ClusterCertificates::without_leaves((cluster_ca, clients_ca), made_for);
+    let made_for = CertificateInputs::of(cluster, identity, found.clone(), requests);
+    let mut trust = ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for);
     for wanted in &wanted {
         let stored = leaves.remove(&wanted.secret);
         let decision = trust.judged(wanted, stored.as_ref(), context.now());
@@ -92,41 +94,36 @@ pub async fn read(
             if let Some(id) = wanted.node.filter(|_| wanted.layout == Layout::Node) {
                 trust.running.replaced(
                     id,
-                    (TO_COME, by_time),
+                    TO_COME,
+                    by_time,
                     trust.leaves.get(&wanted.secret).map(|leaf| leaf.not_after),
                 );
             }
         }
     }
     trust.secrets = secrets_of(cluster, identity, &trust);
-    let changes =
-        |authority, costs, asked| ca_rotation::planned_rotation(authority, cluster, costs, (asked, context.now()));
+
     let authorities = &cluster.security.authorities;
     let given = futures::future::try_join(
         given_by(context, cluster, authorities.cluster.as_ref()),
         given_by(context, cluster, authorities.clients.as_ref()),
     );
     let (given_cluster, given_clients) = given.await?;
-    let of_cluster = (
-        "cluster",
-        "every node restarts three times, and applications have to read ca.crt again meanwhile",
-    );
-    let of_clients = (
-        "clients",
-        "nothing restarts, and every mTLS user gets another certificate",
-    );
-    let authorities = [
-        changes(
-            (&trust.cluster_ca, given_cluster.as_ref()),
-            of_cluster,
-            requests.cluster_ca,
-        ),
-        changes(
-            (&trust.clients_ca, given_clients.as_ref()),
-            of_clients,
-            requests.clients_ca,
-        ),
-    ];
+    let of_cluster = PlannedCa {
+        stored: &trust.cluster_ca,
+        given: given_cluster.as_ref(),
+        asked: requests.cluster_ca,
+        what: "cluster",
+        costs: "every node restarts three times, and applications have to read ca.crt again meanwhile",
+    };
+    let of_clients = PlannedCa {
+        stored: &trust.clients_ca,
+        given: given_clients.as_ref(),
+        asked: requests.clients_ca,
+        what: "clients",
+        costs: "nothing restarts, and every mTLS user gets another certificate",
+    };
+    let authorities = [of_cluster, of_clients].map(|ca| ca_rotation::planned_rotation(&ca, cluster, context.now()));
     Ok(Stored {
         authorities: authorities.into_iter().flatten().collect(),
         running: trust.running.clone(),

@@ -9,6 +9,7 @@ use super::rolling_update::PlannedRestart;
 use super::state_change::StateChange;
 use super::unsafe_recovery::PodsToDelete;
 use super::volume_reclaim::ReplacedVolume;
+use crate::controller::cluster::snapshot::Snapshot;
 use crate::model::ClusterState;
 use crate::planner::quorum::Step;
 use std::collections::BTreeSet;
@@ -72,6 +73,13 @@ impl Progress {
         let restart = restart.map(|restart| Action::UpdatePods(Box::new(restart)));
         self.announced.take().or(restart)
     }
+}
+
+/// What an action was planned from.
+#[derive(Clone, Copy)]
+pub(crate) struct Basis<'a> {
+    pub state: &'a ClusterState,
+    pub snapshot: &'a Snapshot,
 }
 
 /// One change, with its reason.

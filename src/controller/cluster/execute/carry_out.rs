@@ -1,10 +1,12 @@
 //! Carries out the actions of a reconciliation. The status names an action first if it may disturb clients or the quorum. The
 //! next reconciliation starts from new facts.
 
-use super::action::{Action, Progress};
+use super::action::{Action, Basis, Progress};
+use super::feature_levels::RaiseInput;
 use super::rolling_update::{PlannedRestart, RollingUpdate};
 use super::rolling_update_events::events;
 use super::state_change::{StateChange, StateReason};
+use super::voters::VoterCaches;
 use super::{controller_registrations, decommission, kraft_version, volume_reclaim};
 use crate::api::ProductionKafkaStatus;
 use crate::controller::cluster::cache::ClusterCache;
@@ -26,7 +28,7 @@ impl KafkaReconcile<'_> {
         snapshot: &Snapshot,
         memory: &ClusterCache,
     ) -> Result<Option<PlannedRestart>, ReconcileError> {
-        let known = memory.settings.as_ref().map(|settings| settings.brokers.clone());
+        let known = memory.broker_config.as_ref().map(|settings| settings.brokers.clone());
         let update = RollingUpdate {
             settings: Some(known.unwrap_or_default()),
             ..self.rolling_update(state, snapshot)
@@ -62,25 +64,30 @@ impl KafkaReconcile<'_> {
             (Action::AlterBrokerConfig(plan), Some((admin, _))) => {
                 let settings = plan.carry_out(self.cluster, admin).await?;
                 progress.open |= settings.on_the_way;
-                memory.settings = Some(settings);
+                memory.broker_config = Some(settings);
             }
-            (Action::RaiseFeatureLevel(level), Some(kafka)) => {
-                let (controllers, renewed) = (&progress.state.controllers, &mut memory.renewed);
-                let times = (self.context.now(), renewed);
-                let outcome = level.carry_out(self.cluster, kafka, controllers, times).await?;
+            (Action::RaiseFeatureLevel(level), Some((admin, facts))) => {
+                let input = RaiseInput {
+                    cluster: self.cluster,
+                    admin,
+                    facts,
+                    controllers: &progress.state.controllers,
+                    now: self.context.now(),
+                };
+                let outcome = level.carry_out(&input, &mut memory.feature_levels.renewed).await?;
                 progress.open |= outcome.is_progress();
-                memory.upgrade = Some(level.status(&outcome));
+                memory.feature_levels.status = Some(level.status(&outcome));
             }
             (Action::MakeQuorumDynamic, Some((admin, _))) => {
-                memory.voting = Some(kraft_version::raise(self.cluster, admin).await?);
+                memory.quorum.next = Some(kraft_version::raise(self.cluster, admin).await?);
             }
             (Action::UnregisterControllers(controllers), Some((admin, _))) => {
                 let change = controller_registrations::unregister(admin, controllers, &progress.state).await?;
                 self.save(change, progress, memory).await?;
             }
             (Action::MoveReplicas(moves), Some((admin, _))) => {
-                let status = moves.carry_out(admin, memory.rebalance.as_ref()).await;
-                memory.rebalance = Some(status);
+                let status = moves.carry_out(admin, memory.scaling.rebalance.as_ref()).await;
+                memory.scaling.rebalance = Some(status);
                 progress.open = true;
             }
             (Action::ReleaseBrokers(brokers), Some((admin, _))) => {
@@ -121,17 +128,20 @@ impl KafkaReconcile<'_> {
     pub(crate) async fn conclude(
         &self,
         action: Option<Action>,
-        (state, snapshot): (&ClusterState, &Snapshot),
+        basis @ Basis { state, snapshot }: Basis<'_>,
         status: ProductionKafkaStatus,
         memory: &mut ClusterCache,
     ) -> Result<Option<Duration>, ReconcileError> {
         match action {
-            Some(Action::UpdatePods(planned)) => self.update_pods(&planned, (state, snapshot), status, memory).await,
+            Some(Action::UpdatePods(planned)) => self.update_pods(&planned, basis, status, memory).await,
             Some(Action::ChangeVoters(step)) => {
                 if self.announce(status, memory).await?
                     && let Some((admin, facts)) = snapshot.kafka()
                 {
-                    let caches = (&mut memory.voter_change, &mut memory.state);
+                    let caches = VoterCaches {
+                        last: &mut memory.quorum.voter_change,
+                        state: &mut memory.state,
+                    };
                     let change = self.voter_change(facts, snapshot);
                     Box::pin(change.execute(state.clone(), &step, admin, caches)).await?;
                 }
@@ -139,7 +149,7 @@ impl KafkaReconcile<'_> {
             }
             Some(Action::DeletePods(pods)) => {
                 if self.announce(status, memory).await? {
-                    memory.deletion_refused = pods.carry_out(self.context).await?;
+                    memory.quorum.deletion_refused = pods.carry_out(self.context).await?;
                 }
                 Ok(Some(SOON))
             }
@@ -154,18 +164,18 @@ impl KafkaReconcile<'_> {
     /// out.
     async fn announce(&self, status: ProductionKafkaStatus, memory: &mut ClusterCache) -> Result<bool, ReconcileError> {
         metrics::publish(self.context, self.resource, &status, memory);
-        writer::write_intent(self.context, self.resource, &mut memory.status, status).await
+        writer::write_intent(self.context, self.resource, &mut memory.status.written, status).await
     }
 
     async fn update_pods(
         &self,
         planned: &PlannedRestart,
-        (state, snapshot): (&ClusterState, &Snapshot),
+        Basis { state, snapshot }: Basis<'_>,
         mut status: ProductionKafkaStatus,
         memory: &mut ClusterCache,
     ) -> Result<Option<Duration>, ReconcileError> {
         let (decision, now) = (planned.decision.to_string(), self.context.now());
-        let refused = memory.restart_refused.take();
+        let refused = memory.restarts.refused.take();
         let refused = refused.filter(|refused| planned.is_act() && refused.is_of(&decision));
         let rest = refused.as_ref().and_then(|refused| refused.rests(now));
         if rest.is_some() {
@@ -179,26 +189,26 @@ impl KafkaReconcile<'_> {
             }
         }
         if let Some(rest) = rest {
-            memory.restart_refused = refused;
+            memory.restarts.refused = refused;
             notices::write(self.context, self.resource, memory, status).await?;
             return Ok(Some(rest));
         }
-        let events = events(planned, &mut memory.holds, now);
+        let events = events(planned, &mut memory.restarts.blocked_by, now);
         if planned.is_act() {
             if !self.announce(status, memory).await? {
                 return Ok(Some(SOON));
             }
             let update = self.rolling_update(state, snapshot);
             let words = update.act(planned, snapshot.admin.as_deref()).await?;
-            memory.restart_refused = words.map(|words| EvictionRefusal::new(refused.as_ref(), (decision, words), now));
+            memory.restarts.refused = words.map(|words| EvictionRefusal::new(refused.as_ref(), decision, words, now));
         } else {
             notices::write(self.context, self.resource, memory, status).await?;
         }
-        if memory.restart_refused.is_some() {
+        if memory.restarts.refused.is_some() {
             return Ok(planned.again());
         }
         for (kind, reason, note) in events {
-            writer::publish_event(self.context, self.resource, (kind, reason), &note).await;
+            writer::publish_event(self.context, self.resource, kind, reason, &note).await;
         }
         Ok(planned.again())
     }

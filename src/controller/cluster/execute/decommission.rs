@@ -117,12 +117,12 @@ impl Decommission<'_> {
             return Ok(false);
         }
         if broker.registered.is_some() {
-            unregister((id, self.metadata_version), admin).await?;
+            unregister(id, self.metadata_version, admin).await?;
             return Ok(false);
         }
         let left = self.delete(ObjectKind::Secret, &names.tls_secret).await?
             || self.delete(ObjectKind::Secret, &names.server_tls_secret).await?
-            || volume_reclaim::of_removed(self.context, (id, names, broker.roles), self.identity).await?
+            || volume_reclaim::of_removed(self.context, id, names, broker.roles, self.identity).await?
             || self.is_cached(&names.stateful_set);
         Ok(!left)
     }
@@ -205,7 +205,7 @@ async fn forget(id: i32, admin: &dyn KafkaAdmin) -> Result<(), KafkaError> {
 }
 
 /// Deletes the settings that the operator may have left for the broker, then its registration.
-async fn unregister((id, metadata_version): (i32, Option<i16>), admin: &dyn KafkaAdmin) -> Result<(), ReconcileError> {
+async fn unregister(id: i32, metadata_version: Option<i16>, admin: &dyn KafkaAdmin) -> Result<(), ReconcileError> {
     let outcomes = admin.incremental_alter_configs(vec![config_changes::forgotten(id, metadata_version)], false);
     let refusal = outcomes.await.map_err(failed)?.into_values().find_map(Result::err);
     if let Some(error) = refusal {

@@ -16,6 +16,16 @@ use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 use std::fmt;
 
+/// What is needed to raise a feature level.
+pub struct RaiseInput<'a> {
+    pub cluster: &'a Cluster,
+    pub admin: &'a dyn KafkaAdmin,
+    pub facts: &'a KafkaSnapshot,
+    /// Ids of the controllers that the cluster has now.
+    pub controllers: &'a BTreeSet<i32>,
+    pub now: Timestamp,
+}
+
 /// Minimum time between two registrations of removed controllers for the same level. They don't help if Kafka rejects
 /// the level for another reason.
 const RENEW_AGAIN: SignedDuration = SignedDuration::from_mins(10);
@@ -119,15 +129,13 @@ impl LevelToRaise {
     /// were last registered again, and when.
     pub async fn carry_out(
         &self,
-        cluster: &Cluster,
-        kafka: (&dyn KafkaAdmin, &KafkaSnapshot),
-        controllers: &BTreeSet<i32>,
-        (now, renewed): (Timestamp, &mut Option<(String, Timestamp)>),
+        input: &RaiseInput<'_>,
+        renewed: &mut Option<(String, Timestamp)>,
     ) -> Result<RaiseOutcome, ReconcileError> {
-        let Some(words) = raise(cluster, kafka.0, &self.raise).await? else {
+        let Some(words) = raise(input.cluster, input.admin, &self.raise).await? else {
             return Ok(RaiseOutcome::Raised);
         };
-        let is_renewed = renew(cluster, kafka, controllers, (&self.raise, now, renewed)).await?;
+        let is_renewed = renew(input, &self.raise, renewed).await?;
         Ok(if is_renewed {
             RaiseOutcome::Registering
         } else {
@@ -146,17 +154,18 @@ impl LevelToRaise {
 
 /// Registers removed controllers again, because they may block the level. Returns whether to try the level again.
 async fn renew(
-    cluster: &Cluster,
-    (admin, facts): (&dyn KafkaAdmin, &KafkaSnapshot),
-    controllers: &BTreeSet<i32>,
-    (raise, now, last): (&Raise, Timestamp, &mut Option<(String, Timestamp)>),
+    input: &RaiseInput<'_>,
+    raise: &Raise,
+    last: &mut Option<(String, Timestamp)>,
 ) -> Result<bool, ReconcileError> {
+    let now = input.now;
     let raise = raise.to_string();
     let is_recent = |(done, at): &(String, Timestamp)| *done == raise && is_recent(*at, RENEW_AGAIN, now);
     if last.as_ref().is_some_and(is_recent) {
         return Ok(false);
     }
-    let renewed = controller_registrations::register_again(cluster, admin, facts, controllers).await?;
+    let renewed =
+        controller_registrations::register_again(input.cluster, input.admin, input.facts, input.controllers).await?;
     *last = Some((raise, now));
     Ok(renewed > 0)
 }

@@ -3,7 +3,7 @@
 //! reconciliation.
 
 use crate::api::LogLevel;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
 use crate::kafka::{KafkaAdmin, Target};
 use crate::model::log_levels::covers;
 use crate::model::{Cluster, ClusterState};
@@ -73,9 +73,9 @@ impl LogLevelCheck {
     /// Returns `None` while the last result is valid, or if the resource never named a logger. `former`: names whose levels
     /// the operator has set, as the status has them.
     pub fn plan(
-        (cluster, state): (&Cluster, &ClusterState),
-        pods: &[KafkaPod],
-        (last, former): (Option<&LogLevels>, &[String]),
+        ClusterNodes { cluster, state, pods }: ClusterNodes<'_>,
+        last: Option<&LogLevels>,
+        former: &[String],
         now: Timestamp,
     ) -> Option<Self> {
         let running = running(cluster, state, pods);
@@ -106,7 +106,7 @@ impl LogLevelCheck {
             async move { (id, check(admin, node, wanted).await) }
         });
         let nodes: BTreeMap<i32, Checked> = futures::future::join_all(checks).await.into_iter().collect();
-        summary(cluster, nodes, (last, self.managed), self.now)
+        summary(cluster, nodes, last, self.managed, self.now)
     }
 }
 
@@ -172,7 +172,8 @@ async fn set(admin: &dyn KafkaAdmin, node: Target, levels: &Levels) -> Result<()
 fn summary(
     cluster: &Cluster,
     nodes: BTreeMap<i32, Checked>,
-    (last, managed): (Option<&LogLevels>, Vec<String>),
+    last: Option<&LogLevels>,
+    managed: Vec<String>,
     now: Timestamp,
 ) -> LogLevels {
     let before = |id: &i32| last.and_then(|last| last.nodes.get(id));

@@ -6,7 +6,7 @@ use super::kraft_version::DynamicQuorumPlan;
 use super::unsafe_recovery::RecoveryPlan;
 use super::voters::{VoterChange, VoterPlan};
 use super::{controller_registrations, kraft_version, unsafe_recovery};
-use crate::controller::cluster::cache::ClusterCache;
+use crate::controller::cluster::cache::QuorumCache;
 use crate::controller::cluster::reconcile_kafka::KafkaReconcile;
 use crate::controller::cluster::snapshot::Snapshot;
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
@@ -20,7 +20,7 @@ impl KafkaReconcile<'_> {
         &self,
         progress: &mut Progress,
         snapshot: &Snapshot,
-        memory: &mut ClusterCache,
+        memory: &mut QuorumCache,
     ) -> Result<Option<Action>, ReconcileError> {
         let recovery = unsafe_recovery::UnsafeRecovery {
             context: self.context,
@@ -50,14 +50,14 @@ impl KafkaReconcile<'_> {
                 (Some(Action::DeletePods(pods)), next)
             }
         };
-        memory.voting = Some(next);
+        memory.next = Some(next);
         progress.open = true;
         progress.voters_changed = true;
         Ok(action)
     }
 
     /// Finds the next change of voters. There is none while the voters are the requested ones.
-    fn plan_voters(&self, progress: &mut Progress, snapshot: &Snapshot, memory: &mut ClusterCache) -> Option<Action> {
+    fn plan_voters(&self, progress: &mut Progress, snapshot: &Snapshot, memory: &mut QuorumCache) -> Option<Action> {
         let (_, facts) = snapshot.kafka().filter(|_| progress.state.bootstrapped)?;
         if !progress.state.static_voters.is_empty() {
             return self.plan_dynamic_quorum(progress, facts, memory);
@@ -70,7 +70,7 @@ impl KafkaReconcile<'_> {
             VoterPlan::Change(step, next) => (Some(Action::ChangeVoters(step)), Some(next)),
         };
         progress.open |= next.is_some();
-        memory.voting = next;
+        memory.next = next;
         action
     }
 
@@ -79,7 +79,7 @@ impl KafkaReconcile<'_> {
         &self,
         progress: &mut Progress,
         facts: &KafkaSnapshot,
-        memory: &mut ClusterCache,
+        memory: &mut QuorumCache,
     ) -> Option<Action> {
         let quorum = kraft_version::StaticQuorum {
             cluster: self.cluster,
@@ -92,14 +92,14 @@ impl KafkaReconcile<'_> {
             DynamicQuorumPlan::Nothing => (None, None),
             DynamicQuorumPlan::Wait(next) => (None, Some(next)),
             // The status gets Kafka's answer.
-            DynamicQuorumPlan::Raise => (Some(Action::MakeQuorumDynamic), memory.voting.clone()),
+            DynamicQuorumPlan::Raise => (Some(Action::MakeQuorumDynamic), memory.next.clone()),
             DynamicQuorumPlan::RemoveList(change) => {
                 let next = "go on: nodes restart without the list of voters";
                 (Some(Action::SaveState(change)), Some(next.to_owned()))
             }
         };
         progress.open |= next.is_some() || action.is_some();
-        memory.voting = next;
+        memory.next = next;
         action
     }
 

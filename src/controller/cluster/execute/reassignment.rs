@@ -104,7 +104,7 @@ impl ReassignmentRun<'_> {
         let given = self.resource.annotations().get(REBALANCE);
         let request = given.and_then(|text| text.parse().ok());
         let now = self.context.now();
-        let Some(asked) = goal::requested_goal((request, !self.resized.is_empty()), self.identity, last, now) else {
+        let Some(asked) = goal::requested_goal(request, !self.resized.is_empty(), self.identity, last, now) else {
             return ReassignmentPlan::Nothing;
         };
         if !asked.is_begun(last) {

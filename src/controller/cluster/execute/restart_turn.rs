@@ -50,6 +50,6 @@ impl Turn<'_> {
     }
 
     async fn remove(&self, how: How) -> Result<Removal, ReconcileError> {
-        eviction::evict_or_delete(self.context, (self.namespace, self.pod, self.uid), how).await
+        eviction::evict_or_delete(self.context, self.namespace, self.pod, self.uid, how).await
     }
 }

@@ -130,10 +130,10 @@ impl RollingUpdate<'_> {
         let mut nodes = self.nodes(&live);
         self.find_lost_disks(&live, &mut nodes).await?;
         let state = State::read(last);
-        let first = self.decide(&nodes, (pods_at, kafka.as_ref()), &state);
+        let first = self.decide(&nodes, pods_at, kafka.as_ref(), &state);
         let (decision, next) = match &first.0 {
             Decision::Restart(restart) if self.refused(restart, &live, &mut nodes).await? => {
-                self.decide(&nodes, (pods_at, kafka.as_ref()), &state)
+                self.decide(&nodes, pods_at, kafka.as_ref(), &state)
             }
             _ => first,
         };
@@ -156,8 +156,8 @@ impl RollingUpdate<'_> {
         for node in nodes.iter_mut().filter(|node| node.disks == Disks::Replaced) {
             let known = wanted.iter().find(|known| known.id == node.id);
             let pod = known.and_then(|known| Some((known, live.iter().find(|pod| pod.name_any() == known.names.pod)?)));
-            if let Some(pod) = pod
-                && deleted_volumes::are_lost(self.context, &self.cluster.names.namespace, pod).await?
+            if let Some((known, pod)) = pod
+                && deleted_volumes::are_lost(self.context, &self.cluster.names.namespace, known, pod).await?
             {
                 node.disks = Disks::Lost;
             }
@@ -168,7 +168,8 @@ impl RollingUpdate<'_> {
     fn decide(
         &self,
         nodes: &[rolling_update::Node],
-        (pods_at, kafka): (Timestamp, Option<&KafkaView>),
+        pods_at: Timestamp,
+        kafka: Option<&KafkaView>,
         state: &State,
     ) -> (Decision, State) {
         rolling_update::plan(&PlannerInput {
@@ -198,7 +199,7 @@ impl RollingUpdate<'_> {
             let pod = live.iter().find(|pod| pod.name_any() == node.names.pod);
             let namespace = self.cluster.names.namespace.as_str();
             let lost_volume = match pod {
-                Some(pod) => deleted_volumes::lost_by_restart(self.context, namespace, (node, pod)).await?,
+                Some(pod) => deleted_volumes::lost_by_restart(self.context, namespace, node, pod).await?,
                 None => None,
             };
             let why = if lost_volume.is_some() {
@@ -206,7 +207,7 @@ impl RollingUpdate<'_> {
             } else {
                 let set = node.names.stateful_set.as_str();
                 let wanted = self.set(set, restart).map(HashedObject::object);
-                eviction::dry_run_replacement(self.context, (namespace, set), (wanted.as_ref(), pod)).await?
+                eviction::dry_run_replacement(self.context, namespace, set, wanted.as_ref(), pod).await?
             };
             any |= why.is_some();
             if let Some(node) = nodes.iter_mut().find(|node| node.id == victim.node) {
@@ -277,18 +278,14 @@ pub async fn live_pods(context: &Context, names: &ClusterNames) -> Result<Vec<Po
     let api: Api<Pod> = Api::namespaced(context.client.clone(), namespace);
     let selector = format!("{}={cluster},{}", labels::CLUSTER, labels::NODE_ID);
     let parameters = ListParams::default().labels(&selector);
-    let list = bounded("list", "Pod", (namespace, cluster), api.list(&parameters)).await?;
+    let list = bounded("list", "Pod", namespace, cluster, api.list(&parameters)).await?;
     Ok(list.items)
 }
 
 /// Evicts the pod if it still has this uid. For callers that have their own checks instead of the planner's. Returns
 /// the reason if Kubernetes refuses.
-pub async fn evict(
-    context: &Context,
-    (namespace, pod): (&str, &str),
-    uid: &str,
-) -> Result<Option<String>, ReconcileError> {
-    let removal = eviction::evict_or_delete(context, (namespace, pod, uid), How::Evict).await?;
+pub async fn evict(context: &Context, namespace: &str, pod: &str, uid: &str) -> Result<Option<String>, ReconcileError> {
+    let removal = eviction::evict_or_delete(context, namespace, pod, uid, How::Evict).await?;
     Ok(removal.refusal())
 }
 
@@ -296,10 +293,11 @@ pub async fn evict(
 /// Returns the reason if Kubernetes refuses.
 pub async fn delete(
     context: &Context,
-    (namespace, pod): (&str, &str),
+    namespace: &str,
+    pod: &str,
     uid: &str,
 ) -> Result<Option<String>, ReconcileError> {
-    let removal = eviction::evict_or_delete(context, (namespace, pod, uid), How::Delete).await?;
+    let removal = eviction::evict_or_delete(context, namespace, pod, uid, How::Delete).await?;
     Ok(removal.refusal())
 }
 

@@ -5,9 +5,9 @@ use super::action::{Action, Progress};
 use super::decommission::{Decommission, DecommissionPlan};
 use super::reassignment::{ReassignmentPlan, ReassignmentRun};
 use crate::api::KafkaTopic;
+use crate::api::RebalanceStatus;
 use crate::controller::cluster::adoption;
-use crate::controller::cluster::cache::ClusterCache;
-use crate::controller::cluster::notices::last_status;
+use crate::controller::cluster::cache::ScalingCache;
 use crate::controller::cluster::reconcile_kafka::KafkaReconcile;
 use crate::controller::cluster::snapshot::Snapshot;
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
@@ -55,17 +55,18 @@ impl KafkaReconcile<'_> {
         &self,
         progress: &mut Progress,
         snapshot: &Snapshot,
-        memory: &mut ClusterCache,
+        last: Option<RebalanceStatus>,
+        memory: &mut ScalingCache,
     ) -> Result<Option<Action>, ReconcileError> {
         let Some((admin, facts)) = snapshot.with_partitions() else {
             return Ok(None);
         };
-        let adoption = adoption::plan(self.cluster, &progress.state, (admin, facts)).await?;
-        memory.homeless = adoption.problem;
+        let adoption = adoption::plan(self.cluster, &progress.state, admin, facts).await?;
+        memory.adoption_blocked = adoption.problem;
         if let Some(change) = adoption.change {
             return Ok(Some(Action::SaveState(change)));
         }
-        let last = last_status(memory, self.resource).and_then(|status| status.rebalance.clone());
+
         let run = ReassignmentRun {
             context: self.context,
             resource: self.resource,

@@ -82,7 +82,7 @@ impl PodsToDelete {
     /// Deletes the pods, unless Kubernetes refuses.
     pub async fn carry_out(&self, context: &Context) -> Result<Option<DeletionRefusal>, ReconcileError> {
         for pod in &self.pods {
-            let refusal = rolling_update::delete(context, (&pod.namespace, &pod.name), &pod.uid).await?;
+            let refusal = rolling_update::delete(context, &pod.namespace, &pod.name, &pod.uid).await?;
             if let Some(words) = refusal {
                 return Ok(Some(DeletionRefusal {
                     uid: pod.uid.clone(),
@@ -219,7 +219,7 @@ impl UnsafeRecovery<'_> {
         let api: Api<StatefulSet> = Api::namespaced(self.context.client.clone(), namespace);
         for node in self.controllers(identity) {
             let name = node.names.stateful_set.as_str();
-            let set = bounded("get", "StatefulSet", (namespace, name), api.get_opt(name)).await?;
+            let set = bounded("get", "StatefulSet", namespace, name, api.get_opt(name)).await?;
             if set.is_some_and(|set| !is_observed(&set, self.revisions.get(name))) {
                 return Ok(Some(name.to_owned()));
             }

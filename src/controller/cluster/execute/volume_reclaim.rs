@@ -55,7 +55,9 @@ fn all(names: &NodeNames, known: &NodeVolumes) -> Vec<String> {
 /// the metadata that was abandoned.
 pub async fn of_removed(
     context: &Context,
-    (id, names, roles): (i32, &NodeNames, Roles),
+    id: i32,
+    names: &NodeNames,
+    roles: Roles,
     identity: &ClusterState,
 ) -> Result<bool, ReconcileError> {
     let Some(known) = identity.disks.get(&id).filter(|_| context.settings.may_delete_volumes) else {

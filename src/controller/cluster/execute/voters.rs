@@ -29,6 +29,12 @@ use crate::planner::quorum::{self, PendingChange, PlannerInput, QuorumSnapshot, 
 use crate::render::CONTROLLER_LISTENER;
 use std::collections::BTreeSet;
 
+/// What a change of voters updates.
+pub struct VoterCaches<'a> {
+    pub last: &'a mut VoterChangeCache,
+    pub state: &'a mut StateCache,
+}
+
 /// Feature that lets a quorum change its voters.
 pub(crate) const KRAFT: &str = "kraft.version";
 
@@ -119,7 +125,7 @@ impl VoterChange<'_> {
         state: ClusterState,
         step: &Step,
         admin: &dyn KafkaAdmin,
-        (last, cache): (&mut VoterChangeCache, &mut StateCache),
+        VoterCaches { last, state: cache }: VoterCaches<'_>,
     ) -> Result<(), ReconcileError> {
         let now = self.context.now();
         let state = self.set_attempt(state, Some(now), cache).await?;
@@ -128,7 +134,7 @@ impl VoterChange<'_> {
         match self.send(&state, step, admin).await? {
             Ok(refusal) => {
                 let former = former.filter(|former| former.is_of(&step.to_string()));
-                let refused = |words| EvictionRefusal::new(former.as_ref(), (step.to_string(), words), now);
+                let refused = |words| EvictionRefusal::new(former.as_ref(), step.to_string(), words, now);
                 last.handover_refused = refusal.map(refused);
                 self.set_attempt(state, None, cache).await?;
             }
@@ -183,8 +189,14 @@ impl VoterChange<'_> {
                     .node(state, voter.id)
                     .and_then(|names| self.pods.iter().find(|pod| pod.name == names.pod && !pod.terminating));
                 let Some(pod) = pod else { return Ok(Ok(None)) };
-                let named = (self.cluster.names.namespace.as_str(), pod.name.as_str());
-                rolling_update::evict(self.context, named, &pod.uid).await.map(Ok)
+                rolling_update::evict(
+                    self.context,
+                    self.cluster.names.namespace.as_str(),
+                    pod.name.as_str(),
+                    &pod.uid,
+                )
+                .await
+                .map(Ok)
             }
             Step::Settled | Step::Hold(_) => Ok(Ok(None)),
         }
@@ -262,12 +274,12 @@ fn seen_of(facts: &KafkaSnapshot) -> Option<QuorumSnapshot> {
         high_watermark: quorum.high_watermark,
         log_end,
         dynamic: features.finalized.get(KRAFT).is_some_and(|level| *level >= 1),
-        voters: replicas(quorum, &quorum.voters, (leader, log_end)),
-        observers: replicas(quorum, &quorum.observers, (leader, log_end)),
+        voters: replicas(quorum, &quorum.voters, leader, log_end),
+        observers: replicas(quorum, &quorum.observers, leader, log_end),
     })
 }
 
-fn replicas(view: &QuorumView, replicas: &[ReplicaState], (leader, log_end): (i32, i64)) -> Vec<Replica> {
+fn replicas(view: &QuorumView, replicas: &[ReplicaState], leader: i32, log_end: i64) -> Vec<Replica> {
     let voters: BTreeSet<i32> = view.voters.iter().map(|voter| voter.id).collect();
     let replica = |one: &ReplicaState| Replica {
         voter: VoterId {

@@ -5,10 +5,10 @@
 use crate::api::ExposureType;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
-use crate::model::{ClientListener, Cluster, ClusterState, ListenerAddress, Node, ObservedListeners};
+use crate::model::{ClientListener, Cluster, ListenerAddress, Node, ObservedListeners};
 use crate::render::ObjectKind;
 use std::collections::HashMap;
 
@@ -21,9 +21,14 @@ pub struct Known(HashMap<String, String>);
 /// Adds the previous address of each exposed listener that has none.
 pub async fn keep(
     context: &Context,
-    (cluster, identity): (&Cluster, &ClusterState),
-    (pods, known): (&[KafkaPod], &mut Known),
-    (found, before): (&mut ObservedListeners, &ObservedListeners),
+    ClusterNodes {
+        cluster,
+        state: identity,
+        pods,
+    }: ClusterNodes<'_>,
+    known: &mut Known,
+    found: &mut ObservedListeners,
+    before: &ObservedListeners,
 ) -> Result<(), ReconcileError> {
     for node in cluster.nodes(identity).iter().filter(|node| node.roles.broker) {
         for listener in &cluster.listeners {
@@ -32,7 +37,7 @@ pub async fn keep(
             }
             let former = match before.of(&listener.name, node.id) {
                 Some(address) => Some(address.clone()),
-                None => address(&read(context, cluster, (node, pods), known).await?, listener),
+                None => address(&read(context, cluster, node, pods, known).await?, listener),
             };
             if let Some(address) = former.filter(|address| can_stay(listener.exposure.kind, address)) {
                 found.keep(listener, node.id, address);
@@ -63,7 +68,8 @@ fn can_stay(exposure: ExposureType, address: &ListenerAddress) -> bool {
 async fn read(
     context: &Context,
     cluster: &Cluster,
-    (node, pods): (&Node<'_>, &[KafkaPod]),
+    node: &Node<'_>,
+    pods: &[KafkaPod],
     known: &mut Known,
 ) -> Result<String, ReconcileError> {
     let pod = pods.iter().find(|pod| pod.name == node.names.pod);

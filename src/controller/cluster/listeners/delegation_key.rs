@@ -25,7 +25,8 @@ pub struct Known {
 pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
-    (pods, known): (&[KafkaPod], &mut Known),
+    pods: &[KafkaPod],
+    known: &mut Known,
 ) -> Result<Option<String>, ReconcileError> {
     if cluster.security.delegation_tokens.is_none() {
         known.kept = None;

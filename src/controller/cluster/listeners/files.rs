@@ -92,7 +92,8 @@ pub fn any(cluster: &Cluster) -> bool {
 pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
-    (pods, known): (&[KafkaPod], &mut Known),
+    pods: &[KafkaPod],
+    known: &mut Known,
 ) -> Result<Files, ReconcileError> {
     if !any(cluster) {
         known.kept = None;

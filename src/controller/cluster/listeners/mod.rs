@@ -9,7 +9,7 @@ pub(crate) mod tls_routes;
 use crate::api::{ExposureType, NodeAddressType};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::model::{
@@ -40,17 +40,22 @@ pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,
-    (pods, known): (&[KafkaPod], &mut ListenerCache),
+    pods: &[KafkaPod],
+    known: &mut ListenerCache,
 ) -> Result<ObservedListeners, ReconcileError> {
-    let found = addresses(context, cluster, identity, (pods, known)).await;
-    let files = files::ensure(context, cluster, (pods, &mut known.files)).await;
+    let found = addresses(context, cluster, identity, pods, known).await;
+    let files = files::ensure(context, cluster, pods, &mut known.files).await;
     let routes = tls_routes::ensure(context, cluster, identity, &mut known.routes).await;
-    let delegation_key = delegation_key::ensure(context, cluster, (pods, &mut known.delegation)).await;
+    let delegation_key = delegation_key::ensure(context, cluster, pods, &mut known.delegation).await;
     let (mut found, files, routes) = (found?, files?, routes?);
     found.delegation_key = delegation_key?;
     by_routes(&mut found, cluster, identity, routes);
-    let advertised = (pods, &mut known.advertised);
-    advertised::keep(context, (cluster, identity), advertised, (&mut found, &known.assigned)).await?;
+    let nodes = ClusterNodes {
+        cluster,
+        state: identity,
+        pods,
+    };
+    advertised::keep(context, nodes, &mut known.advertised, &mut found, &known.assigned).await?;
     found.listener_files = files.mark;
     found.authorities = files.authorities;
     found.own_serials = files.serials;
@@ -64,7 +69,7 @@ pub async fn look(
     identity: &ClusterState,
     pods: &[KafkaPod],
 ) -> Result<ObservedListeners, ReconcileError> {
-    let mut found = addresses(context, cluster, identity, (pods, &mut ListenerCache::default())).await?;
+    let mut found = addresses(context, cluster, identity, pods, &mut ListenerCache::default()).await?;
     by_routes(
         &mut found,
         cluster,
@@ -72,8 +77,12 @@ pub async fn look(
         tls_routes::look(context, cluster, identity).await?,
     );
     let mut known = advertised::Known::default();
-    let before = (&mut found, &ObservedListeners::default());
-    advertised::keep(context, (cluster, identity), (pods, &mut known), before).await?;
+    let nodes = ClusterNodes {
+        cluster,
+        state: identity,
+        pods,
+    };
+    advertised::keep(context, nodes, &mut known, &mut found, &ObservedListeners::default()).await?;
     let key = pods.iter().find_map(|pod| pod.delegation_key.clone());
     found.delegation_key = key.filter(|_| cluster.security.delegation_tokens.is_some());
     let running = pods.iter().find_map(|pod| pod.listener_files.clone());
@@ -85,7 +94,8 @@ async fn addresses(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,
-    (pods, known): (&[KafkaPod], &mut ListenerCache),
+    pods: &[KafkaPod],
+    known: &mut ListenerCache,
 ) -> Result<ObservedListeners, ReconcileError> {
     let mut found = ObservedListeners::default();
     let nodes = cluster.nodes(identity);

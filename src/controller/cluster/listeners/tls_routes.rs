@@ -116,7 +116,7 @@ async fn list(context: &Context, cluster: &Cluster) -> Result<Option<Vec<Dynamic
     let namespace = &cluster.names.namespace;
     let api = request::api(context, ObjectKind::TLSRoute, namespace);
     let parameters = ListParams::default().labels(&format!("{CLUSTER_LABEL}={}", cluster.names.cluster));
-    match request::bounded("list", "TLSRoute", (namespace, ""), api.list(&parameters)).await {
+    match request::bounded("list", "TLSRoute", namespace, "", api.list(&parameters)).await {
         Ok(list) => Ok(Some(list.items)),
         // An installation may leave out the permission for TLSRoutes. Then there are none.
         Err(error) if error.is_unknown_kind() || error.category() == "forbidden" => Ok(None),

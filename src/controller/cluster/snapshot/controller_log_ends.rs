@@ -42,7 +42,8 @@ pub async fn look(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,
-    (pods, last): (&[KafkaPod], ControllerLogEnds),
+    pods: &[KafkaPod],
+    last: ControllerLogEnds,
 ) -> ControllerLogEnds {
     let now = context.now();
     if last.at.is_some_and(|at| is_recent(at, HOLDS, now)) {

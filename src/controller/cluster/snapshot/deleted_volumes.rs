@@ -15,7 +15,8 @@ use k8s_openapi::api::core::v1::Pod;
 pub async fn lost_by_restart(
     context: &Context,
     namespace: &str,
-    (node, pod): (&Node<'_>, &Pod),
+    node: &Node<'_>,
+    pod: &Pod,
 ) -> Result<Option<String>, ReconcileError> {
     let used = node.disks.iter().filter(|disk| uses(pod, &disk.claim));
     for disk in used {
@@ -40,11 +41,7 @@ pub fn disks(node: &Node<'_>, pod: &Pod) -> Disks {
 
 /// Whether none of the volumes that the pod would lose has data: its PVC doesn't exist or was never bound. Reads the PVCs
 /// live.
-pub async fn are_lost(
-    context: &Context,
-    namespace: &str,
-    (node, pod): (&Node<'_>, &Pod),
-) -> Result<bool, ReconcileError> {
+pub async fn are_lost(context: &Context, namespace: &str, node: &Node<'_>, pod: &Pod) -> Result<bool, ReconcileError> {
     for claim in replaced(node, pod) {
         let key = ObjectKey::new(ObjectKind::PersistentVolumeClaim, namespace, claim);
         if request::get(context, &key)

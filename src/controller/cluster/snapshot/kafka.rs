@@ -3,7 +3,7 @@
 
 use crate::controller::cluster::certificates::bundle::ClusterCertificates;
 use crate::controller::kafka_connector::KafkaConnector;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
 use crate::k8s::age::is_recent;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::endpoint::{Endpoint, Endpoints, Target};
@@ -83,9 +83,12 @@ impl KafkaAccess {
     /// reconciliation.
     pub fn open(
         connector: &dyn KafkaConnector,
-        (cluster, identity): (&Cluster, &ClusterState),
+        ClusterNodes {
+            cluster,
+            state: identity,
+            pods,
+        }: ClusterNodes<'_>,
         trust: &ClusterCertificates,
-        pods: &[KafkaPod],
         open: &mut Option<CachedClient>,
     ) -> Option<Self> {
         let endpoints = endpoints(cluster, identity, pods);

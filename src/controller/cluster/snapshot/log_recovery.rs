@@ -51,14 +51,15 @@ pub async fn look(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,
-    (pods, last): (&[KafkaPod], &StartupDelays),
+    pods: &[KafkaPod],
+    last: &StartupDelays,
 ) -> StartupDelays {
     let mut delays = StartupDelays::new();
     let now = context.now();
     for node in cluster.nodes(identity) {
         let Some(pod) = pods.iter().find(|pod| pod.name == node.names.pod) else {
             let known = last.get(&node.names.pod).filter(|known| known.uid.is_empty());
-            delays.insert(node.names.pod.clone(), missing(context, (cluster, &node), known).await);
+            delays.insert(node.names.pod.clone(), missing(context, cluster, &node, known).await);
             continue;
         };
         let Some(age) = pod.created.map(|created| now.duration_since(created)) else {
@@ -78,7 +79,7 @@ pub async fn look(
                 uid: pod.uid.clone(),
                 rejected: None,
                 lost: lost(context, pod).await,
-                recovery: recovery(context, (cluster, &node), (pod, age)).await,
+                recovery: recovery(context, cluster, &node, pod, age).await,
             }
         };
         delays.insert(pod.name.clone(), delay);
@@ -88,23 +89,22 @@ pub async fn look(
 
 /// Checks a pod that doesn't exist. Kubernetes normally creates it at once. If it's still missing at the next check, a dry
 /// run shows why.
-async fn missing(
-    context: &Context,
-    (cluster, node): (&Cluster, &Node<'_>),
-    known: Option<&StartupDelay>,
-) -> StartupDelay {
+async fn missing(context: &Context, cluster: &Cluster, node: &Node<'_>, known: Option<&StartupDelay>) -> StartupDelay {
     let now = context.now();
     if let Some(known) = known.filter(|known| is_recent(known.at, HOLDS, now)) {
         return known.clone();
     }
     let rejected = match known {
-        Some(_) => {
-            let set = (cluster.names.namespace.as_str(), node.names.stateful_set.as_str());
-            Box::pin(eviction::dry_run_replacement(context, set, (None, None)))
-                .await
-                .ok()
-                .flatten()
-        }
+        Some(_) => Box::pin(eviction::dry_run_replacement(
+            context,
+            cluster.names.namespace.as_str(),
+            node.names.stateful_set.as_str(),
+            None,
+            None,
+        ))
+        .await
+        .ok()
+        .flatten(),
         None => None,
     };
     StartupDelay {
@@ -121,7 +121,7 @@ async fn missing(
 async fn lost(context: &Context, pod: &KafkaPod) -> Option<String> {
     let machine = pod.machine.as_deref()?;
     let api: Api<Machine> = Api::all(context.client.clone());
-    let found = bounded("get", "Node", ("", machine), api.get(machine)).await.ok()?;
+    let found = bounded("get", "Node", "", machine, api.get(machine)).await.ok()?;
     unknown(&found).then(|| format!("Kubernetes node {machine} doesn't answer"))
 }
 
@@ -136,8 +136,10 @@ fn unknown(machine: &Machine) -> bool {
 
 async fn recovery(
     context: &Context,
-    (cluster, node): (&Cluster, &Node<'_>),
-    (pod, age): (&KafkaPod, SignedDuration),
+    cluster: &Cluster,
+    node: &Node<'_>,
+    pod: &KafkaPod,
+    age: SignedDuration,
 ) -> Recovery {
     if !node.roles.broker {
         return Recovery::No;

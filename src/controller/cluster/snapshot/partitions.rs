@@ -33,7 +33,16 @@ pub async fn look(admin: &dyn KafkaAdmin, now: Timestamp) -> Option<KafkaView> {
     } else {
         admin.min_in_sync_replicas(topics).await
     };
-    Some(whole(now, (quorum, cluster, partitions), &moving, &minimums))
+    Some(whole(
+        now,
+        Answers {
+            quorum,
+            cluster,
+            partitions,
+            moving,
+            minimums,
+        },
+    ))
 }
 
 fn topics(view: &PartitionsView) -> Vec<String> {
@@ -50,12 +59,22 @@ fn topics(view: &PartitionsView) -> Vec<String> {
 type Answer<T> = Result<T, KafkaError>;
 type Minimums = BTreeMap<String, Result<usize, crate::kafka::errors::BrokerError>>;
 
-fn whole(
-    taken_at: Timestamp,
-    (quorum, cluster, partitions): (Answer<QuorumView>, Answer<ClusterView>, Answer<PartitionsView>),
-    moving: &Answer<BTreeMap<TopicPartition, Reassignment>>,
-    minimums: &Answer<Minimums>,
-) -> KafkaView {
+struct Answers {
+    quorum: Answer<QuorumView>,
+    cluster: Answer<ClusterView>,
+    partitions: Answer<PartitionsView>,
+    moving: Answer<BTreeMap<TopicPartition, Reassignment>>,
+    minimums: Answer<Minimums>,
+}
+
+fn whole(taken_at: Timestamp, answers: Answers) -> KafkaView {
+    let Answers {
+        quorum,
+        cluster,
+        partitions,
+        moving,
+        minimums,
+    } = answers;
     let errors = partitions.as_ref().is_ok_and(|view| !view.errors.is_empty());
     let answered = quorum.is_ok() && cluster.is_ok() && partitions.is_ok() && moving.is_ok();
     let mut complete = answered && !errors && minimums.is_ok();

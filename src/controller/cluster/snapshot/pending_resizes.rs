@@ -40,7 +40,7 @@ impl Resizes {
         let api: Api<PersistentVolumeClaim> = Api::namespaced(context.client.clone(), namespace);
         let parameters = ListParams::default().labels(&format!("{}={cluster}", labels::CLUSTER));
         let listed = api.list(&parameters);
-        if let Ok(listed) = bounded("list", "PersistentVolumeClaim", (namespace, cluster), listed).await {
+        if let Ok(listed) = bounded("list", "PersistentVolumeClaim", namespace, cluster, listed).await {
             let waits = |claim: &PersistentVolumeClaim| Some((claim.name_any(), pending_since(claim)?));
             self.waiting = listed.items.iter().filter_map(waits).collect();
             self.read = versions;

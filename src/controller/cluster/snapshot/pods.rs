@@ -20,7 +20,7 @@ pub fn pod(pod: &Pod, lost: Option<String>, recovery: Recovery, now: Timestamp) 
         uid: pod.uid().unwrap_or_default(),
         created,
         runs: software(pod),
-        phase: phase(pod, (lost, recovery), created),
+        phase: phase(pod, lost, recovery, created),
     }
 }
 
@@ -45,7 +45,7 @@ fn software(pod: &Pod) -> Software {
     }
 }
 
-fn phase(pod: &Pod, (lost, recovery): (Option<String>, Recovery), created: Timestamp) -> Phase {
+fn phase(pod: &Pod, lost: Option<String>, recovery: Recovery, created: Timestamp) -> Phase {
     if let Some(since) = &pod.metadata.deletion_timestamp {
         return Phase::Terminating { since: since.0 };
     }

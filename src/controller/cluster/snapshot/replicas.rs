@@ -12,6 +12,13 @@ use crate::planner::reassignment::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+/// Brokers that get no further replicas.
+#[derive(Clone, Copy)]
+struct Excluded<'a> {
+    cordoned: &'a BTreeSet<i32>,
+    leaving: &'a BTreeSet<i32>,
+}
+
 /// Divisor of a volume's size: reassignments leave a tenth of each volume free.
 const SPARE: u64 = 10;
 
@@ -70,7 +77,16 @@ pub async fn look(
     let cordoned = cordoned(&settings);
     Ok(Seen {
         left: held(&dirs, leaving),
-        world: Arc::new(world(&cluster, &partitions, &ongoing, (&dirs, &cordoned, leaving))),
+        world: Arc::new(world(
+            &cluster,
+            &partitions,
+            &ongoing,
+            &dirs,
+            Excluded {
+                cordoned: &cordoned,
+                leaving,
+            },
+        )),
         set: set(&settings),
         up,
         cordoned,
@@ -135,7 +151,8 @@ fn world(
     cluster: &ClusterView,
     partitions: &PartitionsView,
     ongoing: &BTreeMap<TopicPartition, Reassignment>,
-    (dirs, cordoned, leaving): (&LogDirs, &BTreeSet<i32>, &BTreeSet<i32>),
+    dirs: &LogDirs,
+    Excluded { cordoned, leaving }: Excluded<'_>,
 ) -> PlannerInput {
     let state = |id: i32, fenced: bool| match (fenced, leaving.contains(&id), cordoned.contains(&id)) {
         (true, _, _) => BrokerState::Down,

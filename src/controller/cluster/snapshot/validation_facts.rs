@@ -95,7 +95,7 @@ pub async fn gather(
         None => Zones::default(),
     };
     let labelled = machines.as_ref().zip(topology);
-    let version = bounded("get", "version", ("", ""), context.client.apiserver_version());
+    let version = bounded("get", "version", "", "", context.client.apiserver_version());
     let (secrets, accepted, version) = futures::future::join3(
         secrets(context, resource, key),
         accepted_spec::resource(context, resource, remembered.accepted),
@@ -192,7 +192,7 @@ fn metadata_version(resource: &ProductionKafka, kafka: Option<&KafkaSnapshot>) -
 /// Returns `None` if the operator may not list StorageClasses.
 async fn storage_classes(context: &Context) -> Result<Option<Vec<StorageClassFact>>, ReconcileError> {
     let api: Api<StorageClass> = Api::all(context.client.clone());
-    let list = bounded("list", "StorageClass", ("", ""), api.list(&ListParams::default())).await;
+    let list = bounded("list", "StorageClass", "", "", api.list(&ListParams::default())).await;
     let Some(list) = allowed(list)? else { return Ok(None) };
     let fact = |class: &StorageClass| StorageClassFact {
         name: class.name_any(),
@@ -216,7 +216,8 @@ async fn existing(
     let list = bounded(
         "list",
         "StatefulSet",
-        (&key.namespace, ""),
+        &key.namespace,
+        "",
         api.list_metadata(&parameters),
     )
     .await?;

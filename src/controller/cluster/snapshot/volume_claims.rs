@@ -16,8 +16,14 @@ use std::collections::BTreeMap;
 pub(crate) async fn claims_of(context: &Context, key: &ClusterKey) -> Result<Vec<Claim>, ReconcileError> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(context.client.clone(), &key.namespace);
     let parameters = ListParams::default().labels(&format!("{CLUSTER_LABEL}={}", key.name));
-    let place = (key.namespace.as_str(), "");
-    let list = bounded("list", "PersistentVolumeClaim", place, api.list(&parameters)).await?;
+    let list = bounded(
+        "list",
+        "PersistentVolumeClaim",
+        key.namespace.as_str(),
+        "",
+        api.list(&parameters),
+    )
+    .await?;
     let claim = |claim: &PersistentVolumeClaim| {
         Some(Claim {
             name: claim.name_any(),
@@ -49,7 +55,8 @@ pub async fn claims(context: &Context, key: &ClusterKey) -> Result<BTreeMap<Stri
     let list = bounded(
         "list",
         "PersistentVolumeClaim",
-        (&key.namespace, ""),
+        &key.namespace,
+        "",
         api.list_metadata(&parameters),
     )
     .await?;

@@ -32,7 +32,7 @@ pub async fn machines(context: &Context, topology: &str) -> Result<Option<Vec<Ma
     let mut parameters = ListParams::default().labels(topology).limit(PAGE);
     let mut machines = Vec::new();
     loop {
-        let list = bounded("list", "Node", ("", ""), api.list(&parameters)).await;
+        let list = bounded("list", "Node", "", "", api.list(&parameters)).await;
         let Some(list) = allowed(list)? else { return Ok(None) };
         machines.extend(list.items.into_iter().map(machine));
         match list.metadata.continue_.filter(|token| !token.is_empty()) {
@@ -169,7 +169,7 @@ impl Sight<'_> {
             return Ok(Some((id, Home::Unknown)));
         }
         let api: Api<PersistentVolume> = Api::all(self.context.client.clone());
-        let read = bounded("get", "PersistentVolume", ("", volume), api.get_opt(volume)).await;
+        let read = bounded("get", "PersistentVolume", "", volume, api.get_opt(volume)).await;
         let affinity = match allowed(read)?.flatten().and_then(|volume| volume.spec) {
             None => return Ok(Some((id, Home::Unknown))),
             Some(spec) => spec.node_affinity.and_then(|affinity| affinity.required),

@@ -19,7 +19,8 @@ const KEPT: [&str; 2] = ["CapacitySufficient", "Upgradeable"];
 pub fn hibernated(
     stage: &Stage,
     generation: i64,
-    (now, old): (ProductionKafkaStatus, Option<&ProductionKafkaStatus>),
+    now: ProductionKafkaStatus,
+    old: Option<&ProductionKafkaStatus>,
     at: jiff::Timestamp,
 ) -> ProductionKafkaStatus {
     let old = old.cloned().unwrap_or_default();

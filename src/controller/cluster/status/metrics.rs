@@ -45,9 +45,9 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, memory: &C
         return hibernated(resource, wanted, memory);
     }
     let runs = |node: &NodeStatus| node.phase == "Running";
-    let look = memory.kafka.as_deref();
+    let look = memory.observed.kafka.as_deref();
     let lag = look.and_then(|look| look.quorum.as_ref()?.max_lag());
-    let usage = memory.fill.usage();
+    let usage = memory.observed.disk_usage.usage();
     let rolls = wanted
         .rollout
         .as_ref()
@@ -58,7 +58,7 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, memory: &C
         ready: conditions::is_true(&wanted.conditions, "Ready"),
         stalled: conditions::is_true(&wanted.conditions, "Stalled"),
         deletion_held: conditions::is_true(&wanted.conditions, "DeletionHeld"),
-        leaving_volumes: u64::try_from(memory.leaving.len()).unwrap_or(u64::MAX),
+        leaving_volumes: u64::try_from(memory.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
         certificates_valid: known(wanted, "CertificatesValid"),
         capacity_sufficient: known(wanted, "CapacitySufficient"),
         partitions: replication(|all| all.partitions),
@@ -79,10 +79,10 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, memory: &C
         quorum_tolerates: quorum(|quorum| quorum.tolerates),
         quorum_epoch: quorum(|quorum| quorum.leader_epoch),
         quorum_max_lag: lag.and_then(|lag| u64::try_from(lag).ok()),
-        certificate_expiry: memory.certificates_until.and_then(second),
+        certificate_expiry: memory.observed.certificates_until.and_then(second),
         observed: look.map(|look| look.at).and_then(second),
         disk_used_percent: usage.and_then(Usage::fullest).map(Volume::percent).and_then(whole),
-        days_until_full: memory.fill.days.and_then(whole),
+        days_until_full: memory.observed.disk_usage.days.and_then(whole),
         data_bytes: usage.map(|usage| usage.data.0),
         rollout_waiting: Some(rolls.map_or(0, |rollout| whole(rollout.waiting).unwrap_or_default())),
         rollout_since: since.and_then(second),
@@ -96,9 +96,9 @@ fn hibernated(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, memory
         hibernated: true,
         stalled: conditions::is_true(&wanted.conditions, "Stalled"),
         deletion_held: conditions::is_true(&wanted.conditions, "DeletionHeld"),
-        leaving_volumes: u64::try_from(memory.leaving.len()).unwrap_or(u64::MAX),
+        leaving_volumes: u64::try_from(memory.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
         certificates_valid: known(wanted, "CertificatesValid"),
-        certificate_expiry: memory.certificates_until.and_then(second),
+        certificate_expiry: memory.observed.certificates_until.and_then(second),
         thresholds: thresholds(resource, memory),
         ..ClusterReport::default()
     }

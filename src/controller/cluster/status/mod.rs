@@ -17,6 +17,7 @@ pub(crate) mod writer;
 
 use crate::api::conditions::{condition, merge};
 use crate::api::{ConditionStatus, ListenerStatus, ProductionKafkaStatus};
+use crate::controller::cluster::problems::Problem;
 use crate::controller::error::IDENTITY_LOST;
 use crate::model::{ClientListener, Cluster, ObservedListeners};
 use crate::render;
@@ -152,12 +153,14 @@ pub const CREATING_CERTIFICATES: &str = "CreatingCertificates";
 
 /// Adds an error to `status`, in the condition `Reconciling` and in `nextAction`. Everything else stays.
 pub fn failing(
-    (reason, problem): (&str, &str),
+    problem: &Problem,
     generation: Option<i64>,
-    (mut status, old): (ProductionKafkaStatus, Option<&ProductionKafkaStatus>),
+    mut status: ProductionKafkaStatus,
+    old: Option<&ProductionKafkaStatus>,
     now: jiff::Timestamp,
 ) -> ProductionKafkaStatus {
-    let text: String = problem.chars().take(800).collect();
+    let reason = problem.reason;
+    let text: String = problem.text.chars().take(800).collect();
     let mut new = vec![condition(
         "Reconciling",
         ConditionStatus::True,

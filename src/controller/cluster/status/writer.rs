@@ -45,7 +45,7 @@ pub async fn write_intent(
 ) -> Result<bool, ReconcileError> {
     let (namespace, name) = (resource.namespace().unwrap_or_default(), resource.name_any());
     let api: Api<ProductionKafka> = Api::namespaced(context.client.clone(), &namespace);
-    let live = bounded("get", "ProductionKafka", (&namespace, &name), api.get(&name)).await?;
+    let live = bounded("get", "ProductionKafka", &namespace, &name, api.get(&name)).await?;
     let old = last.clone().or_else(|| resource.status.clone());
     let rollout = |status: Option<&ProductionKafkaStatus>| status.and_then(|status| status.rollout.clone());
     let same = live.uid() == resource.uid()
@@ -92,7 +92,7 @@ async fn put(
     let parameters = PatchParams::apply(STATUS_MANAGER).force();
     let patch = Patch::Apply(&body);
     let call = api.patch_status(&name, &parameters, &patch);
-    bounded("write status of", "ProductionKafka", (&namespace, &name), call).await?;
+    bounded("write status of", "ProductionKafka", &namespace, &name, call).await?;
     context.metrics.kube_write("ProductionKafka", Verb::Status);
     Ok(())
 }
@@ -103,12 +103,7 @@ fn within(text: &str, bytes: usize) -> &str {
 }
 
 /// Publishes an event of the resource. An error is only logged.
-pub async fn publish_event(
-    context: &Context,
-    resource: &ProductionKafka,
-    (type_, reason): (EventType, &str),
-    note: &str,
-) {
+pub async fn publish_event(context: &Context, resource: &ProductionKafka, type_: EventType, reason: &str, note: &str) {
     let event = Event {
         type_,
         reason: reason.to_owned(),
@@ -162,6 +157,6 @@ async fn events(
             EventType::Normal
         };
         let note = format!("{}: {}", condition.kind, condition.message);
-        publish_event(context, resource, (type_, &condition.reason), &note).await;
+        publish_event(context, resource, type_, &condition.reason, &note).await;
     }
 }
