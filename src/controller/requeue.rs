@@ -1,5 +1,6 @@
 //! The result of a reconciliation, and the wait before the next one.
 
+use crate::model::backoff::backoff;
 use crate::runtime::metrics::Outcome;
 use std::time::Duration;
 
@@ -15,5 +16,5 @@ pub struct Requeue {
 
 /// The wait after a failure. It doubles with each failure in a row, up to [`LONGEST_RETRY`].
 pub fn retry(first: Duration, failures: u32) -> Duration {
-    first.saturating_mul(1 << failures.min(8)).min(LONGEST_RETRY)
+    backoff(first, failures, LONGEST_RETRY)
 }

@@ -1,6 +1,7 @@
 //! The validated model of a cluster: only what can exist, as opposed to what a user may write. The module is pure: it
 //! must not use a client, a clock or randomness.
 
+pub mod backoff;
 pub mod broker_keys;
 pub(crate) mod broker_tuning;
 pub(crate) mod client_tuning;
@@ -17,6 +18,7 @@ mod observed_listeners;
 pub(crate) mod pool;
 pub mod ports;
 pub mod principals;
+pub mod properties;
 pub mod quantities;
 pub mod remaining_objects;
 pub mod similar_names;

@@ -4,9 +4,9 @@
 //!
 //! Besides the connection settings, the files have the client settings of the cluster's tuning profile.
 
-use super::properties;
 use crate::api::Profile;
 use crate::model::client_tuning;
+use crate::model::properties;
 use std::collections::BTreeMap;
 
 /// `socket.connection.setup.timeout.ms` for Java clients. It covers only the TCP connection, and doubles with each

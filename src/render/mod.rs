@@ -24,7 +24,6 @@ mod origin;
 mod pod;
 mod pod_additions;
 mod probes;
-mod properties;
 mod revision;
 mod secrets;
 mod security_context;

@@ -3,9 +3,10 @@
 
 use super::file_paths::DATA;
 use super::input::Input;
-use super::{listener_properties, properties};
+use super::listener_properties;
 use crate::api::TlsVersion;
 use crate::model::principals::Principals;
+use crate::model::properties;
 use crate::model::{Cluster, ClusterState, Node, Pool, names, ports};
 use std::collections::BTreeMap;
 

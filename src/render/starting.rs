@@ -9,7 +9,8 @@
 
 use super::labels::{self, Component};
 use super::server_properties::cleaner_buffer;
-use super::{DesiredObject, ObjectKind, properties};
+use super::{DesiredObject, ObjectKind};
+use crate::model::properties;
 use crate::model::{Cluster, dynamic_config};
 use k8s_openapi::api::core::v1::ConfigMap;
 use std::collections::BTreeMap;

@@ -1,79 +1,7 @@
-//! Parses Java properties files, as far as `server.properties` and `meta.properties` use the format, and reads the
-//! settings that `node-init` needs.
+//! The settings that `node-init` reads from `server.properties` and `meta.properties`.
 
-use std::collections::BTreeMap;
+pub(crate) use crate::model::properties::Properties;
 use std::path::PathBuf;
-
-/// Keys and values of a properties file. As in Java, the last value of a repeated key applies.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Properties(BTreeMap<String, String>);
-
-impl Properties {
-    pub(crate) fn parse(text: &str) -> Self {
-        let mut entries = BTreeMap::new();
-        let mut continued = String::new();
-        for line in text.lines() {
-            let line = line.trim_start();
-            if continued.is_empty() && (line.is_empty() || line.starts_with(['#', '!'])) {
-                continue;
-            }
-            continued.push_str(line);
-            if ends_with_continuation(&continued) {
-                continued.pop();
-                continue;
-            }
-            let (key, value) = split(&continued);
-            entries.insert(key, value);
-            continued.clear();
-        }
-        if !continued.is_empty() {
-            let (key, value) = split(&continued);
-            entries.insert(key, value);
-        }
-        Self(entries)
-    }
-
-    pub(crate) fn get(&self, key: &str) -> Option<&str> {
-        self.0.get(key).map(String::as_str).filter(|value| !value.is_empty())
-    }
-}
-
-/// A line that ends with an odd number of backslashes continues on the next line.
-fn ends_with_continuation(line: &str) -> bool {
-    line.chars().rev().take_while(|character| *character == '\\').count() % 2 == 1
-}
-
-/// Splits a line into key and value, at the first unescaped `=`, `:` or white space.
-fn split(line: &str) -> (String, String) {
-    let mut key = String::new();
-    let mut characters = line.chars();
-    while let Some(character) = characters.next() {
-        match character {
-            '\\' => key.extend(characters.next()),
-            '=' | ':' => break,
-            character if character.is_whitespace() => {
-                let rest = characters.as_str().trim_start();
-                characters = rest.strip_prefix(['=', ':']).unwrap_or(rest).chars();
-                break;
-            }
-            character => key.push(character),
-        }
-    }
-    (key, unescape(characters.as_str().trim_start()))
-}
-
-fn unescape(value: &str) -> String {
-    let mut text = String::with_capacity(value.len());
-    let mut characters = value.trim_end().chars();
-    while let Some(character) = characters.next() {
-        if character == '\\' {
-            text.extend(characters.next());
-        } else {
-            text.push(character);
-        }
-    }
-    text
-}
 
 /// The node's id, role and disks, from its `server.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -134,24 +62,6 @@ fn list(value: &str) -> impl Iterator<Item = &str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn properties_are_read_as_java_reads_them() {
-        let text = "# comment\n! other\n\n a = 1 \nb: two words\nc three\nd=x\\\n   y\ne=\\=\\:z\nf=\na=2\ng=last\\";
-        let properties = Properties::parse(text);
-        let expected = [
-            ("a", "2"),
-            ("b", "two words"),
-            ("c", "three"),
-            ("d", "xy"),
-            ("e", "=:z"),
-            ("g", "last"),
-        ];
-        for (key, value) in expected {
-            assert_eq!(properties.get(key), Some(value), "{key}");
-        }
-        assert_eq!(properties.get("f"), None, "empty is not set");
-    }
 
     #[test]
     fn the_metadata_directory_defaults_to_the_first_log_directory() {

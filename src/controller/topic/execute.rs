@@ -14,6 +14,7 @@ use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::configs::{ConfigChange, ConfigOp, ConfigResource};
 use crate::kafka::errors::{BrokerError, ErrorCode};
 use crate::kafka::views::{NewPartitions, NewTopic};
+use crate::model::backoff::backoff;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -237,7 +238,7 @@ impl Pass<'_> {
         let before = known.refused.as_ref();
         let before = before.filter(|refused| refused.generation == generation);
         let count = before.map_or(0, |refused| refused.count);
-        let wait = FIRST_RETRY.saturating_mul(1 << count.min(10)).min(LONGEST_RETRY);
+        let wait = backoff(FIRST_RETRY, count, LONGEST_RETRY);
         known.refused = Some(Refused {
             generation,
             problem: problem.clone(),

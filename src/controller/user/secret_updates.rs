@@ -14,6 +14,7 @@ use crate::controller::error::ReconcileError;
 use crate::controller::resource::ReadyState;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::resource_status::AT_ONCE;
+use crate::model::backoff::backoff;
 use crate::model::names;
 use crate::planner::credential_rotation::Phase;
 use crate::render::{self, ObjectKind};
@@ -327,9 +328,7 @@ impl UserCache {
     /// Notes a failure that concerns only this user. The wait before the next attempt doubles each time, up to a
     /// minute.
     fn failed(&mut self, first: Duration, now: jiff::Timestamp) {
-        let wait = first
-            .saturating_mul(1 << self.failures.min(6))
-            .min(Duration::from_mins(1));
+        let wait = backoff(first, self.failures, Duration::from_mins(1));
         self.failures = self.failures.saturating_add(1);
         self.retry = now.checked_add(wait).ok();
         self.mark = None;

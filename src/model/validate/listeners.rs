@@ -5,8 +5,8 @@ use super::findings::Findings;
 use super::kubernetes_names::{is_dns_label, is_label_key};
 use crate::api::{Authentication, AuthenticationType, ExposureType, Listener, NetworkPeer, NodeAddressType, NodePort};
 use crate::model::{ClientAuth, ClientListener, ports};
+use ipnet::IpNet;
 use std::collections::BTreeSet;
-use std::net::IpAddr;
 
 /// Names that listeners can't have: they're used for the operator's own listeners and ports, and as suffixes of its
 /// Services.
@@ -212,15 +212,7 @@ fn domains(listeners: &[Listener], findings: &mut Findings) {
 }
 
 fn is_network(text: &str) -> bool {
-    let Some((address, length)) = text.split_once('/') else {
-        return false;
-    };
-    let longest = match address.parse::<IpAddr>() {
-        Ok(IpAddr::V4(_)) => 32,
-        Ok(IpAddr::V6(_)) => 128,
-        Err(_) => return false,
-    };
-    length.parse::<u8>().is_ok_and(|length| length <= longest)
+    text.parse::<IpNet>().is_ok()
 }
 
 /// A Secret that a listener refers to.

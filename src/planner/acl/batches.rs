@@ -3,6 +3,7 @@
 //! delaying other principals.
 
 use crate::kafka::AclBinding;
+use crate::model::backoff::backoff;
 use std::collections::hash_map::DefaultHasher;
 use std::collections::{BTreeSet, HashMap};
 use std::hash::{Hash, Hasher};
@@ -84,9 +85,9 @@ pub struct Failure {
 impl Failure {
     /// Time until the next attempt: 10 s after the first failure, then twice as long each time, at most 5 minutes.
     pub fn wait(&self, now: jiff::Timestamp) -> Duration {
-        let doubled = FIRST_RETRY.saturating_mul(1 << self.count.saturating_sub(1).min(10));
+        let wait = backoff(FIRST_RETRY, self.count.saturating_sub(1), LONGEST_RETRY);
         let passed = Duration::try_from(now.duration_since(self.at)).unwrap_or_default();
-        doubled.min(LONGEST_RETRY).saturating_sub(passed)
+        wait.saturating_sub(passed)
     }
 }
 

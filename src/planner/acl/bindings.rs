@@ -66,22 +66,13 @@ fn wrong_host(host: &str, metadata_version: Option<i32>) -> Option<String> {
     if host == "*" {
         return None;
     }
-    let Some((address, length)) = host.split_once('/') else {
+    if !host.contains('/') {
         let known = host.parse::<IpAddr>().is_ok();
         return (!known).then(|| format!("hosts: {host:?} isn't an address: Kafka compares addresses, never names"));
-    };
-    let longest = match address.parse::<IpAddr>() {
-        Ok(IpAddr::V4(_)) => 32,
-        Ok(IpAddr::V6(_)) => 128,
-        Err(_) => {
-            return Some(format!(
-                "hosts: {host:?} isn't a network in CIDR notation, such as 10.1.0.0/16"
-            ));
-        }
-    };
-    if !length.parse::<u8>().is_ok_and(|length| length <= longest) {
+    }
+    if host.parse::<ipnet::IpNet>().is_err() {
         return Some(format!(
-            "hosts: the prefix of {host:?} must be a number up to {longest}"
+            "hosts: {host:?} isn't a network in CIDR notation, such as 10.1.0.0/16"
         ));
     }
     let old = metadata_version.is_some_and(|level| level < NETWORKS);
@@ -238,7 +229,7 @@ mod tests {
             ),
             (
                 "[{resource: {type: Topic, name: t}, operations: [Read], hosts: [10.0.0.0/33]}]",
-                "a number up to 32",
+                "CIDR notation",
             ),
             (
                 "[{resource: {type: Topic, name: t}, operations: [Read], hosts: [all/8]}]",
