@@ -1,4 +1,4 @@
-//! `KafkaUser`: credentials and access rights of one application.
+//! `KafkaUser`: credentials and ACLs of one application.
 
 use super::{Condition, DurationText, ExtraMetadata};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;

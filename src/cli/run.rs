@@ -216,7 +216,7 @@ fn context(
     let kubernetes = Kubernetes {
         client: clients.calls.clone(),
         objects: Arc::clone(&stores.objects),
-        ledger: AppliedCache::default(),
+        applied: AppliedCache::default(),
         metrics: metrics.clone(),
         fence,
     };
@@ -232,7 +232,7 @@ fn context(
         stores,
         connector: Arc::new(RealConnector(metrics)),
         recorder: Recorder::new(clients.calls.clone(), reporter),
-        world: Environment::real(),
+        environment: Environment::real(),
     }
 }
 

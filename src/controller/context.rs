@@ -53,7 +53,7 @@ pub struct Context {
     pub stores: Arc<WatchCache>,
     pub connector: Arc<dyn KafkaConnector>,
     pub recorder: Recorder,
-    pub world: Environment,
+    pub environment: Environment,
 }
 
 impl Deref for Context {
@@ -68,7 +68,7 @@ impl Context {
     /// 32 random bytes as 43 characters.
     pub fn random_text(&self) -> Result<String, ReconcileError> {
         let mut bytes = [0_u8; 32];
-        if (self.world.random)(&mut bytes) {
+        if (self.environment.random)(&mut bytes) {
             Ok(URL_SAFE_NO_PAD.encode(bytes))
         } else {
             Err(ReconcileError::Randomness)
@@ -76,6 +76,6 @@ impl Context {
     }
 
     pub fn now(&self) -> jiff::Timestamp {
-        (self.world.now)()
+        (self.environment.now)()
     }
 }

@@ -34,7 +34,7 @@ pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: S
 }
 
 async fn poll_once(reconcilers: &Reconcilers, triggers: &WorkQueue) {
-    let clusters = reconcilers.clusters_in_sight().into_iter();
+    let clusters = reconcilers.observed_clusters().into_iter();
     let asked = clusters.map(|cluster| async move {
         let changed = has_changed(cluster.admin.as_ref(), &cluster.kafka).await;
         changed.then(|| cluster.key.clone())

@@ -31,7 +31,7 @@ pub async fn report(context: &Context, item: &WorkItem) {
 }
 
 async fn report_each<K: Counted + Written>(context: &Context, objects: &ResourceCache<K>, namespace: &str) {
-    let names = objects.take_untold(namespace, CHUNK).into_iter();
+    let names = objects.take_unreported(namespace, CHUNK).into_iter();
     let writes: Vec<_> = names.map(|name| write::<K>(context, namespace, name)).collect();
     let mut written = stream::iter(writes).buffer_unordered(AT_ONCE);
     while let Some(result) = written.next().await {

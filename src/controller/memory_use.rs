@@ -6,7 +6,7 @@ use super::cluster::cache::ClusterCache;
 use super::cluster::certificates::CertificateCache;
 use super::resource::IGNORED;
 use super::topic::cache::TopicsCache;
-use super::topic::snapshot::{ExistingTopic, Look};
+use super::topic::snapshot::{ExistingTopic, TopicsSnapshot};
 use super::user::cache::UsersCache;
 use crate::api::{Condition, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::k8s::memory_budget::Purpose;
@@ -126,7 +126,7 @@ impl Remembered for ClusterCache {
             .as_ref()
             .map(|kafka| Arc::new(kafka.without_partitions()));
         // Users and topics need the certificates, unless somebody has put much else into their Secrets.
-        let leaves = self.certificates.known.as_ref().map_or(0, |trust| trust.leaves.len());
+        let leaves = self.certificates.known.as_ref().map_or(0, |certs| certs.leaves.len());
         if certificates(self) > leaves * LARGEST_CERTIFICATE {
             self.certificates = CertificateCache::default();
         }
@@ -135,7 +135,7 @@ impl Remembered for ClusterCache {
 
 /// Certificates and keys are kept as text, and again in the rendered Secrets.
 fn certificates(cache: &ClusterCache) -> usize {
-    let leaves = cache.certificates.known.iter().flat_map(|trust| trust.leaves.values());
+    let leaves = cache.certificates.known.iter().flat_map(|certs| certs.leaves.values());
     leaves.map(|leaf| 3 * length(&leaf.data)).sum()
 }
 
@@ -147,24 +147,24 @@ impl Remembered for UsersCache {
     fn bytes(&self) -> usize {
         let own = self.users.values().filter_map(|user| user.own.as_ref());
         let more = own.map(|own| length(&own.texts).saturating_sub(CREDENTIALS));
-        let look = self.look.as_ref().map_or(0, |look| {
-            let acls = look.acls.values().map(|acls| acls.len() * ENTRY);
-            (look.scram.len() + look.quotas.len() + look.principals.len()) * ENTRY + acls.sum::<usize>()
+        let snapshot = self.snapshot.as_ref().map_or(0, |snapshot| {
+            let acls = snapshot.acls.values().map(|acls| acls.len() * ENTRY);
+            (snapshot.scram.len() + snapshot.quotas.len() + snapshot.principals.len()) * ENTRY + acls.sum::<usize>()
         });
-        more.sum::<usize>() + look
+        more.sum::<usize>() + snapshot
     }
 
     /// Only once the resources of all users are ignored: reading thousands of Secrets again takes many reconciliations.
     fn forget(&mut self) {
         if self.users.is_empty() {
-            self.look = None;
+            self.snapshot = None;
         }
     }
 }
 
 impl Remembered for TopicsCache {
     fn bytes(&self) -> usize {
-        let topics = self.look.topics.iter();
+        let topics = self.snapshot.topics.iter();
         let settings = |(name, text): (&String, &String)| name.len() + text.len() + ENTRY / 2;
         let topic = |(name, topic): (&String, &ExistingTopic)| {
             let config = topic.config.iter().flatten();
@@ -174,6 +174,6 @@ impl Remembered for TopicsCache {
     }
 
     fn forget(&mut self) {
-        self.look = Look::default();
+        self.snapshot = TopicsSnapshot::default();
     }
 }

@@ -58,7 +58,7 @@ impl Reconcilers {
     }
 
     /// Clusters whose last reconciliation observed Kafka.
-    pub fn clusters_in_sight(&self) -> Vec<Arc<ClusterHandle>> {
+    pub fn observed_clusters(&self) -> Vec<Arc<ClusterHandle>> {
         self.handles.all()
     }
 

@@ -165,12 +165,12 @@ mod tests {
     #[test]
     fn an_unreachable_cluster_is_reported_after_a_while_and_a_missing_one_at_once() {
         let at = |second| jiff::Timestamp::from_second(second).unwrap();
-        let mut nowhere = ClusterMissing::default();
-        assert!(!nowhere.lasts(true, at(10)), "the operator has just started");
-        assert!(!nowhere.lasts(true, at(14)));
-        assert!(nowhere.lasts(false, at(14)), "there's no such cluster");
-        assert!(nowhere.lasts(true, at(15)));
-        nowhere.ended();
-        assert!(!nowhere.lasts(true, at(16)), "it was there in between");
+        let mut cluster_missing = ClusterMissing::default();
+        assert!(!cluster_missing.lasts(true, at(10)), "the operator has just started");
+        assert!(!cluster_missing.lasts(true, at(14)));
+        assert!(cluster_missing.lasts(false, at(14)), "there's no such cluster");
+        assert!(cluster_missing.lasts(true, at(15)));
+        cluster_missing.ended();
+        assert!(!cluster_missing.lasts(true, at(16)), "it was there in between");
     }
 }

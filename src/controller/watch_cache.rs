@@ -9,7 +9,7 @@ use super::endpoints::Slice;
 use super::kafka_pods::KafkaPod;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::k8s::memory_budget::{Excess, MemoryBudget};
-use crate::k8s::object_cache::{ResourceCache, Shares, Table, WatchNamespace, feed, lock, rows_of};
+use crate::k8s::object_cache::{ResourceCache, Table, Tables, WatchNamespace, feed, lock, rows_of};
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
 use crate::model::names::ClusterKey;
 use k8s_openapi::api::core::v1::Pod;
@@ -23,9 +23,9 @@ use std::sync::{Arc, Mutex};
 pub struct WatchCache {
     /// Objects that the operator created.
     pub objects: Arc<OwnedObjects>,
-    pods: Mutex<Shares<KafkaPod>>,
+    pods: Mutex<Tables<KafkaPod>>,
     /// EndpointSlices of Services.
-    slices: Mutex<Shares<Slice>>,
+    slices: Mutex<Tables<Slice>>,
     pub clusters: ResourceCache<ProductionKafka>,
     pub users: ResourceCache<KafkaUser>,
     pub topics: ResourceCache<KafkaTopic>,

@@ -112,7 +112,7 @@ fn key_of<K: ResourceExt>(object: &K, name: String) -> ClusterKey {
     }
 }
 
-/// Takes in an event of a child; says whom it concerns: its cluster, or the users of its cluster.
+/// Caches the event of an object that the operator created. Returns what to reconcile: its cluster, or the users of its cluster.
 pub(crate) fn child_keys<K>(
     stores: &WatchCache,
     kind: ObjectKind,
@@ -223,7 +223,7 @@ impl Watching {
                         if OPTIONAL.contains(&K::kind(&()).as_ref()) && is_unavailable(&error) {
                             self.stores.complete(&name);
                         }
-                        // Once: without rights it's tried again every second.
+                        // Logged once: without permission, the watch is tried again every second.
                         if !std::mem::replace(&mut interrupted, true) {
                             tracing::warn!(watch = %name, %error, "a watch was interrupted; trying again");
                         }

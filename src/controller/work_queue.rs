@@ -25,7 +25,7 @@ const CONCURRENCY: usize = 8;
 /// Those of one namespace. Its clusters may all answer slowly.
 const OF_NAMESPACE: usize = 6;
 /// Time limit of a reconciliation. Each call in it has a shorter limit of its own.
-const PASS: Duration = Duration::from_mins(2);
+const TIME_LIMIT: Duration = Duration::from_mins(2);
 
 /// Triggers reconciliations. It holds each item once, because nobody takes them while the process waits for leadership.
 #[derive(Clone, Default)]
@@ -197,7 +197,7 @@ fn finish(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<Next>
 async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option<Next> {
     let started = Instant::now();
     let place = key.cluster();
-    let result = tokio::time::timeout(PASS, reconcilers.reconcile(key)).await;
+    let result = tokio::time::timeout(TIME_LIMIT, reconcilers.reconcile(key)).await;
     let (outcome, next) = match result {
         Ok(None) => return None,
         Ok(Some(Ok(ended))) => (

@@ -20,7 +20,7 @@ pub struct Kubernetes {
     /// Objects that the operator created, from the watches.
     pub objects: Arc<OwnedObjects>,
     /// Objects as they were last applied.
-    pub ledger: AppliedCache,
+    pub applied: AppliedCache,
     pub metrics: Metrics,
     /// Valid while this process is the leader: nothing is written without it. `None`: there is no leader election.
     pub fence: Option<Fence>,

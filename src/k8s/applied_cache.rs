@@ -27,7 +27,7 @@ impl ObjectKey {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AppliedObject {
     /// Hash of the desired object.
-    pub wish: u64,
+    pub hash: u64,
     pub uid: String,
     /// Generation or resourceVersion after the write.
     pub version: String,
@@ -102,7 +102,7 @@ mod tests {
         let cache = AppliedCache::default();
         let key = |number: usize| ObjectKey::new(ObjectKind::ConfigMap, "kafka", &number.to_string());
         let entry = AppliedObject {
-            wish: 1,
+            hash: 1,
             uid: "u".into(),
             version: "v".into(),
         };

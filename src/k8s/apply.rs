@@ -28,7 +28,7 @@ use std::collections::BTreeMap;
 const AT_ONCE: usize = 8;
 
 /// Annotation with the hash of the object as it was last applied.
-pub const WISH: &str = "productionkafka.dev/wish";
+pub const HASH_ANNOTATION: &str = "productionkafka.dev/wish";
 
 /// Result of applying an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +41,7 @@ pub enum Applied {
 /// removed from the desired object since.
 fn stamped(child: &DesiredObject) -> DesiredObject {
     let mut stamped = child.clone();
-    stamped.annotate(WISH, &hash_of(child.body.to_string().as_bytes()));
+    stamped.annotate(HASH_ANNOTATION, &hash_of(child.body.to_string().as_bytes()));
     stamped
 }
 
@@ -60,15 +60,15 @@ pub async fn child(kubernetes: &Kubernetes, namespace: &str, child: &DesiredObje
 }
 
 /// Applies several independent objects concurrently. Each is tried even if others fail; returns the first error.
-pub async fn all(kubernetes: &Kubernetes, namespace: &str, wishes: &[HashedObject]) -> Result<(), ReconcileError> {
-    let unsettled = wishes.iter().filter_map(|wish| {
-        let key = wish.key(namespace);
-        (!is_settled(kubernetes, &key, wish.hash)).then_some((key, wish))
+pub async fn all(kubernetes: &Kubernetes, namespace: &str, objects: &[HashedObject]) -> Result<(), ReconcileError> {
+    let unsettled = objects.iter().filter_map(|desired| {
+        let key = desired.key(namespace);
+        (!is_settled(kubernetes, &key, desired.hash)).then_some((key, desired))
     });
     let work: Vec<_> = unsettled
-        .map(
-            |(key, wish)| async move { Box::pin(write_if_different(kubernetes, key, &wish.object(), wish.hash)).await },
-        )
+        .map(|(key, desired)| async move {
+            Box::pin(write_if_different(kubernetes, key, &desired.object(), desired.hash)).await
+        })
         .collect();
     run_concurrently(work).await?;
     Ok(())
@@ -84,17 +84,17 @@ pub async fn run_concurrently<T>(
 
 /// Whether neither the desired nor the live object has changed since it was last applied.
 pub fn is_settled(kubernetes: &Kubernetes, key: &ObjectKey, wanted: u64) -> bool {
-    let known = kubernetes.ledger.get(key);
+    let known = kubernetes.applied.get(key);
     let seen = kubernetes.objects.child(key);
     known
         .zip(seen)
-        .is_some_and(|(known, seen)| known.wish == wanted && known.uid == seen.uid && known.version == seen.version)
+        .is_some_and(|(known, seen)| known.hash == wanted && known.uid == seen.uid && known.version == seen.version)
 }
 
 /// Whether the API server has accepted exactly this desired object.
-pub fn is_written(kubernetes: &Kubernetes, namespace: &str, wish: &HashedObject) -> bool {
-    let known = kubernetes.ledger.get(&wish.key(namespace));
-    known.is_some_and(|known| known.wish == wish.hash)
+pub fn is_written(kubernetes: &Kubernetes, namespace: &str, desired: &HashedObject) -> bool {
+    let known = kubernetes.applied.get(&desired.key(namespace));
+    known.is_some_and(|known| known.hash == desired.hash)
 }
 
 /// Reads the live object, fails if it belongs to something else, and writes it if it differs.
@@ -104,30 +104,34 @@ async fn write_if_different(
     child: &DesiredObject,
     wanted: u64,
 ) -> Result<Applied, ReconcileError> {
-    let look = look(kubernetes, &key, child).await?;
-    settle(kubernetes, key, look, wanted).await
+    let comparison = read_and_compare(kubernetes, &key, child).await?;
+    settle(kubernetes, key, comparison, wanted).await
 }
 
 /// Writes the object if it differs. `wanted`: the hash to store in the applied-object cache.
 pub async fn settle(
     kubernetes: &Kubernetes,
     key: ObjectKey,
-    look: Look,
+    comparison: Comparison,
     wanted: u64,
 ) -> Result<Applied, ReconcileError> {
-    let forged = |live: &&DynamicObject| exact_fields::is_forged(key.kind, &live.data, &look.wanted);
-    if let Some(live) = look.live.as_ref().filter(|live| look.is_same() && !forged(live)) {
+    let forged = |live: &&DynamicObject| exact_fields::is_forged(key.kind, &live.data, &comparison.wanted);
+    if let Some(live) = comparison
+        .live
+        .as_ref()
+        .filter(|live| comparison.is_same() && !forged(live))
+    {
         record(kubernetes, key, wanted, live);
         return Ok(Applied::Unchanged);
     }
-    if let Some(live) = look.live.as_ref().filter(forged) {
+    if let Some(live) = comparison.live.as_ref().filter(forged) {
         tracing::warn!(name = %key.name, "an immutable ConfigMap has other content than the operator wrote; creating it again");
         delete(kubernetes, &key, &live.uid().unwrap_or_default()).await?;
     }
-    if let (Some(live), Some(body)) = (&look.live, look.added) {
+    if let (Some(live), Some(body)) = (&comparison.live, comparison.added) {
         correct(kubernetes, &key, live, body).await?;
     }
-    let live = patch(kubernetes, &key, &look.wanted).await?;
+    let live = patch(kubernetes, &key, &comparison.wanted).await?;
     record(kubernetes, key, wanted, &live);
     Ok(Applied::Written)
 }
@@ -156,7 +160,7 @@ async fn correct(
 }
 
 /// A live object and its desired state.
-pub struct Look {
+pub struct Comparison {
     pub live: Option<DynamicObject>,
     /// The desired object with its hash annotation, and with live values that must be kept (the size of a PVC).
     pub wanted: Value,
@@ -164,7 +168,7 @@ pub struct Look {
     pub added: Option<Value>,
 }
 
-impl Look {
+impl Comparison {
     /// Whether there is nothing to write.
     pub fn is_same(&self) -> bool {
         self.added.is_none() && self.live.as_ref().is_some_and(|live| live_says(live, &self.wanted))
@@ -172,13 +176,21 @@ impl Look {
 }
 
 /// Reads the live object and compares it. Fails if the object belongs to something else. Changes nothing.
-pub async fn look(kubernetes: &Kubernetes, key: &ObjectKey, child: &DesiredObject) -> Result<Look, ReconcileError> {
+pub async fn read_and_compare(
+    kubernetes: &Kubernetes,
+    key: &ObjectKey,
+    child: &DesiredObject,
+) -> Result<Comparison, ReconcileError> {
     let live = get(kubernetes, key).await?;
     compared(key, live, child)
 }
 
 /// Like [`look`], for a live object that was just read.
-pub fn compared(key: &ObjectKey, live: Option<DynamicObject>, child: &DesiredObject) -> Result<Look, ReconcileError> {
+pub fn compared(
+    key: &ObjectKey,
+    live: Option<DynamicObject>,
+    child: &DesiredObject,
+) -> Result<Comparison, ReconcileError> {
     let mut child = stamped(child);
     if let Some(live) = &live {
         refuse_foreign(key, live, &child.body)?;
@@ -190,24 +202,24 @@ pub fn compared(key: &ObjectKey, live: Option<DynamicObject>, child: &DesiredObj
     let added = live
         .as_ref()
         .and_then(|live| exact_fields::correction(key.kind, &live.data, &wanted));
-    Ok(Look { live, wanted, added })
+    Ok(Comparison { live, wanted, added })
 }
 
 /// Applies an object that isn't watched, so the live object is always read first.
 pub async fn unwatched(
     kubernetes: &Kubernetes,
     namespace: &str,
-    wish: &HashedObject,
+    desired: &HashedObject,
 ) -> Result<Applied, ReconcileError> {
-    let key = wish.key(namespace);
-    write_if_different(kubernetes, key, &wish.object(), wish.hash).await
+    let key = desired.key(namespace);
+    write_if_different(kubernetes, key, &desired.object(), desired.hash).await
 }
 
 /// Creates an object that a live read in the same reconciliation found missing.
-pub async fn absent(kubernetes: &Kubernetes, namespace: &str, wish: &HashedObject) -> Result<(), ReconcileError> {
-    let key = wish.key(namespace);
-    let live = patch(kubernetes, &key, &stamped(&wish.object()).body).await?;
-    record(kubernetes, key, wish.hash, &live);
+pub async fn absent(kubernetes: &Kubernetes, namespace: &str, desired: &HashedObject) -> Result<(), ReconcileError> {
+    let key = desired.key(namespace);
+    let live = patch(kubernetes, &key, &stamped(&desired.object()).body).await?;
+    record(kubernetes, key, desired.hash, &live);
     Ok(())
 }
 
@@ -226,12 +238,12 @@ fn live_says(live: &DynamicObject, wanted: &Value) -> bool {
     hash(&live) == hash(wanted) && compare::says(&live, wanted)
 }
 
-fn record(kubernetes: &Kubernetes, key: ObjectKey, wish: u64, live: &DynamicObject) {
+fn record(kubernetes: &Kubernetes, key: ObjectKey, hash: u64, live: &DynamicObject) {
     let meta = child_meta(key.kind, &live.metadata);
-    kubernetes.ledger.record(
+    kubernetes.applied.record(
         key,
         AppliedObject {
-            wish,
+            hash,
             uid: meta.uid,
             version: meta.version,
         },
@@ -255,11 +267,11 @@ pub async fn try_out(kubernetes: &Kubernetes, namespace: &str, child: &DesiredOb
     let key = key_of(namespace, child);
     let mut wanted = stamped(child).body;
     if kubernetes.objects.has_child(&key) {
-        let look = look(kubernetes, &key, child).await?;
-        if look.is_same() || look.added.is_some() {
+        let comparison = read_and_compare(kubernetes, &key, child).await?;
+        if comparison.is_same() || comparison.added.is_some() {
             return Ok(());
         }
-        wanted = look.wanted;
+        wanted = comparison.wanted;
     }
     let (api, patch) = (api(kubernetes, key.kind, &key.namespace), Patch::Apply(&wanted));
     let parameters = PatchParams::apply(MANAGER).force().dry_run();
@@ -377,7 +389,7 @@ pub async fn delete(kubernetes: &Kubernetes, key: &ObjectKey, uid: &str) -> Resu
         ..DeleteParams::default()
     };
     let result = call("delete", key, api.delete(&key.name, &parameters)).await;
-    kubernetes.ledger.forget(key);
+    kubernetes.applied.forget(key);
     match result {
         Ok(_) => {
             kubernetes.metrics.kube_write(key.kind.as_str(), Verb::Delete);

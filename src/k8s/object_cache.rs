@@ -38,7 +38,7 @@ struct Row<K> {
     kept: Option<Arc<Kept<K>>>,
     state: RowState,
     /// The object's status says that it's ignored.
-    is_told: bool,
+    is_reported: bool,
 }
 
 /// An object and the memory reserved for it.
@@ -59,7 +59,7 @@ pub enum RowState {
 
 /// Whole objects of one kind, by namespace and name.
 pub struct ResourceCache<K> {
-    tables: Mutex<Shares<Row<K>>>,
+    tables: Mutex<Tables<Row<K>>>,
     memory: Arc<MemoryBudget>,
     /// False while every row has always been current. Then an event needn't go through all rows to count the others.
     has_exceptions: AtomicBool,
@@ -100,7 +100,7 @@ impl<K: Counted> ResourceCache<K> {
             return Row {
                 kept: before,
                 state: RowState::Unreadable,
-                is_told: false,
+                is_reported: false,
             };
         };
         let is_same = |kept: &Arc<Kept<K>>| {
@@ -111,10 +111,10 @@ impl<K: Counted> ResourceCache<K> {
             return Row {
                 kept: before,
                 state: RowState::Current,
-                is_told: false,
+                is_reported: false,
             };
         }
-        let (object, is_told) = (slim(object), object.says_ignored());
+        let (object, is_reported) = (slim(object), object.says_ignored());
         let bytes = memory_budget::estimate(&object).saturating_add(object.remembered());
         let memory = self.memory.reserve(&Claim {
             namespace: &object.namespace().unwrap_or_default(),
@@ -129,12 +129,12 @@ impl<K: Counted> ResourceCache<K> {
                     memory,
                 })),
                 state: RowState::Current,
-                is_told,
+                is_reported,
             },
             None => Row {
                 kept: before,
                 state: RowState::TooLarge(bytes),
-                is_told,
+                is_reported,
             },
         }
     }
@@ -169,15 +169,15 @@ impl<K: Counted> ResourceCache<K> {
     }
 
     /// Names of ignored objects whose status doesn't say so yet, at most this many. Each is returned once.
-    pub fn take_untold(&self, namespace: &str, most: usize) -> Vec<String> {
+    pub fn take_unreported(&self, namespace: &str, most: usize) -> Vec<String> {
         let mut tables = lock(&self.tables);
         let rows = tables
             .values_mut()
             .flat_map(|table| table.rows.range_mut(keys_of(namespace)));
-        let untold =
-            rows.filter(|(_, row)| row.kept.is_none() && !row.is_told && matches!(row.state, RowState::TooLarge(_)));
-        let told = untold.take(most).map(|((_, name), row)| {
-            row.is_told = true;
+        let unreported = rows
+            .filter(|(_, row)| row.kept.is_none() && !row.is_reported && matches!(row.state, RowState::TooLarge(_)));
+        let told = unreported.take(most).map(|((_, name), row)| {
+            row.is_reported = true;
             name.clone()
         });
         told.collect()
@@ -207,7 +207,7 @@ impl<K: Counted> ResourceCache<K> {
             for row in rows.filter_map(|rows| rows.get_mut(&key)) {
                 if let Some(kept) = row.kept.take() {
                     self.has_exceptions.store(true, Ordering::Relaxed);
-                    row.is_told = false;
+                    row.is_reported = false;
                     row.state = RowState::TooLarge(kept.memory.bytes);
                     // Two lists may share an object.
                     freed += Arc::into_inner(kept).map_or(0, |kept| kept.memory.bytes);
@@ -334,11 +334,11 @@ pub(crate) fn feed<O, K, V>(event: Event<O>, row: impl Fn(&O) -> (K, V)) -> Cach
 pub type WatchNamespace = Option<String>;
 
 /// Rows by namespace and name, per watch.
-pub(crate) type Shares<V> = HashMap<WatchNamespace, Table<(String, String), V>>;
+pub(crate) type Tables<V> = HashMap<WatchNamespace, Table<(String, String), V>>;
 
 /// The rows of one namespace. Finding them takes no longer if other namespaces have many.
 pub(crate) fn rows_of<'a, V>(
-    tables: &'a Shares<V>,
+    tables: &'a Tables<V>,
     namespace: &str,
 ) -> impl Iterator<Item = (&'a (String, String), &'a V)> {
     tables

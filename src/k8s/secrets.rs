@@ -79,36 +79,36 @@ fn decoded(SecretData(data): SecretData) -> SecretData {
 }
 
 /// Applies a Secret. Sends no request if the desired Secret hasn't changed and its deletion marker still exists.
-pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, wish: &HashedObject) -> Result<(), ReconcileError> {
+pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, desired: &HashedObject) -> Result<(), ReconcileError> {
     let namespace = &names.namespace;
-    let key = wish.key(namespace);
-    let sentinel = ObjectKey {
+    let key = desired.key(namespace);
+    let marker = ObjectKey {
         kind: ObjectKind::ConfigMap,
         namespace: namespace.clone(),
-        name: render::deletion_marker_name(&wish.name),
+        name: render::deletion_marker_name(&desired.name),
     };
-    let seen = kubernetes.objects.child(&sentinel);
-    if let (Some(known), Some(seen)) = (kubernetes.ledger.get(&key), &seen)
-        && known.wish == wish.hash
+    let seen = kubernetes.objects.child(&marker);
+    if let (Some(known), Some(seen)) = (kubernetes.applied.get(&key), &seen)
+        && known.hash == desired.hash
         && seen.owner_uid.as_ref() == Some(&known.uid)
     {
         return Ok(());
     }
-    apply::unwatched(kubernetes, namespace, wish).await?;
-    ensure_deletion_marker(kubernetes, names, &key, &sentinel, seen).await
+    apply::unwatched(kubernetes, namespace, desired).await?;
+    ensure_deletion_marker(kubernetes, names, &key, &marker, seen).await
 }
 
 /// Creates a Secret that a live read has just found missing.
-pub async fn make(kubernetes: &Kubernetes, names: &ClusterNames, wish: &HashedObject) -> Result<(), ReconcileError> {
-    apply::absent(kubernetes, &names.namespace, wish).await?;
-    let key = secret_key(&names.namespace, &wish.name);
-    let sentinel = ObjectKey::new(
+pub async fn make(kubernetes: &Kubernetes, names: &ClusterNames, desired: &HashedObject) -> Result<(), ReconcileError> {
+    apply::absent(kubernetes, &names.namespace, desired).await?;
+    let key = secret_key(&names.namespace, &desired.name);
+    let marker = ObjectKey::new(
         ObjectKind::ConfigMap,
         &names.namespace,
-        &render::deletion_marker_name(&wish.name),
+        &render::deletion_marker_name(&desired.name),
     );
-    let seen = kubernetes.objects.child(&sentinel);
-    ensure_deletion_marker(kubernetes, names, &key, &sentinel, seen).await
+    let seen = kubernetes.objects.child(&marker);
+    ensure_deletion_marker(kubernetes, names, &key, &marker, seen).await
 }
 
 /// Empties a Secret that no pod mounts any more, because the operator may not delete Secrets and only an attacker could use
@@ -139,11 +139,11 @@ async fn ensure_deletion_marker(
     kubernetes: &Kubernetes,
     names: &ClusterNames,
     key: &ObjectKey,
-    sentinel: &ObjectKey,
+    marker: &ObjectKey,
     seen: Option<CachedMeta>,
 ) -> Result<(), ReconcileError> {
     let namespace = &names.namespace;
-    let uid = kubernetes.ledger.get(key).map(|known| known.uid).unwrap_or_default();
+    let uid = kubernetes.applied.get(key).map(|known| known.uid).unwrap_or_default();
     if seen
         .as_ref()
         .is_some_and(|seen| seen.owner_uid.as_deref() == Some(uid.as_str()))
@@ -155,7 +155,7 @@ async fn ensure_deletion_marker(
     if seen.is_none() && apply::create(kubernetes, namespace, &child).await?.is_some() {
         return Ok(());
     }
-    apply::child(kubernetes, &sentinel.namespace, &child).await.map(drop)
+    apply::child(kubernetes, &marker.namespace, &child).await.map(drop)
 }
 
 /// Data of a Secret. `Debug` prints only the keys.

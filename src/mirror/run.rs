@@ -19,7 +19,7 @@ use std::time::Duration;
 use thiserror::Error;
 use tokio::time::{Instant, sleep};
 
-/// Time between two looks at topics, at groups, and at the other cluster's mark.
+/// Time between two checks of topics, of groups, and of the other cluster's mark.
 const REFRESH: Duration = Duration::from_secs(5);
 const GROUPS: Duration = Duration::from_secs(3);
 const PEER: Duration = Duration::from_secs(2);

@@ -389,10 +389,10 @@ fn certificates_that_expired_without_an_operator_are_renewed() {
         let condition = simulation.condition(CLUSTER.0, CLUSTER.1, "CertificatesValid");
         assert_eq!(condition["status"], "True", "{condition}");
         simulation.stay_quiet().await.unwrap();
-        let accusations = simulation.violations();
+        let violations = simulation.violations();
         assert!(
-            accusations.iter().all(|one| one.contains("others were down")),
-            "{accusations:?}"
+            violations.iter().all(|one| one.contains("others were down")),
+            "{violations:?}"
         );
     });
 }
@@ -419,8 +419,8 @@ fn a_ca_replacement_continues_after_the_operator_is_killed() {
                 failures.push(format!("write {number}: {problem}"));
             }
             writes = simulation.writes() - before;
-            let accusations = simulation.violations();
-            failures.extend(accusations.into_iter().map(|what| format!("write {number}: {what}")));
+            let violations = simulation.violations();
+            failures.extend(violations.into_iter().map(|what| format!("write {number}: {what}")));
             let rolled = simulation.taken().len();
             if !(18..=24).contains(&rolled) {
                 failures.push(format!("write {number}: {rolled} pods were taken"));

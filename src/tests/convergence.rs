@@ -15,28 +15,28 @@ struct Run {
 async fn run(fault: Option<(usize, Fault)>) -> Result<Run, String> {
     let mut simulation = Simulation::new(fault);
     simulation.create();
-    let mut accusations = Vec::from_iter(simulation.settle().await.err());
+    let mut violations = Vec::from_iter(simulation.settle().await.err());
     let trace = simulation.trace();
-    if accusations.is_empty() {
-        accusations.extend(simulation.stay_quiet().await.err());
+    if violations.is_empty() {
+        violations.extend(simulation.stay_quiet().await.err());
     }
-    accusations.extend(simulation.violations());
+    violations.extend(simulation.violations());
     let (repeated, deleted) = simulation.repeated();
-    accusations.extend(repeated.iter().map(|what| format!("created again: {what}")));
+    violations.extend(repeated.iter().map(|what| format!("created again: {what}")));
     // ACL Jobs and their documents are deleted after they are done.
     let deleted = deleted
         .iter()
         .filter(|what| !what.contains("/orders-acl-") || what.starts_with("secrets"));
-    accusations.extend(deleted.map(|what| format!("deleted: {what}")));
+    violations.extend(deleted.map(|what| format!("deleted: {what}")));
     let upserts = simulation.kafka.state().upserts;
     if upserts != 2 {
-        accusations.push(format!("{upserts} credentials were written for one user and the guard"));
+        violations.push(format!("{upserts} credentials were written for one user and the guard"));
     }
     if let Some((number, _)) = fault.filter(|(number, _)| *number > trace.len()) {
-        accusations.push(format!("there was no write {number} to strike at"));
+        violations.push(format!("there was no write {number} to strike at"));
     }
-    if !accusations.is_empty() {
-        return Err(accusations.join("\n"));
+    if !violations.is_empty() {
+        return Err(violations.join("\n"));
     }
     let alterations = simulation.kafka.state().alterations.clone();
     Ok(Run {

@@ -18,8 +18,8 @@ fn an_object_that_kubernetes_rejects_blocks_only_its_generation() {
             cluster["spec"]["nodePools"][1]["template"] = json!({"tolerations": tolerations});
         });
         let stalled = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled");
-        let is_told = |simulation: &Simulation| stalled(simulation)["status"] == "True";
-        assert!(simulation.until(is_told).await);
+        let is_reported = |simulation: &Simulation| stalled(simulation)["status"] == "True";
+        assert!(simulation.until(is_reported).await);
         let message = stalled(&simulation)["message"].to_string();
         let expected = "spec.nodePools[brokers].template.tolerations[0].key: Kubernetes rejects it: Invalid value";
         assert!(message.contains(expected), "{message}");

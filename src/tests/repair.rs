@@ -439,7 +439,7 @@ fn a_volume_replaced_without_an_operator_is_not_formatted_as_an_initial_voter() 
                 simulation.tick_without_operator();
             }
             assert_eq!(
-                simulation.accusations_of_kafka(),
+                simulation.violations_in_kafka(),
                 Vec::<String>::new(),
                 "after {ticks} ticks, {voter:?}"
             );

@@ -82,11 +82,11 @@ async fn told(story: &Story, fault: Option<(usize, Fault)>) -> Result<(usize, us
     if !is_clean(&simulation) {
         return Err(format!("left over: {:?}", simulation.kafka.state().broker_configs));
     }
-    let accusations = simulation.violations();
-    if accusations.is_empty() {
+    let violations = simulation.violations();
+    if violations.is_empty() {
         Ok((before, after, simulation.end_state()))
     } else {
-        Err(accusations.join("\n"))
+        Err(violations.join("\n"))
     }
 }
 

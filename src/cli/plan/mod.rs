@@ -125,7 +125,7 @@ pub(crate) fn context(
     client: kube::Client,
     settings: Settings,
     connector: Arc<dyn KafkaConnector>,
-    world: Environment,
+    environment: Environment,
 ) -> Context {
     let client = client::read_only(client);
     let reporter = Reporter {
@@ -137,11 +137,11 @@ pub(crate) fn context(
         settings,
         connector,
         recorder: Recorder::new(client.clone(), reporter),
-        world,
+        environment,
         kubernetes: Kubernetes {
             client,
             objects: Arc::clone(&stores.objects),
-            ledger: AppliedCache::default(),
+            applied: AppliedCache::default(),
             metrics: Metrics::new(env!("CARGO_PKG_VERSION")),
             fence: Some(Fence::never()),
         },

@@ -19,7 +19,7 @@ pub struct ClusterHandle {
     pub key: ClusterKey,
     pub cluster: Arc<Cluster>,
     pub identity: ClusterState,
-    pub trust: Arc<ClusterCertificates>,
+    pub certs: Arc<ClusterCertificates>,
     pub admin: Arc<dyn KafkaAdmin>,
     pub metadata_version: Option<i32>,
     /// Addresses and certificates that Kubernetes has assigned to the listeners.
@@ -38,25 +38,25 @@ impl ClusterHandle {
         let kafka = cache.observed.kafka.clone()?;
         let features = kafka.features.as_ref();
         let level = features.and_then(|features| features.finalized.get(METADATA).copied());
-        let (cluster, trust) = (cache.cluster.clone()?, cache.certificates.known.clone()?);
+        let (cluster, certs) = (cache.cluster.clone()?, cache.certificates.known.clone()?);
         Some(Self {
             key: key.clone(),
             identity: cache.state.state()?.clone(),
             admin: Arc::clone(&cache.observed.client.as_ref()?.admin),
             metadata_version: level.map(i32::from),
-            mark: mark(&cluster, &trust, &cache.listeners.assigned),
+            mark: mark(&cluster, &certs, &cache.listeners.assigned),
             found: cache.listeners.assigned.clone(),
             kafka,
             serves,
             cluster,
-            trust,
+            certs,
         })
     }
 
     /// The CA certificates that a client of the listener must trust: the cluster CA, and the CA of the listener's own
     /// certificate.
     pub fn authorities(&self, listener: &ClientListener) -> Option<String> {
-        let own = self.trust.cluster_ca.public()?;
+        let own = self.certs.cluster_ca.public()?;
         Some(match self.found.authorities.get(&listener.name) {
             Some(given) => format!("{}\n{}\n", own.trim_end(), given.trim()),
             None => own.to_owned(),
@@ -70,7 +70,7 @@ impl ClusterHandle {
     }
 }
 
-fn mark(cluster: &Cluster, trust: &ClusterCertificates, found: &ObservedListeners) -> u64 {
+fn mark(cluster: &Cluster, certs: &ClusterCertificates, found: &ObservedListeners) -> u64 {
     let mut hasher = DefaultHasher::new();
     for listener in &cluster.listeners {
         (matches!(listener.authentication, ClientAuth::Mtls)).hash(&mut hasher);
@@ -78,8 +78,8 @@ fn mark(cluster: &Cluster, trust: &ClusterCertificates, found: &ObservedListener
         render::bootstrap_servers(cluster, listener, found).hash(&mut hasher);
         found.authorities.get(&listener.name).hash(&mut hasher);
     }
-    trust.cluster_ca.public().hash(&mut hasher);
-    trust
+    certs.cluster_ca.public().hash(&mut hasher);
+    certs
         .clients_ca
         .signer()
         .map(CertificateAuthority::cert_pem)

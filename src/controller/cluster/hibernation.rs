@@ -71,27 +71,27 @@ impl KafkaReconcile<'_> {
         reached: &Stage,
         state: &ClusterState,
         problems: Problems,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<Requeue, ReconcileError> {
         // Users and topics wait without these two.
-        (memory.observed.client, memory.observed.kafka) = (None, None);
-        (memory.broker_config, memory.volumes, memory.quorum.next) = (None, None, None);
-        (memory.scaling.adoption_blocked, memory.quorum.recovery_refused) = (None, None);
-        memory.observed.consumer_lag = ConsumerLag::default();
-        metrics::lags(self.context, self.resource, &memory.observed.consumer_lag);
-        memory.observed.certificates_until = self.trust.first_end(self.pods);
-        let status = self.build_status(state, &Snapshot::default(), None, memory);
+        (cache.observed.client, cache.observed.kafka) = (None, None);
+        (cache.broker_config, cache.volumes, cache.quorum.next) = (None, None, None);
+        (cache.scaling.adoption_blocked, cache.quorum.recovery_refused) = (None, None);
+        cache.observed.consumer_lag = ConsumerLag::default();
+        metrics::lags(self.context, self.resource, &cache.observed.consumer_lag);
+        cache.observed.certificates_until = self.certs.first_end(self.pods);
+        let status = self.build_status(state, &Snapshot::default(), None, cache);
         let status = status::hibernated(
             reached,
             self.cluster.generation,
             status,
-            last_status(memory, self.resource),
+            last_status(cache, self.resource),
             self.context.now(),
         );
-        memory.status.problem = problems.first().map(Problem::of);
-        let status = with_notices(status, self.resource, memory, self.context.now());
-        write(self.context, self.resource, memory, status).await?;
+        cache.status.problem = problems.first().map(Problem::of);
+        let status = with_notices(status, self.resource, cache, self.context.now());
+        write(self.context, self.resource, cache, status).await?;
         let is_done = *reached == Stage::Hibernated;
-        Ok(ended(&problems, is_done, if is_done { CALM } else { SOON }, memory))
+        Ok(ended(&problems, is_done, if is_done { CALM } else { SOON }, cache))
     }
 }

@@ -9,25 +9,25 @@ use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 
 pub(crate) fn last_status<'a>(
-    memory: &'a ClusterCache,
+    cache: &'a ClusterCache,
     resource: &'a ProductionKafka,
 ) -> Option<&'a ProductionKafkaStatus> {
-    memory.status.written.as_ref().or(resource.status.as_ref())
+    cache.status.written.as_ref().or(resource.status.as_ref())
 }
 
 /// Returns the status with the reconciliation's error, a blocked deletion and a rejected spec added.
 pub(crate) fn with_notices(
     status: ProductionKafkaStatus,
     resource: &ProductionKafka,
-    memory: &ClusterCache,
+    cache: &ClusterCache,
     now: jiff::Timestamp,
 ) -> ProductionKafkaStatus {
-    let status = match memory.status.problem.as_ref().or(memory.status.outgrown.as_ref()) {
+    let status = match cache.status.problem.as_ref().or(cache.status.outgrown.as_ref()) {
         Some(problem) => status::failing(
             problem,
             resource.metadata.generation,
             status,
-            last_status(memory, resource),
+            last_status(cache, resource),
             now,
         ),
         None => status,
@@ -37,9 +37,9 @@ pub(crate) fn with_notices(
         .filter(|_| deletion_protection::is_deletion_blocked(resource))
         .map(|since| since.0);
     status::held(
-        refused(status, resource, memory, now),
+        refused(status, resource, cache, now),
         held,
-        last_status(memory, resource),
+        last_status(cache, resource),
         now,
     )
 }
@@ -47,11 +47,11 @@ pub(crate) fn with_notices(
 fn refused(
     status: ProductionKafkaStatus,
     resource: &ProductionKafka,
-    memory: &ClusterCache,
+    cache: &ClusterCache,
     now: jiff::Timestamp,
 ) -> ProductionKafkaStatus {
     let generation = resource.metadata.generation;
-    let refused = memory.spec.refused.as_ref();
+    let refused = cache.spec.refused.as_ref();
     let Some(refused) = refused.filter(|refused| Some(refused.generation) == generation) else {
         return status;
     };
@@ -61,16 +61,16 @@ fn refused(
         generation,
         running: refused.instead.as_ref().map(|instead| instead.cluster.generation),
     };
-    status::stalled(&stalled, status, last_status(memory, resource), now)
+    status::stalled(&stalled, status, last_status(cache, resource), now)
 }
 
 /// Writes the status, and publishes the same values as metrics.
 pub(crate) async fn write(
     context: &Context,
     resource: &ProductionKafka,
-    memory: &mut ClusterCache,
+    cache: &mut ClusterCache,
     status: ProductionKafkaStatus,
 ) -> Result<(), ReconcileError> {
-    metrics::publish(context, resource, &status, memory);
-    writer::write(context, resource, &mut memory.status.written, status).await
+    metrics::publish(context, resource, &status, cache);
+    writer::write(context, resource, &mut cache.status.written, status).await
 }

@@ -18,64 +18,66 @@ impl KafkaReconcile<'_> {
         identity: &ClusterState,
         listeners: &ObservedListeners,
         served: &mut ServedCertificates,
-        memory: &mut Observations,
+        cache: &mut Observations,
     ) -> Snapshot {
         let access = KafkaAccess::open(
             self.context.connector.as_ref(),
             self.nodes(identity),
-            self.trust,
-            &mut memory.client,
+            self.certs,
+            &mut cache.client,
         );
         let facts = match &access {
             Some(access) => Some(access.observe(self.context.now()).await),
             None => None,
         };
         let admin = access.map(|access| access.admin);
-        let facts = facts.map(|facts| kafka::or_last_complete(facts, memory.kafka.as_ref()));
-        let before = std::mem::replace(&mut memory.kafka, facts.clone());
-        let told = self
+        let facts = facts.map(|facts| kafka::or_last_complete(facts, cache.kafka.as_ref()));
+        let before = std::mem::replace(&mut cache.kafka, facts.clone());
+        let reported = self
             .resource
             .status
             .as_ref()
             .and_then(|status| status.capacity.as_ref());
-        memory.disk_usage.resume(told.and_then(|told| told.days_until_full));
-        memory
+        cache
             .disk_usage
-            .look(self.context, admin.as_deref(), facts.as_deref())
+            .resume(reported.and_then(|reported| reported.days_until_full));
+        cache
+            .disk_usage
+            .observe(self.context, admin.as_deref(), facts.as_deref())
             .await;
-        if memory
+        if cache
             .consumer_lag
-            .look(self.context, admin.as_deref(), facts.as_deref())
+            .observe(self.context, admin.as_deref(), facts.as_deref())
             .await
         {
-            metrics::lags(self.context, self.resource, &memory.consumer_lag);
+            metrics::lags(self.context, self.resource, &cache.consumer_lag);
         }
-        memory.certificates_until = self.trust.first_end(self.pods);
-        let last = std::mem::take(&mut memory.delays);
-        let delays = log_recovery::look(self.context, self.cluster, identity, self.pods, &last).await;
-        memory.delays.clone_from(&delays);
-        let last = std::mem::take(&mut memory.log_ends);
+        cache.certificates_until = self.certs.first_end(self.pods);
+        let last = std::mem::take(&mut cache.delays);
+        let delays = log_recovery::observe(self.context, self.cluster, identity, self.pods, &last).await;
+        cache.delays.clone_from(&delays);
+        let last = std::mem::take(&mut cache.log_ends);
         let survivors = if facts.as_ref().is_some_and(|facts| facts.leaderless) {
-            controller_log_ends::look(self.context, self.cluster, identity, self.pods, last).await
+            controller_log_ends::observe(self.context, self.cluster, identity, self.pods, last).await
         } else {
             ControllerLogEnds::default()
         };
-        memory.log_ends.clone_from(&survivors);
+        cache.log_ends.clone_from(&survivors);
         let asked = reload::CertificateReload {
             context: self.context,
             cluster: self.cluster,
             identity,
-            trust: self.trust,
+            certs: self.certs,
             pods: self.pods,
         };
-        let (reloading, deaf) = asked.run(admin.as_deref(), listeners, served).await;
-        memory.resizes.look(self.context, &self.cluster.names).await;
-        let growing = memory
+        let (reloading, stale_certificate) = asked.run(admin.as_deref(), listeners, served).await;
+        cache.resizes.observe(self.context, &self.cluster.names).await;
+        let growing = cache
             .resizes
             .pods(self.cluster, identity, self.pods, self.context.now());
         let mut also: BTreeMap<String, Vec<RestartReason>> = BTreeMap::new();
         for (uids, reason) in [
-            (deaf, RestartReason::CertificateRenewed),
+            (stale_certificate, RestartReason::CertificateRenewed),
             (growing, RestartReason::FileSystemResizePending),
         ] {
             for uid in uids {

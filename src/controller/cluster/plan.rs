@@ -20,7 +20,7 @@ impl KafkaReconcile<'_> {
         subject: Subject,
         progress: &mut Progress,
         snapshot: &Snapshot,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<Option<Action>, ReconcileError> {
         match subject {
             Subject::Bootstrap => {
@@ -28,18 +28,18 @@ impl KafkaReconcile<'_> {
                 let end = quorum_bootstrap::plan_end(self.cluster, &progress.state, quorum, self.pods);
                 Ok(end.map(Action::SaveState))
             }
-            Subject::LogLevels => Ok(self.plan_log_levels(&progress.state, snapshot, memory)),
-            Subject::BrokerConfig => self.plan_broker_config(snapshot, memory).await,
-            Subject::FeatureLevels => Ok(self.plan_feature_levels(progress, snapshot, memory)),
+            Subject::LogLevels => Ok(self.plan_log_levels(&progress.state, snapshot, cache)),
+            Subject::BrokerConfig => self.plan_broker_config(snapshot, cache).await,
+            Subject::FeatureLevels => Ok(self.plan_feature_levels(progress, snapshot, cache)),
             Subject::ReplacedVolumes => Ok(self.plan_volume_reclaim(&progress.state, snapshot).await),
-            Subject::Quorum => self.plan_quorum(progress, snapshot, &mut memory.quorum).await,
+            Subject::Quorum => self.plan_quorum(progress, snapshot, &mut cache.quorum).await,
             Subject::Decommission => self.plan_decommission(progress, snapshot).await,
             Subject::Reassignment => {
-                let last = last_status(memory, self.resource).and_then(|status| status.rebalance.clone());
-                self.plan_reassignment(progress, snapshot, last, &mut memory.scaling)
+                let last = last_status(cache, self.resource).and_then(|status| status.rebalance.clone());
+                self.plan_reassignment(progress, snapshot, last, &mut cache.scaling)
                     .await
             }
-            Subject::Volumes => self.plan_volumes(progress, snapshot, memory).await,
+            Subject::Volumes => self.plan_volumes(progress, snapshot, cache).await,
             Subject::Principals => {
                 let settled = self.settled(&progress.state);
                 let next = principals::plan(self.resource, &progress.state, settled);
@@ -48,12 +48,12 @@ impl KafkaReconcile<'_> {
         }
     }
 
-    fn plan_log_levels(&self, state: &ClusterState, snapshot: &Snapshot, memory: &ClusterCache) -> Option<Action> {
+    fn plan_log_levels(&self, state: &ClusterState, snapshot: &Snapshot, cache: &ClusterCache) -> Option<Action> {
         snapshot.admin.as_ref()?;
-        let former = last_status(memory, self.resource).map(|status| status.loggers.as_slice());
+        let former = last_status(cache, self.resource).map(|status| status.loggers.as_slice());
         let check = LogLevelCheck::plan(
             self.nodes(state),
-            memory.log_levels.as_ref(),
+            cache.log_levels.as_ref(),
             former.unwrap_or_default(),
             self.context.now(),
         );
@@ -64,19 +64,19 @@ impl KafkaReconcile<'_> {
     async fn plan_broker_config(
         &self,
         snapshot: &Snapshot,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<Option<Action>, ReconcileError> {
         let Some((admin, facts)) = snapshot.with_partitions() else {
             return Ok(None);
         };
         let (brokers, now) = (broker_config::serving_brokers(self.pods, facts), self.context.now());
-        let last = memory.broker_config.as_ref();
+        let last = cache.broker_config.as_ref();
         if brokers.is_empty() || last.is_some_and(|last| last.holds(self.cluster, &brokers, now)) {
             return Ok(None);
         }
         let plan = BrokerConfigPlan::new(self.cluster, admin, brokers, now).await?;
         if plan.is_empty() {
-            memory.broker_config = Some(plan.result(self.cluster, Vec::new()));
+            cache.broker_config = Some(plan.result(self.cluster, Vec::new()));
             return Ok(None);
         }
         Ok(Some(Action::AlterBrokerConfig(Box::new(plan))))
@@ -86,15 +86,15 @@ impl KafkaReconcile<'_> {
         &self,
         progress: &mut Progress,
         snapshot: &Snapshot,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Option<Action> {
         let (_, facts) = snapshot.with_partitions()?;
-        let last = last_status(memory, self.resource).and_then(|status| status.upgrade.as_ref());
+        let last = last_status(cache, self.resource).and_then(|status| status.upgrade.as_ref());
         let settled = self.settled(&progress.state);
         match feature_levels::plan(self.cluster, facts, settled, last, self.context.now()) {
-            FeatureLevelPlan::Wait(status) => memory.feature_levels.status = status,
+            FeatureLevelPlan::Wait(status) => cache.feature_levels.status = status,
             FeatureLevelPlan::Begun(status) => {
-                memory.feature_levels.status = Some(status);
+                cache.feature_levels.status = Some(status);
                 progress.open = true;
             }
             FeatureLevelPlan::Raise(level) => return Some(Action::RaiseFeatureLevel(level)),
@@ -113,7 +113,7 @@ impl KafkaReconcile<'_> {
         &self,
         progress: &mut Progress,
         snapshot: &Snapshot,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<Option<Action>, ReconcileError> {
         let Some((admin, _)) = snapshot.kafka() else {
             return Ok(None);
@@ -128,7 +128,7 @@ impl KafkaReconcile<'_> {
         };
         let plan = volumes::plan(self.context, &input, admin).await?;
         progress.open |= plan.next.is_some();
-        memory.volumes = plan.next;
+        cache.volumes = plan.next;
         Ok(plan.change.map(Action::SaveState))
     }
 }

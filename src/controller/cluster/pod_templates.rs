@@ -62,21 +62,21 @@ impl Templates<'_> {
     /// Applies the StatefulSets. Those whose template has to wait keep the one that they have.
     pub async fn apply(&self, sets: &[&HashedObject]) -> Result<(), ReconcileError> {
         let nodes = self.cluster.nodes(self.identity);
-        let work = sets.iter().filter_map(|wish| {
-            let node = nodes.iter().find(|node| node.names.stateful_set == wish.name);
-            let takes = node.map_or(Takes::AtOnce, |node| self.takes(node, wish));
-            let key = wish.key(&self.cluster.names.namespace);
+        let work = sets.iter().filter_map(|desired| {
+            let node = nodes.iter().find(|node| node.names.stateful_set == desired.name);
+            let takes = node.map_or(Takes::AtOnce, |node| self.takes(node, desired));
+            let key = desired.key(&self.cluster.names.namespace);
             // No watch event reports that a pod can't be created, so the StatefulSet is read each time.
-            let waits = (!matches!(takes, Takes::Missing { .. })).then(|| mark(wish, &takes));
-            let mut settled = waits.into_iter().chain([wish.hash]);
+            let waits = (!matches!(takes, Takes::Missing { .. })).then(|| mark(desired, &takes));
+            let mut settled = waits.into_iter().chain([desired.hash]);
             let is_settled = settled.any(|mark| apply::is_settled(self.context, &key, mark));
-            (!is_settled).then(|| apply_template(self.context, key, wish, takes))
+            (!is_settled).then(|| apply_template(self.context, key, desired, takes))
         });
         apply::run_concurrently(work.collect()).await?;
         Ok(())
     }
 
-    fn takes(&self, node: &Node<'_>, wish: &HashedObject) -> Takes {
+    fn takes(&self, node: &Node<'_>, desired: &HashedObject) -> Takes {
         let recovery = self.identity.recovery.as_ref();
         let is_given_up = recovery.is_some_and(|recovery| node.roles.controller && recovery.survivor != node.id);
         if !self.identity.bootstrapped || is_given_up {
@@ -84,7 +84,7 @@ impl Templates<'_> {
         }
         let runs = self.pods.iter().find(|pod| pod.name == node.names.pod);
         match runs.map(|pod| pod.revision.clone().unwrap_or_default()) {
-            Some(runs) if Some(&runs) == self.revisions.get(&wish.name) => Takes::AtOnce,
+            Some(runs) if Some(&runs) == self.revisions.get(&desired.name) => Takes::AtOnce,
             Some(runs) => Takes::InTurn { runs },
             None => Takes::Missing {
                 fails_elsewhere: self.unstartable(node.id).is_some()
@@ -157,26 +157,26 @@ fn loses_disk(live: &Value, wanted: &Value) -> bool {
 }
 
 /// The hash that the applied-object cache stores for a StatefulSet whose template waits.
-fn mark(wish: &HashedObject, takes: &Takes) -> u64 {
+fn mark(desired: &HashedObject, takes: &Takes) -> u64 {
     let mut hasher = DefaultHasher::new();
-    (wish.hash, takes).hash(&mut hasher);
+    (desired.hash, takes).hash(&mut hasher);
     hasher.finish()
 }
 
 async fn apply_template(
     context: &Context,
     key: ObjectKey,
-    wish: &HashedObject,
+    desired: &HashedObject,
     takes: Takes,
 ) -> Result<(), ReconcileError> {
     let live = request::get(context, &key).await?;
-    let kept = live.as_ref().filter(|live| takes.keeps(live, &wish.object()));
+    let kept = live.as_ref().filter(|live| takes.keeps(live, &desired.object()));
     let (child, mark) = match kept {
-        Some(live) => (with_template_of(live, &wish.object()), mark(wish, &takes)),
-        None => (wish.object(), wish.hash),
+        Some(live) => (with_template_of(live, &desired.object()), mark(desired, &takes)),
+        None => (desired.object(), desired.hash),
     };
-    let look = apply::compared(&key, live, &child)?;
-    apply::settle(context, key, look, mark).await?;
+    let comparison = apply::compared(&key, live, &child)?;
+    apply::settle(context, key, comparison, mark).await?;
     Ok(())
 }
 
@@ -207,7 +207,7 @@ pub struct Change<'a> {
     context: &'a Context,
     key: ObjectKey,
     live: DynamicObject,
-    wish: &'a HashedObject,
+    desired: &'a HashedObject,
 }
 
 impl<'a> Change<'a> {
@@ -215,36 +215,36 @@ impl<'a> Change<'a> {
     pub async fn of(
         context: &'a Context,
         namespace: &str,
-        wish: &'a HashedObject,
+        desired: &'a HashedObject,
     ) -> Result<Option<Self>, ReconcileError> {
-        let key = wish.key(namespace);
+        let key = desired.key(namespace);
         let live = request::get(context, &key).await?;
-        let live = live.filter(|live| revision(&live.data) != revision(&wish.object().body));
+        let live = live.filter(|live| revision(&live.data) != revision(&desired.object().body));
         Ok(live.map(|live| Self {
             context,
             key,
             live,
-            wish,
+            desired,
         }))
     }
 
     pub async fn make(&self) -> Result<(), ReconcileError> {
-        self.write(&self.wish.object(), self.wish.hash).await
+        self.write(&self.desired.object(), self.desired.hash).await
     }
 
     /// Restores the template that the pod runs, because the pod isn't restarted after all.
     pub async fn take_back(&self) -> Result<(), ReconcileError> {
         let runs = revision(&self.live.data).unwrap_or_default().to_owned();
-        let child = with_template_of(&self.live, &self.wish.object());
-        self.write(&child, mark(self.wish, &Takes::InTurn { runs })).await
+        let child = with_template_of(&self.live, &self.desired.object());
+        self.write(&child, mark(self.desired, &Takes::InTurn { runs })).await
     }
 
     async fn write(&self, child: &DesiredObject, mark: u64) -> Result<(), ReconcileError> {
-        let look = apply::Look {
+        let comparison = apply::Comparison {
             live: None,
             ..apply::compared(&self.key, Some(self.live.clone()), child)?
         };
-        apply::settle(self.context, self.key.clone(), look, mark).await?;
+        apply::settle(self.context, self.key.clone(), comparison, mark).await?;
         Ok(())
     }
 }

@@ -41,51 +41,51 @@ pub async fn reconcile(
     context: &Context,
     resource: &ProductionKafka,
     users: &UsersReport,
-    memory: &mut ClusterCache,
+    cache: &mut ClusterCache,
 ) -> Result<Requeue, ReconcileError> {
     let key = ClusterKey {
         namespace: resource.namespace().unwrap_or_default(),
         name: resource.name_any(),
     };
     let uid = resource.uid().unwrap_or_default();
-    if memory.uid != uid {
-        *memory = ClusterCache {
+    if cache.uid != uid {
+        *cache = ClusterCache {
             uid,
             state: StateCache {
-                stored: memory.state.stored.take(),
+                stored: cache.state.stored.take(),
                 recalled: None,
             },
             certificates: CertificateCache {
-                known: memory.certificates.known.take(),
+                known: cache.certificates.known.take(),
                 ..CertificateCache::default()
             },
             ..ClusterCache::default()
         };
     }
     let is_outgrown = context.stores.clusters.is_too_large(&key.namespace, &key.name);
-    memory.status.outgrown = is_outgrown.then(Problem::outgrown);
-    if !ensure_protection(context, resource, memory).await? {
+    cache.status.outgrown = is_outgrown.then(Problem::outgrown);
+    if !ensure_protection(context, resource, cache).await? {
         return Ok(Requeue {
             outcome: Outcome::Completed,
             again: CALM,
         });
     }
-    memory.observed.deleted_pvcs = context.objects.leaving_claims(&key);
-    let result = Box::pin(reconcile_objects(context, resource, users, &key, memory)).await;
-    let has_keys_left = std::mem::take(&mut memory.certificates.is_unfinished);
+    cache.observed.deleted_pvcs = context.objects.leaving_claims(&key);
+    let result = Box::pin(reconcile_objects(context, resource, users, &key, cache)).await;
+    let has_keys_left = std::mem::take(&mut cache.certificates.is_unfinished);
     let result = result.map(|ended| Requeue {
         again: if has_keys_left {
             Duration::ZERO
         } else {
-            again(ended.again, resource, memory)
+            again(ended.again, resource, cache)
         },
         ..ended
     });
     if let Err(error) = &result {
-        memory.status.problem = Some(Problem::of(error));
-        let status = notices::last_status(memory, resource).cloned().unwrap_or_default();
-        let status = notices::with_notices(status, resource, memory, context.now());
-        let written = notices::write(context, resource, memory, status).await;
+        cache.status.problem = Some(Problem::of(error));
+        let status = notices::last_status(cache, resource).cloned().unwrap_or_default();
+        let status = notices::with_notices(status, resource, cache, context.now());
+        let written = notices::write(context, resource, cache, status).await;
         if let Err(second) = written {
             tracing::warn!(error = %second.chain(), "can't write the status");
         }
@@ -97,17 +97,17 @@ pub async fn reconcile(
 async fn ensure_protection(
     context: &Context,
     resource: &ProductionKafka,
-    memory: &mut ClusterCache,
+    cache: &mut ClusterCache,
 ) -> Result<bool, ReconcileError> {
     match deletion_protection::reconcile_finalizer(context, resource).await {
         Ok(served) => {
-            memory.status.finalizer_failed = false;
+            cache.status.finalizer_failed = false;
             Ok(served)
         }
         Err(ReconcileError::NotLeading) => Err(ReconcileError::NotLeading),
         Err(problem) if deletion_protection::is_managed(resource) => {
             tracing::warn!(error = %problem.chain(), "can't update the finalizer for deletion protection");
-            memory.status.finalizer_failed = true;
+            cache.status.finalizer_failed = true;
             Ok(true)
         }
         Err(problem) => Err(problem),
@@ -115,8 +115,8 @@ async fn ensure_protection(
 }
 
 /// No event reports that the finalizer can be updated now, or that the namespace is being deleted, so check sooner.
-fn again(calm: Duration, resource: &ProductionKafka, memory: &ClusterCache) -> Duration {
-    if memory.status.finalizer_failed || deletion_protection::is_deletion_blocked(resource) {
+fn again(calm: Duration, resource: &ProductionKafka, cache: &ClusterCache) -> Duration {
+    if cache.status.finalizer_failed || deletion_protection::is_deletion_blocked(resource) {
         calm.min(FINALIZER_CHECK)
     } else {
         calm
@@ -129,86 +129,86 @@ async fn reconcile_objects(
     resource: &ProductionKafka,
     users: &UsersReport,
     key: &ClusterKey,
-    memory: &mut ClusterCache,
+    cache: &mut ClusterCache,
 ) -> Result<Requeue, ReconcileError> {
-    memory.status.problem = None;
-    let effective = Box::pin(effective_spec(context, resource, key, memory)).await?;
+    cache.status.problem = None;
+    let effective = Box::pin(effective_spec(context, resource, key, cache)).await?;
     let Some(EffectiveSpec { cluster, zones }) = effective else {
-        write_last_status(context, resource, memory).await?;
+        write_last_status(context, resource, cache).await?;
         return Ok(Requeue {
             outcome: Outcome::Rejected,
             again: STALLED,
         });
     };
     let mut problems = Problems::default();
-    let claims = memory.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
-    let identity = state::ensure(context, &cluster, &zones, claims, &mut memory.state).await;
-    let before = memory.state.state().cloned();
+    let claims = cache.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
+    let identity = state::ensure(context, &cluster, &zones, claims, &mut cache.state).await;
+    let before = cache.state.state().cloned();
     let identity = problems.or_before(identity, before)?;
     let pods = context.stores.pods_of(key);
-    let stage = hibernation::stage_of(&cluster, &identity, &pods, &memory.observed.deleted_pvcs, context.now());
+    let stage = hibernation::stage_of(&cluster, &identity, &pods, &cache.observed.deleted_pvcs, context.now());
     let cluster = hibernation::rendered_as(cluster, &stage);
-    memory.status.hibernation_blocked = stage.blocked();
-    let found = listeners::ensure(context, &cluster, &identity, &pods, &mut memory.listeners).await;
-    let before = memory.rendered.is_some().then(|| memory.listeners.assigned.clone());
+    cache.status.hibernation_blocked = stage.blocked();
+    let found = listeners::ensure(context, &cluster, &identity, &pods, &mut cache.listeners).await;
+    let before = cache.rendered.is_some().then(|| cache.listeners.assigned.clone());
     let found = problems.or_before(found, before)?;
-    memory.listeners.assigned.clone_from(&found);
-    let known = &mut memory.certificates;
+    cache.listeners.assigned.clone_from(&found);
+    let known = &mut cache.certificates;
     let subjects = Subjects {
         cluster: &cluster,
         identity: &identity,
         found: &found,
     };
-    let trust = certificates::ensure(context, resource, subjects, known).await;
-    if let Ok(trust) = &trust {
-        known.written = Some(Arc::clone(trust));
+    let certs = certificates::ensure(context, resource, subjects, known).await;
+    if let Ok(certs) = &certs {
+        known.written = Some(Arc::clone(certs));
     }
-    let trust = problems.or_before(trust, known.written.clone())?;
-    if trust.missing > 0 {
-        return create_certificates(context, resource, trust.missing, memory).await;
+    let certs = problems.or_before(certs, known.written.clone())?;
+    if certs.missing > 0 {
+        return create_certificates(context, resource, certs.missing, cache).await;
     }
     let (identity, withheld) =
-        quorum_bootstrap::permit_format(context, &cluster, identity, &pods, &mut memory.state).await?;
+        quorum_bootstrap::permit_format(context, &cluster, identity, &pods, &mut cache.state).await?;
     let input = Input {
         cluster: &cluster,
         identity: &identity,
         operator_image: &context.settings.operator_image,
         operator_namespace: context.settings.operator_namespace.as_deref(),
-        certificates: &trust.running.serials,
+        certificates: &certs.running.serials,
         withhold_voters: &withheld,
         found: &found,
     };
-    let rendered = RenderedCluster::of(&input, memory.rendered.take());
-    memory.rendered = Some(Arc::clone(&rendered));
+    let rendered = RenderedCluster::of(&input, cache.rendered.take());
+    cache.rendered = Some(Arc::clone(&rendered));
     let templates = Templates {
         context,
         cluster: &cluster,
         identity: &identity,
         pods: &pods,
         revisions: &rendered.revisions,
-        status: notices::last_status(memory, resource),
+        status: notices::last_status(cache, resource),
     };
-    let mut unborn = not_created(&templates, &found);
-    unborn.extend(hibernation::held_back(&cluster, &identity, &stage));
-    let accepted = memory.spec.accepted.as_ref();
-    apply_objects(&templates, &rendered, &unborn, accepted, &mut problems).await?;
-    memory.cluster = Some(cluster.clone());
-    let upkeep = KafkaReconcile {
+    let mut postponed = not_created(&templates, &found);
+    postponed.extend(hibernation::held_back(&cluster, &identity, &stage));
+    let accepted = cache.spec.accepted.as_ref();
+    apply_objects(&templates, &rendered, &postponed, accepted, &mut problems).await?;
+    cache.cluster = Some(cluster.clone());
+    let steps = KafkaReconcile {
         context,
         resource,
         users,
         cluster: &cluster,
-        trust: &trust,
+        certs: &certs,
         pods: &pods,
         revisions: &rendered.revisions,
         sets: &rendered.stateful_sets,
         weak: &rendered.weak,
-        unborn: &unborn,
+        postponed: &postponed,
     };
     if stage.is_resting() {
-        return upkeep.rest(&stage, &identity, problems, memory).await;
+        return steps.rest(&stage, &identity, problems, cache).await;
     }
-    Box::pin(upkeep.reconcile(identity, problems, memory)).await
+    Box::pin(steps.reconcile(identity, problems, cache)).await
 }
 
 /// Ends the reconciliation. The next ones create the missing certificates. That may take minutes, so the objects through
@@ -217,19 +217,19 @@ async fn create_certificates(
     context: &Context,
     resource: &ProductionKafka,
     missing: usize,
-    memory: &mut ClusterCache,
+    cache: &mut ClusterCache,
 ) -> Result<Requeue, ReconcileError> {
-    let last = memory.rendered.iter().flat_map(|rendered| &rendered.before);
+    let last = cache.rendered.iter().flat_map(|rendered| &rendered.before);
     let network = last.filter(|object| matches!(object.kind, ObjectKind::Service | ObjectKind::NetworkPolicy));
     let network: Vec<HashedObject> = network.cloned().collect();
     if let Err(error) = apply::all(context, &resource.namespace().unwrap_or_default(), &network).await {
         tracing::warn!(error = %error.chain(), "can't repair a Service or NetworkPolicy; continuing with the certificates");
     }
-    memory.status.problem = Some(Problem {
+    cache.status.problem = Some(Problem {
         reason: status::CREATING_CERTIFICATES,
         text: format!("{missing} certificates are missing; the operator is creating them"),
     });
-    write_last_status(context, resource, memory).await?;
+    write_last_status(context, resource, cache).await?;
     Ok(Requeue {
         outcome: Outcome::Completed,
         again: Duration::ZERO,
@@ -240,27 +240,27 @@ async fn effective_spec(
     context: &Context,
     resource: &ProductionKafka,
     key: &ClusterKey,
-    memory: &mut ClusterCache,
+    cache: &mut ClusterCache,
 ) -> Result<Option<EffectiveSpec>, ReconcileError> {
     let review = SpecReview {
         context,
         resource,
         key,
-        kafka: memory.observed.kafka.as_deref(),
-        listeners: &memory.listeners.assigned,
+        kafka: cache.observed.kafka.as_deref(),
+        listeners: &cache.listeners.assigned,
     };
-    review.effective_spec(&mut memory.spec, &mut memory.state).await
+    review.effective_spec(&mut cache.spec, &mut cache.state).await
 }
 
 /// Writes the last status, with what keeps this reconciliation from the rest.
 async fn write_last_status(
     context: &Context,
     resource: &ProductionKafka,
-    memory: &mut ClusterCache,
+    cache: &mut ClusterCache,
 ) -> Result<(), ReconcileError> {
-    let status = notices::last_status(memory, resource).cloned().unwrap_or_default();
-    let status = notices::with_notices(status, resource, memory, context.now());
-    notices::write(context, resource, memory, status).await
+    let status = notices::last_status(cache, resource).cloned().unwrap_or_default();
+    let status = notices::with_notices(status, resource, cache, context.now());
+    notices::write(context, resource, cache, status).await
 }
 
 /// StatefulSets that have to wait before they're created, and why: for their address, or for another node that tries a new
@@ -287,15 +287,15 @@ fn not_created(templates: &Templates<'_>, found: &ObservedListeners) -> BTreeMap
 async fn apply_objects(
     templates: &Templates<'_>,
     rendered: &RenderedCluster,
-    unborn: &BTreeMap<String, String>,
+    postponed: &BTreeMap<String, String>,
     accepted: Option<&AcceptedSpec>,
     problems: &mut Problems,
 ) -> Result<(), ReconcileError> {
     let (context, cluster, pods) = (templates.context, templates.cluster, templates.pods);
     let key = names::cluster_key(&cluster.names);
     problems.or(apply::all(context, &key.namespace, &rendered.before).await, ())?;
-    let sets = rendered.mountable(|wish| apply::is_written(context, &key.namespace, wish));
-    let sets: Vec<&HashedObject> = sets.filter(|wish| !unborn.contains_key(&wish.name)).collect();
+    let sets = rendered.mountable(|desired| apply::is_written(context, &key.namespace, desired));
+    let sets: Vec<&HashedObject> = sets.filter(|desired| !postponed.contains_key(&desired.name)).collect();
     problems.or(templates.apply(&sets).await, ())?;
     if problems.first().is_some() {
         return Ok(());

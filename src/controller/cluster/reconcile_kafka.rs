@@ -35,7 +35,7 @@ pub struct KafkaReconcile<'a> {
     pub resource: &'a ProductionKafka,
     pub users: &'a UsersReport,
     pub cluster: &'a Cluster,
-    pub trust: &'a ClusterCertificates,
+    pub certs: &'a ClusterCertificates,
     pub pods: &'a [KafkaPod],
     /// The wanted revision of each StatefulSet, by its name.
     pub revisions: &'a BTreeMap<String, String>,
@@ -44,7 +44,7 @@ pub struct KafkaReconcile<'a> {
     /// Security controls that fail for the rendered objects.
     pub weak: &'a [security_controls::Outcome],
     /// StatefulSets that aren't created yet, and why.
-    pub unborn: &'a BTreeMap<String, String>,
+    pub postponed: &'a BTreeMap<String, String>,
 }
 
 impl KafkaReconcile<'_> {
@@ -54,35 +54,35 @@ impl KafkaReconcile<'_> {
         &self,
         state: ClusterState,
         mut problems: Problems,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<Requeue, ReconcileError> {
         let snapshot = self
             .observe(
                 &state,
-                &memory.listeners.assigned,
-                &mut memory.certificates.served,
-                &mut memory.observed,
+                &cache.listeners.assigned,
+                &mut cache.certificates.served,
+                &mut cache.observed,
             )
             .await;
-        let mut progress = self.act(state, &snapshot, &mut problems, memory).await?;
-        let restart = problems.or(self.plan_restart(&progress.state, &snapshot, memory).await, None)?;
-        let mut status = self.build_status(&progress.state, &snapshot, restart.as_ref(), memory);
-        let restarts = restart.as_ref().is_some_and(PlannedRestart::is_act);
+        let mut progress = self.act(state, &snapshot, &mut problems, cache).await?;
+        let restart = problems.or(self.plan_restart(&progress.state, &snapshot, cache).await, None)?;
+        let mut status = self.build_status(&progress.state, &snapshot, restart.as_ref(), cache);
+        let restarts = restart.as_ref().is_some_and(PlannedRestart::is_disruptive);
         let action = progress.choose(restart);
-        self.set_next_action(&mut status, &progress.state, action.as_ref(), memory);
+        self.set_next_action(&mut status, &progress.state, action.as_ref(), cache);
         if restarts && !matches!(action, Some(Action::UpdatePods(_))) {
-            // The restart is planned anew once the voters are the requested ones.
-            status.rollout = last_status(memory, self.resource).and_then(|last| last.rollout.clone());
+            // The restart is planned again once the voters are the requested ones.
+            status.rollout = last_status(cache, self.resource).and_then(|last| last.rollout.clone());
         }
         problems.or(self.apply_budgets(&status).await, ())?;
-        memory.status.problem = problems.first().map(Problem::of);
-        if let Some(problem) = &memory.status.problem {
+        cache.status.problem = problems.first().map(Problem::of);
+        if let Some(problem) = &cache.status.problem {
             let names = &self.cluster.names;
             tracing::warn!(namespace = %names.namespace, name = %names.cluster, problem = problem.text, "one step failed; continuing with the others");
         }
         let ready = conditions::is_true(&status.conditions, "Ready");
         let is_calm = ready && conditions::is_true(&status.conditions, "FullyReplicated");
-        let status = with_notices(status, self.resource, memory, self.context.now());
+        let status = with_notices(status, self.resource, cache, self.context.now());
         let again = self
             .conclude(
                 action,
@@ -91,7 +91,7 @@ impl KafkaReconcile<'_> {
                     snapshot: &snapshot,
                 },
                 status,
-                memory,
+                cache,
             )
             .await?;
         let waits = [
@@ -100,7 +100,7 @@ impl KafkaReconcile<'_> {
             snapshot.reloading.is_some().then_some(reload::AGAIN),
         ];
         let again = waits.into_iter().flatten().min().unwrap_or(SOON);
-        Ok(ended(&problems, ready, again, memory))
+        Ok(ended(&problems, ready, again, cache))
     }
 
     /// Plans one action after the other, and carries out those that disturb nobody. If one fails, the others continue.
@@ -109,11 +109,11 @@ impl KafkaReconcile<'_> {
         state: ClusterState,
         snapshot: &Snapshot,
         problems: &mut Problems,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<Progress, ReconcileError> {
         let mut progress = Progress::new(state);
         for subject in Subject::ORDER {
-            let step = Box::pin(self.step(subject, &mut progress, snapshot, memory)).await;
+            let step = Box::pin(self.step(subject, &mut progress, snapshot, cache)).await;
             if step.is_err() && subject == Subject::Quorum {
                 // A change of voters may have begun before the error.
                 progress.voters_changed = true;
@@ -129,14 +129,14 @@ impl KafkaReconcile<'_> {
         subject: Subject,
         progress: &mut Progress,
         snapshot: &Snapshot,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<(), ReconcileError> {
-        match self.plan(subject, progress, snapshot, memory).await? {
+        match self.plan(subject, progress, snapshot, cache).await? {
             Some(action) if action.is_disruptive() => {
                 progress.announced.get_or_insert(action);
                 Ok(())
             }
-            Some(action) => self.carry_out(action, progress, snapshot, memory).await,
+            Some(action) => self.carry_out(action, progress, snapshot, cache).await,
             None => Ok(()),
         }
     }
@@ -147,18 +147,18 @@ impl KafkaReconcile<'_> {
         status: &mut ProductionKafkaStatus,
         state: &ClusterState,
         action: Option<&Action>,
-        memory: &ClusterCache,
+        cache: &ClusterCache,
     ) {
-        if let (Some(Action::ChangeVoters(_) | Action::DeletePods(_)), Some(next)) = (action, &memory.quorum.next) {
+        if let (Some(Action::ChangeVoters(_) | Action::DeletePods(_)), Some(next)) = (action, &cache.quorum.next) {
             status.next_action = Some(next.clone());
         }
         if let Some(trouble) = &self.users.trouble {
             let next = status.next_action.take().filter(|next| next != NOTHING_TO_DO);
             status.next_action = Some(next.unwrap_or_else(|| format!("retry: ACLs: {trouble}")));
         }
-        let missing = memory.listeners.assigned.missing(self.cluster, state);
+        let missing = cache.listeners.assigned.missing(self.cluster, state);
         let waits = missing.into_values().next();
-        if let Some(why) = memory.scaling.adoption_blocked.clone().or(waits) {
+        if let Some(why) = cache.scaling.adoption_blocked.clone().or(waits) {
             status.next_action = Some(format!("wait: {why}"));
         }
     }
@@ -188,21 +188,25 @@ impl KafkaReconcile<'_> {
             controllers: conditions::is_true(&status.conditions, "QuorumHealthy"),
         };
         let budgets = render::budgets(self.cluster, spare, KafkaPod::any_combined(self.pods)).into_iter();
-        let wishes: Vec<HashedObject> = budgets.map(HashedObject::from).collect();
-        apply::all(self.context, &self.cluster.names.namespace, &wishes).await
+        let objects: Vec<HashedObject> = budgets.map(HashedObject::from).collect();
+        apply::all(self.context, &self.cluster.names.namespace, &objects).await
     }
 
-    pub(super) fn rolling_update<'r>(&'r self, identity: &'r ClusterState, look: &'r Snapshot) -> RollingUpdate<'r> {
+    pub(super) fn rolling_update<'r>(
+        &'r self,
+        identity: &'r ClusterState,
+        snapshot: &'r Snapshot,
+    ) -> RollingUpdate<'r> {
         RollingUpdate {
             context: self.context,
             resource: self.resource,
             cluster: self.cluster,
             identity,
-            delays: &look.delays,
+            delays: &snapshot.delays,
             revisions: self.revisions,
             sets: self.sets,
-            running: &self.trust.running,
-            also: look.also.clone(),
+            running: &self.certs.running,
+            also: snapshot.also.clone(),
             settings: None,
         }
     }
@@ -210,14 +214,19 @@ impl KafkaReconcile<'_> {
     pub(super) fn build_status(
         &self,
         identity: &ClusterState,
-        look: &Snapshot,
+        snapshot: &Snapshot,
         planned: Option<&PlannedRestart>,
-        memory: &ClusterCache,
+        cache: &ClusterCache,
     ) -> ProductionKafkaStatus {
-        let unreadable = self.rolling_update(identity, look).unreadable_request();
+        let unreadable = self.rolling_update(identity, snapshot).unreadable_request();
         let unreadable = unreadable.or_else(|| RotationRequests::unreadable(self.resource));
-        let losses = self.trust.losses();
-        let certificates: Vec<String> = look.reloading.iter().chain(&self.trust.replacing).cloned().collect();
+        let losses = self.certs.losses();
+        let certificates: Vec<String> = snapshot
+            .reloading
+            .iter()
+            .chain(&self.certs.replacing)
+            .cloned()
+            .collect();
         let unreachable = unreachable_listeners::unreachable(&self.context.stores, self.cluster);
         let impostors = self.users.impostors.clone();
         let impostors = impostors.unwrap_or_else(|| status::reported_impostors(self.resource));
@@ -225,46 +234,46 @@ impl KafkaReconcile<'_> {
             impostors: &impostors,
             losses: &losses,
             unreachable: &unreachable,
-            at_rest: memory.spec.at_rest.as_deref(),
+            at_rest: cache.spec.at_rest.as_deref(),
             rollout: planned,
-            unreadable: unreadable.as_deref().or(memory.quorum.recovery_refused.as_deref()),
+            unreadable: unreadable.as_deref().or(cache.quorum.recovery_refused.as_deref()),
             cluster: self.cluster,
             identity,
-            assigned: &memory.listeners.assigned,
+            assigned: &cache.listeners.assigned,
             pods: self.pods,
-            kafka: look.facts.as_deref(),
-            delays: &look.delays,
-            also: &look.also,
-            survivors: &look.survivors.found,
+            kafka: snapshot.facts.as_deref(),
+            delays: &snapshot.delays,
+            also: &snapshot.also,
+            survivors: &snapshot.survivors.found,
             revisions: self.revisions,
-            running: &self.trust.running,
-            certificates_until: memory.observed.certificates_until,
+            running: &self.certs.running,
+            certificates_until: cache.observed.certificates_until,
             protected: self.resource.spec.maintenance.deletion_protection,
-            held: !memory.status.finalizer_failed,
-            leaving: &memory.observed.deleted_pvcs,
+            held: !cache.status.finalizer_failed,
+            leaving: &cache.observed.deleted_pvcs,
             weak: self.weak,
-            unborn: self.unborn,
-            fill: &memory.observed.disk_usage,
+            postponed: self.postponed,
+            disk_usage: &cache.observed.disk_usage,
             certificates: &certificates,
-            ungiven: &self.trust.ungiven,
-            upgrade: memory.feature_levels.status.as_ref(),
-            rebalance: memory.scaling.rebalance.as_ref(),
-            disks: memory.volumes.as_deref(),
-            voting: memory.quorum.next.as_deref(),
-            awake: memory.status.hibernation_blocked.as_deref(),
-            settings: memory.broker_config.as_ref(),
-            log_levels: memory.log_levels.as_ref(),
+            external_ca_problems: &self.certs.external_ca_problems,
+            upgrade: cache.feature_levels.status.as_ref(),
+            rebalance: cache.scaling.rebalance.as_ref(),
+            disks: cache.volumes.as_deref(),
+            voting: cache.quorum.next.as_deref(),
+            awake: cache.status.hibernation_blocked.as_deref(),
+            settings: cache.broker_config.as_ref(),
+            log_levels: cache.log_levels.as_ref(),
             now: self.context.now(),
         };
-        status::status(&observed, last_status(memory, self.resource))
+        status::status(&observed, last_status(cache, self.resource))
     }
 }
 
 /// The result of a reconciliation. Errors that repeat are retried more and more rarely.
-pub(crate) fn ended(problems: &Problems, is_ready: bool, again: Duration, memory: &mut ClusterCache) -> Requeue {
+pub(crate) fn ended(problems: &Problems, is_ready: bool, again: Duration, cache: &mut ClusterCache) -> Requeue {
     let Some(problem) = problems.first() else {
-        memory.status.failures = 0;
-        let outcome = if memory.spec.refused.is_some() {
+        cache.status.failures = 0;
+        let outcome = if cache.spec.refused.is_some() {
             Outcome::Rejected
         } else if is_ready {
             Outcome::Completed
@@ -273,8 +282,8 @@ pub(crate) fn ended(problems: &Problems, is_ready: bool, again: Duration, memory
         };
         return Requeue { outcome, again };
     };
-    let again = again.min(retry(problem.first_retry(), memory.status.failures));
-    memory.status.failures = memory.status.failures.saturating_add(1);
+    let again = again.min(retry(problem.first_retry(), cache.status.failures));
+    cache.status.failures = cache.status.failures.saturating_add(1);
     Requeue {
         outcome: Outcome::Failed,
         again,

@@ -78,13 +78,16 @@ impl RenderedCluster {
 
     /// StatefulSets of which every mounted ConfigMap has been written. Without one of them, a pod would never start.
     pub fn mountable(&self, is_written: impl Fn(&HashedObject) -> bool) -> impl Iterator<Item = &HashedObject> {
-        let maps = self.before.iter().filter(|wish| wish.kind == ObjectKind::ConfigMap);
+        let maps = self
+            .before
+            .iter()
+            .filter(|desired| desired.kind == ObjectKind::ConfigMap);
         let missing: BTreeSet<&str> = maps
-            .filter(|wish| !is_written(wish))
-            .map(|wish| wish.name.as_str())
+            .filter(|desired| !is_written(desired))
+            .map(|desired| desired.name.as_str())
             .collect();
         let sets = self.stateful_sets.iter();
-        sets.filter(move |wish| missing.is_empty() || !mounted(&wish.object()).any(|name| missing.contains(name)))
+        sets.filter(move |desired| missing.is_empty() || !mounted(&desired.object()).any(|name| missing.contains(name)))
     }
 }
 

@@ -129,7 +129,7 @@ pub fn wanted(
     let mut failed = false;
     let mut draw = || {
         let mut bytes = [0_u8; 32];
-        failed |= !(context.world.random)(&mut bytes);
+        failed |= !(context.environment.random)(&mut bytes);
         let mut half = [0_u8; 16];
         half.copy_from_slice(bytes.split_at(16).0);
         half

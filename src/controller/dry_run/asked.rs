@@ -44,13 +44,13 @@ pub(crate) async fn ask(draft: &Draft<'_>) -> Asked {
 async fn answers(draft: &Draft<'_>) -> Result<Asked, String> {
     let stored = draft.certificates.as_ref();
     let stored = stored.ok_or("the Secrets with the certificates can't be read")?;
-    let trust = stored.trust.as_ref().ok_or("there are no certificates yet")?;
+    let certs = stored.certs.as_ref().ok_or("there are no certificates yet")?;
     let nodes = ClusterNodes {
         cluster: draft.cluster,
         state: &draft.identity,
         pods: &draft.pods,
     };
-    let access = KafkaAccess::open(draft.context.connector.as_ref(), nodes, trust, &mut None);
+    let access = KafkaAccess::open(draft.context.connector.as_ref(), nodes, certs, &mut None);
     let access = access.ok_or("no pod has an address, or the operator's certificate can't be used")?;
     let first = tokio::time::timeout(REACHED, access.admin.describe_quorum(access.target())).await;
     let late = |bound: Duration| format!("no answer within {} s", bound.as_secs());
@@ -66,7 +66,7 @@ async fn everything(draft: &Draft<'_>, access: &KafkaAccess) -> Result<Asked, St
         let why = facts.problem.unwrap_or_else(|| "no broker is ready".to_owned());
         return Err(why);
     }
-    let view = partitions::look(admin, now()).await;
+    let view = partitions::observe(admin, now()).await;
     let brokers = serving_brokers(&draft.pods, &facts);
     let config = BrokerConfigPlan::new(draft.cluster, admin, brokers, now()).await;
     Ok(Asked {

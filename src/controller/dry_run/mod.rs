@@ -96,8 +96,8 @@ impl<'a> Draft<'a> {
         let pods = context.stores.pods_of(&key);
         let zones = effective_spec::places(resource, facts);
         let identity = state::wanted(context, cluster, &zones, facts.identity.clone())?;
-        let (identity, withheld) = quorum_bootstrap::look(context, cluster, &identity, &pods).await?;
-        let found = listeners::look(context, cluster, &identity, &pods).await?;
+        let (identity, withheld) = quorum_bootstrap::observe(context, cluster, &identity, &pods).await?;
+        let found = listeners::observe(context, cluster, &identity, &pods).await?;
         let certificates = allowed(certificates::read(context, resource, cluster, &identity, &found).await)?;
         let of_pods = || NodeCertificates {
             serials: pods
@@ -130,7 +130,7 @@ impl<'a> Draft<'a> {
     /// Fills in everything except the findings.
     async fn fill(&self, plan: &mut Plan) -> Result<(), ReconcileError> {
         let rendered = self.rendered(&self.identity);
-        let roll = restarts::Rolling::look(self, &rendered).await?;
+        let roll = restarts::Rolling::observe(self, &rendered).await?;
         let asked = asked::ask(self).await;
         match self.hibernation() {
             Some(note) => plan.notes.push(note.to_owned()),

@@ -16,7 +16,7 @@ use crate::controller::user::acl_jobs;
 use crate::k8s::access::MANAGER;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::HashedObject;
-use crate::k8s::apply::{self, Look, WISH};
+use crate::k8s::apply::{self, Comparison, HASH_ANNOTATION};
 use crate::k8s::compare;
 use crate::model::Node;
 use crate::model::names::cluster_key;
@@ -43,9 +43,9 @@ impl Draft<'_> {
             .chain(secrets)
             .chain(routes)
             .collect();
-        let looks = apply::run_concurrently(all.iter().map(|child| self.compared(child)).collect()).await?;
-        for look in looks {
-            match look {
+        let comparisons = apply::run_concurrently(all.iter().map(|child| self.compared(child)).collect()).await?;
+        for comparison in comparisons {
+            match comparison {
                 Ok(change) => plan.objects.extend(change),
                 Err(why) => plan.hold(why),
             }
@@ -90,19 +90,19 @@ impl Draft<'_> {
     /// else.
     async fn compared(&self, child: &DesiredObject) -> Result<Result<Option<ObjectChange>, String>, ReconcileError> {
         let key = apply::key_of(&self.cluster.names.namespace, child);
-        let look = match apply::look(self.context, &key, child).await {
-            Ok(look) => look,
+        let comparison = match apply::read_and_compare(self.context, &key, child).await {
+            Ok(comparison) => comparison,
             Err(error @ (ReconcileError::Foreign { .. } | ReconcileError::Former { .. })) => {
                 return Ok(Err(error.to_string()));
             }
             Err(error) => return Err(error),
         };
-        if look.is_same() {
+        if comparison.is_same() {
             return Ok(Ok(None));
         }
-        Ok(Ok(Some(match &look.live {
+        Ok(Ok(Some(match &comparison.live {
             None => change(Action::Create, &key, Vec::new()),
-            Some(_) => change(Action::Change, &key, fields(&look)),
+            Some(_) => change(Action::Change, &key, fields(&comparison)),
         })))
     }
 
@@ -118,8 +118,8 @@ impl Draft<'_> {
             let key = self.key(ObjectKind::Secret, secret);
             if *reason == IssueReason::Missing {
                 plan.objects.push(change(Action::Create, &key, Vec::new()));
-                let sentinel = self.key(ObjectKind::ConfigMap, &render::deletion_marker_name(secret));
-                plan.objects.push(change(Action::Create, &sentinel, Vec::new()));
+                let marker = self.key(ObjectKind::ConfigMap, &render::deletion_marker_name(secret));
+                plan.objects.push(change(Action::Create, &marker, Vec::new()));
             } else {
                 let field = format!("certificate ({reason:?})");
                 plan.objects.push(change(Action::Change, &key, vec![field]));
@@ -137,9 +137,9 @@ impl Draft<'_> {
             (names.delegation_key(), tokens.is_some(), key),
         ] {
             let secret = self.key(ObjectKind::Secret, &name);
-            let sentinel = self.key(ObjectKind::ConfigMap, &render::deletion_marker_name(&name));
-            if needed && !self.context.objects.has_child(&sentinel) {
-                for made in [&secret, &sentinel] {
+            let marker = self.key(ObjectKind::ConfigMap, &render::deletion_marker_name(&name));
+            if needed && !self.context.objects.has_child(&marker) {
+                for made in [&secret, &marker] {
                     plan.objects.push(change(Action::Create, made, Vec::new()));
                 }
             } else if !needed && in_use {
@@ -236,12 +236,12 @@ fn change(action: Action, key: &ObjectKey, fields: Vec<String>) -> ObjectChange 
 }
 
 /// Paths of the fields that would be changed or removed.
-fn fields(look: &Look) -> Vec<String> {
-    let stamp = format!("metadata.annotations.{WISH}");
-    let live = serde_json::to_value(&look.live).unwrap_or_default();
-    let mut fields = compare::differences(&live, &look.wanted);
+fn fields(comparison: &Comparison) -> Vec<String> {
+    let stamp = format!("metadata.annotations.{HASH_ANNOTATION}");
+    let live = serde_json::to_value(&comparison.live).unwrap_or_default();
+    let mut fields = compare::differences(&live, &comparison.wanted);
     fields.retain(|field| *field != stamp);
-    let gone = removed(&live, &look.wanted, MANAGER).into_iter();
+    let gone = removed(&live, &comparison.wanted, MANAGER).into_iter();
     fields.extend(gone.map(|field| format!("{field} (removed)")));
     if fields.is_empty() {
         fields.push("fields that are no longer wanted".to_owned());

@@ -36,9 +36,9 @@ pub(crate) struct Rolling<'a> {
 
 impl<'a> Rolling<'a> {
     /// Lists the pods and checks why pods aren't ready.
-    pub async fn look(draft: &'a Draft<'a>, rendered: &'a RenderedCluster) -> Result<Self, ReconcileError> {
+    pub async fn observe(draft: &'a Draft<'a>, rendered: &'a RenderedCluster) -> Result<Self, ReconcileError> {
         let context = draft.context;
-        let delays = log_recovery::look(
+        let delays = log_recovery::observe(
             context,
             draft.cluster,
             &draft.identity,
@@ -148,8 +148,8 @@ impl<'a> Rolling<'a> {
         let first = plan.restarts.len();
         for step in &foreseen.steps {
             let mut pods = Vec::new();
-            for victim in &step.victims {
-                pods.push(self.restart(victim).await?);
+            for chosen in &step.pods {
+                pods.push(self.restart(chosen).await?);
             }
             let warnings = step.warnings.iter().map(ToString::to_string).collect();
             plan.restarts.push(RestartStep { pods, warnings });
@@ -160,17 +160,17 @@ impl<'a> Rolling<'a> {
             let why = held.decision.to_string();
             plan.holds.push(Hold { before, why });
         }
-        for victim in &foreseen.left {
-            plan.left.push(self.restart(victim).await?);
+        for chosen in &foreseen.left {
+            plan.left.push(self.restart(chosen).await?);
         }
         Ok(())
     }
 
-    async fn restart(&self, victim: &PodToRestart) -> Result<PodRestart, ReconcileError> {
-        let set = self.set_name(victim.node).unwrap_or_default();
+    async fn restart(&self, chosen: &PodToRestart) -> Result<PodRestart, ReconcileError> {
+        let set = self.set_name(chosen.node).unwrap_or_default();
         let pod = format!("{set}-0");
         let live = self.live.iter().find(|live| live.name_any() == pod);
-        let wanted = self.rendered.stateful_sets.iter().find(|wish| wish.name == set);
+        let wanted = self.rendered.stateful_sets.iter().find(|desired| desired.name == set);
         let wanted = wanted.map(HashedObject::object);
         let template = wanted.as_ref().and_then(|set| set.body.pointer("/spec/template"));
         let differs = match (live, template) {
@@ -185,10 +185,10 @@ impl<'a> Rolling<'a> {
             _ => Vec::new(),
         };
         Ok(PodRestart {
-            node: victim.node,
+            node: chosen.node,
             pod,
-            reasons: victim.why.iter().map(|why| why.name()).collect(),
-            parts: parts(&victim.why, &differs),
+            reasons: chosen.why.iter().map(|why| why.name()).collect(),
+            parts: parts(&chosen.why, &differs),
             settings,
         })
     }

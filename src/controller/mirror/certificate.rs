@@ -19,7 +19,7 @@ pub async fn ensure(
 ) -> Result<Option<String>, ReconcileError> {
     let name = mirror::name_of(resource);
     let known = cached.certificate.take();
-    let leaf = certificates::mirror_leaf(context, &handle.cluster, &handle.trust, &name, known).await?;
+    let leaf = certificates::mirror_leaf(context, &handle.cluster, &handle.certs, &name, known).await?;
     let Some(leaf) = leaf else { return Ok(None) };
     let secret = HashedObject::from(mirror::certificate_secret(resource, &handle.cluster, &leaf.data.0));
     secrets::keep(context, &handle.cluster.names, &secret).await?;

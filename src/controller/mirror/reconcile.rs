@@ -29,7 +29,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Time between two looks at the reports, and while a role changes.
+/// Time between two checks of the reports, and while a role changes.
 const CALM: Duration = Duration::from_secs(10);
 const SOON: Duration = Duration::from_secs(1);
 

@@ -2,7 +2,7 @@
 
 use super::applied::Applied;
 use super::decide::name_of;
-use super::snapshot::Look;
+use super::snapshot::TopicsSnapshot;
 use crate::api::KafkaTopic;
 use crate::controller::resource::ClusterMissing;
 use crate::kafka::TopicId;
@@ -11,10 +11,10 @@ use std::collections::{HashMap, HashSet};
 
 #[derive(Default)]
 pub struct TopicsCache {
-    pub(crate) look: Look,
+    pub(crate) snapshot: TopicsSnapshot,
     /// Kafka was asked for something that it hasn't shown yet, or a topic waits for something else.
     pub(crate) pending: bool,
-    pub(crate) nowhere: ClusterMissing,
+    pub(crate) cluster_missing: ClusterMissing,
     /// Topics whose deletion Kafka has accepted, until they're gone.
     pub(crate) deleted: HashSet<TopicId>,
     /// Resources by name.
@@ -28,7 +28,7 @@ impl TopicsCache {
 
     /// What the resource has applied to the existing topic.
     pub(crate) fn applied(&self, topic: &KafkaTopic) -> Applied {
-        let found = self.look.topics.get(&name_of(topic));
+        let found = self.snapshot.topics.get(&name_of(topic));
         let is_other = |applied: &Applied| applied.topic.zip(found).is_some_and(|(id, found)| id != found.id);
         let known = self.resources.get(&topic.name_any());
         match known.and_then(|known| known.applied.clone()) {
@@ -44,9 +44,9 @@ impl TopicsCache {
 pub(crate) struct Remembered {
     pub(crate) uid: String,
     /// The finalizer was added (`true`) or removed at this time, and the watch hasn't delivered that yet.
-    pub(crate) held: Option<(bool, jiff::Timestamp)>,
+    pub(crate) cached: Option<(bool, jiff::Timestamp)>,
     /// When the finalizer last couldn't be written.
-    pub(crate) unheld: Option<jiff::Timestamp>,
+    pub(crate) finalizer_failed_at: Option<jiff::Timestamp>,
     /// Kafka was asked for a change of the topic that it hasn't shown yet.
     pub(crate) asked: bool,
     /// When Kafka created the topic. Forgotten once the topic is observed to be as specified.

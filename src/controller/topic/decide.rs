@@ -216,7 +216,7 @@ mod tests {
         let applied = BTreeSet::from(["b".to_owned()]);
         let of = |spec: &str, found: Option<ExistingTopic>| next_step(&topic(spec), &cluster, found.as_ref(), &applied);
         let says = |step: Step| match step {
-            Step::Say(verdict) | Step::InPlace(verdict) => format!("{verdict:?}"),
+            Step::Say(ready_state) | Step::InPlace(ready_state) => format!("{ready_state:?}"),
             other => format!("{other:?}"),
         };
         let Step::Create(new) = of("partitions: 3, config: {a: '1'}", None) else {
@@ -256,12 +256,12 @@ mod tests {
         }
         let high = ("min.insync.replicas", "3");
         for (replicas, warns) in [((2, 2), true), ((3, 3), false)] {
-            let told = says(of(
+            let reported = says(of(
                 "partitions: 2, config: {min.insync.replicas: '3'}",
                 Some(found(2, replicas, Some(&[high]))),
             ));
-            assert!(told.contains("Ready"), "Kafka takes it: {told}");
-            assert_eq!(told.contains("min.insync.replicas is 3"), warns, "{told}");
+            assert!(reported.contains("Ready"), "Kafka takes it: {reported}");
+            assert_eq!(reported.contains("min.insync.replicas is 3"), warns, "{reported}");
         }
         let as_made = of("partitions: 2", Some(found(2, (1, 1), Some(&[]))));
         assert!(

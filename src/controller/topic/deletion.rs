@@ -4,7 +4,7 @@
 
 use super::decide::{self, FINALIZER, has_finalizer, name_of};
 use super::snapshot::failed;
-use super::{AT_MOST, HELD, PENDING, Pass, SOON};
+use super::{AT_MOST, HELD, PENDING, Reconciliation, SOON};
 use crate::api::KafkaTopic;
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
@@ -35,23 +35,23 @@ enum End {
     Wait,
 }
 
-impl Pass<'_> {
+impl Reconciliation<'_> {
     /// Releases resources while the cluster can't be reached. If the cluster doesn't exist, that's all of them,
     /// otherwise only those whose topics stay.
     pub(crate) async fn release_without_cluster(&mut self) -> Result<(), ReconcileError> {
-        let mut held = self.held();
-        if held.is_empty() {
+        let mut cached = self.cached();
+        if cached.is_empty() {
             return Ok(());
         }
         let is_there = deletion_protection::cluster_exists(self.context, self.key).await?;
-        held.retain(|topic| !is_there || !decide::is_deleted_with_resource(topic));
-        self.remove_finalizers(held).await
+        cached.retain(|topic| !is_there || !decide::is_deleted_with_resource(topic));
+        self.remove_finalizers(cached).await
     }
 
     /// Resources that are being deleted and still have the finalizer.
-    fn held(&self) -> Vec<Arc<KafkaTopic>> {
-        let held = self.leaving.iter().filter(|topic| has_finalizer(topic));
-        held.cloned().collect()
+    fn cached(&self) -> Vec<Arc<KafkaTopic>> {
+        let cached = self.leaving.iter().filter(|topic| has_finalizer(topic));
+        cached.cloned().collect()
     }
 
     /// Removes the finalizers. Each is tried, even if others fail.
@@ -66,7 +66,7 @@ impl Pass<'_> {
         self.forget_deleted();
         let claimed: HashSet<String> = self.staying.iter().map(|topic| name_of(topic)).collect();
         let (mut asked, mut free) = (BTreeMap::new(), Vec::new());
-        for topic in self.held() {
+        for topic in self.cached() {
             match self.end(&topic, &claimed) {
                 End::Stays => free.push(topic),
                 End::Wait => self.wait(PENDING),
@@ -95,7 +95,7 @@ impl Pass<'_> {
         }
         let created = self.known.resources.get(&topic.name_any());
         let created = created.and_then(|known| known.created);
-        match self.known.look.topics.get(&name) {
+        match self.known.snapshot.topics.get(&name) {
             // Kafka has just created the topic, and brokers may not know it yet.
             None if created.is_some_and(|at| !resource::is_older(Some(at), HELD, self.context.now())) => End::Wait,
             Some(found) if self.known.deleted.contains(&found.id) => End::Wait,
@@ -111,7 +111,7 @@ impl Pass<'_> {
         if self.known.deleted.is_empty() {
             return;
         }
-        let there: HashSet<TopicId> = self.known.look.topics.values().map(|found| found.id).collect();
+        let there: HashSet<TopicId> = self.known.snapshot.topics.values().map(|found| found.id).collect();
         self.known.deleted.retain(|id| there.contains(id));
     }
 
@@ -136,8 +136,8 @@ impl Pass<'_> {
                         "Kafka doesn't delete topic {}: {error}; to delete this resource and keep the topic, set spec.deletionPolicy to Orphan",
                         name_of(topic)
                     );
-                    let verdict = ReadyState::refused("KafkaRefused", &message);
-                    super::status::write(self.context, topic, &verdict, &self.known.applied(topic)).await?;
+                    let ready_state = ReadyState::refused("KafkaRefused", &message);
+                    super::status::write(self.context, topic, &ready_state, &self.known.applied(topic)).await?;
                     self.wait(SOON);
                 }
             }

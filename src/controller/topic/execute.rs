@@ -5,7 +5,7 @@ use super::applied::Applied;
 use super::cache::Refused;
 use super::decide::{self, Owners, Step};
 use super::snapshot::failed;
-use super::{AT_MOST, PENDING, Pass};
+use super::{AT_MOST, PENDING, Reconciliation};
 use crate::api::KafkaTopic;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::error::ReconcileError;
@@ -114,7 +114,7 @@ impl Steps {
     }
 }
 
-impl Pass<'_> {
+impl Reconciliation<'_> {
     /// Collects the next step of each topic. The states of topics that need nothing are added to `verdicts`. Returns an
     /// error if this process isn't the leader any more.
     pub(crate) fn steps(
@@ -122,7 +122,7 @@ impl Pass<'_> {
         handle: &ClusterHandle,
         owners: &Owners,
         learnt: bool,
-        verdicts: &mut BTreeMap<String, ReadyState>,
+        ready_states: &mut BTreeMap<String, ReadyState>,
     ) -> Result<Steps, ReconcileError> {
         let mut steps = Steps::default();
         for topic in self.staying.clone() {
@@ -130,16 +130,16 @@ impl Pass<'_> {
                 None => continue,
                 // Before the finalizer is in place, nothing is reported except why it can't be written.
                 Some(Step::Say(_) | Step::InPlace(_)) if !self.is_held(&topic) => continue,
-                Some(Step::InPlace(verdict)) => {
-                    let found = self.known.look.topics.get(&decide::name_of(&topic));
+                Some(Step::InPlace(ready_state)) => {
+                    let found = self.known.snapshot.topics.get(&decide::name_of(&topic));
                     let applied = found.map(|found| Applied::all(&topic, found));
                     let known = self.known.of(&topic);
                     (known.applied, known.created) = (applied, None);
-                    verdicts.insert(topic.name_any(), verdict);
+                    ready_states.insert(topic.name_any(), ready_state);
                     continue;
                 }
-                Some(Step::Say(verdict)) => {
-                    verdicts.insert(topic.name_any(), verdict);
+                Some(Step::Say(ready_state)) => {
+                    ready_states.insert(topic.name_any(), ready_state);
                     continue;
                 }
                 Some(_) if steps.of.len() >= AT_MOST => {
@@ -186,7 +186,7 @@ impl Pass<'_> {
             self.wait(PENDING);
             return None;
         }
-        let found = self.known.look.topics.get(&decide::name_of(topic));
+        let found = self.known.snapshot.topics.get(&decide::name_of(topic));
         if found.is_some_and(|found| self.known.deleted.contains(&found.id)) {
             let message = format!(
                 "topic {} is being deleted with an earlier KafkaTopic; it's created again afterwards",
@@ -200,15 +200,15 @@ impl Pass<'_> {
 
     /// Remembers the result of each change. Returns the states to report.
     pub(crate) fn note_changes(&mut self, taken: Taken) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
-        let mut verdicts = BTreeMap::new();
+        let mut ready_states = BTreeMap::new();
         for outcome in taken.outcomes {
             if let Some(topic) = taken.of.get(&outcome.name)
-                && let Some(verdict) = self.note(topic, outcome)
+                && let Some(ready_state) = self.note(topic, outcome)
             {
-                verdicts.insert(topic.name_any(), verdict);
+                ready_states.insert(topic.name_any(), ready_state);
             }
         }
-        taken.problem.map_or(Ok(verdicts), Err)
+        taken.problem.map_or(Ok(ready_states), Err)
     }
 
     /// Remembers the result of one change. An accepted change is reported when Kafka shows it. It's reported earlier
@@ -218,7 +218,7 @@ impl Pass<'_> {
         let Err(error) = outcome.result else {
             let mut applied = self.known.applied(topic);
             applied.note(&outcome.edits);
-            let found = self.known.look.topics.get_mut(&name);
+            let found = self.known.snapshot.topics.get_mut(&name);
             if let Some(config) = found.and_then(|found| found.config.as_mut()) {
                 edit(config, &outcome.edits);
             }

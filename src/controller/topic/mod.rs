@@ -34,7 +34,7 @@ pub(crate) const AT_MOST: usize = 200;
 pub(crate) const HELD: Duration = Duration::from_secs(10);
 
 /// One reconciliation of all topics of a cluster.
-pub(crate) struct Pass<'a> {
+pub(crate) struct Reconciliation<'a> {
     pub(crate) context: &'a Context,
     pub(crate) key: &'a ClusterKey,
     /// `None` while no broker of the cluster answers.

@@ -7,7 +7,7 @@
 use super::cache::TopicsCache;
 use super::decide::{self, FINALIZER, has_finalizer, is_deleted, is_deleted_with_resource, name_of};
 use super::snapshot::Interest;
-use super::{CHUNK, HELD, PENDING, Pass, SOON, status};
+use super::{CHUNK, HELD, PENDING, Reconciliation, SOON, status};
 use crate::api::KafkaTopic;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -38,7 +38,7 @@ pub async fn reconcile(
         return None;
     }
     let (leaving, staying): (Vec<_>, Vec<_>) = topics.into_iter().partition(|topic| is_deleted(topic));
-    let mut pass = Pass {
+    let mut reconciliation = Reconciliation {
         context,
         key,
         cluster,
@@ -48,19 +48,19 @@ pub async fn reconcile(
         again: CALM,
         is_waiting: false,
     };
-    let result = pass.run().await;
+    let result = reconciliation.run().await;
     let ended = result.map(|()| Requeue {
-        outcome: if pass.is_waiting {
+        outcome: if reconciliation.is_waiting {
             Outcome::Waiting
         } else {
             Outcome::Completed
         },
-        again: pass.again,
+        again: reconciliation.again,
     });
     Some(ended)
 }
 
-impl Pass<'_> {
+impl Reconciliation<'_> {
     async fn run(&mut self) -> Result<(), ReconcileError> {
         self.forget();
         // Resources whose finalizer changes here are reported by the next reconciliation.
@@ -76,7 +76,7 @@ impl Pass<'_> {
             self.release_without_cluster().await?;
             return self.report_missing_cluster().await;
         };
-        self.known.nowhere.ended();
+        self.known.cluster_missing.ended();
         let managed: Vec<String> = self.staying.iter().map(|topic| name_of(topic)).collect();
         let is_deleting = self.leaving.iter().any(|topic| has_finalizer(topic));
         let interest = Interest {
@@ -86,23 +86,23 @@ impl Pass<'_> {
         let facts = Some(handle.kafka.as_ref());
         let learnt = self
             .known
-            .look
+            .snapshot
             .refresh(handle.admin.as_ref(), facts, interest, self.context.now())
             .await?;
         let owners = decide::owners(&self.staying);
         self.known.pending = false;
         self.leave(handle).await?;
-        let mut verdicts: BTreeMap<String, ReadyState> = BTreeMap::new();
-        let steps = self.steps(handle, &owners, learnt, &mut verdicts)?;
-        let statuses = self.changed_statuses(verdicts);
+        let mut ready_states: BTreeMap<String, ReadyState> = BTreeMap::new();
+        let steps = self.steps(handle, &owners, learnt, &mut ready_states)?;
+        let statuses = self.changed_statuses(ready_states);
         // The API server and Kafka don't wait for each other.
         let (said, taken) = futures::join!(
             status::write_all(self.context, statuses),
             steps.carry_out(handle.admin.as_ref()),
         );
         let unsaid = self.note_statuses(said);
-        let verdicts = self.note_changes(taken)?;
-        self.write_statuses(verdicts).await.and(unsaid)
+        let ready_states = self.note_changes(taken)?;
+        self.write_statuses(ready_states).await.and(unsaid)
     }
 
     pub(super) fn sooner(&mut self, after: Duration) {
@@ -129,8 +129,9 @@ impl Pass<'_> {
         let now = self.context.now();
         for topic in &self.staying {
             let (wanted, has) = (is_deleted_with_resource(topic), has_finalizer(topic));
-            let held = &mut self.known.of(topic).held;
-            *held = held.filter(|(is, at)| *is == wanted && has != wanted && !resource::is_older(Some(*at), HELD, now));
+            let cached = &mut self.known.of(topic).cached;
+            *cached =
+                cached.filter(|(is, at)| *is == wanted && has != wanted && !resource::is_older(Some(*at), HELD, now));
         }
     }
 
@@ -138,7 +139,7 @@ impl Pass<'_> {
     /// if its topic is deleted with it: the resource must not disappear first.
     fn missing_finalizers(&mut self) -> Vec<(Arc<KafkaTopic>, Finalizer)> {
         let wrong = self.staying.iter().filter(|topic| !self.is_held(topic));
-        let failed = |topic: &KafkaTopic| self.known.resources.get(&topic.name_any())?.unheld;
+        let failed = |topic: &KafkaTopic| self.known.resources.get(&topic.name_any())?.finalizer_failed_at;
         let some = finalizers::next(wrong.map(|topic| (failed(topic), Arc::clone(topic))), CHUNK);
         if !some.is_empty() {
             self.sooner(Duration::ZERO);
@@ -157,7 +158,7 @@ impl Pass<'_> {
     /// Whether the finalizer is as it should be, according to the watch or because it was just written.
     pub(super) fn is_held(&self, topic: &KafkaTopic) -> bool {
         let known = self.known.resources.get(&topic.name_any());
-        is_deleted_with_resource(topic) == has_finalizer(topic) || known.is_some_and(|known| known.held.is_some())
+        is_deleted_with_resource(topic) == has_finalizer(topic) || known.is_some_and(|known| known.cached.is_some())
     }
 
     /// Notes which finalizers were written. Returns the states of resources for which that failed.
@@ -166,20 +167,20 @@ impl Pass<'_> {
         ended: &[(Arc<KafkaTopic>, Result<(), ReconcileError>)],
     ) -> BTreeMap<String, ReadyState> {
         let now = self.context.now();
-        let mut verdicts = BTreeMap::new();
+        let mut ready_states = BTreeMap::new();
         for (topic, result) in ended {
-            self.known.of(topic).unheld = result.is_err().then_some(now);
+            self.known.of(topic).finalizer_failed_at = result.is_err().then_some(now);
             match result {
-                Ok(()) => self.known.of(topic).held = Some((is_deleted_with_resource(topic), now)),
+                Ok(()) => self.known.of(topic).cached = Some((is_deleted_with_resource(topic), now)),
                 // The watch is behind, and will deliver the change that caused the conflict.
                 Err(problem) if problem.category() == "conflict" => self.sooner(PENDING),
                 Err(problem) => {
                     self.again = SOON;
-                    verdicts.insert(topic.name_any(), resource::without_finalizer(problem));
+                    ready_states.insert(topic.name_any(), resource::without_finalizer(problem));
                 }
             }
         }
-        verdicts
+        ready_states
     }
 
     /// Reports topics whose cluster doesn't exist or can't be reached. Topics that are ready aren't reported while the
@@ -187,18 +188,19 @@ impl Pass<'_> {
     async fn report_missing_cluster(&mut self) -> Result<(), ReconcileError> {
         let (key, now) = (self.key, self.context.now());
         let is_there = self.context.stores.clusters.get(&key.namespace, &key.name).is_some();
-        if !self.known.nowhere.lasts(is_there, now) {
+        if !self.known.cluster_missing.lasts(is_there, now) {
             self.wait(PENDING);
             return Ok(());
         }
-        let held = self.staying.iter().filter(|topic| self.is_held(topic));
+        let cached = self.staying.iter().filter(|topic| self.is_held(topic));
         let all = if self.context.stores.is_hibernated(key) {
-            held.map(|topic| (topic.name_any(), resource::hibernated(key, status::is_ready(topic))))
+            cached
+                .map(|topic| (topic.name_any(), resource::hibernated(key, status::is_ready(topic))))
                 .collect()
         } else {
-            let verdict = resource::without_cluster(key, is_there);
-            let affected = held.filter(|topic| !(is_there && status::is_ready(topic)));
-            let all = affected.map(|topic| (topic.name_any(), verdict.clone())).collect();
+            let ready_state = resource::without_cluster(key, is_there);
+            let affected = cached.filter(|topic| !(is_there && status::is_ready(topic)));
+            let all = affected.map(|topic| (topic.name_any(), ready_state.clone())).collect();
             self.wait(SOON);
             all
         };

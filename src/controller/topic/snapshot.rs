@@ -40,7 +40,7 @@ pub struct ExistingTopic {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Look {
+pub struct TopicsSnapshot {
     /// When the partitions were last observed.
     pub at: Option<Timestamp>,
     /// When all configurations were last read.
@@ -48,7 +48,7 @@ pub struct Look {
     pub topics: HashMap<String, ExistingTopic>,
 }
 
-impl Look {
+impl TopicsSnapshot {
     /// Observes again what is too old. Returns whether anything was learnt. `managed`: the topics whose configurations
     /// are needed.
     pub async fn refresh(

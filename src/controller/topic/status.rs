@@ -3,7 +3,7 @@
 use super::applied::Applied;
 use super::decide::name_of;
 use super::snapshot::ExistingTopic;
-use super::{CHUNK, Pass, SOON};
+use super::{CHUNK, Reconciliation, SOON};
 use crate::api::{KafkaTopic, KafkaTopicStatus};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
@@ -39,27 +39,27 @@ pub async fn write_all(context: &Context, statuses: Vec<Told>) -> Vec<(Told, Res
     stream::iter(tasks).buffered(AT_ONCE).collect().await
 }
 
-impl Pass<'_> {
+impl Reconciliation<'_> {
     /// Writes the statuses that have changed, a limited number of them.
     pub(crate) async fn write_statuses(
         &mut self,
-        verdicts: BTreeMap<String, ReadyState>,
+        ready_states: BTreeMap<String, ReadyState>,
     ) -> Result<(), ReconcileError> {
-        let statuses = self.changed_statuses(verdicts);
+        let statuses = self.changed_statuses(ready_states);
         let said = write_all(self.context, statuses).await;
         self.note_statuses(said)
     }
 
     /// Returns the statuses that have changed, a limited number of them.
-    pub(crate) fn changed_statuses(&mut self, mut verdicts: BTreeMap<String, ReadyState>) -> Vec<Told> {
+    pub(crate) fn changed_statuses(&mut self, mut ready_states: BTreeMap<String, ReadyState>) -> Vec<Told> {
         let mut statuses = Vec::new();
         for topic in self.staying.clone() {
-            let Some(verdict) = verdicts.remove(&topic.name_any()) else {
+            let Some(ready_state) = ready_states.remove(&topic.name_any()) else {
                 continue;
             };
-            self.settle(&topic, &verdict);
-            let found = self.known.look.topics.get(&name_of(&topic));
-            let status = status(self.context, &topic, &verdict, found, &self.known.applied(&topic));
+            self.settle(&topic, &ready_state);
+            let found = self.known.snapshot.topics.get(&name_of(&topic));
+            let status = status(self.context, &topic, &ready_state, found, &self.known.applied(&topic));
             if topic.status.as_ref() == Some(&status) {
                 self.known.of(&topic).said = None;
                 continue;
@@ -79,11 +79,11 @@ impl Pass<'_> {
     }
 
     /// Notes whether the topic has to be checked again although neither its resource nor Kafka changes.
-    fn settle(&mut self, topic: &KafkaTopic, verdict: &ReadyState) {
+    fn settle(&mut self, topic: &KafkaTopic, ready_state: &ReadyState) {
         let known = self.known.of(topic);
-        known.settled = topic.metadata.generation.filter(|_| verdict.is_ready());
-        known.asked &= !verdict.is_ready();
-        if !verdict.is_ready() && !verdict.is_refused() {
+        known.settled = topic.metadata.generation.filter(|_| ready_state.is_ready());
+        known.asked &= !ready_state.is_ready();
+        if !ready_state.is_ready() && !ready_state.is_refused() {
             self.known.pending = true;
             self.wait(SOON);
         }
@@ -113,10 +113,10 @@ impl Pass<'_> {
 pub async fn write(
     context: &Context,
     topic: &KafkaTopic,
-    verdict: &ReadyState,
+    ready_state: &ReadyState,
     applied: &Applied,
 ) -> Result<(), ReconcileError> {
-    let wanted = status(context, topic, verdict, None, applied);
+    let wanted = status(context, topic, ready_state, None, applied);
     if topic.status.as_ref() == Some(&wanted) {
         return Ok(());
     }
@@ -126,12 +126,12 @@ pub async fn write(
 fn status(
     context: &Context,
     topic: &KafkaTopic,
-    verdict: &ReadyState,
+    ready_state: &ReadyState,
     found: Option<&ExistingTopic>,
     applied: &Applied,
 ) -> KafkaTopicStatus {
     let old = topic.status.clone().unwrap_or_default();
-    let conditions = verdict.conditions(&old.conditions, topic.metadata.generation, context.now());
+    let conditions = ready_state.conditions(&old.conditions, topic.metadata.generation, context.now());
     let mut wanted = KafkaTopicStatus {
         observed_generation: topic.metadata.generation,
         topic_name: Some(name_of(topic)),

@@ -95,13 +95,17 @@ pub async fn has_succeeded(context: &Context, job: &DynamicObject) -> Result<boo
 
 /// Why the pod of a Job doesn't start, and when that was examined.
 #[derive(Clone, Debug)]
-pub struct Hindrance {
+pub struct StartProblem {
     at: Timestamp,
     pub why: Option<String>,
 }
 
 /// Examines a Job that should have ended by now. `known`: result of the last examination.
-pub async fn hindrance(context: &Context, job: &DynamicObject, known: Option<Hindrance>) -> Option<Hindrance> {
+pub async fn start_problem(
+    context: &Context,
+    job: &DynamicObject,
+    known: Option<StartProblem>,
+) -> Option<StartProblem> {
     let now = context.now();
     let age = now.duration_since(job.creation_timestamp()?.0);
     if age < USUAL {
@@ -117,7 +121,7 @@ pub async fn hindrance(context: &Context, job: &DynamicObject, known: Option<Hin
             None
         }
     };
-    Some(Hindrance { at: now, why })
+    Some(StartProblem { at: now, why })
 }
 
 async fn why(context: &Context, job: &DynamicObject) -> Result<Option<String>, ReconcileError> {

@@ -38,24 +38,24 @@ const RUNNING: Duration = Duration::from_secs(2);
 const AT_ONCE: usize = 4;
 
 /// Checks the running Jobs, and forgets those that have ended.
-pub async fn follow(context: &Context, handle: &ClusterHandle, access: &mut UsersCache) -> Result<(), ReconcileError> {
-    if !access.is_alone {
+pub async fn follow(context: &Context, handle: &ClusterHandle, cache: &mut UsersCache) -> Result<(), ReconcileError> {
+    if !cache.is_alone {
         let jobs = documents(context, &handle.key, ObjectKind::Job).await?;
         let runs = jobs
             .iter()
             .filter(|job| acl_job::ended(&job.data, context.now()).is_none());
-        access.jobs = runs
+        cache.jobs = runs
             .map(|job| RunningJob {
                 name: job.name_any(),
-                rights: None,
-                hindrance: None,
+                grants: None,
+                start_problem: None,
             })
             .collect();
-        access.is_alone = true;
+        cache.is_alone = true;
     }
     let (mut open, mut problem) = (Vec::new(), None);
-    for mut running in std::mem::take(&mut access.jobs) {
-        match has_ended(context, handle, access, &mut running).await {
+    for mut running in std::mem::take(&mut cache.jobs) {
+        match has_ended(context, handle, cache, &mut running).await {
             Ok(true) => {}
             Ok(false) => open.push(running),
             Err(error) => {
@@ -64,7 +64,7 @@ pub async fn follow(context: &Context, handle: &ClusterHandle, access: &mut User
             }
         }
     }
-    access.jobs = open;
+    cache.jobs = open;
     problem.map_or(Ok(()), Err)
 }
 
@@ -72,73 +72,79 @@ pub async fn follow(context: &Context, handle: &ClusterHandle, access: &mut User
 async fn has_ended(
     context: &Context,
     handle: &ClusterHandle,
-    access: &mut UsersCache,
+    cache: &mut UsersCache,
     running: &mut RunningJob,
 ) -> Result<bool, ReconcileError> {
     let key = ObjectKey::new(ObjectKind::Job, &handle.key.namespace, &running.name);
     let Some(job) = request::get(context, &key).await? else {
         if !running.is_done() {
             // Somebody has deleted the Job. Only Kafka shows which ACLs it has written.
-            access.look = None;
+            cache.snapshot = None;
         }
         return Ok(true);
     };
     match acl_job::ended(&job.data, context.now()) {
         None if running.is_done() => Ok(false),
         None if acl_job::has_succeeded(context, &job).await? => {
-            brought(access, running);
+            note_applied(cache, running);
             Ok(false)
         }
         None => {
-            running.hindrance = acl_job::hindrance(context, &job, running.hindrance.take()).await;
+            running.start_problem = acl_job::start_problem(context, &job, running.start_problem.take()).await;
             Ok(false)
         }
         Some(End::Complete) => {
-            brought(access, running);
+            note_applied(cache, running);
             Ok(true)
         }
         Some(End::Failed(why)) => {
             let report = acl_job::report(context, &handle.key.namespace, &running.name).await?;
-            let hindered = running.hindrance.take().and_then(|hindrance| hindrance.why);
-            let why = hindered.map_or_else(
+            let cause = running.start_problem.take().and_then(|start_problem| start_problem.why);
+            let why = cause.map_or_else(
                 || format!("{why}; see the Job's log"),
                 |cause| format!("its pod didn't start: {cause}"),
             );
-            blame(context, access, running, &why, report.as_ref());
-            access.look = None;
+            note_failure(context, cache, running, &why, report.as_ref());
+            cache.snapshot = None;
             Ok(true)
         }
     }
 }
 
 /// Notes that Kafka has the ACLs of a Job. If they aren't known, Kafka is observed again.
-fn brought(access: &mut UsersCache, running: &mut RunningJob) {
-    running.hindrance = None;
-    let Some(rights) = running.rights.replace(HashMap::new()) else {
-        access.look = None;
+fn note_applied(cache: &mut UsersCache, running: &mut RunningJob) {
+    running.start_problem = None;
+    let Some(grants) = running.grants.replace(HashMap::new()) else {
+        cache.snapshot = None;
         return;
     };
-    for right in rights.values() {
-        access.known.brought(right);
-        if let Some(look) = &mut access.look {
-            look.note_acls(right);
+    for grant in grants.values() {
+        cache.known.note_applied(grant);
+        if let Some(snapshot) = &mut cache.snapshot {
+            snapshot.note_acls(grant);
         }
     }
 }
 
 /// Notes which principals didn't get their ACLs, and why. If the Job's report names the principals that failed, the
 /// others aren't included.
-fn blame(context: &Context, access: &mut UsersCache, running: &RunningJob, why: &str, report: Option<&SyncReport>) {
+fn note_failure(
+    context: &Context,
+    cache: &mut UsersCache,
+    running: &RunningJob,
+    why: &str,
+    report: Option<&SyncReport>,
+) {
     let own = |principal: &str| report.and_then(|report| report.per_principal.get(principal)?.error.as_deref());
     let anyone = report.is_some_and(|report| report.per_principal.values().any(|one| one.error.is_some()));
     let general = report.and_then(|report| report.error.as_deref());
-    for right in running.rights.iter().flat_map(HashMap::values) {
-        let text = match own(&right.principal) {
+    for grant in running.grants.iter().flat_map(HashMap::values) {
+        let text = match own(&grant.principal) {
             Some(text) => text.to_owned(),
             None if anyone => continue,
             None => format!("Job {} failed: {}", running.name, general.unwrap_or(why)),
         };
-        access.known.failed(right, &text, context.now());
+        cache.known.failed(grant, &text, context.now());
     }
     tracing::warn!(job = running.name, why, error = general, "ACLs aren't in place");
 }
@@ -147,38 +153,38 @@ fn blame(context: &Context, access: &mut UsersCache, running: &RunningJob, why: 
 pub async fn run_acl_jobs(
     context: &Context,
     handle: &ClusterHandle,
-    access: &mut UsersCache,
+    cache: &mut UsersCache,
     wanted: &[&PrincipalAcls],
     bindings: impl Fn(&PrincipalAcls) -> BTreeSet<AclBinding>,
 ) -> Result<Option<Duration>, ReconcileError> {
-    if access.jobs.len() >= AT_ONCE {
+    if cache.jobs.len() >= AT_ONCE {
         return Ok(Some(RUNNING));
     }
-    let is_free = |right: &&PrincipalAcls| !access.jobs.iter().any(|job| job.changes(&right.principal));
+    let is_free = |grant: &&PrincipalAcls| !cache.jobs.iter().any(|job| job.changes(&grant.principal));
     let free = wanted.iter().copied().filter(is_free);
-    let (next, wait) = access.known.next(free, context.now());
-    if next.is_empty() && !access.jobs.is_empty() {
+    let (next, wait) = cache.known.next(free, context.now());
+    if next.is_empty() && !cache.jobs.is_empty() {
         return Ok(Some(wait.map_or(RUNNING, |wait| wait.min(RUNNING))));
     }
     if next.is_empty() {
-        if wanted.is_empty() && !access.is_clean {
+        if wanted.is_empty() && !cache.is_clean {
             // The next reconciliation checks that the deletions took effect.
-            access.is_clean = remove_documents(context, &handle.key, &[]).await? == 0;
+            cache.is_clean = remove_documents(context, &handle.key, &[]).await? == 0;
         }
         return Ok(wait);
     }
-    access.is_clean = false;
-    let rights: Vec<PrincipalAcls> = next.into_iter().cloned().collect();
-    let documents = in_documents(&rights, bindings);
+    cache.is_clean = false;
+    let grants: Vec<PrincipalAcls> = next.into_iter().cloned().collect();
+    let documents = in_documents(&grants, bindings);
     let texts: Vec<String> = documents.iter().map(AclDocument::to_json).collect();
     let hash = documents
         .into_iter()
         .fold(AclDocument::default(), AclDocument::and)
         .content_hash();
     let name = handle.cluster.names.acl_job(&hash);
-    let running: Vec<&str> = access.jobs.iter().map(|job| job.name.as_str()).collect();
+    let running: Vec<&str> = cache.jobs.iter().map(|job| job.name.as_str()).collect();
     if !clear(context, &handle.key, &name, &running).await? {
-        access.is_alone = false;
+        cache.is_alone = false;
         return Ok(Some(RUNNING));
     }
     acl_job_permissions::ensure(handle.admin.as_ref(), handle.identity.principals).await?;
@@ -186,19 +192,19 @@ pub async fn run_acl_jobs(
         if let Err(error) = apply::child(context, &handle.key.namespace, &child).await {
             // The API server may have created the object all the same, and the Job may end before the next
             // reconciliation.
-            access.is_alone = false;
-            access.look = None;
+            cache.is_alone = false;
+            cache.snapshot = None;
             return Err(error);
         }
     }
-    for right in &rights {
-        access.known.changing(right);
+    for grant in &grants {
+        cache.known.changing(grant);
     }
-    let rights = rights.into_iter().map(|right| (right.principal.clone(), right));
-    access.jobs.push(RunningJob {
+    let grants = grants.into_iter().map(|grant| (grant.principal.clone(), grant));
+    cache.jobs.push(RunningJob {
         name,
-        rights: Some(rights.collect()),
-        hindrance: None,
+        grants: Some(grants.collect()),
+        start_problem: None,
     });
     Ok(Some(RUNNING))
 }
@@ -206,18 +212,18 @@ pub async fn run_acl_jobs(
 /// Splits the ACLs into documents of limited size. The Job applies them together, so a principal's ACLs may continue in
 /// the next document.
 fn in_documents(
-    rights: &[PrincipalAcls],
+    grants: &[PrincipalAcls],
     bindings: impl Fn(&PrincipalAcls) -> BTreeSet<AclBinding>,
 ) -> Vec<AclDocument> {
     let (mut all, mut last, mut room) = (Vec::new(), AclDocument::default(), DOCUMENT);
-    for right in rights {
-        last.managed_principals.insert(right.principal.clone());
-        room = room.saturating_sub(right.principal.len());
-        for binding in bindings(right) {
+    for grant in grants {
+        last.managed_principals.insert(grant.principal.clone());
+        room = room.saturating_sub(grant.principal.len());
+        for binding in bindings(grant) {
             let size = size(&binding);
             if size > room {
                 all.push(std::mem::take(&mut last));
-                last.managed_principals.insert(right.principal.clone());
+                last.managed_principals.insert(grant.principal.clone());
                 room = DOCUMENT;
             }
             room = room.saturating_sub(size);
@@ -248,11 +254,11 @@ pub fn first(names: &ClusterNames, users: &[Arc<KafkaUser>]) -> Vec<(ObjectKind,
     if all.is_empty() {
         return Vec::new();
     }
-    let rights: Vec<PrincipalAcls> = all
+    let grants: Vec<PrincipalAcls> = all
         .iter()
         .map(|(principal, bindings)| PrincipalAcls::of(principal, bindings))
         .collect();
-    let documents = in_documents(&rights, |right| all.get(&right.principal).cloned().unwrap_or_default());
+    let documents = in_documents(&grants, |grant| all.get(&grant.principal).cloned().unwrap_or_default());
     let count = documents.len();
     let hash = documents
         .into_iter()

@@ -1,9 +1,9 @@
 //! What is remembered of the users of a cluster between reconciliations. All of it can be lost: it's read again from
 //! Secrets and Kafka.
 
-use super::acl_job::Hindrance;
+use super::acl_job::StartProblem;
 use super::others::Others;
-use super::snapshot::Look;
+use super::snapshot::UsersSnapshot;
 use crate::api::{PasswordFrom, Pattern};
 use crate::controller::cluster::users_report::UsersReport;
 use crate::controller::resource::ClusterMissing;
@@ -62,7 +62,7 @@ pub struct UserCache {
     /// The operator has looked for a Secret that was restored from a backup.
     pub was_rescued: bool,
     /// ACLs under each of its names in Kafka.
-    pub rights: Vec<PrincipalAcls>,
+    pub grants: Vec<PrincipalAcls>,
     /// Since when Kafka has been observed to have everything that the current phase of the rotation needs.
     pub in_place_since: Option<Timestamp>,
     /// Everything is in place, and the status says so.
@@ -82,7 +82,7 @@ pub struct UserCache {
     /// until then.
     pub barred: Option<Timestamp>,
     /// When the finalizer last couldn't be set.
-    pub unheld: Option<Timestamp>,
+    pub finalizer_failed_at: Option<Timestamp>,
     /// Failures in a row that concern only this user, and when the next attempt is due.
     pub failures: u32,
     pub retry: Option<Timestamp>,
@@ -94,9 +94,9 @@ pub struct UserCache {
 #[derive(Default)]
 pub struct UsersCache {
     pub users: HashMap<String, UserCache>,
-    pub nowhere: ClusterMissing,
+    pub cluster_missing: ClusterMissing,
     /// Last observation of Kafka.
-    pub look: Option<Look>,
+    pub snapshot: Option<UsersSnapshot>,
     pub known: AclState,
     pub former: Record,
     /// The operator has looked for Jobs that an earlier process started.
@@ -116,20 +116,20 @@ pub struct UsersCache {
 pub struct RunningJob {
     pub name: String,
     /// The ACLs that it still writes, by principal. `None` if that isn't known, because an earlier process started it.
-    pub rights: Option<HashMap<String, PrincipalAcls>>,
+    pub grants: Option<HashMap<String, PrincipalAcls>>,
     /// Why its pod doesn't start.
-    pub hindrance: Option<Hindrance>,
+    pub start_problem: Option<StartProblem>,
 }
 
 impl RunningJob {
     /// Whether it may still change the ACLs of this principal.
     pub fn changes(&self, principal: &str) -> bool {
-        self.rights.as_ref().is_none_or(|rights| rights.contains_key(principal))
+        self.grants.as_ref().is_none_or(|grants| grants.contains_key(principal))
     }
 
     /// Whether its pod has written all ACLs.
     pub fn is_done(&self) -> bool {
-        self.rights.as_ref().is_some_and(HashMap::is_empty)
+        self.grants.as_ref().is_some_and(HashMap::is_empty)
     }
 }
 

@@ -142,8 +142,8 @@ pub async fn decide(
         _ => Some(with_password(context, user, gathered.own, source, seen)?),
     };
     let (Some(own), Some(authority)) = (own, handle.authorities(listener)) else {
-        let verdict = ReadyState::waiting("AuthorityLost", &handle.trust.losses().join("; "));
-        return Ok(Err(verdict));
+        let ready_state = ReadyState::waiting("AuthorityLost", &handle.certs.losses().join("; "));
+        return Ok(Err(ready_state));
     };
     let texts = texts(handle, user, &own, listener, &authority);
     cached.own = Some(own);
@@ -283,7 +283,7 @@ fn with_password(
 
 fn draw(context: &Context, is_generated: bool, taken: &[u32]) -> Result<u32, ReconcileError> {
     let mut bytes = [0_u8; 32];
-    if !(context.world.random)(&mut bytes) {
+    if !(context.environment.random)(&mut bytes) {
         return Err(ReconcileError::Randomness);
     }
     let [first, second, ..] = bytes;
@@ -307,7 +307,7 @@ async fn certificate(
         Some(own) => own.rotation.clone(),
         // The Secret is lost. The user keeps the number of its last certificate, because earlier names have no ACLs.
         None => Rotation {
-            generation: revoked_certificates::told(user),
+            generation: revoked_certificates::reported(user),
             ..Rotation::first(request(user), context.now())
         },
     };
@@ -328,7 +328,7 @@ async fn certificate(
              ..
          }| data.remove(CERTIFICATE).zip(data.remove(KEY)),
     );
-    let leaf = certificates::user_leaf(context, &handle.cluster, &handle.trust, &name, kept).await?;
+    let leaf = certificates::user_leaf(context, &handle.cluster, &handle.certs, &name, kept).await?;
     Ok(leaf.map(|leaf| StoredCredentials {
         texts: SecretData(BTreeMap::from([
             (CERTIFICATE.to_owned(), leaf.certificate),

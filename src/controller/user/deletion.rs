@@ -9,7 +9,7 @@ use super::ownership::is_renamed;
 use super::principals::{FINALIZER, has_finalizer, mtls_names, name_of};
 use super::revoked_certificates::is_recorded;
 use super::scram;
-use super::snapshot::Look;
+use super::snapshot::UsersSnapshot;
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::context::Context;
@@ -43,13 +43,13 @@ fn first_problem(ended: Vec<(Arc<KafkaUser>, Result<(), ReconcileError>)>) -> Re
 }
 
 /// Names under which a user may have credentials, quotas or ACLs in Kafka.
-pub fn names(user: &KafkaUser, look: &Look) -> Vec<String> {
+pub fn names(user: &KafkaUser, snapshot: &UsersSnapshot) -> Vec<String> {
     let own = name_of(user);
     if user.spec.authentication.kind != UserAuthenticationType::Mtls {
         return vec![own];
     }
     let first = format!("User:{own}~");
-    let similar = look.principals.range(first.clone()..);
+    let similar = snapshot.principals.range(first.clone()..);
     let similar = similar.take_while(|principal| principal.starts_with(&first));
     let others = similar.filter_map(|principal| principal.strip_prefix("User:"));
     let others = others.filter(|name| mtls_names(name, &own)).map(str::to_owned);
@@ -66,35 +66,35 @@ pub fn kept(user: &KafkaUser, others: &Others, name: &str) -> BTreeSet<AclBindin
 }
 
 /// What still has to be deleted from Kafka: the user's credentials and quotas. `revocation` has the ACLs.
-pub fn change(user: &KafkaUser, others: &Others, look: &Look) -> Change {
+pub fn change(user: &KafkaUser, others: &Others, snapshot: &UsersSnapshot) -> Change {
     let mut change = Change::default();
-    for name in names(user, look) {
+    for name in names(user, snapshot) {
         let entity = quotas::entity(&name);
-        let actual = look.quotas.get(&entity);
+        let actual = snapshot.quotas.get(&entity);
         change
             .quotas
             .extend(quotas::change(entity, None, actual, &others.quotas));
         // The operator creates passwords for SCRAM users only. Any other password belongs to somebody else.
         if user.spec.authentication.kind == UserAuthenticationType::ScramSha512 {
-            change.scram.deletions.extend(scram::removal(&name, look));
+            change.scram.deletions.extend(scram::removal(&name, snapshot));
         }
     }
     change
 }
 
 /// Whether nothing that belongs to the resource is left in Kafka.
-pub fn is_gone(user: &KafkaUser, access: &UsersCache) -> bool {
-    let cached = access.users.get(&user.name_any());
+pub fn is_gone(user: &KafkaUser, cache: &UsersCache) -> bool {
+    let cached = cache.users.get(&user.name_any());
     let Some(others) = cached.and_then(|cached| cached.others.as_ref()) else {
         return true;
     };
-    let Some(look) = &access.look else { return false };
+    let Some(snapshot) = &cache.snapshot else { return false };
     let is_open = |name: &String| {
         let left = PrincipalAcls::of(&format!("User:{name}"), &kept(user, others, name));
-        !access.known.has(&left)
+        !cache.known.has(&left)
     };
-    let change = change(user, others, look);
-    change.scram.is_empty() && change.quotas.is_empty() && !names(user, look).iter().any(is_open)
+    let change = change(user, others, snapshot);
+    change.scram.is_empty() && change.quotas.is_empty() && !names(user, snapshot).iter().any(is_open)
 }
 
 /// Removes the finalizers of users that have nothing left in Kafka, and of those whose name in Kafka belongs to another
@@ -102,20 +102,20 @@ pub fn is_gone(user: &KafkaUser, access: &UsersCache) -> bool {
 /// finalizer is left.
 pub async fn remove_finalizers(
     context: &Context,
-    access: &mut UsersCache,
+    cache: &mut UsersCache,
     leaving: &[Arc<KafkaUser>],
     others: &HashSet<String>,
 ) -> Result<bool, ReconcileError> {
     let waiting = leaving.iter().filter(|user| has_finalizer(user));
-    let (free, kept): (Vec<_>, Vec<_>) = waiting
-        .partition(|user| is_recorded(user, access) && (others.contains(&name_of(user)) || is_gone(user, access)));
+    let (free, kept): (Vec<_>, Vec<_>) =
+        waiting.partition(|user| is_recorded(user, cache) && (others.contains(&name_of(user)) || is_gone(user, cache)));
     let free = free
         .into_iter()
         .map(|user| (Arc::clone(user), Finalizer::Remove))
         .collect();
     let ended = finalizers::of_each(context, FINALIZER, free).await?;
     for (user, _) in ended.iter().filter(|(_, ended)| ended.is_ok()) {
-        access.users.remove(&user.name_any());
+        cache.users.remove(&user.name_any());
     }
     first_problem(ended).map(|()| kept.is_empty())
 }

@@ -7,6 +7,7 @@ pub mod cache;
 pub(crate) mod change;
 pub(crate) mod credentials;
 pub(crate) mod deletion;
+pub(crate) mod grants;
 pub(crate) mod others;
 pub(crate) mod ownership;
 pub(crate) mod password_from;
@@ -16,7 +17,6 @@ pub mod reconcile;
 pub(crate) mod refresh;
 pub(crate) mod revocation;
 pub(crate) mod revoked_certificates;
-pub(crate) mod rights;
 pub mod scram;
 pub(crate) mod secret_updates;
 pub(crate) mod snapshot;
@@ -41,12 +41,12 @@ pub(crate) const PENDING: Duration = Duration::from_secs(1);
 pub(crate) const CHUNK: usize = 200;
 
 /// One reconciliation of all users of a cluster.
-pub(crate) struct Pass<'a> {
+pub(crate) struct Reconciliation<'a> {
     pub(crate) context: &'a Context,
     /// `None` while no broker of the cluster answers.
     pub(crate) cluster: Option<&'a ClusterHandle>,
     /// What is remembered of the users between reconciliations.
-    pub(crate) access: &'a mut UsersCache,
+    pub(crate) cache: &'a mut UsersCache,
     /// Users that aren't being deleted.
     pub(crate) staying: Vec<Arc<KafkaUser>>,
     /// Users that are being deleted.

@@ -5,8 +5,8 @@
 use super::cache::UserCache;
 use super::others::{Others, principal};
 use super::principals::name_of;
-use super::snapshot::Look;
-use super::{Pass, password_from};
+use super::snapshot::UsersSnapshot;
+use super::{Reconciliation, password_from};
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::kafka::ScramMechanism;
 use crate::planner::quotas;
@@ -31,10 +31,10 @@ pub fn is_renamed(user: &KafkaUser) -> bool {
 impl Before {
     /// `predecessor`: another resource for the same principal, which was applied and is being deleted, and what doesn't
     /// belong to it.
-    pub fn of(user: &KafkaUser, look: &Look, predecessor: Option<(&KafkaUser, &Others)>) -> Self {
+    pub fn of(user: &KafkaUser, snapshot: &UsersSnapshot, predecessor: Option<(&KafkaUser, &Others)>) -> Self {
         let name = name_of(user);
-        let acls = look.acls.get(&principal(user)).cloned().unwrap_or_default();
-        let values = look.quotas.get(&quotas::entity(&name));
+        let acls = snapshot.acls.get(&principal(user)).cloned().unwrap_or_default();
+        let values = snapshot.quotas.get(&quotas::entity(&name));
         let quotas = values.into_iter().flat_map(|values| values.keys().cloned());
         let mut others = Others {
             acls,
@@ -45,7 +45,7 @@ impl Before {
             others.acls.extend(kept.acls.iter().cloned());
             others.quotas.retain(|key| kept.quotas.contains(key));
         }
-        let known = look.scram.get(&name).into_iter().flatten();
+        let known = snapshot.scram.get(&name).into_iter().flatten();
         Self {
             others: others.without_own(user),
             mechanisms: known.map(|one| one.mechanism).collect(),
@@ -58,13 +58,13 @@ impl Before {
     }
 }
 
-impl Pass<'_> {
+impl Reconciliation<'_> {
     /// Reads from the status what the cache doesn't have: which ACLs and quotas belong to others. For resources that
     /// were never applied, notes since when they exist.
     pub(crate) fn note_applied(&mut self) {
         let now = self.context.now();
         for user in self.staying.iter().chain(&self.leaving) {
-            let cached = self.access.users.entry(user.name_any()).or_default();
+            let cached = self.cache.users.entry(user.name_any()).or_default();
             if cached.others.is_some() {
                 continue;
             }
@@ -80,7 +80,7 @@ impl Pass<'_> {
     /// When the newest resource that was never applied was first seen. Kafka must be observed after that.
     pub(crate) fn newest(&self) -> Option<Timestamp> {
         let ours = self.staying.iter().filter(|user| super::reconcile::has_finalizer(user));
-        let new = ours.filter_map(|user| self.access.users.get(&user.name_any()));
+        let new = ours.filter_map(|user| self.cache.users.get(&user.name_any()));
         let new = new.filter(|cached| cached.others.is_none());
         new.filter_map(|cached| cached.seen.map(|(_, at)| at)).max()
     }
@@ -89,7 +89,7 @@ impl Pass<'_> {
     pub(crate) fn endangered(&self) -> BTreeSet<String> {
         let all = self.staying.iter().chain(&self.leaving);
         let is_endangered = |user: &KafkaUser| {
-            let cached = self.access.users.get(&user.name_any());
+            let cached = self.cache.users.get(&user.name_any());
             cached.is_none_or(|cached| cached.others.as_ref().is_none_or(|others| !others.acls.is_empty()))
         };
         all.filter(|user| is_endangered(user))
@@ -100,9 +100,9 @@ impl Pass<'_> {
     /// Updates which ACLs and quotas belong to others: not those that the resource lists, nor ACLs that somebody has
     /// deleted from Kafka. With `prunes`, none do.
     pub(crate) fn note_foreign_access(&mut self, is_full: bool, prunes: bool) {
-        let look = self.access.look.as_ref().filter(|_| is_full);
+        let snapshot = self.cache.snapshot.as_ref().filter(|_| is_full);
         for user in self.staying.iter().chain(&self.leaving) {
-            let cached = self.access.users.get_mut(&user.name_any());
+            let cached = self.cache.users.get_mut(&user.name_any());
             let Some((cached, others)) = cached.and_then(|cached| {
                 let others = cached.others.clone().filter(|others| !others.is_empty())?;
                 Some((cached, others))
@@ -114,8 +114,8 @@ impl Pass<'_> {
             } else {
                 others.clone().without_own(user)
             };
-            if let Some(look) = look.filter(|_| !is_renamed(user)) {
-                let actual = look.acls.get(&principal(user));
+            if let Some(snapshot) = snapshot.filter(|_| !is_renamed(user)) {
+                let actual = snapshot.acls.get(&principal(user));
                 now.acls.retain(|acl| actual.is_some_and(|actual| actual.contains(acl)));
             }
             if now != others {
@@ -128,8 +128,8 @@ impl Pass<'_> {
     /// Whether Kafka was observed after the resource was created. Otherwise the operator could overwrite what was there
     /// before.
     pub(crate) fn is_seen(&self, cached: &UserCache) -> bool {
-        let look = self.access.look.as_ref().map(|look| look.at);
+        let snapshot = self.cache.snapshot.as_ref().map(|snapshot| snapshot.at);
         let since = cached.seen.map(|(_, at)| at);
-        cached.others.is_some() || look.is_some_and(|at| since.is_none_or(|since| since <= at))
+        cached.others.is_some() || snapshot.is_some_and(|at| since.is_none_or(|since| since <= at))
     }
 }

@@ -1,6 +1,6 @@
 //! Changes quotas in Kafka, many in one request: those of users, and the default of users that have none.
 
-use super::snapshot::{Look, failed};
+use super::snapshot::{UsersSnapshot, failed};
 use crate::controller::error::ReconcileError;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::{QuotaChange, QuotaEntity, QuotaName};
@@ -13,7 +13,7 @@ pub const BATCH: usize = 500;
 pub async fn carry_out(
     admin: &dyn KafkaAdmin,
     changes: Vec<QuotaChange>,
-    look: &mut Look,
+    snapshot: &mut UsersSnapshot,
 ) -> Result<BTreeMap<String, String>, ReconcileError> {
     let mut refused = BTreeMap::new();
     for batch in changes.chunks(BATCH) {
@@ -24,7 +24,7 @@ pub async fn carry_out(
                 Some(Err(error)) => {
                     refused.insert(name(&change.entity), error.to_string());
                 }
-                _ => note(look, change),
+                _ => note(snapshot, change),
             }
         }
     }
@@ -39,8 +39,8 @@ fn name(entity: &QuotaEntity) -> String {
     }
 }
 
-fn note(look: &mut Look, change: &QuotaChange) {
-    let values = look.quotas.entry(change.entity.clone()).or_default();
+fn note(snapshot: &mut UsersSnapshot, change: &QuotaChange) {
+    let values = snapshot.quotas.entry(change.entity.clone()).or_default();
     for (key, value) in &change.ops {
         match value {
             Some(value) => values.insert(key.clone(), *value),
@@ -48,6 +48,6 @@ fn note(look: &mut Look, change: &QuotaChange) {
         };
     }
     if values.is_empty() {
-        look.quotas.remove(&change.entity);
+        snapshot.quotas.remove(&change.entity);
     }
 }

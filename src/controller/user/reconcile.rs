@@ -9,7 +9,8 @@ use super::others::Others;
 pub(crate) use super::principals::{FINALIZER, has_finalizer, name_of};
 use super::revocation::Revocation;
 use super::{
-    CHUNK, PENDING, Pass, SOON, acl_jobs, deletion, quotas, refresh, revocation, rights, scram, snapshot, validation,
+    CHUNK, PENDING, Reconciliation, SOON, acl_jobs, deletion, grants, quotas, refresh, revocation, scram, snapshot,
+    validation,
 };
 use crate::api::KafkaUser;
 use crate::controller::cluster::handle::ClusterHandle;
@@ -40,48 +41,48 @@ pub async fn reconcile(
     context: &Context,
     key: &ClusterKey,
     cluster: Option<&ClusterHandle>,
-    access: &mut UsersCache,
+    cache: &mut UsersCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
     let users = context.stores.users_of(key);
     let is_there = context.stores.clusters.get(&key.namespace, &key.name).is_some();
     if users.is_empty() && !is_there {
-        access.report.trouble = None;
+        cache.report.trouble = None;
         return None;
     }
     let (leaving, staying): (Vec<_>, Vec<_>) = users
         .into_iter()
         .partition(|user| user.metadata.deletion_timestamp.is_some());
-    let mut pass = Pass {
+    let mut reconciliation = Reconciliation {
         context,
         cluster,
-        access,
+        cache,
         staying,
         leaving,
         again: CALM,
         is_waiting: false,
     };
-    let result = pass.run(key).await;
+    let result = reconciliation.run(key).await;
     let ended = result.map(|()| Requeue {
-        outcome: if pass.is_waiting {
+        outcome: if reconciliation.is_waiting {
             Outcome::Waiting
         } else {
             Outcome::Completed
         },
-        again: pass.again,
+        again: reconciliation.again,
     });
     Some(ended)
 }
 
-impl Pass<'_> {
+impl Reconciliation<'_> {
     async fn run(&mut self, key: &ClusterKey) -> Result<(), ReconcileError> {
         self.forget();
         // Users whose finalizer is added here are processed by the next reconciliation.
         let (context, work) = (self.context, self.missing_finalizers());
         let (ended, result) = futures::join!(finalizers::of_each(context, FINALIZER, work), self.run_steps(key));
         let failed = self.note_finalizers(&ended?);
-        let (mut verdicts, is_full) = result?;
-        verdicts.extend(failed);
-        self.say(verdicts, is_full).await
+        let (mut ready_states, is_full) = result?;
+        ready_states.extend(failed);
+        self.report(ready_states, is_full).await
     }
 
     /// Carries out all steps except adding finalizers and writing statuses. Returns the states to report, and whether
@@ -93,30 +94,30 @@ impl Pass<'_> {
             deletion::release_without_cluster(self.context, key, &self.leaving).await?;
             return Ok((self.report_missing_cluster(key), false));
         };
-        self.access.nowhere.ended();
+        self.cache.cluster_missing.ended();
         self.close_topics(key);
-        acl_jobs::follow(self.context, handle, self.access).await?;
+        acl_jobs::follow(self.context, handle, self.cache).await?;
         let (newest, endangered) = (self.newest(), self.endangered());
         let admin = handle.admin.as_ref();
-        let is_full = refresh::refresh(admin, self.access, newest, &endangered, self.context.now()).await?;
-        if let Some(look) = &self.access.look {
-            self.access.report.impostors = Some(validation::impostors(look));
+        let is_full = refresh::refresh(admin, self.cache, newest, &endangered, self.context.now()).await?;
+        if let Some(snapshot) = &self.cache.snapshot {
+            self.cache.report.impostors = Some(validation::impostors(snapshot));
         }
         self.note_foreign_access(is_full, self.prunes(handle));
         self.follow_certificates(handle).await?;
-        let validation::Judged { refused, mut tolerated } = validation::of(&self.staying, handle, &self.access.users);
-        for (name, cached) in &mut self.access.users {
+        let validation::Judged { refused, mut tolerated } = validation::of(&self.staying, handle, &self.cache.users);
+        for (name, cached) in &mut self.cache.users {
             cached.tolerated = tolerated.remove(name);
         }
         self.revoke(handle).await?;
-        let mut verdicts = self.prepare(handle, &refused, is_full).await?;
-        self.rights_of(&refused);
-        self.change_kafka(handle, &refused, is_full, &mut verdicts).await?;
+        let mut ready_states = self.prepare(handle, &refused, is_full).await?;
+        self.compute_grants(&refused);
+        self.change_kafka(handle, &refused, is_full, &mut ready_states).await?;
         self.jobs(handle, &refused, is_full).await?;
-        if !deletion::remove_finalizers(self.context, self.access, &self.leaving, &self.names()).await? {
+        if !deletion::remove_finalizers(self.context, self.cache, &self.leaving, &self.names()).await? {
             self.sooner(SOON);
         }
-        Ok((verdicts, is_full))
+        Ok((ready_states, is_full))
     }
 
     pub(super) fn sooner(&mut self, after: Duration) {
@@ -137,11 +138,11 @@ impl Pass<'_> {
             .chain(&self.leaving)
             .map(|user| (user.name_any(), user.uid().unwrap_or_default()))
             .collect();
-        self.access
+        self.cache
             .users
             .retain(|name, cached| all.get(name) == Some(&cached.uid));
         for (name, uid) in all {
-            let cached = self.access.users.entry(name).or_default();
+            let cached = self.cache.users.entry(name).or_default();
             cached.uid = uid;
         }
     }
@@ -150,7 +151,7 @@ impl Pass<'_> {
     /// any time, and what was created for it would stay in Kafka.
     fn missing_finalizers(&self) -> Vec<(Arc<KafkaUser>, Finalizer)> {
         let loose = self.staying.iter().filter(|user| !has_finalizer(user));
-        let failed = |user: &KafkaUser| self.access.users.get(&user.name_any())?.unheld;
+        let failed = |user: &KafkaUser| self.cache.users.get(&user.name_any())?.finalizer_failed_at;
         let some = finalizers::next(loose.map(|user| (failed(user), user)), CHUNK);
         some.into_iter()
             .map(|user| (Arc::clone(user), Finalizer::Add))
@@ -164,20 +165,20 @@ impl Pass<'_> {
         ended: &[(Arc<KafkaUser>, Result<(), ReconcileError>)],
     ) -> BTreeMap<String, ReadyState> {
         let now = self.context.now();
-        let mut verdicts = BTreeMap::new();
+        let mut ready_states = BTreeMap::new();
         for (user, result) in ended {
             let name = user.name_any();
-            self.access.users.entry(name.clone()).or_default().unheld = result.is_err().then_some(now);
+            self.cache.users.entry(name.clone()).or_default().finalizer_failed_at = result.is_err().then_some(now);
             if let Err(problem) = result {
-                verdicts.insert(name, resource::without_finalizer(problem));
+                ready_states.insert(name, resource::without_finalizer(problem));
             }
         }
-        if !verdicts.is_empty() {
+        if !ready_states.is_empty() {
             self.wait(SOON);
         } else if !ended.is_empty() {
             self.sooner(Duration::ZERO);
         }
-        verdicts
+        ready_states
     }
 
     /// The states of users whose cluster doesn't exist or can't be reached. Users that are ready aren't reported while
@@ -187,7 +188,7 @@ impl Pass<'_> {
             return BTreeMap::new();
         }
         let is_there = self.context.stores.clusters.get(&key.namespace, &key.name).is_some();
-        if !self.access.nowhere.lasts(is_there, self.context.now()) {
+        if !self.cache.cluster_missing.lasts(is_there, self.context.now()) {
             self.wait(PENDING);
             return BTreeMap::new();
         }
@@ -198,11 +199,11 @@ impl Pass<'_> {
                 .collect()
         } else {
             self.wait(SOON);
-            let verdict = resource::without_cluster(key, is_there);
+            let ready_state = resource::without_cluster(key, is_there);
             let affected = self.staying.iter().filter(|user| !(is_there && is_ready(user)));
-            affected.map(|user| (user.name_any(), verdict.clone())).collect()
+            affected.map(|user| (user.name_any(), ready_state.clone())).collect()
         };
-        for cached in self.access.users.values_mut() {
+        for cached in self.cache.users.values_mut() {
             cached.settled = false;
             cached.mark = None;
         }
@@ -212,41 +213,41 @@ impl Pass<'_> {
     /// Notes to which topics users can't write, because they are copied from another cluster.
     fn close_topics(&mut self, key: &ClusterKey) {
         let closed = closed::topics(&self.context.stores.mirrors_of(key));
-        if closed != self.access.closed {
-            self.access.closed = closed;
-            for cached in self.access.users.values_mut() {
+        if closed != self.cache.closed {
+            self.cache.closed = closed;
+            for cached in self.cache.users.values_mut() {
                 cached.settled = false;
             }
         }
     }
 
     /// Determines the ACLs of each user, under each of its names in Kafka.
-    fn rights_of(&mut self, refused: &HashMap<String, ReadyState>) {
+    fn compute_grants(&mut self, refused: &HashMap<String, ReadyState>) {
         for user in &self.staying {
             let name = user.name_any();
-            let Some(cached) = self.access.users.get_mut(&name) else {
+            let Some(cached) = self.cache.users.get_mut(&name) else {
                 continue;
             };
             if cached.settled || refused.contains_key(&name) {
                 continue;
             }
-            cached.rights = rights::rights(user, cached, &self.access.closed);
+            cached.grants = grants::grants(user, cached, &self.cache.closed);
         }
     }
 
     /// Deletes what users that are being deleted have in Kafka, many in one request. This comes before everything that
     /// may take long for other users, such as their keys and ACL Jobs.
     async fn revoke(&mut self, handle: &ClusterHandle) -> Result<(), ReconcileError> {
-        let Some(mut look) = self.access.look.take() else {
+        let Some(mut snapshot) = self.cache.snapshot.take() else {
             return Ok(());
         };
-        let (change, revocations) = self.changes_of_deleted_users(&look);
+        let (change, revocations) = self.changes_of_deleted_users(&snapshot);
         let admin = handle.admin.as_ref();
-        revocation::carry_out(admin, revocations, &mut self.access.known, &mut look).await;
-        let scram = scram::carry_out(admin, &self.context.world, change.scram, &mut look).await;
-        let limits = quotas::carry_out(admin, change.quotas, &mut look).await;
+        revocation::carry_out(admin, revocations, &mut self.cache.known, &mut snapshot).await;
+        let scram = scram::carry_out(admin, &self.context.environment, change.scram, &mut snapshot).await;
+        let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
         // After a failure it's unknown what was written, so Kafka is observed again.
-        self.access.look = (scram.is_ok() && limits.is_ok()).then_some(look);
+        self.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
         scram.and(limits).map(drop)
     }
 
@@ -256,30 +257,30 @@ impl Pass<'_> {
         handle: &ClusterHandle,
         refused: &HashMap<String, ReadyState>,
         is_full: bool,
-        verdicts: &mut BTreeMap<String, ReadyState>,
+        ready_states: &mut BTreeMap<String, ReadyState>,
     ) -> Result<(), ReconcileError> {
-        let Some(mut look) = self.access.look.take() else {
+        let Some(mut snapshot) = self.cache.snapshot.take() else {
             return Ok(());
         };
-        let mut change = self.changes_of_users(&look, refused, is_full);
+        let mut change = self.changes_of_users(&snapshot, refused, is_full);
         if let Some(wanted) = &handle.cluster.default_user_quotas {
             let entity = quota::default_entity();
-            let actual = look.quotas.get(&entity);
+            let actual = snapshot.quotas.get(&entity);
             change
                 .quotas
                 .extend(quota::change(entity.clone(), Some(wanted), actual, &BTreeSet::new()));
         }
         let admin = handle.admin.as_ref();
-        let scram = scram::carry_out(admin, &self.context.world, change.scram, &mut look).await;
-        let limits = quotas::carry_out(admin, change.quotas, &mut look).await;
+        let scram = scram::carry_out(admin, &self.context.environment, change.scram, &mut snapshot).await;
+        let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
         // After a failure it's unknown what was written, so Kafka is observed again.
-        self.access.look = (scram.is_ok() && limits.is_ok()).then_some(look);
+        self.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
         let resources = self.staying.iter().map(|user| (name_of(user), user.name_any()));
         let resources: HashMap<String, String> = resources.collect();
         for (name, problem) in scram?.into_iter().chain(limits?) {
             let base = name.split('~').next().unwrap_or(&name);
             if let Some(resource) = resources.get(&name).or_else(|| resources.get(base)) {
-                verdicts.insert(resource.clone(), ReadyState::waiting("KafkaRefused", &problem));
+                ready_states.insert(resource.clone(), ReadyState::waiting("KafkaRefused", &problem));
             }
         }
         Ok(())
@@ -289,22 +290,22 @@ impl Pass<'_> {
     /// included.
     fn changes_of_users(
         &mut self,
-        look: &snapshot::Look,
+        snapshot: &snapshot::UsersSnapshot,
         refused: &HashMap<String, ReadyState>,
         is_full: bool,
     ) -> Change {
         let mut change = Change::default();
         for user in &self.staying {
             let name = user.name_any();
-            let cached = self.access.users.get(&name).filter(|cached| cached.mark.is_some());
+            let cached = self.cache.users.get(&name).filter(|cached| cached.mark.is_some());
             let Some(cached) = cached.filter(|cached| (is_full || !cached.settled) && !refused.contains_key(&name))
             else {
                 continue;
             };
-            let more = scram::change(user, cached, look);
+            let more = scram::change(user, cached, snapshot);
             change.scram.writes.extend(more.writes);
             change.scram.deletions.extend(more.deletions);
-            change.quotas.extend(quota_changes(user, cached, look));
+            change.quotas.extend(quota_changes(user, cached, snapshot));
             if change.scram.writes.len() >= scram::BATCH {
                 self.again = Duration::ZERO;
                 break;
@@ -315,12 +316,12 @@ impl Pass<'_> {
 
     /// Names in Kafka of the users that aren't being deleted and may have these names.
     fn names(&self) -> HashSet<String> {
-        validation::names(&self.staying, &self.access.users)
+        validation::names(&self.staying, &self.cache.users)
     }
 
     /// The deletions for users that are being deleted, for a limited number of them. If another user has the same name in
     /// Kafka, everything under that name stays, because it belongs to the other user.
-    fn changes_of_deleted_users(&mut self, look: &snapshot::Look) -> (Change, Vec<Revocation>) {
+    fn changes_of_deleted_users(&mut self, snapshot: &snapshot::UsersSnapshot) -> (Change, Vec<Revocation>) {
         let mine = self.names();
         let (mut change, mut revocations) = (Change::default(), Vec::new());
         let leaving = self.leaving.iter().filter(|user| has_finalizer(user));
@@ -329,14 +330,14 @@ impl Pass<'_> {
                 self.again = Duration::ZERO;
                 break;
             }
-            let cached = self.access.users.get(&user.name_any());
+            let cached = self.cache.users.get(&user.name_any());
             let Some(others) = cached.and_then(|cached| cached.others.as_ref()) else {
                 continue;
             };
-            let more = deletion::change(user, others, look);
+            let more = deletion::change(user, others, snapshot);
             change.scram.deletions.extend(more.scram.deletions);
             change.quotas.extend(more.quotas);
-            revocations.extend(revocation::of(user, others, &*self.access, look));
+            revocations.extend(revocation::of(user, others, &*self.cache, snapshot));
         }
         (change, revocations)
     }
@@ -348,57 +349,59 @@ impl Pass<'_> {
         refused: &HashMap<String, ReadyState>,
         is_full: bool,
     ) -> Result<(), ReconcileError> {
-        let Some(look) = &self.access.look else { return Ok(()) };
+        let Some(snapshot) = &self.cache.snapshot else {
+            return Ok(());
+        };
         let mut owners: HashMap<String, (Arc<KafkaUser>, Option<Others>)> = HashMap::new();
         let mut wanted: Vec<PrincipalAcls> = Vec::new();
         for user in &self.staying {
             let name = user.name_any();
-            let Some(cached) = self.access.users.get(&name).filter(|cached| cached.mark.is_some()) else {
+            let Some(cached) = self.cache.users.get(&name).filter(|cached| cached.mark.is_some()) else {
                 continue;
             };
             if refused.contains_key(&name) || (cached.settled && !is_full) {
                 continue;
             }
-            for right in cached.rights.iter().filter(|right| !self.access.known.has(right)) {
-                owners.insert(right.principal.clone(), (Arc::clone(user), cached.others.clone()));
-                wanted.push(right.clone());
+            for grant in cached.grants.iter().filter(|grant| !self.cache.known.has(grant)) {
+                owners.insert(grant.principal.clone(), (Arc::clone(user), cached.others.clone()));
+                wanted.push(grant.clone());
             }
         }
         let users = validation::Users {
             staying: &self.staying,
             leaving: &self.leaving,
-            cached: &self.access.users,
+            cached: &self.cache.users,
         };
-        let strays = validation::orphaned_acls(users, look, self.prunes(handle), handle.identity.principals);
-        let (kept, closed) = (self.kept(), self.access.closed.clone());
+        let orphaned = validation::orphaned_acls(users, snapshot, self.prunes(handle), handle.identity.principals);
+        let (kept, closed) = (self.kept(), self.cache.closed.clone());
         let nothing = BTreeSet::new();
-        let strays = strays
+        let orphaned = orphaned
             .iter()
             .map(|principal| PrincipalAcls::of(principal, kept.get(principal).unwrap_or(&nothing)));
-        wanted.extend(strays.filter(|right| !self.access.known.has(right)));
+        wanted.extend(orphaned.filter(|grant| !self.cache.known.has(grant)));
         let all: Vec<&PrincipalAcls> = wanted.iter().collect();
-        let bindings = |right: &PrincipalAcls| match owners.get(&right.principal) {
-            Some((user, others)) if right.size > 0 => {
-                let name = right.principal.strip_prefix("User:").unwrap_or_default();
-                rights::wanted(user, others.as_ref(), &closed, name)
+        let bindings = |grant: &PrincipalAcls| match owners.get(&grant.principal) {
+            Some((user, others)) if grant.size > 0 => {
+                let name = grant.principal.strip_prefix("User:").unwrap_or_default();
+                grants::wanted(user, others.as_ref(), &closed, name)
             }
-            _ => kept.get(&right.principal).cloned().unwrap_or_default(),
+            _ => kept.get(&grant.principal).cloned().unwrap_or_default(),
         };
-        let again = acl_jobs::run_acl_jobs(self.context, handle, self.access, &all, bindings).await?;
+        let again = acl_jobs::run_acl_jobs(self.context, handle, self.cache, &all, bindings).await?;
         if let Some(again) = again {
             self.wait(again);
         }
         let now = self.context.now();
-        let trouble = wanted.iter().find_map(|right| self.access.known.failure(right));
+        let trouble = wanted.iter().find_map(|grant| self.cache.known.failure(grant));
         let trouble = trouble.map(|failure| format!("{} (next try in {} s)", failure.why, failure.wait(now).as_secs()));
-        self.access.report.trouble = trouble;
+        self.cache.report.trouble = trouble;
         Ok(())
     }
 
     /// ACLs that stay in Kafka when their resource is deleted, by principal.
     fn kept(&self) -> HashMap<String, BTreeSet<AclBinding>> {
         let others = |user: &Arc<KafkaUser>| {
-            let others = self.access.users.get(&user.name_any())?.others.as_ref()?;
+            let others = self.cache.users.get(&user.name_any())?.others.as_ref()?;
             let name = name_of(user);
             let kept = deletion::kept(user, others, &name);
             (!kept.is_empty()).then(|| (format!("User:{name}"), kept))
@@ -419,14 +422,14 @@ fn is_ready(user: &KafkaUser) -> bool {
     status.is_some_and(|status| resource::is_ready(status.observed_generation, generation, &status.conditions))
 }
 
-fn quota_changes(user: &KafkaUser, cached: &UserCache, look: &snapshot::Look) -> Vec<QuotaChange> {
-    let change = |right: &PrincipalAcls| {
-        let name = right.principal.strip_prefix("User:")?;
+fn quota_changes(user: &KafkaUser, cached: &UserCache, snapshot: &snapshot::UsersSnapshot) -> Vec<QuotaChange> {
+    let change = |grant: &PrincipalAcls| {
+        let name = grant.principal.strip_prefix("User:")?;
         let entity = quota::entity(name);
-        let actual = look.quotas.get(&entity);
+        let actual = snapshot.quotas.get(&entity);
         let none = BTreeSet::new();
         let others = cached.others.as_ref().map_or(&none, |others| &others.quotas);
         quota::change(entity.clone(), user.spec.quotas.as_ref(), actual, others)
     };
-    cached.rights.iter().filter_map(change).collect()
+    cached.grants.iter().filter_map(change).collect()
 }

@@ -1,7 +1,7 @@
 //! Observes the users in Kafka when the last observation is too old.
 
 use super::cache::UsersCache;
-use super::snapshot::{Look, failed};
+use super::snapshot::{UsersSnapshot, failed};
 use crate::controller::error::ReconcileError;
 use crate::kafka::acls::AclFilter;
 use crate::kafka::admin::KafkaAdmin;
@@ -14,17 +14,17 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 /// everything has to be compared with Kafka.
 pub async fn refresh(
     admin: &dyn KafkaAdmin,
-    access: &mut UsersCache,
+    cache: &mut UsersCache,
     newest: Option<jiff::Timestamp>,
     endangered: &BTreeSet<String>,
     now: jiff::Timestamp,
 ) -> Result<bool, ReconcileError> {
-    let last = access.look.as_ref();
-    let is_full = last.is_none_or(|look| look.is_due(now) && access.jobs.is_empty());
-    if !is_full && !last.is_some_and(|look| look.is_outdated(newest, now)) {
+    let last = cache.snapshot.as_ref();
+    let is_full = last.is_none_or(|snapshot| snapshot.is_due(now) && cache.jobs.is_empty());
+    if !is_full && !last.is_some_and(|snapshot| snapshot.is_outdated(newest, now)) {
         return Ok(false);
     }
-    let compared = last.filter(|_| !is_full).map_or(now, |look| look.compared);
+    let compared = last.filter(|_| !is_full).map_or(now, |snapshot| snapshot.compared);
     let filter = QuotaFilter {
         user: Some(QuotaMatch::Any),
         client_id: None,
@@ -44,18 +44,18 @@ pub async fn refresh(
     }
     let entries = scram.len() + quotas.len() + acls.len();
     let actual = batches::by_principal(acls);
-    if access.jobs.iter().all(|job| job.rights.is_some()) {
-        access.known.seen(&actual);
-        for right in access
+    if cache.jobs.iter().all(|job| job.grants.is_some()) {
+        cache.known.seen(&actual);
+        for grant in cache
             .jobs
             .iter()
-            .filter_map(|job| job.rights.as_ref())
+            .filter_map(|job| job.grants.as_ref())
             .flat_map(HashMap::values)
         {
-            access.known.changing(right);
+            cache.known.changing(grant);
         }
     }
-    access.look = Some(Look {
+    cache.snapshot = Some(UsersSnapshot {
         at: now,
         compared,
         scram,

@@ -6,9 +6,9 @@
 
 use super::cache::UsersCache;
 use super::deletion::{kept, names};
+use super::grants;
 use super::others::Others;
-use super::rights;
-use super::snapshot::Look;
+use super::snapshot::UsersSnapshot;
 use crate::api::KafkaUser;
 use crate::kafka::{AclBinding, KafkaAdmin, Outcomes};
 use crate::planner::acl::batches::{AclState, PrincipalAcls};
@@ -22,25 +22,30 @@ pub struct Revocation {
 }
 
 /// The ACLs of a user that is being deleted, under each of its names.
-pub fn of(user: &KafkaUser, others: &Others, access: &UsersCache, look: &Look) -> Vec<Revocation> {
-    let is_certain = access.is_alone && access.jobs.iter().all(|job| job.rights.is_some());
+pub fn of(user: &KafkaUser, others: &Others, cache: &UsersCache, snapshot: &UsersSnapshot) -> Vec<Revocation> {
+    let is_certain = cache.is_alone && cache.jobs.iter().all(|job| job.grants.is_some());
     let revocation = |name: String| {
         let principal = format!("User:{name}");
-        let all = rights::wanted(user, Some(others), &access.closed, &name);
+        let all = grants::wanted(user, Some(others), &cache.closed, &name);
         let left = kept(user, others, &name);
         let acls: BTreeSet<AclBinding> = all.difference(&left).cloned().collect();
-        let is_known = !acls.is_empty() && access.known.has(&PrincipalAcls::of(&principal, &all));
+        let is_known = !acls.is_empty() && cache.known.has(&PrincipalAcls::of(&principal, &all));
         is_known.then(|| Revocation {
             acls,
             left: PrincipalAcls::of(&principal, &left),
         })
     };
-    let names = names(user, look).into_iter().filter(|_| is_certain);
+    let names = names(user, snapshot).into_iter().filter(|_| is_certain);
     names.filter_map(revocation).collect()
 }
 
 /// Deletes the ACLs, and records that in `known` and `look`.
-pub async fn carry_out(admin: &dyn KafkaAdmin, revocations: Vec<Revocation>, known: &mut AclState, look: &mut Look) {
+pub async fn carry_out(
+    admin: &dyn KafkaAdmin,
+    revocations: Vec<Revocation>,
+    known: &mut AclState,
+    snapshot: &mut UsersSnapshot,
+) {
     if revocations.is_empty() {
         return;
     }
@@ -52,8 +57,8 @@ pub async fn carry_out(admin: &dyn KafkaAdmin, revocations: Vec<Revocation>, kno
     for one in revocations {
         let is_deleted = |acl: &AclBinding| outcomes.get(acl).is_some_and(Result::is_ok);
         if one.acls.iter().all(is_deleted) {
-            known.brought(&one.left);
-            look.note_acls(&one.left);
+            known.note_applied(&one.left);
+            snapshot.note_acls(&one.left);
         } else {
             known.changing(&one.left);
         }

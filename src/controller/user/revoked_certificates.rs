@@ -3,7 +3,7 @@
 //!
 //! A user that has had certificates must not be released before the record lists them.
 
-use super::Pass;
+use super::Reconciliation;
 use super::cache::{Record, UserCache, UsersCache};
 use super::principals::name_of;
 use crate::api::{KafkaUser, RotationPhase, UserAuthenticationType};
@@ -23,22 +23,22 @@ use std::time::Duration;
 /// Added to the lifetime of certificates: one may have been issued while its user was being deleted, and clocks differ.
 const LATE: Duration = Duration::from_hours(1);
 
-impl Pass<'_> {
+impl Reconciliation<'_> {
     /// Records the certificates of users that are being deleted. For the other users, notes whether a deleted user's
     /// certificate has their name.
     pub(crate) async fn follow_certificates(&mut self, handle: &ClusterHandle) -> Result<(), ReconcileError> {
         let (context, now) = (self.context, self.context.now());
-        load(context, handle, &mut self.access.former).await?;
-        let mut wanted = self.access.former.stored.clone();
+        load(context, handle, &mut self.cache.former).await?;
+        let mut wanted = self.cache.former.stored.clone();
         for user in &self.leaving {
-            let cached = self.access.users.get(&user.name_any());
+            let cached = self.cache.users.get(&user.name_any());
             if let Some(certificates) = cached.and_then(|cached| certificates(user, cached, handle)) {
                 wanted.add(&user.name_any(), certificates);
             }
         }
         wanted.expire(now);
         for user in &self.staying {
-            let Some(cached) = self.access.users.get_mut(&user.name_any()) else {
+            let Some(cached) = self.cache.users.get_mut(&user.name_any()) else {
                 continue;
             };
             let is_mtls = user.spec.authentication.kind == UserAuthenticationType::Mtls;
@@ -49,9 +49,9 @@ impl Pass<'_> {
                 .filter(|_| !is_mtls)
                 .map(|(_, one)| one.until);
         }
-        self.access.former.wanted = wanted;
+        self.cache.former.wanted = wanted;
         // A failure blocks only the deletion of the users that the record is about.
-        if let Err(error) = write(context, handle, &mut self.access.former).await {
+        if let Err(error) = write(context, handle, &mut self.cache.former).await {
             tracing::warn!(error = %error.chain(), "can't record the certificates of deleted users; these users stay until it \
              works");
         }
@@ -66,14 +66,14 @@ fn certificates(user: &KafkaUser, cached: &UserCache, handle: &ClusterHandle) ->
     let lifetime = handle.cluster.security.leaf_lifetime.saturating_add(LATE);
     let own = cached.own.as_ref().map(|own| own.rotation.generation);
     Some(Certificates {
-        generation: own.unwrap_or_else(|| told(user)),
+        generation: own.unwrap_or_else(|| reported(user)),
         until: deleted.checked_add(lifetime).unwrap_or(deleted),
     })
 }
 
 /// Number of the last certificate, according to the status. The status is written after the Secret, so while the next
 /// certificate is being prepared, it counts as issued.
-pub fn told(user: &KafkaUser) -> u32 {
+pub fn reported(user: &KafkaUser) -> u32 {
     let status = user.status.as_ref();
     let name = status.and_then(|status| status.principal.as_ref());
     let number = name.and_then(|name| name.rsplit_once('~')?.1.parse::<u32>().ok());
@@ -83,9 +83,9 @@ pub fn told(user: &KafkaUser) -> u32 {
 }
 
 /// Whether the record is up to date for this user, so that the user may be released.
-pub fn is_recorded(user: &KafkaUser, access: &UsersCache) -> bool {
+pub fn is_recorded(user: &KafkaUser, cache: &UsersCache) -> bool {
     let name = user.name_any();
-    access.former.wanted.of(&name) == access.former.stored.of(&name)
+    cache.former.wanted.of(&name) == cache.former.stored.of(&name)
 }
 
 fn key_of(handle: &ClusterHandle) -> ObjectKey {

@@ -13,7 +13,7 @@
 
 use super::cache::{NEXT, PASSWORD, UserCache};
 use super::principals::name_of;
-use super::snapshot::{Look, failed};
+use super::snapshot::{UsersSnapshot, failed};
 use crate::api::KafkaUser;
 use crate::controller::context::Environment;
 use crate::controller::error::ReconcileError;
@@ -54,7 +54,7 @@ impl Change {
 }
 
 /// What has to change in Kafka for the user's credentials, compared with the observation `look`.
-pub fn change(user: &KafkaUser, cached: &UserCache, look: &Look) -> Change {
+pub fn change(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot) -> Change {
     let Some(own) = &cached.own else {
         return Change::default();
     };
@@ -63,7 +63,7 @@ pub fn change(user: &KafkaUser, cached: &UserCache, look: &Look) -> Change {
         return Change::default();
     }
     let is_generated = user.spec.authentication.password_from.is_none();
-    let actual = look.scram.get(&name).map(Vec::as_slice).unwrap_or_default();
+    let actual = snapshot.scram.get(&name).map(Vec::as_slice).unwrap_or_default();
     let mut change = Change::default();
     let mut want = |mechanism, key| {
         let Some((password, iterations)) = own.text(key).zip(own.iterations(key, is_generated)) else {
@@ -109,8 +109,8 @@ const fn mechanisms(second: bool) -> (ScramMechanism, ScramMechanism) {
 }
 
 /// The deletions that remove all credentials of a user.
-pub fn removal(user: &str, look: &Look) -> Vec<ScramDeletion> {
-    let known = look.scram.get(user).map(Vec::as_slice).unwrap_or_default();
+pub fn removal(user: &str, snapshot: &UsersSnapshot) -> Vec<ScramDeletion> {
+    let known = snapshot.scram.get(user).map(Vec::as_slice).unwrap_or_default();
     let deletion = |one: &ScramCredential| ScramDeletion {
         user: user.to_owned(),
         mechanism: one.mechanism,
@@ -121,9 +121,9 @@ pub fn removal(user: &str, look: &Look) -> Vec<ScramDeletion> {
 /// Applies the changes, and records them in `look`. Returns what Kafka rejected, by user.
 pub async fn carry_out(
     admin: &dyn KafkaAdmin,
-    world: &Environment,
+    environment: &Environment,
     change: Change,
-    look: &mut Look,
+    snapshot: &mut UsersSnapshot,
 ) -> Result<BTreeMap<String, String>, ReconcileError> {
     if change.is_empty() {
         return Ok(BTreeMap::new());
@@ -133,7 +133,7 @@ pub async fn carry_out(
         .chain(change.deletions.iter().map(|one| one.mechanism))
         .collect();
     for mechanism in touched {
-        guard(admin, world, mechanism, look).await?;
+        guard(admin, environment, mechanism, snapshot).await?;
     }
     let mut refusals = BTreeMap::new();
     for round in rounds(change) {
@@ -143,10 +143,10 @@ pub async fn carry_out(
         let outcomes = send(admin, upserts, round.deletions).await?;
         let refused = |user: &String| outcomes.get(user).is_some_and(Result::is_err);
         for (user, credential) in said.into_iter().filter(|(user, _)| !refused(user)) {
-            note(look, user, credential);
+            note(snapshot, user, credential);
         }
         for deletion in gone.into_iter().filter(|one| !refused(&one.user)) {
-            forget(look, &deletion);
+            forget(snapshot, &deletion);
         }
         for (user, outcome) in outcomes {
             let Err(error) = outcome else { continue };
@@ -183,17 +183,17 @@ fn shown(upsert: &ScramUpsert) -> (String, ScramCredential) {
     (upsert.user.clone(), credential)
 }
 
-fn note(look: &mut Look, user: String, credential: ScramCredential) {
-    let known = look.scram.entry(user).or_default();
+fn note(snapshot: &mut UsersSnapshot, user: String, credential: ScramCredential) {
+    let known = snapshot.scram.entry(user).or_default();
     known.retain(|one| one.mechanism != credential.mechanism);
     known.push(credential);
 }
 
-fn forget(look: &mut Look, deletion: &ScramDeletion) {
-    if let Some(known) = look.scram.get_mut(&deletion.user) {
+fn forget(snapshot: &mut UsersSnapshot, deletion: &ScramDeletion) {
+    if let Some(known) = snapshot.scram.get_mut(&deletion.user) {
         known.retain(|one| one.mechanism != deletion.mechanism);
         if known.is_empty() {
-            look.scram.remove(&deletion.user);
+            snapshot.scram.remove(&deletion.user);
         }
     }
 }
@@ -202,16 +202,16 @@ fn forget(look: &mut Look, deletion: &ScramDeletion) {
 /// credentials that it protects.
 async fn guard(
     admin: &dyn KafkaAdmin,
-    world: &Environment,
+    environment: &Environment,
     mechanism: ScramMechanism,
-    look: &mut Look,
+    snapshot: &mut UsersSnapshot,
 ) -> Result<(), ReconcileError> {
-    let known = look.scram.get(GUARD).map(Vec::as_slice).unwrap_or_default();
+    let known = snapshot.scram.get(GUARD).map(Vec::as_slice).unwrap_or_default();
     if known.iter().any(|one| one.mechanism == mechanism) {
         return Ok(());
     }
     let mut password = [0_u8; 32];
-    if !(world.random)(&mut password) {
+    if !(environment.random)(&mut password) {
         return Err(ReconcileError::Randomness);
     }
     tracing::info!(
@@ -219,13 +219,13 @@ async fn guard(
         ?mechanism,
         "writing the credential that keeps the others from being lost"
     );
-    let wish = DesiredCredential {
+    let desired = DesiredCredential {
         user: GUARD.to_owned(),
         mechanism,
         password: Secret::new(password.to_vec()),
         iterations: *ITERATIONS.start(),
     };
-    let upserts = made(vec![wish]).await?;
+    let upserts = made(vec![desired]).await?;
     let said: Vec<(String, ScramCredential)> = upserts.iter().map(shown).collect();
     let outcomes = send(admin, upserts, Vec::new()).await?;
     if let Some(error) = outcomes.into_values().find_map(Result::err) {
@@ -237,16 +237,16 @@ async fn guard(
         });
     }
     for (user, credential) in said {
-        note(look, user, credential);
+        note(snapshot, user, credential);
     }
     Ok(())
 }
 
 /// Salts and hashes passwords, outside the threads of the async runtime.
-async fn made(wishes: Vec<DesiredCredential>) -> Result<Vec<ScramUpsert>, ReconcileError> {
-    let halves = split(wishes);
-    let make = |wishes: Vec<DesiredCredential>| {
-        tokio::task::spawn_blocking(move || wishes.iter().map(credential).collect::<Result<Vec<_>, _>>())
+async fn made(objects: Vec<DesiredCredential>) -> Result<Vec<ScramUpsert>, ReconcileError> {
+    let halves = split(objects);
+    let make = |objects: Vec<DesiredCredential>| {
+        tokio::task::spawn_blocking(move || objects.iter().map(credential).collect::<Result<Vec<_>, _>>())
     };
     let (one, other) = tokio::join!(make(halves.0), make(halves.1));
     let (one, other) = (
@@ -257,15 +257,21 @@ async fn made(wishes: Vec<DesiredCredential>) -> Result<Vec<ScramUpsert>, Reconc
 }
 
 /// Splits the work in half, for two cores.
-fn split(mut wishes: Vec<DesiredCredential>) -> (Vec<DesiredCredential>, Vec<DesiredCredential>) {
-    let other = wishes.split_off(wishes.len() / 2);
-    (wishes, other)
+fn split(mut objects: Vec<DesiredCredential>) -> (Vec<DesiredCredential>, Vec<DesiredCredential>) {
+    let other = objects.split_off(objects.len() / 2);
+    (objects, other)
 }
 
-fn credential(wish: &DesiredCredential) -> Result<ScramUpsert, ReconcileError> {
+fn credential(desired: &DesiredCredential) -> Result<ScramUpsert, ReconcileError> {
     let salt = scram::random_salt().map_err(|_| ReconcileError::Randomness)?;
-    scram::credential(wish.mechanism, &wish.user, &wish.password, salt, wish.iterations)
-        .map_err(|_| ReconcileError::Randomness)
+    scram::credential(
+        desired.mechanism,
+        &desired.user,
+        &desired.password,
+        salt,
+        desired.iterations,
+    )
+    .map_err(|_| ReconcileError::Randomness)
 }
 
 async fn send(

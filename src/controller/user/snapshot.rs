@@ -9,7 +9,7 @@ use crate::planner::acl::batches::PrincipalAcls;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-pub struct Look {
+pub struct UsersSnapshot {
     pub at: jiff::Timestamp,
     /// When everything was last compared with what Kafka has.
     pub compared: jiff::Timestamp,
@@ -24,7 +24,7 @@ pub struct Look {
     pub entries: usize,
 }
 
-impl Look {
+impl UsersSnapshot {
     /// Whether everything has to be compared with Kafka again.
     pub(crate) fn is_due(&self, now: jiff::Timestamp) -> bool {
         is_older(Some(self.compared), GOOD, now)
@@ -61,7 +61,7 @@ pub fn failed(what: &'static str, source: KafkaError) -> ReconcileError {
 /// How long an observation is valid.
 pub const GOOD: Duration = Duration::from_mins(1);
 
-/// Limits of [`Look::pause`], and its part for each entry: 3 s for 30 000 entries.
+/// Limits of [`UsersSnapshot::pause`], and its part for each entry: 3 s for 30 000 entries.
 const SHORTEST: Duration = Duration::from_millis(100);
 const LONGEST: Duration = Duration::from_secs(3);
 const PER_ENTRY: Duration = Duration::from_micros(100);

@@ -4,7 +4,7 @@ use super::cache::{UserCache, UsersCache, changes};
 use super::credentials::{self, PASSWORD_UNKNOWN};
 use super::others::was_applied;
 use super::principals::{bindings_of, name_of, principal};
-use super::{CHUNK, Pass, SOON, password_from};
+use super::{CHUNK, Reconciliation, SOON, password_from};
 use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
@@ -27,8 +27,8 @@ const PENDING: &str = "AccessRightsPending";
 const LISTED: usize = 50;
 
 /// State of a user whose credentials and quotas are in place. It's ready once its ACLs are, too.
-pub fn rights(access: &UsersCache, user: &KafkaUser, cached: &UserCache) -> ReadyState {
-    let open = cached.rights.iter().find(|right| !access.known.has(right));
+pub fn grants(cache: &UsersCache, user: &KafkaUser, cached: &UserCache) -> ReadyState {
+    let open = cached.grants.iter().find(|grant| !cache.known.has(grant));
     let Some(open) = open else {
         let warnings = password_from::warning(user, cached)
             .into_iter()
@@ -36,9 +36,9 @@ pub fn rights(access: &UsersCache, user: &KafkaUser, cached: &UserCache) -> Read
         let warnings: String = warnings.map(|text| format!("; warning: {text}")).collect();
         return ReadyState::ready(&format!("credentials and ACLs are in place{warnings}"));
     };
-    match access.known.failure(open) {
+    match cache.known.failure(open) {
         Some(failure) => ReadyState::waiting("AccessRightsFailed", &format!("{}; it's tried again", failure.why)),
-        None => awaited(access, open),
+        None => awaited(cache, open),
     }
 }
 
@@ -48,10 +48,10 @@ pub fn pending() -> ReadyState {
 }
 
 /// The same, with the reason if the pod of the ACL Job doesn't start.
-fn awaited(access: &UsersCache, open: &PrincipalAcls) -> ReadyState {
-    let mut jobs = access.jobs.iter().filter(|job| job.changes(&open.principal));
-    let hindered = jobs.find_map(|job| Some((job, job.hindrance.as_ref()?.why.as_ref()?)));
-    let Some((job, why)) = hindered else {
+fn awaited(cache: &UsersCache, open: &PrincipalAcls) -> ReadyState {
+    let mut jobs = cache.jobs.iter().filter(|job| job.changes(&open.principal));
+    let cause = jobs.find_map(|job| Some((job, job.start_problem.as_ref()?.why.as_ref()?)));
+    let Some((job, why)) = cause else {
         return pending();
     };
     ReadyState::waiting(
@@ -66,28 +66,28 @@ fn awaited(access: &UsersCache, open: &PrincipalAcls) -> ReadyState {
 /// A user, with the state to report.
 type Said = (Arc<KafkaUser>, ReadyState);
 
-impl Pass<'_> {
+impl Reconciliation<'_> {
     /// Writes the statuses that have changed, a limited number of them.
-    pub async fn say(
+    pub async fn report(
         &mut self,
-        mut verdicts: BTreeMap<String, ReadyState>,
+        mut ready_states: BTreeMap<String, ReadyState>,
         is_full: bool,
     ) -> Result<(), ReconcileError> {
-        let work = self.changed_statuses(&mut verdicts, is_full);
+        let work = self.changed_statuses(&mut ready_states, is_full);
         let context = self.context;
         let taken: Vec<_> = work
             .into_iter()
-            .filter_map(|(user, verdict)| Some((self.access.users.remove(&user.name_any())?, user, verdict)))
+            .filter_map(|(user, ready_state)| Some((self.cache.users.remove(&user.name_any())?, user, ready_state)))
             .collect();
-        let tasks = taken.into_iter().map(|(mut cached, user, verdict)| async move {
-            let said = say(context, &user, &mut cached, &verdict).await;
-            (user, cached, verdict, said)
+        let tasks = taken.into_iter().map(|(mut cached, user, ready_state)| async move {
+            let said = report(context, &user, &mut cached, &ready_state).await;
+            (user, cached, ready_state, said)
         });
         let ended: Vec<_> = stream::iter(tasks).buffered(AT_ONCE).collect().await;
         let mut problem = None;
-        for (user, mut cached, verdict, said) in ended {
-            cached.settled = verdict.is_ready() && said.is_ok() && !changes(&cached);
-            if !verdict.is_ready() && !verdict.is_refused() {
+        for (user, mut cached, ready_state, said) in ended {
+            cached.settled = ready_state.is_ready() && said.is_ok() && !changes(&cached);
+            if !ready_state.is_ready() && !ready_state.is_refused() {
                 self.wait(SOON);
             }
             if let Some(own) = cached.own.as_ref().filter(|_| changes(&cached)) {
@@ -96,29 +96,29 @@ impl Pass<'_> {
                     .wait(credentials::overlap(&user), cached.in_place_since, context.now());
                 self.sooner(waits.max(Duration::from_secs(1)));
             }
-            self.access.users.insert(user.name_any(), cached);
+            self.cache.users.insert(user.name_any(), cached);
             problem = problem.or(said.err());
         }
         problem.map_or(Ok(()), Err)
     }
 
     /// The users whose status may have changed, with their states.
-    fn changed_statuses(&mut self, verdicts: &mut BTreeMap<String, ReadyState>, is_full: bool) -> Vec<Said> {
+    fn changed_statuses(&mut self, ready_states: &mut BTreeMap<String, ReadyState>, is_full: bool) -> Vec<Said> {
         let mut work = Vec::new();
         for user in &self.staying {
             let name = user.name_any();
-            let Some(cached) = self.access.users.get(&name) else {
+            let Some(cached) = self.cache.users.get(&name) else {
                 continue;
             };
-            let given = verdicts.remove(&name);
+            let given = ready_states.remove(&name);
             // The status of a settled user is up to date. A user that wasn't processed yet is reported by the next
             // reconciliation.
             if given.is_none() && ((cached.settled && !is_full) || cached.mark.is_none()) {
                 continue;
             }
-            let verdict = given.unwrap_or_else(|| rights(self.access, user, cached));
+            let ready_state = given.unwrap_or_else(|| grants(self.cache, user, cached));
             // The status of a new user already reports that its ACLs aren't in Kafka yet.
-            if self.again.is_zero() && verdict.reason() == PENDING && !was_ready(user) {
+            if self.again.is_zero() && ready_state.reason() == PENDING && !was_ready(user) {
                 self.is_waiting = true;
                 continue;
             }
@@ -126,7 +126,7 @@ impl Pass<'_> {
                 self.again = Duration::ZERO;
                 break;
             }
-            work.push((Arc::clone(user), verdict));
+            work.push((Arc::clone(user), ready_state));
         }
         work
     }
@@ -137,14 +137,14 @@ fn was_ready(user: &KafkaUser) -> bool {
 }
 
 /// Writes the status if it has changed. Returns whether it did.
-pub async fn say(
+pub async fn report(
     context: &Context,
     user: &KafkaUser,
     cached: &mut UserCache,
-    verdict: &ReadyState,
+    ready_state: &ReadyState,
 ) -> Result<bool, ReconcileError> {
     let old = user.status.clone().unwrap_or_default();
-    let wanted = status(context, user, cached, &old, verdict);
+    let wanted = status(context, user, cached, &old, ready_state);
     let hash = resource_status::hash_of(&wanted);
     if wanted == old || cached.said == Some(hash) {
         cached.said = Some(hash);
@@ -160,10 +160,10 @@ fn status(
     user: &KafkaUser,
     cached: &UserCache,
     old: &KafkaUserStatus,
-    verdict: &ReadyState,
+    ready_state: &ReadyState,
 ) -> KafkaUserStatus {
-    let conditions = verdict.conditions(&old.conditions, user.metadata.generation, context.now());
-    if verdict.reason() == resource::HIBERNATED {
+    let conditions = ready_state.conditions(&old.conditions, user.metadata.generation, context.now());
+    if ready_state.reason() == resource::HIBERNATED {
         // Everything else is as it was when Kafka stopped.
         return KafkaUserStatus {
             conditions,
@@ -175,7 +175,7 @@ fn status(
         .as_ref()
         .map_or_else(|| name_of(user), |own| principal(user, own.rotation.generation));
     let others = cached.others.as_ref();
-    let (acls, acl_count) = if was_applied(user) && (cached.mark.is_none() || verdict.is_refused()) {
+    let (acls, acl_count) = if was_applied(user) && (cached.mark.is_none() || ready_state.is_refused()) {
         // The spec wasn't applied, so the user still has its previous ACLs.
         (old.acls.clone(), old.acl_count)
     } else {
@@ -186,7 +186,7 @@ fn status(
     KafkaUserStatus {
         observed_generation: user.metadata.generation,
         principal: Some(format!("User:{name}")),
-        secret: if verdict.is_ready() && has_secret {
+        secret: if ready_state.is_ready() && has_secret {
             Some(names::credentials(&user.name_any()))
         } else {
             old.secret.clone()
@@ -202,17 +202,17 @@ fn status(
             .collect(),
         other_quotas: others.into_iter().flat_map(|others| others.quotas.clone()).collect(),
         password_from: cached.unnamed.clone(),
-        known_request: known_request(user, others.is_some(), verdict),
+        known_request: known_request(user, others.is_some(), ready_state),
         conditions,
     }
 }
 
 /// The rotation request that the user had when its password turned out to be unknown. A different request asks for a
 /// new password.
-fn known_request(user: &KafkaUser, is_applied: bool, verdict: &ReadyState) -> Option<String> {
+fn known_request(user: &KafkaUser, is_applied: bool, ready_state: &ReadyState) -> Option<String> {
     let known = user.status.as_ref().and_then(|status| status.known_request.clone());
     let present = || credentials::request(user).unwrap_or_default().to_owned();
-    let is_unknown = verdict.reason() == PASSWORD_UNKNOWN;
+    let is_unknown = ready_state.reason() == PASSWORD_UNKNOWN;
     known.or_else(|| is_unknown.then(present)).filter(|_| !is_applied)
 }
 

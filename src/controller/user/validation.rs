@@ -4,7 +4,7 @@
 
 use super::cache::UserCache;
 use super::principals::{has_finalizer, mtls_names, name_of};
-use super::snapshot::Look;
+use super::snapshot::UsersSnapshot;
 use super::{credentials, revoked_certificates, scram};
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
@@ -32,8 +32,8 @@ const ORGANISATION: &str = "O=productionkafka";
 
 /// Names of the operator and of nodes that have a password in Kafka. Anybody who knows such a password has all
 /// permissions of that name, and no ACL shows it.
-pub fn impostors(look: &Look) -> Vec<String> {
-    let known = principals::all().filter(|name| look.scram.contains_key(*name));
+pub fn impostors(snapshot: &UsersSnapshot) -> Vec<String> {
+    let known = principals::all().filter(|name| snapshot.scram.contains_key(*name));
     known.map(str::to_owned).collect()
 }
 
@@ -84,7 +84,7 @@ pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<St
             (None, None) => judge(user, staying, handle, users),
         };
         match finding {
-            Some(Finding::Refused(verdict)) => drop(judged.refused.insert(name, verdict)),
+            Some(Finding::Refused(ready_state)) => drop(judged.refused.insert(name, ready_state)),
             Some(Finding::Tolerated(what)) => drop(judged.tolerated.insert(name, what)),
             None => {}
         }
@@ -139,7 +139,9 @@ fn of_certificate(user: &KafkaUser, until: Timestamp, handle: &ClusterHandle) ->
 /// Checks the rules that version 0.1.0 didn't have. An edit can't change a user's name, so a user that was applied had
 /// its name before.
 fn newer(user: &KafkaUser, staying: &[Arc<KafkaUser>], users: &HashMap<String, UserCache>) -> Option<Finding> {
-    let is_applied = users.get(&user.name_any()).is_some_and(|held| held.others.is_some());
+    let is_applied = users
+        .get(&user.name_any())
+        .is_some_and(|cached| cached.others.is_some());
     let name = name_of(user);
     if let Some(problem) = reserved(&name, staying) {
         let is_tolerated = is_applied && !principals::all().any(|own| own == name) && !is_certificate(&name, staying);
@@ -187,7 +189,7 @@ fn holder<'a>(name: &str, staying: &'a [Arc<KafkaUser>]) -> Option<&'a Arc<Kafka
 /// Whether another user's certificate with this name exists or is being created.
 fn is_certificate(name: &str, staying: &[Arc<KafkaUser>]) -> bool {
     let number = name.split_once('~').and_then(|(_, number)| number.parse::<u32>().ok());
-    let last = holder(name, staying).map(|user| revoked_certificates::told(user));
+    let last = holder(name, staying).map(|user| revoked_certificates::reported(user));
     number.zip(last).is_some_and(|(number, last)| number <= last)
 }
 
@@ -214,23 +216,28 @@ pub fn orphaned_acls(
         leaving,
         cached: users,
     }: Users<'_>,
-    look: &Look,
+    snapshot: &UsersSnapshot,
     prunes: bool,
     own: Principals,
 ) -> Vec<String> {
     let jobs = own.of(ACL_JOB);
-    let held = users
+    let cached = users
         .values()
-        .flat_map(|held| &held.rights)
-        .map(|right| right.principal.as_str());
-    let wanted: HashSet<&str> = held.collect();
+        .flat_map(|cached| &cached.grants)
+        .map(|grant| grant.principal.as_str());
+    let wanted: HashSet<&str> = cached.collect();
     let stays = names(staying, users);
     let leaves: HashSet<String> = leaving
         .iter()
-        .filter(|user| has_finalizer(user) && users.get(&user.name_any()).is_some_and(|held| held.others.is_some()))
+        .filter(|user| {
+            has_finalizer(user)
+                && users
+                    .get(&user.name_any())
+                    .is_some_and(|cached| cached.others.is_some())
+        })
         .map(|user| name_of(user))
         .collect();
-    let is_stray = |principal: &&String| {
+    let is_orphaned = |principal: &&String| {
         let Some(name) = principal.strip_prefix("User:") else {
             return prunes;
         };
@@ -254,7 +261,7 @@ pub fn orphaned_acls(
         }
         is_known(&leaves) || prunes
     };
-    look.principals.iter().filter(is_stray).cloned().collect()
+    snapshot.principals.iter().filter(is_orphaned).cloned().collect()
 }
 
 #[cfg(test)]

@@ -111,8 +111,8 @@ async fn a_topic_whose_records_are_rejected_holds_up_no_other() {
                 "it's tried again only after a while"
             );
         }
-        let is_told = |report: &Report| report.effect.lost_records == 2;
-        let report = sites.until_reported("what a failover would lose", is_told).await;
+        let is_reported = |report: &Report| report.effect.lost_records == 2;
+        let report = sites.until_reported("what a failover would lose", is_reported).await;
         assert!(report.problems[0].contains("large-0 isn't copied"), "{report:?}");
     };
     sites.mirror(steps).await;

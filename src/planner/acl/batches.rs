@@ -111,7 +111,7 @@ impl AclState {
     }
 
     /// Records that Kafka has these ACLs.
-    pub fn brought(&mut self, acls: &PrincipalAcls) {
+    pub fn note_applied(&mut self, acls: &PrincipalAcls) {
         self.set(acls, Some(acls.hash));
         self.failures.remove(&acls.principal);
     }
@@ -259,7 +259,7 @@ mod tests {
         );
         known.failed(&wanted[1], "no", at(0));
         assert_eq!(names(&known, &wanted, 1), (vec!["c", "d"], None));
-        known.brought(&wanted[2]);
+        known.note_applied(&wanted[2]);
         known.seen(&actual(&[("a", 1), ("d", 1)]));
         assert_eq!(names(&known, &wanted, 1), (vec![], Some(Duration::from_secs(9))));
         assert_eq!(names(&known, &wanted, 10).0, ["b"]);
@@ -268,7 +268,7 @@ mod tests {
             ["b"],
             "other rights are tried at once"
         );
-        known.brought(&wanted[1]);
+        known.note_applied(&wanted[1]);
         assert!(known.failures.is_empty() && names(&known, &wanted, 1).0.is_empty());
     }
 

@@ -27,7 +27,7 @@ pub enum Step {
 
 impl Step {
     /// Whether the step changes the quorum.
-    pub const fn is_act(&self) -> bool {
+    pub const fn is_disruptive(&self) -> bool {
         matches!(self, Self::Add(_) | Self::Remove { .. } | Self::Resign(_))
     }
 }
@@ -51,18 +51,18 @@ impl fmt::Display for Step {
 }
 
 /// Returns the next step towards the wanted voters.
-pub fn plan(world: &PlannerInput<'_>) -> Step {
-    let Some(seen) = world.seen else {
+pub fn plan(input: &PlannerInput<'_>) -> Step {
+    let Some(seen) = input.seen else {
         return Step::Hold(vec![BlockedReason::NoLeader]);
     };
-    let wish = wish(world, seen);
+    let wish = wish(input, seen);
     if wish == Step::Settled {
         return wish;
     }
     if !seen.dynamic {
         return Step::Hold(vec![BlockedReason::Static]);
     }
-    if let (true, Some(why)) = (wish.is_act(), open(world, seen)) {
+    if let (true, Some(why)) = (wish.is_disruptive(), open(input, seen)) {
         return Step::Hold(vec![why]);
     }
     wish
@@ -70,18 +70,18 @@ pub fn plan(world: &PlannerInput<'_>) -> Step {
 
 /// Whether a controller that isn't wanted may be deleted: it isn't a voter, and that is committed. Before that, it
 /// may still be needed for the majority that commits its removal.
-pub fn may_go(world: &PlannerInput<'_>, id: i32) -> bool {
-    let without = |seen: &QuorumSnapshot| seen.voter(id).is_none() && open(world, seen).is_none();
-    !world.wanted.contains(&id) && world.seen.is_some_and(without)
+pub fn may_go(input: &PlannerInput<'_>, id: i32) -> bool {
+    let without = |seen: &QuorumSnapshot| seen.voter(id).is_none() && open(input, seen).is_none();
+    !input.wanted.contains(&id) && input.seen.is_some_and(without)
 }
 
 /// The step to take if no earlier change is pending.
-fn wish(world: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
-    let (lost, mut waits) = replaced(world, seen);
+fn wish(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
+    let (lost, mut waits) = replaced(input, seen);
     if let Some(step) = lost {
         return step;
     }
-    let (next, missing) = added(world, seen);
+    let (next, missing) = added(input, seen);
     if let Some(step) = next {
         return step;
     }
@@ -90,21 +90,21 @@ fn wish(world: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
     if !waits.is_empty() {
         return Step::Hold(waits);
     }
-    removed(world, seen)
+    removed(input, seen)
 }
 
 /// Why no change may begin now: an earlier one may still be pending.
-fn open(world: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Option<BlockedReason> {
-    if let Some(attempt) = world.attempt {
-        let left = SETTLES_AFTER - world.now.duration_since(attempt.at);
+fn open(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Option<BlockedReason> {
+    if let Some(attempt) = input.attempt {
+        let left = SETTLES_AFTER - input.now.duration_since(attempt.at);
         if left.is_positive() {
             return Some(BlockedReason::Pending {
                 seconds: left.as_secs() + 1,
             });
         }
     }
-    let settled = world.before.is_some_and(|before| is_committed(before, seen));
-    let later = world.before.zip(world.attempt);
+    let settled = input.before.is_some_and(|before| is_committed(before, seen));
+    let later = input.before.zip(input.attempt);
     let after = later.is_none_or(|(before, attempt)| before.at >= attempt.at + SETTLES_AFTER);
     (!settled || !after).then_some(BlockedReason::Unsettled)
 }
@@ -120,9 +120,9 @@ fn is_committed(before: &QuorumSnapshot, seen: &QuorumSnapshot) -> bool {
 }
 
 /// Removes the old voter of a node that runs with another disk, once the node has caught up.
-fn replaced(world: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<BlockedReason>) {
+fn replaced(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<BlockedReason>) {
     let mut waits = Vec::new();
-    for id in world.wanted {
+    for id in input.wanted {
         let (Some(former), Some(candidate)) = (seen.voter(*id), seen.candidate(*id)) else {
             continue;
         };
@@ -146,9 +146,9 @@ fn replaced(world: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, V
 }
 
 /// Adds the first wanted controller that has caught up and isn't a voter.
-fn added(world: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<BlockedReason>) {
+fn added(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<BlockedReason>) {
     let mut waits = Vec::new();
-    for id in world.wanted.iter().filter(|id| seen.voter(**id).is_none()) {
+    for id in input.wanted.iter().filter(|id| seen.voter(**id).is_none()) {
         let Some(candidate) = seen.candidate(*id) else {
             waits.push(BlockedReason::Missing { id: *id });
             continue;
@@ -172,8 +172,8 @@ fn added(world: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<
 }
 
 /// Removes the first voter that isn't wanted: voters that lag first, the active controller last.
-fn removed(world: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
-    let surplus = |replica: &&Replica| !world.wanted.contains(&replica.voter.id);
+fn removed(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
+    let surplus = |replica: &&Replica| !input.wanted.contains(&replica.voter.id);
     let mut surplus: Vec<&Replica> = seen.voters.iter().filter(surplus).collect();
     surplus.sort_by_key(|replica| (replica.caught_up, replica.voter.id == seen.leader, replica.voter.id));
     let Some(first) = surplus.first() else {
@@ -182,7 +182,7 @@ fn removed(world: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
     let behind = seen
         .voters
         .iter()
-        .find(|replica| world.wanted.contains(&replica.voter.id) && !replica.caught_up);
+        .find(|replica| input.wanted.contains(&replica.voter.id) && !replica.caught_up);
     if let (true, Some(behind)) = (first.caught_up, behind) {
         return Step::Hold(vec![BlockedReason::Behind { id: behind.voter.id }]);
     }

@@ -14,11 +14,11 @@ pub struct Limits {
 
 /// The moves that may begin now. A partition that is already moving waits, unless it moves to a broker where the plan
 /// doesn't want it.
-pub fn next_batch<'a>(plan: &'a Plan, world: &PlannerInput, limits: Limits) -> Vec<&'a Move> {
-    let (mut partitions, mut bytes) = in_flight(plan, world);
+pub fn next_batch<'a>(plan: &'a Plan, input: &PlannerInput, limits: Limits) -> Vec<&'a Move> {
+    let (mut partitions, mut bytes) = in_flight(plan, input);
     let mut batch = Vec::new();
     for next in &plan.moves {
-        if world.ongoing.contains_key(&next.id) && !overrides(next, world) {
+        if input.ongoing.contains_key(&next.id) && !overrides(next, input) {
             continue;
         }
         let work = next.work().bytes;
@@ -34,20 +34,20 @@ pub fn next_batch<'a>(plan: &'a Plan, world: &PlannerInput, limits: Limits) -> V
 
 /// Whether the ongoing reassignment adds a replica to a broker that shouldn't have it, e.g. because that broker is
 /// being drained.
-fn overrides(next: &Move, world: &PlannerInput) -> bool {
-    let ongoing = world.ongoing.get(&next.id);
+fn overrides(next: &Move, input: &PlannerInput) -> bool {
+    let ongoing = input.ongoing.get(&next.id);
     ongoing.is_some_and(|ongoing| ongoing.adding.iter().any(|id| !next.to.contains(id)))
 }
 
 /// Partitions and bytes that are still being copied, without those that the plan redirects.
-fn in_flight(plan: &Plan, world: &PlannerInput) -> (usize, u64) {
+fn in_flight(plan: &Plan, input: &PlannerInput) -> (usize, u64) {
     let redirected = |partition: &Partition| {
         let position = plan.moves.binary_search_by(|next| next.id.cmp(&partition.id)).ok();
         let next = position.and_then(|position| plan.moves.get(position));
-        next.is_some_and(|next| overrides(next, world))
+        next.is_some_and(|next| overrides(next, input))
     };
-    let copies = world.partitions.iter().filter_map(|partition| {
-        let adding = world.ongoing.get(&partition.id)?.adding.len() as u64;
+    let copies = input.partitions.iter().filter_map(|partition| {
+        let adding = input.ongoing.get(&partition.id)?.adding.len() as u64;
         (adding > 0 && !redirected(partition)).then(|| adding.saturating_mul(partition.bytes))
     });
     copies.fold((0, 0), |(partitions, sum), bytes: u64| {

@@ -68,10 +68,10 @@ pub(crate) enum Obstacle {
 
 impl<'a> Placement<'a> {
     /// The cluster after all ongoing reassignments. `closed` brokers get no replicas.
-    pub fn new(world: &'a PlannerInput, closed: &BTreeSet<i32>) -> Self {
-        let racks: BTreeSet<Option<&str>> = world.brokers.iter().map(|broker| broker.rack.as_deref()).collect();
+    pub fn new(input: &'a PlannerInput, closed: &BTreeSet<i32>) -> Self {
+        let racks: BTreeSet<Option<&str>> = input.brokers.iter().map(|broker| broker.rack.as_deref()).collect();
         let racks: BTreeMap<Option<&str>, usize> = racks.into_iter().zip(0..).collect();
-        let seats = world.brokers.iter().map(|broker| {
+        let seats = input.brokers.iter().map(|broker| {
             let seat = BrokerLoad {
                 rack: racks.get(&broker.rack.as_deref()).copied().unwrap_or_default(),
                 open: broker.state == BrokerState::Serving && !closed.contains(&broker.id),
@@ -85,18 +85,18 @@ impl<'a> Placement<'a> {
         });
         let mut placement = Self {
             seats: seats.collect(),
-            slots: Vec::with_capacity(world.partitions.len()),
+            slots: Vec::with_capacity(input.partitions.len()),
             totals: (0, 0),
             examined: Cell::new(0),
         };
-        for partition in &world.partitions {
-            let from = world.target(partition);
+        for partition in &input.partitions {
+            let from = input.target(partition);
             placement.book(&from, partition.bytes);
             placement.slots.push(PartitionPlacement {
                 partition,
                 to: from.clone(),
                 from,
-                ongoing: world.ongoing.contains_key(&partition.id),
+                ongoing: input.ongoing.contains_key(&partition.id),
             });
         }
         placement

@@ -79,9 +79,9 @@ impl Plan {
 /// - for a replication factor, exactly the missing replicas;
 /// - to spread `c` replicas on each of the serving brokers, at most `Σ max(0, c − ⌈mean⌉) + Σ max(0, ⌊mean⌋ − c)`,
 ///   unless racks, capacities or existing replicas prevent it.
-pub fn plan(world: &PlannerInput, goal: &Goal, rules: Rules) -> Result<Plan, Vec<Infeasible>> {
+pub fn plan(input: &PlannerInput, goal: &Goal, rules: Rules) -> Result<Plan, Vec<Infeasible>> {
     let nobody = BTreeSet::new();
-    let mut placement = Placement::new(world, if let Goal::Drain(ids) = goal { ids } else { &nobody });
+    let mut placement = Placement::new(input, if let Goal::Drain(ids) = goal { ids } else { &nobody });
     let findings = match goal {
         Goal::Drain(ids) => drain::drain(&mut placement, ids, rules),
         Goal::Spread => {

@@ -27,9 +27,9 @@ pub struct Progress {
 }
 
 /// What Kafka is copying now.
-pub fn under_way(world: &PlannerInput) -> Work {
-    let copies = world.partitions.iter().filter_map(|partition| {
-        let replicas = world.ongoing.get(&partition.id)?.adding.len() as u64;
+pub fn under_way(input: &PlannerInput) -> Work {
+    let copies = input.partitions.iter().filter_map(|partition| {
+        let replicas = input.ongoing.get(&partition.id)?.adding.len() as u64;
         Some(Work {
             replicas,
             bytes: replicas.saturating_mul(partition.bytes),

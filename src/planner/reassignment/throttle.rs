@@ -107,11 +107,11 @@ fn list(replicas: &BTreeSet<(i32, i32)>) -> String {
 
 /// The throttles for ongoing reassignments and for the `batch` that is about to begin, at `rate` bytes per second and
 /// broker (0 counts as 1). There are none if nothing is copied.
-pub fn needed_throttle(world: &PlannerInput, batch: &[&Move], rate: u64) -> Throttle {
+pub fn needed_throttle(input: &PlannerInput, batch: &[&Move], rate: u64) -> Throttle {
     let rate = rate.max(1);
     let mut throttle = Throttle::default();
-    for partition in &world.partitions {
-        if let Some(ongoing) = world.ongoing.get(&partition.id).filter(|it| !it.adding.is_empty()) {
+    for partition in &input.partitions {
+        if let Some(ongoing) = input.ongoing.get(&partition.id).filter(|it| !it.adding.is_empty()) {
             let is_source = |id: &i32| !ongoing.adding.contains(id);
             let sources: Vec<i32> = partition.replicas.iter().copied().filter(is_source).collect();
             throttle.copy(&partition.id, &sources, &ongoing.adding, rate);

@@ -13,13 +13,13 @@ use super::state::State;
 /// could connect to no other node, so all restart together, with valid certificates.
 pub(crate) fn ended<'p, 'a>(index: &Index<'_>, due: &'p [OutdatedPod<'a>]) -> Vec<&'p OutdatedPod<'a>> {
     let runs = |phase: &Phase| matches!(phase, Phase::Ready { .. } | Phase::Starting { .. });
-    let world = index.world;
-    let mut running = world
+    let input = index.input;
+    let mut running = input
         .nodes
         .iter()
         .filter(|node| node.phase().is_some_and(runs))
         .peekable();
-    let cut_off = world.kafka.is_none() && running.peek().is_some() && running.all(|node| node.ended);
+    let cut_off = input.kafka.is_none() && running.peek().is_some() && running.all(|node| node.ended);
     let goes = |due: &&OutdatedPod<'_>| cut_off && due.node.ended && runs(&due.pod.phase) && due.node.refused.is_none();
     due.iter().filter(goes).collect()
 }
@@ -34,11 +34,11 @@ pub(crate) fn next<'p, 'a>(
     due.iter()
         .filter_map(|due| guards::refusal(due.node))
         .for_each(|reason| against.push(reason));
-    if let Err(reason) = guards::view(index.world) {
+    if let Err(reason) = guards::view(index.input) {
         against.push(reason);
         return Err(against);
     }
-    let now: Vec<&OutdatedPod<'_>> = due.iter().filter(|due| due.may_begin(index.world)).collect();
+    let now: Vec<&OutdatedPod<'_>> = due.iter().filter(|due| due.may_begin(index.input)).collect();
     let controllers = now.iter().any(|due| due.node.roles.controller);
     for first in now {
         let node = first.node;
@@ -78,13 +78,13 @@ fn grown<'p, 'a>(
         due.node.is_ready()
             && !due.node.roles.controller
             && state.proven.contains(&due.node.pool)
-            && due.may_begin(index.world)
+            && due.may_begin(index.input)
     };
     if first.node.rack.is_none() || !may_join(first) {
         return (batch.go, warnings);
     }
     for mate in due.iter().filter(|due| due.node.id != first.node.id && may_join(due)) {
-        if batch.go.len() >= index.world.policy.max_unavailable {
+        if batch.go.len() >= index.input.policy.max_unavailable {
             break;
         }
         if mate.node.rack != first.node.rack {
@@ -104,7 +104,7 @@ fn grown<'p, 'a>(
 fn can_go(index: &Index<'_>, due: &OutdatedPod<'_>) -> bool {
     match &due.pod.phase {
         Phase::Ready { .. } => true,
-        phase @ Phase::Starting { .. } => is_stuck(index.world.now, phase),
+        phase @ Phase::Starting { .. } => is_stuck(index.input.now, phase),
         _ => false,
     }
 }

@@ -31,7 +31,7 @@ pub enum Decision {
 /// Pods to delete together.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restart {
-    pub victims: Vec<PodToRestart>,
+    pub pods: Vec<PodToRestart>,
     /// One of the pods is the first of its pool to get the wanted revision.
     pub canary: bool,
     /// The pods can't serve clients, so the guards don't apply.
@@ -52,14 +52,14 @@ pub struct PodToRestart {
 impl Restart {
     /// `102`, or `102, 103`.
     pub fn nodes(&self) -> String {
-        let ids: Vec<i32> = self.victims.iter().map(|victim| victim.node).collect();
+        let ids: Vec<i32> = self.pods.iter().map(|chosen| chosen.node).collect();
         node_list(&ids)
     }
 }
 
 impl fmt::Display for Restart {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut why: Vec<RestartReason> = self.victims.iter().flat_map(|victim| victim.why.clone()).collect();
+        let mut why: Vec<RestartReason> = self.pods.iter().flat_map(|chosen| chosen.why.clone()).collect();
         why.sort_unstable();
         why.dedup();
         let why: Vec<&str> = why.into_iter().map(RestartReason::name).collect();

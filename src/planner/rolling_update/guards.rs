@@ -43,17 +43,17 @@ pub(crate) fn judge(
     due: &[OutdatedPod<'_>],
     proposal: &Proposal<'_, '_>,
 ) -> Result<Vec<BlockedReason>, BlockedReasons> {
-    let world = index.world;
+    let input = index.input;
     let ids = proposal.ids();
     let mut verdict = Verdict::default();
     let against = &mut verdict.against;
-    others(world, &ids, against);
-    shape(world, &ids, against);
+    others(input, &ids, against);
+    shape(input, &ids, against);
     proposal.go.iter().for_each(|due| itself(due, against));
     due.iter()
         .filter_map(|due| refusal(due.node))
         .for_each(|reason| against.push(reason));
-    match view(world) {
+    match view(input) {
         Err(reason) => against.push(reason),
         Ok(kafka) => {
             brokers(index, due, proposal, &mut verdict);
@@ -63,7 +63,7 @@ pub(crate) fn judge(
                 .map(|due| due.node)
                 .filter(|node| node.roles.controller)
             {
-                controller(world, kafka, due, node, &mut verdict);
+                controller(input, kafka, due, node, &mut verdict);
             }
         }
     }
@@ -76,9 +76,9 @@ pub(crate) fn judge(
 
 /// Returns Kafka's answer if it is safe to act on: present, complete, recent, and with an active controller. It must
 /// also be newer than the list of pods, so that it reflects every restart that is already over.
-pub(crate) fn view<'a>(world: &PlannerInput<'a>) -> Result<&'a KafkaView, BlockedReason> {
-    let kafka = world.kafka.ok_or(BlockedReason::Unreachable)?;
-    let age = world.now.duration_since(kafka.taken_at);
+pub(crate) fn view<'a>(input: &PlannerInput<'a>) -> Result<&'a KafkaView, BlockedReason> {
+    let kafka = input.kafka.ok_or(BlockedReason::Unreachable)?;
+    let age = input.now.duration_since(kafka.taken_at);
     if !kafka.complete {
         Err(BlockedReason::ViewIncomplete)
     } else if age > VIEW_BOUND || age.is_negative() {
@@ -86,7 +86,7 @@ pub(crate) fn view<'a>(world: &PlannerInput<'a>) -> Result<&'a KafkaView, Blocke
             age: age.as_secs(),
             bound: VIEW_BOUND.as_secs(),
         })
-    } else if kafka.taken_at < world.pods_at {
+    } else if kafka.taken_at < input.pods_at {
         Err(BlockedReason::ViewOlderThanPods)
     } else if kafka.quorum.leader.is_none() {
         Err(BlockedReason::NoActiveController)
@@ -96,11 +96,11 @@ pub(crate) fn view<'a>(world: &PlannerInput<'a>) -> Result<&'a KafkaView, Blocke
 }
 
 /// Requires that no pod outside the batch is down or restarted recently.
-fn others(world: &PlannerInput<'_>, batch: &[i32], against: &mut BlockedReasons) {
-    for node in world.nodes.iter().filter(|node| !batch.contains(&node.id)) {
+fn others(input: &PlannerInput<'_>, batch: &[i32], against: &mut BlockedReasons) {
+    for node in input.nodes.iter().filter(|node| !batch.contains(&node.id)) {
         match node.phase() {
             Some(Phase::Ready { since, restarts }) => {
-                if *restarts > 0 && world.now.duration_since(*since) < STABLE {
+                if *restarts > 0 && input.now.duration_since(*since) < STABLE {
                     against.push(BlockedReason::Unstable {
                         node: node.id,
                         restarts: *restarts,
@@ -142,12 +142,12 @@ pub(crate) fn bounded(text: &str) -> String {
 }
 
 /// Requires a batch of one pod, or of brokers of one rack up to the limit.
-fn shape(world: &PlannerInput<'_>, ids: &[i32], against: &mut BlockedReasons) {
-    let allowed = world.policy.max_unavailable.max(1);
+fn shape(input: &PlannerInput<'_>, ids: &[i32], against: &mut BlockedReasons) {
+    let allowed = input.policy.max_unavailable.max(1);
     if ids.len() < 2 {
         return;
     }
-    let nodes: Vec<&Node> = ids.iter().filter_map(|id| world.node(*id)).collect();
+    let nodes: Vec<&Node> = ids.iter().filter_map(|id| input.node(*id)).collect();
     if nodes.iter().any(|node| node.roles.controller) {
         against.push(BlockedReason::OneController { nodes: node_list(ids) });
     }
@@ -191,7 +191,7 @@ pub(crate) fn refusal(node: &Node) -> Option<BlockedReason> {
 /// Requires that the replicas of all other brokers are in sync, that enough stay in sync without the batch, and that
 /// a new version reaches the controllers first.
 fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '_>, verdict: &mut Verdict) {
-    let world = index.world;
+    let input = index.input;
     if !proposal.go.iter().any(|due| due.node.roles.broker) {
         return;
     }
@@ -201,7 +201,7 @@ fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '
             verdict.against.push(reason.clone());
         }
     }
-    let (losses, costs) = partition_availability::restart_impact(index, &ids, spare(world, proposal));
+    let (losses, costs) = partition_availability::restart_impact(index, &ids, spare(input, proposal));
     for reason in losses {
         verdict.against.push(reason);
     }
@@ -222,11 +222,11 @@ fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '
 }
 
 /// How to treat partitions without a spare replica.
-fn spare(world: &PlannerInput<'_>, proposal: &Proposal<'_, '_>) -> Spare {
+fn spare(input: &PlannerInput<'_>, proposal: &Proposal<'_, '_>) -> Spare {
     let mut nodes = proposal.go.iter().map(|due| due.node);
     if nodes.clone().any(|node| node.disks == Disks::Replaced) {
         Spare::Lost
-    } else if world.policy.single_replica == SingleReplica::Restart {
+    } else if input.policy.single_replica == SingleReplica::Restart {
         Spare::Pause
     } else if nodes.all(|node| node.urgent) {
         Spare::PauseForCertificate
@@ -238,7 +238,7 @@ fn spare(world: &PlannerInput<'_>, proposal: &Proposal<'_, '_>) -> Spare {
 /// Requires that a majority of the voters is caught up without this one. The active controller restarts after all
 /// other controllers.
 fn controller(
-    world: &PlannerInput<'_>,
+    input: &PlannerInput<'_>,
     kafka: &KafkaView,
     due: &[OutdatedPod<'_>],
     node: &Node,
@@ -262,7 +262,7 @@ fn controller(
             needed,
         });
     }
-    let another = |due: &OutdatedPod<'_>| due.node.roles.controller && due.node.id != id && due.may_begin(world);
+    let another = |due: &OutdatedPod<'_>| due.node.roles.controller && due.node.id != id && due.may_begin(input);
     if kafka.quorum.leader == Some(id) && due.iter().any(another) {
         verdict.against.push(BlockedReason::ActiveLast { node: id });
     }

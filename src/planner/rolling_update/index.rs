@@ -6,7 +6,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 pub(crate) struct Index<'a> {
-    pub world: &'a PlannerInput<'a>,
+    pub input: &'a PlannerInput<'a>,
     /// Unhealthy brokers of this cluster, and why. Healthy brokers aren't listed.
     pub health: BTreeMap<i32, BlockedReason>,
     /// Positions of the partitions in Kafka's answer, by the brokers that have them. Many brokers may be checked in one
@@ -15,10 +15,10 @@ pub(crate) struct Index<'a> {
 }
 
 impl<'a> Index<'a> {
-    pub fn of(world: &'a PlannerInput<'a>) -> Self {
+    pub fn of(input: &'a PlannerInput<'a>) -> Self {
         Self {
-            world,
-            health: world.kafka.map(|kafka| health(world, kafka)).unwrap_or_default(),
+            input,
+            health: input.kafka.map(|kafka| health(input, kafka)).unwrap_or_default(),
             hosted: OnceCell::new(),
         }
     }
@@ -29,7 +29,7 @@ impl<'a> Index<'a> {
 
     /// The partitions with replicas on any of these brokers, in the order of Kafka's answer.
     pub fn hosted_by(&self, brokers: &[i32]) -> impl Iterator<Item = &'a Partition> {
-        let partitions = self.world.kafka.map_or(&[][..], |kafka| kafka.partitions.as_slice());
+        let partitions = self.input.kafka.map_or(&[][..], |kafka| kafka.partitions.as_slice());
         let hosted = self.hosted.get_or_init(|| hosted(partitions));
         let positions = brokers.iter().filter_map(|id| hosted.get(id)).flatten();
         let positions: BTreeSet<usize> = positions.copied().collect();
@@ -67,8 +67,8 @@ pub(crate) fn serves(kafka: &KafkaView, node: &Node) -> bool {
 
 /// Finds brokers that are unregistered, fenced, out of sync, or run without the wanted settings. Brokers outside this
 /// cluster are ignored here; only `partition_availability` considers their replicas.
-fn health(world: &PlannerInput<'_>, kafka: &KafkaView) -> BTreeMap<i32, BlockedReason> {
-    let ours = world
+fn health(input: &PlannerInput<'_>, kafka: &KafkaView) -> BTreeMap<i32, BlockedReason> {
+    let ours = input
         .nodes
         .iter()
         .filter(|node| node.roles.broker && (node.pod.is_some() || !node.leaving));

@@ -26,27 +26,27 @@ const LATER: SignedDuration = SignedDuration::from_secs(5);
 const CLOSED: SignedDuration = SignedDuration::from_mins(5);
 
 /// Decides what to do next. The caller saves the state in `status.rollout` before it carries out the decision.
-pub fn plan(world: &PlannerInput<'_>) -> (Decision, State) {
-    let index = Index::of(world);
+pub fn plan(input: &PlannerInput<'_>) -> (Decision, State) {
+    let index = Index::of(input);
     let mut state = progress::carried(&index);
     let due = restart_reasons::outdated_pods(&index, &state);
-    let decision = if world.policy.paused {
+    let decision = if input.policy.paused {
         paused(&index, &state, &due)
     } else {
         decide(&index, &mut state, &due)
     };
-    report(world, &mut state, &due, &decision);
+    report(input, &mut state, &due, &decision);
     (decision, state)
 }
 
 fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Decision {
-    let world = index.world;
+    let input = index.input;
     if let Some(dead) = repair::repair(index, state, due) {
-        return restart(world, state, &[dead], true, Vec::new());
+        return restart(input, state, &[dead], true, Vec::new());
     }
     let ended = batches::ended(index, due);
     if !ended.is_empty() {
-        let decision = restart(world, state, &ended, true, Vec::new());
+        let decision = restart(input, state, &ended, true, Vec::new());
         return as_before(decision);
     }
     if let Some(batch) = state.batch.clone() {
@@ -58,11 +58,11 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
     if due.is_empty() || matches!(elect, Decision::ElectPreferredLeaders { .. }) {
         return elect;
     }
-    if !due.iter().any(|due| due.may_begin(world)) {
+    if !due.iter().any(|due| due.may_begin(input)) {
         return out_of_hours(index, due);
     }
     match batches::next(index, state, due) {
-        Ok((batch, warnings)) => restart(world, state, &batch, false, warnings),
+        Ok((batch, warnings)) => restart(input, state, &batch, false, warnings),
         Err(reasons) => hold(reasons),
     }
 }
@@ -83,7 +83,7 @@ fn paused(index: &Index<'_>, state: &State, due: &[OutdatedPod<'_>]) -> Decision
 
 /// Continues a batch: pods that aren't deleted yet are checked again, and the others are waited for.
 fn under_way(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>], batch: &Batch) -> Decision {
-    let world = index.world;
+    let input = index.input;
     let alive = |due: &&OutdatedPod<'_>| batch.members.iter().any(|member| is(due, member));
     let go: Vec<&OutdatedPod<'_>> = due.iter().filter(alive).collect();
     let down: Vec<i32> = batch
@@ -95,7 +95,7 @@ fn under_way(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>], batc
     if !go.is_empty() {
         let proposal = Proposal { go, down: down.clone() };
         match guards::judge(index, due, &proposal) {
-            Ok(warnings) => return restart(world, state, &proposal.go, false, warnings),
+            Ok(warnings) => return restart(input, state, &proposal.go, false, warnings),
             Err(against) => reasons.add(against),
         }
         let members: Vec<Member> = batch
@@ -116,7 +116,7 @@ fn wait(index: &Index<'_>, state: &State, mut reasons: BlockedReasons) -> Decisi
     let Some(batch) = &state.batch else {
         return hold(reasons);
     };
-    if let Some((node, why)) = progress::lost(index.world, batch) {
+    if let Some((node, why)) = progress::lost(index.input, batch) {
         return Decision::Halted {
             node,
             canary: batch.canary,
@@ -124,7 +124,7 @@ fn wait(index: &Index<'_>, state: &State, mut reasons: BlockedReasons) -> Decisi
             again: LATER,
         };
     }
-    let nodes: Vec<_> = batch.ids().into_iter().filter_map(|id| index.world.node(id)).collect();
+    let nodes: Vec<_> = batch.ids().into_iter().filter_map(|id| index.input.node(id)).collect();
     for node in &nodes {
         for reason in progress::awaited(index, batch, node) {
             reasons.push(reason);
@@ -159,11 +159,11 @@ fn restore_leaders(index: &Index<'_>, state: &mut State) -> Decision {
 
 /// The maintenance window is closed, so no restart begins.
 fn out_of_hours(index: &Index<'_>, due: &[OutdatedPod<'_>]) -> Decision {
-    let opens = match index.world.policy.window {
+    let opens = match index.input.policy.window {
         WindowState::Closed { opens } => opens,
         _ => None,
     };
-    let wait = opens.map_or(CLOSED, |opens| opens.duration_since(index.world.now));
+    let wait = opens.map_or(CLOSED, |opens| opens.duration_since(index.input.now));
     Decision::Hold {
         reasons: BlockedReasons::of(BlockedReason::WindowClosed {
             nodes: progress::few(due.iter().map(|due| due.node)),
@@ -194,7 +194,7 @@ fn as_before(decision: Decision) -> Decision {
 
 /// Decides to delete these pods, and adds them to the batch in the state.
 fn restart(
-    world: &PlannerInput<'_>,
+    input: &PlannerInput<'_>,
     state: &mut State,
     go: &[&OutdatedPod<'_>],
     repair: bool,
@@ -204,9 +204,9 @@ fn restart(
     let mut batch = state.batch.take().unwrap_or(Batch {
         members: Vec::new(),
         canary,
-        since: world.now,
+        since: input.now,
     });
-    batch.since = world.now;
+    batch.since = input.now;
     batch.canary |= canary;
     batch
         .members
@@ -217,13 +217,13 @@ fn restart(
     }));
     state.batch = Some(batch);
     state.restore_leaders |= go.iter().any(|due| due.node.roles.broker);
-    let victims = go.iter().map(|due| PodToRestart {
+    let pods = go.iter().map(|due| PodToRestart {
         node: due.node.id,
         uid: due.pod.uid.clone(),
         why: due.why.clone(),
     });
     Decision::Restart(Restart {
-        victims: victims.collect(),
+        pods: pods.collect(),
         canary,
         repair,
         as_before: false,
@@ -232,7 +232,7 @@ fn restart(
 }
 
 /// Fills in the parts of the state that the status shows to users.
-fn report(world: &PlannerInput<'_>, state: &mut State, due: &[OutdatedPod<'_>], decision: &Decision) {
+fn report(input: &PlannerInput<'_>, state: &mut State, due: &[OutdatedPod<'_>], decision: &Decision) {
     if *decision == Decision::Settled {
         *state = State {
             answered: std::mem::take(&mut state.answered),
@@ -243,14 +243,14 @@ fn report(world: &PlannerInput<'_>, state: &mut State, due: &[OutdatedPod<'_>], 
     let phase = match decision {
         Decision::Settled => RolloutPhase::Settled,
         Decision::Halted { .. } => RolloutPhase::Halted,
-        _ if world.policy.paused => RolloutPhase::Paused,
+        _ if input.policy.paused => RolloutPhase::Paused,
         Decision::ElectPreferredLeaders { .. } => RolloutPhase::RestoringLeaders,
         _ if state.batch.is_some() => RolloutPhase::Rolling,
         _ if due.is_empty() => RolloutPhase::RestoringLeaders,
         _ => RolloutPhase::Waiting,
     };
     if state.phase != phase || state.since.is_none() {
-        state.since = Some(world.now);
+        state.since = Some(input.now);
     }
     state.phase = phase;
     let current = state.batch.as_ref().map_or_else(Vec::new, Batch::ids);

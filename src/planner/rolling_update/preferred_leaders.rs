@@ -6,7 +6,7 @@ use super::index::Index;
 
 /// Partitions that aren't led by their preferred leader, or the reasons why it is too early to check.
 pub(crate) fn misplaced(index: &Index<'_>) -> Result<Vec<(String, i32)>, BlockedReasons> {
-    let kafka = guards::view(index.world).map_err(BlockedReasons::of)?;
+    let kafka = guards::view(index.input).map_err(BlockedReasons::of)?;
     let mut lagging = ShortList::default();
     for reason in index.health.values() {
         lagging.push(|| reason.to_string());

@@ -18,21 +18,21 @@ use super::state::{Batch, Member, State};
 
 /// The state of the last reconciliation, updated with what has happened since.
 pub(crate) fn carried(index: &Index<'_>) -> State {
-    let world = index.world;
-    let mut state = world.state.clone();
-    let target = restart_reasons::target(world.nodes);
+    let input = index.input;
+    let mut state = input.state.clone();
+    let target = restart_reasons::target(input.nodes);
     if state.target != target {
         state.proven.clear();
         state.target = target;
     }
-    forget_answered(world, &mut state);
+    forget_answered(input, &mut state);
     let Some(batch) = state.batch.take() else {
         return state;
     };
     let mut left = Vec::new();
     for member in &batch.members {
-        if let Some(node) = world.node(member.node).filter(|node| !node.leaving) {
-            answer(world, &batch, node, member, &mut state);
+        if let Some(node) = input.node(member.node).filter(|node| !node.leaving) {
+            answer(input, &batch, node, member, &mut state);
             if settle(index, &batch, node, member, &mut state) {
                 left.push(member.clone());
             }
@@ -47,7 +47,7 @@ fn settle(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state:
     let Some(pod) = &node.pod else {
         return true;
     };
-    let is_due = !restart_reasons::reasons(index.world.now, node, pod, state).is_empty();
+    let is_due = !restart_reasons::reasons(index.input.now, node, pod, state).is_empty();
     if pod.uid == member.uid {
         return is_due || matches!(pod.phase, Phase::Terminating { .. });
     }
@@ -62,11 +62,11 @@ fn settle(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state:
 
 /// Why a replaced node isn't healthy yet; empty if it is.
 pub(crate) fn awaited(index: &Index<'_>, batch: &Batch, node: &Node) -> Vec<BlockedReason> {
-    let world = index.world;
+    let input = index.input;
     let Some(Phase::Ready { since, restarts }) = node.phase() else {
         return vec![guards::not_ready(node)];
     };
-    let kafka = match guards::view(world) {
+    let kafka = match guards::view(input) {
         Ok(kafka) => kafka,
         Err(reason) => return vec![reason],
     };
@@ -81,30 +81,30 @@ pub(crate) fn awaited(index: &Index<'_>, batch: &Batch, node: &Node) -> Vec<Bloc
     if node.roles.controller && !caught_up(node.id) {
         lacks.push(BlockedReason::NotCaughtUp { node: node.id });
     }
-    let ready_for = world.now.duration_since(*since);
+    let ready_for = input.now.duration_since(*since);
     if *restarts > 0 && ready_for < STABLE {
         lacks.push(BlockedReason::Unstable {
             node: node.id,
             restarts: *restarts,
         });
     }
-    if batch.canary && ready_for < world.policy.canary_soak {
+    if batch.canary && ready_for < input.policy.canary_soak {
         lacks.push(BlockedReason::Soaking {
             node: node.id,
-            seconds: world.policy.canary_soak.as_secs(),
+            seconds: input.policy.canary_soak.as_secs(),
         });
     }
     lacks
 }
 
 /// The first member that doesn't become ready by itself, and why.
-pub(crate) fn lost(world: &PlannerInput<'_>, batch: &Batch) -> Option<(i32, String)> {
+pub(crate) fn lost(input: &PlannerInput<'_>, batch: &Batch) -> Option<(i32, String)> {
     batch.members.iter().find_map(|member| {
-        let node = world.node(member.node)?;
-        let gone_for_long = || world.now.duration_since(batch.since) > restart_reasons::STUCK;
+        let node = input.node(member.node)?;
+        let gone_for_long = || input.now.duration_since(batch.since) > restart_reasons::STUCK;
         match node.phase() {
             Some(Phase::Failing { why }) => Some((node.id, guards::bounded(why))),
-            Some(phase) if is_stuck(world.now, phase) => Some((node.id, stuck(node))),
+            Some(phase) if is_stuck(input.now, phase) => Some((node.id, stuck(node))),
             None if gone_for_long() => Some((node.id, "its pod isn't created".to_owned())),
             _ => None,
         }
@@ -122,19 +122,19 @@ fn stuck(node: &Node) -> String {
 }
 
 /// Records the restart request as answered by the new pod. Because clocks differ, the pod may look older than the request.
-fn answer(world: &PlannerInput<'_>, batch: &Batch, node: &Node, member: &Member, state: &mut State) {
+fn answer(input: &PlannerInput<'_>, batch: &Batch, node: &Node, member: &Member, state: &mut State) {
     let (Some(pod), Some(asked)) = (&node.pod, node.restart_asked) else {
         return;
     };
-    if pod.uid != member.uid && pod.created < asked && asked <= batch.since.min(world.now) {
+    if pod.uid != member.uid && pod.created < asked && asked <= batch.since.min(input.now) {
         state.answered.insert(node.id, asked);
     }
 }
 
 /// Keeps only requests that would otherwise be taken for new ones.
-fn forget_answered(world: &PlannerInput<'_>, state: &mut State) {
+fn forget_answered(input: &PlannerInput<'_>, state: &mut State) {
     state.answered.retain(|id, answered| {
-        let node = world.node(*id);
+        let node = input.node(*id);
         node.is_some_and(|node| {
             let created = node.pod.as_ref().map(|pod| pod.created);
             node.restart_asked == Some(*answered) && created.is_none_or(|created| created < *answered)

@@ -25,7 +25,7 @@ pub(crate) fn repair<'p, 'a>(
         due.node.refused.is_none()
             && due.node.disks != Disks::Replaced
             && serves_nobody(index, due, is_member)
-            && (is_member || !is_on_trial(index.world, state, due.node))
+            && (is_member || !is_on_trial(index.input, state, due.node))
     };
     due.iter().find(may_go)
 }
@@ -38,11 +38,11 @@ fn is_member(state: &State, id: i32) -> bool {
 /// Whether the new revision is still unproven: a restarted node hasn't started with it, or a node of the same pool
 /// fails with it. The second check is needed because the status that names restarted nodes can be lost. Always false
 /// in a cluster that was never bootstrapped, because no other revision is any better there.
-fn is_on_trial(world: &PlannerInput<'_>, state: &State, node: &Node) -> bool {
+fn is_on_trial(input: &PlannerInput<'_>, state: &State, node: &Node) -> bool {
     let starts = |node: &Node| match node.phase() {
         Some(Phase::Ready { .. }) => true,
         Some(phase @ Phase::Starting { since, .. }) => {
-            world.now.duration_since(*since) >= STARTED && !is_stuck(world.now, phase)
+            input.now.duration_since(*since) >= STARTED && !is_stuck(input.now, phase)
         }
         _ => false,
     };
@@ -51,19 +51,19 @@ fn is_on_trial(world: &PlannerInput<'_>, state: &State, node: &Node) -> bool {
         other.pool == node.pool && runs == Some(&other.wants.revision)
     };
     let mut restarted = state.batch.iter().flat_map(|batch| &batch.members);
-    let waits = restarted.any(|member| world.node(member.node).is_some_and(|node| !starts(node)));
-    !node.is_new && (waits || world.nodes.iter().any(|other| has_it(other) && fails(world, other)))
+    let waits = restarted.any(|member| input.node(member.node).is_some_and(|node| !starts(node)));
+    !node.is_new && (waits || input.nodes.iter().any(|other| has_it(other) && fails(input, other)))
 }
 
-fn fails(world: &PlannerInput<'_>, node: &Node) -> bool {
-    let fails = |phase: &Phase| matches!(phase, Phase::Failing { .. }) || is_stuck(world.now, phase);
+fn fails(input: &PlannerInput<'_>, node: &Node) -> bool {
+    let fails = |phase: &Phase| matches!(phase, Phase::Failing { .. }) || is_stuck(input.now, phase);
     node.phase().is_some_and(fails)
 }
 
 /// Whether the pod's Kafka process doesn't run, and not only because Kubernetes has just created the pod.
 fn serves_nobody(index: &Index<'_>, due: &OutdatedPod<'_>, is_member: bool) -> bool {
     let (node, phase) = (due.node, &due.pod.phase);
-    let is_stuck = is_stuck(index.world.now, phase);
+    let is_stuck = is_stuck(index.input.now, phase);
     match phase {
         Phase::Failing { .. } => true,
         Phase::Pending { .. } => is_member || is_stuck || node.disks == Disks::Lost || has_never_run(index, node),
@@ -73,7 +73,7 @@ fn serves_nobody(index: &Index<'_>, due: &OutdatedPod<'_>, is_member: bool) -> b
                 Recovery::Unknown => !node.roles.broker || due.is_manual(),
                 Recovery::Progressing { .. } => false,
             };
-            is_idle && is_stuck && guards::view(index.world).is_ok_and(|kafka| !serves(kafka, node))
+            is_idle && is_stuck && guards::view(index.input).is_ok_and(|kafka| !serves(kafka, node))
         }
         _ => false,
     }
@@ -82,7 +82,7 @@ fn serves_nobody(index: &Index<'_>, due: &OutdatedPod<'_>, is_member: bool) -> b
 /// Whether Kafka doesn't know the node, or the cluster was never bootstrapped.
 fn has_never_run(index: &Index<'_>, node: &Node) -> bool {
     node.is_new
-        || guards::view(index.world).is_ok_and(|kafka| {
+        || guards::view(index.input).is_ok_and(|kafka| {
             let votes = kafka.quorum.voters.iter().any(|voter| voter.id == node.id);
             !votes && !kafka.brokers.contains_key(&node.id)
         })

@@ -30,22 +30,22 @@ impl OutdatedPod<'_> {
     }
 
     /// Whether a maintenance window is open, or the restart needs none.
-    pub fn may_begin(&self, world: &PlannerInput<'_>) -> bool {
-        world.policy.window.is_open() || self.is_urgent()
+    pub fn may_begin(&self, input: &PlannerInput<'_>) -> bool {
+        input.policy.window.is_open() || self.is_urgent()
     }
 }
 
 /// All pods that are due, in restart order: pods that aren't ready, unhealthy brokers, controllers (the active one
 /// last), other brokers.
 pub(crate) fn outdated_pods<'a>(index: &Index<'a>, state: &State) -> Vec<OutdatedPod<'a>> {
-    let world = index.world;
-    let mut found: Vec<OutdatedPod<'a>> = world
+    let input = index.input;
+    let mut found: Vec<OutdatedPod<'a>> = input
         .nodes
         .iter()
         .filter(|node| !node.leaving)
         .filter_map(|node| {
             let pod = node.pod.as_ref()?;
-            let why = reasons(world.now, node, pod, state);
+            let why = reasons(input.now, node, pod, state);
             let replaceable = !why.is_empty() && !matches!(pod.phase, Phase::Terminating { .. });
             replaceable.then_some(OutdatedPod { node, pod, why })
         })
@@ -55,7 +55,7 @@ pub(crate) fn outdated_pods<'a>(index: &Index<'a>, state: &State) -> Vec<Outdate
 }
 
 fn rank(index: &Index<'_>, due: &OutdatedPod<'_>) -> u8 {
-    let active = index.world.kafka.and_then(|kafka| kafka.quorum.leader) == Some(due.node.id);
+    let active = index.input.kafka.and_then(|kafka| kafka.quorum.leader) == Some(due.node.id);
     match due.node {
         node if !node.is_ready() => u8::from(!node.roles.controller),
         node if node.roles.controller => 3 + u8::from(active),

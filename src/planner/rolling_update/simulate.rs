@@ -38,12 +38,12 @@ pub struct Held {
 }
 
 /// Simulates the rolling update that follows if only the planner changes the cluster.
-pub fn simulate(world: &PlannerInput<'_>) -> SimulatedUpdate {
-    let mut scene = Simulation::of(world);
+pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
+    let mut scene = Simulation::of(input);
     let (mut steps, mut holds) = (Vec::new(), Vec::new());
     // Each pod restarts once, each of the three kinds of obstacle is removed once, and leaders are restored at most twice.
-    for _ in 0..2 * world.nodes.len() + 8 {
-        let (decision, state) = plan(&scene.world());
+    for _ in 0..2 * input.nodes.len() + 8 {
+        let (decision, state) = plan(&scene.input());
         scene.state = state;
         match decision {
             Decision::Settled => break,
@@ -102,22 +102,22 @@ struct Simulation {
 }
 
 impl Simulation {
-    fn of(world: &PlannerInput<'_>) -> Self {
-        let kafka = world.kafka.cloned().map(|kafka| KafkaView {
-            taken_at: kafka.taken_at.max(world.pods_at),
+    fn of(input: &PlannerInput<'_>) -> Self {
+        let kafka = input.kafka.cloned().map(|kafka| KafkaView {
+            taken_at: kafka.taken_at.max(input.pods_at),
             ..kafka
         });
         Self {
-            now: world.now,
+            now: input.now,
             kafka,
-            nodes: world.nodes.to_vec(),
-            policy: world.policy.clone(),
-            state: world.state.clone(),
+            nodes: input.nodes.to_vec(),
+            policy: input.policy.clone(),
+            state: input.state.clone(),
             well: false,
         }
     }
 
-    fn world(&self) -> PlannerInput<'_> {
+    fn input(&self) -> PlannerInput<'_> {
         PlannerInput {
             now: self.now,
             pods_at: self.kafka.as_ref().map_or(self.now, |kafka| kafka.taken_at),
@@ -131,7 +131,7 @@ impl Simulation {
     /// Makes the restarted pods ready with the wanted revision. If the active controller restarted, another one
     /// becomes active.
     fn bring_back(&mut self, restart: &Restart) {
-        let ids: Vec<i32> = restart.victims.iter().map(|victim| victim.node).collect();
+        let ids: Vec<i32> = restart.pods.iter().map(|chosen| chosen.node).collect();
         let since = self.long_ago();
         for node in self.nodes.iter_mut().filter(|node| ids.contains(&node.id)) {
             let before = node.pod.take();
@@ -205,14 +205,14 @@ impl Simulation {
     }
 
     fn left(&self) -> Vec<PodToRestart> {
-        let world = self.world();
-        let due = restart_reasons::outdated_pods(&Index::of(&world), &self.state);
-        let victim = |due: restart_reasons::OutdatedPod<'_>| PodToRestart {
+        let input = self.input();
+        let due = restart_reasons::outdated_pods(&Index::of(&input), &self.state);
+        let chosen = |due: restart_reasons::OutdatedPod<'_>| PodToRestart {
             node: due.node.id,
             uid: due.pod.uid.clone(),
             why: due.why,
         };
-        due.into_iter().map(victim).collect()
+        due.into_iter().map(chosen).collect()
     }
 }
 

@@ -216,12 +216,12 @@ impl Simulation {
     /// Then checks that the status isn't written again.
     pub async fn told_not_held(&mut self, plural: &str, name: &str) {
         let says = |simulation: &Self| simulation.condition(plural, name, "Ready");
-        let is_told = |simulation: &Self| {
+        let is_reported = |simulation: &Self| {
             let generation = simulation.get(plural, name).unwrap()["metadata"]["generation"].clone();
             let ready = says(simulation);
             ready["reason"] == "NotHeld" && ready["observedGeneration"] == generation
         };
-        assert!(self.until(is_told).await);
+        assert!(self.until(is_reported).await);
         let told = says(self)["message"].to_string();
         assert!(told.contains("no labels"), "the API server's words: {told}");
         let before = self.trace().len();
@@ -411,8 +411,8 @@ impl Simulation {
     }
 
     /// Violations of invariants that the simulated Kafka found.
-    pub fn accusations_of_kafka(&self) -> Vec<String> {
-        self.kafka.state().accusations.iter().cloned().collect()
+    pub fn violations_in_kafka(&self) -> Vec<String> {
+        self.kafka.state().violations.iter().cloned().collect()
     }
 
     pub fn running_jobs(&self) -> usize {
@@ -429,9 +429,9 @@ impl Simulation {
         let state = self.api.state();
         let mut all: Vec<String> = state
             .oracles
-            .accusations()
+            .violations()
             .iter()
-            .chain(&kafka.accusations)
+            .chain(&kafka.violations)
             .cloned()
             .collect();
         all.extend(secrets::problems(&state, &kafka));

@@ -36,7 +36,7 @@ fn stays(node: i32, rack: &str, new: &ClusterState, all: &BTreeMap<Key, Value>) 
 
 #[derive(Default)]
 pub struct Invariants {
-    accusations: BTreeSet<String>,
+    violations: BTreeSet<String>,
     identity: Option<ClusterState>,
     authorities: BTreeMap<String, Value>,
     /// How often the operator created each object.
@@ -60,11 +60,11 @@ fn image(pod: &Value) -> String {
 
 impl Invariants {
     pub fn report_violation(&mut self, what: String) {
-        self.accusations.insert(what);
+        self.violations.insert(what);
     }
 
-    pub fn accusations(&self) -> &BTreeSet<String> {
-        &self.accusations
+    pub fn violations(&self) -> &BTreeSet<String> {
+        &self.violations
     }
 
     /// Objects that the operator created more than once, and objects that it deleted.

@@ -204,7 +204,7 @@ fn judge_trust(api: &Apiserver, kafka: &Kafka) {
     for (index, (name, one)) in all.iter().enumerate() {
         for (other_name, _) in all[index + 1..].iter().filter(|(_, other)| !one.get_along(other)) {
             state
-                .accusations
+                .violations
                 .insert(format!("{name} and {other_name} don't trust each other"));
         }
     }

@@ -72,7 +72,7 @@ impl Kafka {
         let (process, known) = (self.process_of(id)?, self.log_levels(id)?);
         let mut state = self.state();
         for name in levels.keys().filter(|name| !known.contains_key(*name)) {
-            state.accuse(&format!(
+            state.note_violation(&format!(
                 "the level of {name} was set, which doesn't exist on node {id}"
             ));
         }

@@ -69,7 +69,7 @@ impl Operator {
             },
             connector: Arc::new(SimulatedConnector(Arc::clone(kafka))),
             recorder: Recorder::new(client.clone(), reporter),
-            world: Environment {
+            environment: Environment {
                 now: clock::now,
                 random: clock::random,
                 keys_for: clock::keys_for(),
@@ -77,7 +77,7 @@ impl Operator {
             kubernetes: Kubernetes {
                 client,
                 objects: Arc::clone(&stores.objects),
-                ledger: AppliedCache::default(),
+                applied: AppliedCache::default(),
                 metrics: Metrics::new("0.1.0"),
                 fence: None,
             },

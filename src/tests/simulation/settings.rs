@@ -161,7 +161,7 @@ impl Kafka {
                 problems.push(format!("{RETENTION}={keeps:?}, wanted {retention:?}"));
             }
             for problem in problems {
-                state.accuse(&format!("broker {id} serves with {problem}"));
+                state.note_violation(&format!("broker {id} serves with {problem}"));
             }
         }
     }

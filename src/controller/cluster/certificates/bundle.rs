@@ -62,7 +62,7 @@ pub struct ClusterCertificates {
     /// What CA rotations wait for, as sentences.
     pub replacing: Vec<String>,
     /// Problems with CAs that come from external Secrets. What was read from them before stays in use.
-    pub ungiven: Vec<String>,
+    pub external_ca_problems: Vec<String>,
     /// When the next certificate must be checked.
     pub(crate) next: Option<Timestamp>,
     /// Number of certificates that later reconciliations create.
@@ -72,20 +72,20 @@ pub struct ClusterCertificates {
     pub(crate) secrets: Vec<HashedObject>,
 }
 
-pub(crate) fn secrets_of(cluster: &Cluster, identity: &ClusterState, trust: &ClusterCertificates) -> Vec<HashedObject> {
+pub(crate) fn secrets_of(cluster: &Cluster, identity: &ClusterState, certs: &ClusterCertificates) -> Vec<HashedObject> {
     let names = &cluster.names;
     let mut secrets = Vec::new();
-    if let Some(ca) = trust.cluster_ca.succession() {
+    if let Some(ca) = certs.cluster_ca.rotation() {
         secrets.push(render::cluster_ca_secret(names, &ca::texts(ca)));
     }
-    if let Some(ca) = trust.clients_ca.succession() {
+    if let Some(ca) = certs.clients_ca.rotation() {
         secrets.push(render::clients_ca_secret(names, &ca::texts(ca)));
     }
-    if let Some(public) = trust.cluster_ca.public() {
+    if let Some(public) = certs.cluster_ca.public() {
         let public = BTreeMap::from([("ca.crt".to_owned(), public.to_owned())]);
         secrets.push(render::cluster_ca_cert_secret(cluster, &public));
     }
-    let texts = |name: &str| trust.leaves.get(name).map(|leaf| &leaf.data.0);
+    let texts = |name: &str| certs.leaves.get(name).map(|leaf| &leaf.data.0);
     secrets.extend(texts(&names.operator_tls()).map(|texts| render::operator_tls_secret(cluster, texts)));
     secrets.extend(texts(&names.acl_sync_tls()).map(|texts| render::acl_sync_tls_secret(cluster, texts)));
     for node in cluster.nodes(identity) {
@@ -113,7 +113,7 @@ impl ClusterCertificates {
             },
             servers: BTreeMap::new(),
             replacing: Vec::new(),
-            ungiven: Vec::new(),
+            external_ca_problems: Vec::new(),
             next: None,
             missing: 0,
             made_for,
@@ -165,7 +165,7 @@ impl ClusterCertificates {
         })
     }
 
-    pub(crate) fn look_at(&mut self, time: Option<Timestamp>) {
+    pub(crate) fn check_at(&mut self, time: Option<Timestamp>) {
         self.next = self.next.into_iter().chain(time).min();
     }
 

@@ -27,7 +27,7 @@ type RenderSecret = fn(&ClusterNames, &BTreeMap<String, String>) -> DesiredObjec
 /// A CA and the certificates to trust. The CA itself is missing while it's lost.
 #[derive(Clone, Debug)]
 pub struct StoredCa {
-    succession: Option<Box<CaRotation>>,
+    rotation: Option<Box<CaRotation>>,
     /// Trusted certificates. While the CA is lost, they come from the Secrets of the certificates that it has signed.
     trusted: Option<String>,
     /// The same, with the certificates of their issuers.
@@ -37,22 +37,22 @@ pub struct StoredCa {
 }
 
 impl StoredCa {
-    pub(crate) fn whole(succession: CaRotation) -> Self {
+    pub(crate) fn whole(rotation: CaRotation) -> Self {
         Self {
-            trusted: Some(succession.trusted()),
-            public: Some(succession.public()),
-            succession: Some(Box::new(succession)),
+            trusted: Some(rotation.trusted()),
+            public: Some(rotation.public()),
+            rotation: Some(Box::new(rotation)),
             loss: None,
         }
     }
 
     /// The CA that signs.
     pub fn signer(&self) -> Option<&CertificateAuthority> {
-        self.succession().map(|succession| &succession.signer)
+        self.rotation().map(|rotation| &rotation.signer)
     }
 
-    pub fn succession(&self) -> Option<&CaRotation> {
-        self.succession.as_deref()
+    pub fn rotation(&self) -> Option<&CaRotation> {
+        self.rotation.as_deref()
     }
 
     /// All certificates that nodes trust, in PEM.
@@ -71,7 +71,7 @@ impl StoredCa {
 
     /// Whether a CA rotation is in progress.
     pub fn is_changing(&self) -> bool {
-        self.succession().is_some_and(|succession| succession.beside.is_some())
+        self.rotation().is_some_and(|rotation| rotation.beside.is_some())
     }
 }
 
@@ -94,7 +94,7 @@ pub async fn both(
     let started = has_started(context, cluster, identity);
     let names = &cluster.names;
     let of = async |known: Option<&StoredCa>, wanted: Wanted| match known {
-        Some(known) if known.succession.is_some() => Ok(known.clone()),
+        Some(known) if known.rotation.is_some() => Ok(known.clone()),
         _ => load(context, cluster, started, wanted).await,
     };
     let cluster_ca = Wanted {
@@ -149,10 +149,10 @@ async fn load(context: &Context, cluster: &Cluster, started: bool, wanted: Wante
     let problem = match secrets::read(context, namespace, name).await? {
         Some(data) => match parse(&data) {
             Err(problem) => problem,
-            Ok(succession) => {
-                let is_known = |pem: &str| !trusts(pem).is_disjoint(&trusts(&succession.signer.own_pem()));
+            Ok(rotation) => {
+                let is_known = |pem: &str| !trusts(pem).is_disjoint(&trusts(&rotation.signer.own_pem()));
                 if !started || wanted.trusted.as_deref().is_none_or(is_known) {
-                    return Ok(StoredCa::whole(succession));
+                    return Ok(StoredCa::whole(rotation));
                 }
                 "has another CA than the one that the nodes trust".to_owned()
             }
@@ -165,7 +165,7 @@ async fn load(context: &Context, cluster: &Cluster, started: bool, wanted: Wante
          renews no certificates, and everything else continues"
     );
     Ok(StoredCa {
-        succession: None,
+        rotation: None,
         public: wanted.trusted.clone(),
         trusted: wanted.trusted,
         loss: Some(why),
@@ -269,18 +269,14 @@ pub(crate) async fn next_of_others(
 }
 
 /// The content of a CA's Secret.
-pub fn texts(succession: &CaRotation) -> BTreeMap<String, String> {
-    let signer = &succession.signer;
+pub fn texts(rotation: &CaRotation) -> BTreeMap<String, String> {
+    let signer = &rotation.signer;
     let mut texts = BTreeMap::from([
         ("ca.crt".to_owned(), signer.cert_pem().to_owned()),
         ("ca.key".to_owned(), signer.key_pem().expose().to_owned()),
     ]);
-    texts.extend(
-        succession
-            .answered
-            .map(|asked| (ANSWERED.to_owned(), asked.to_string())),
-    );
-    match &succession.beside {
+    texts.extend(rotation.answered.map(|asked| (ANSWERED.to_owned(), asked.to_string())));
+    match &rotation.beside {
         Some(OtherCa::Next { ca, since }) => texts.extend([
             (NEXT.0.to_owned(), ca.cert_pem().to_owned()),
             (NEXT.1.to_owned(), ca.key_pem().expose().to_owned()),
@@ -336,11 +332,11 @@ pub(crate) mod tests {
             (switched, "former"),
             (finished, "alone"),
         ];
-        for (succession, expected) in stages {
-            let written = texts(&succession);
+        for (rotation, expected) in stages {
+            let written = texts(&rotation);
             assert_eq!(stage(&written), expected);
             let read = parse(&SecretData(written)).unwrap();
-            assert_eq!(texts(&read), texts(&succession));
+            assert_eq!(texts(&read), texts(&rotation));
         }
     }
 

@@ -89,26 +89,26 @@ pub(crate) async fn rotate(
         after: overlap,
         shown: shown.to_clients,
     };
-    let mut ungiven = Vec::new();
-    let (cluster_ca, one) = moved(context, cluster, cluster_ca, &of_cluster, &mut ungiven).await?;
-    let (clients_ca, other) = moved(context, cluster, clients_ca, &of_clients, &mut ungiven).await?;
+    let mut external_ca_problems = Vec::new();
+    let (cluster_ca, one) = moved(context, cluster, cluster_ca, &of_cluster, &mut external_ca_problems).await?;
+    let (clients_ca, other) = moved(context, cluster, clients_ca, &of_clients, &mut external_ca_problems).await?;
     let replaced = [
         (&cluster_ca, "cluster", &of_cluster),
         (&clients_ca, "clients", &of_clients),
     ];
     let waiting = replaced.map(|(authority, what, asked)| waits_for(authority, what, asked, context.now()));
     let replacing = waiting.into_iter().flatten().collect();
-    let mut trust = ClusterCertificates {
+    let mut certs = ClusterCertificates {
         replacing,
-        ungiven,
+        external_ca_problems,
         ..ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for)
     };
-    trust.look_at(one);
-    trust.look_at(other);
+    certs.check_at(one);
+    certs.check_at(other);
     if of_cluster.given.is_some() || of_clients.given.is_some() {
-        trust.look_at(context.now().checked_add(external_ca::AGAIN).ok());
+        certs.check_at(context.now().checked_add(external_ca::AGAIN).ok());
     }
-    Ok(trust)
+    Ok(certs)
 }
 
 /// What is requested for one CA.
@@ -132,20 +132,20 @@ async fn moved(
     cluster: &Cluster,
     authority: StoredCa,
     asked: &Asked,
-    ungiven: &mut Vec<String>,
+    external_ca_problems: &mut Vec<String>,
 ) -> Result<(StoredCa, Option<Timestamp>), ReconcileError> {
-    let (Some(secret), Some(succession)) = (&asked.given, authority.succession()) else {
+    let (Some(secret), Some(rotation)) = (&asked.given, authority.rotation()) else {
         return step(context, cluster, authority, asked).await;
     };
     let namespace = &cluster.names.namespace;
     match external_ca::read(context, namespace, secret).await? {
         Ok(ca) => {
-            if let Some(next) = succession.followed(&ca, context.now()) {
+            if let Some(next) = rotation.followed(&ca, context.now()) {
                 tracing::info!(secret = %secret, "an external CA has changed");
                 return Ok((StoredCa::whole(next), Some(context.now())));
             }
         }
-        Err(problem) => ungiven.push(format!(
+        Err(problem) => external_ca_problems.push(format!(
             "Secret {namespace}/{secret} {problem}; the operator keeps using the CA that it read before"
         )),
     }
@@ -159,7 +159,7 @@ async fn step(
     authority: StoredCa,
     asked: &Asked,
 ) -> Result<(StoredCa, Option<Timestamp>), ReconcileError> {
-    let Some(succession) = authority.succession() else {
+    let Some(rotation) = authority.rotation() else {
         return Ok((authority, None));
     };
     let now = context.now();
@@ -167,31 +167,31 @@ async fn step(
         before: asked.before,
         after: asked.after,
         shown: asked.shown,
-        ..outlook(succession, asked.given.is_some(), asked.at, now)
+        ..outlook(rotation, asked.given.is_some(), asked.at, now)
     };
-    let step = succession.step(&outlook);
+    let step = rotation.step(&outlook);
     if let Step::Stay { until } = step {
         return Ok((authority, until));
     }
     tracing::info!(secret = %asked.secret, ?step, "a CA changes");
-    let next = carried_out(context, cluster, succession.clone(), step, asked).await?;
+    let next = carried_out(context, cluster, rotation.clone(), step, asked).await?;
     Ok((StoredCa::whole(next), Some(now)))
 }
 
 async fn carried_out(
     context: &Context,
     cluster: &Cluster,
-    succession: CaRotation,
+    rotation: CaRotation,
     step: Step,
     asked: &Asked,
 ) -> Result<CaRotation, ReconcileError> {
     let now = context.now();
     Ok(match step {
-        Step::Stay { .. } => succession,
+        Step::Stay { .. } => rotation,
         Step::Renew => {
-            let (signer, lifetime) = (succession.signer.clone(), cluster.security.ca_lifetime);
+            let (signer, lifetime) = (rotation.signer.clone(), cluster.security.ca_lifetime);
             let signer = off_thread(&asked.secret, move || signer.renewed(lifetime, now)).await?;
-            CaRotation { signer, ..succession }
+            CaRotation { signer, ..rotation }
         }
         Step::Begin => {
             let given = ca::next_of_others(context, cluster, &asked.secret).await?;
@@ -202,10 +202,10 @@ async fn carried_out(
                 let name = format!("{}-{:x}", asked.secret, now.as_second());
                 ca::generate(context, cluster, &asked.secret, name).await?
             };
-            succession.begun(next, now, asked.at)
+            rotation.begun(next, now, asked.at)
         }
-        Step::Switch => succession.switched(now),
-        Step::Finish => succession.finished(),
+        Step::Switch => rotation.switched(now),
+        Step::Finish => rotation.finished(),
     })
 }
 
@@ -218,14 +218,14 @@ pub(crate) fn planned_rotation(ca: &PlannedCa<'_>, cluster: &Cluster, now: Times
         costs,
         asked,
     } = *ca;
-    let succession = stored.succession()?;
-    if let Some(next) = given.and_then(|given| succession.followed(given, now)) {
+    let rotation = stored.rotation()?;
+    if let Some(next) = given.and_then(|given| rotation.followed(given, now)) {
         return Some(match next.beside {
             Some(_) => format!("the {what} CA would be replaced by the one in its Secret: {costs}"),
             None => format!("the {what} CA has another certificate with the same key; nothing restarts"),
         });
     }
-    let step = succession.step(&outlook(succession, given.is_some(), asked, now));
+    let step = rotation.step(&outlook(rotation, given.is_some(), asked, now));
     let overlap = cluster.security.trust_overlap.as_secs();
     match step {
         Step::Begin => Some(format!(
@@ -234,7 +234,7 @@ pub(crate) fn planned_rotation(ca: &PlannedCa<'_>, cluster: &Cluster, now: Times
         Step::Renew => Some(format!(
             "the {what} CA would get a new certificate with the same key; nothing restarts"
         )),
-        Step::Stay { .. } | Step::Switch | Step::Finish => succession
+        Step::Stay { .. } | Step::Switch | Step::Finish => rotation
             .beside
             .is_some()
             .then(|| format!("the {what} CA is being replaced: {costs}")),
@@ -243,14 +243,14 @@ pub(crate) fn planned_rotation(ca: &PlannedCa<'_>, cluster: &Cluster, now: Times
 
 /// The operator doesn't renew a CA that somebody else has created, and doesn't replace one that comes from an external
 /// Secret.
-fn outlook(succession: &CaRotation, given: bool, asked: Option<Timestamp>, now: Timestamp) -> RotationInput {
+fn outlook(rotation: &CaRotation, given: bool, asked: Option<Timestamp>, now: Timestamp) -> RotationInput {
     RotationInput {
         now,
         asked: asked.filter(|_| !given),
         before: Duration::MAX,
         after: Duration::MAX,
         shown: false,
-        own: !given && succession.signer.facts().organisation.as_deref() == Some(ORGANISATION),
+        own: !given && rotation.signer.facts().organisation.as_deref() == Some(ORGANISATION),
     }
 }
 
@@ -264,7 +264,7 @@ fn waits_for(authority: &StoredCa, what: &str, asked: &Asked, now: Timestamp) ->
             format!("{then} once {lacks}")
         }
     };
-    Some(match &authority.succession()?.beside {
+    Some(match &authority.rotation()?.beside {
         Some(OtherCa::Next { since, .. }) => format!(
             "the {what} CA is being replaced, both are trusted; the new one signs {}",
             waits(*since, asked.before, "from then on,", "every node trusts both")

@@ -15,14 +15,14 @@ use std::collections::BTreeMap;
 /// Returns the certificate and when to check it again. `None` if it can't be issued now.
 pub(crate) async fn leaf(
     context: &Context,
-    trust: &ClusterCertificates,
+    certs: &ClusterCertificates,
     pace: &mut Pace,
     wanted: &DesiredCertificate,
     stored: Option<StoredLeaf>,
 ) -> Result<Option<(StoredLeaf, Timestamp)>, ReconcileError> {
     let now = context.now();
-    let decision = trust.judged(wanted, stored.as_ref(), now);
-    let (reason, ca) = match (decision, trust.cluster_ca.signer()) {
+    let decision = certs.judged(wanted, stored.as_ref(), now);
+    let (reason, ca) = match (decision, certs.cluster_ca.signer()) {
         (Some(LeafDecision::Keep { until }), _) => return Ok(stored.map(|stored| (stored, until))),
         (Some(LeafDecision::Issue { reason }), Some(ca)) => (reason, ca),
         _ => {
@@ -31,7 +31,7 @@ pub(crate) async fn leaf(
         }
     };
     if !pace.allows() {
-        return Ok(pace.postponed(trust, stored, reason).map(|stored| (stored, now)));
+        return Ok(pace.postponed(certs, stored, reason).map(|stored| (stored, now)));
     }
     tracing::info!(secret = %wanted.secret, ?reason, "issuing a certificate");
     let (authority, request) = (ca.clone(), wanted.request.clone());
@@ -40,7 +40,7 @@ pub(crate) async fn leaf(
         what: wanted.secret.clone(),
         source,
     })?;
-    let trusted = trust.trusted(wanted.layout).unwrap_or_default().to_owned();
+    let trusted = certs.trusted(wanted.layout).unwrap_or_default().to_owned();
     let beside = (wanted.layout.trusted().0.to_owned(), trusted);
     let mut data = match wanted.layout {
         Layout::Node | Layout::Server => {

@@ -76,31 +76,31 @@ pub async fn ensure(
     let authorities = ca::both(context, cluster, identity, authorities, &stored).await?;
     let shown = ca_rotation::ServedEverywhere::of(context, cluster, identity, known.as_deref(), &cache.served);
     let made_for = CertificateInputs::of(cluster, identity, found.clone(), requests);
-    let mut trust = ca_rotation::rotate(context, (authorities, made_for, shown)).await?;
+    let mut certs = ca_rotation::rotate(context, (authorities, made_for, shown)).await?;
     let mut pace = Pace::of(context);
     for wanted in wanted {
         let stored = stored.remove(&wanted.secret);
-        let Some((leaf, until)) = leaf(context, &trust, &mut pace, &wanted, stored).await? else {
+        let Some((leaf, until)) = leaf(context, &certs, &mut pace, &wanted, stored).await? else {
             continue;
         };
-        trust.look_at(Some(until));
-        trust.take(&wanted, leaf);
+        certs.check_at(Some(until));
+        certs.take(&wanted, leaf);
     }
-    trust.missing = pace.missing;
+    certs.missing = pace.missing;
     cache.is_unfinished = pace.is_unfinished;
-    trust.secrets = secrets_of(cluster, identity, &trust);
-    let trust = Arc::new(trust);
+    certs.secrets = secrets_of(cluster, identity, &certs);
+    let certs = Arc::new(certs);
     // Cached before it's written: if writing a Secret fails, it's written later with the same content.
-    cache.known = Some(Arc::clone(&trust));
-    write(context, cluster, &trust).await?;
-    Ok(trust)
+    cache.known = Some(Arc::clone(&certs));
+    write(context, cluster, &certs).await?;
+    Ok(certs)
 }
 
 /// The certificate of a mirror's pod: `known`, the stored one, or a new one. `None` if it can't be issued now.
 pub async fn mirror_leaf(
     context: &Context,
     cluster: &Cluster,
-    trust: &ClusterCertificates,
+    certs: &ClusterCertificates,
     secret: &str,
     known: Option<StoredLeaf>,
 ) -> Result<Option<StoredLeaf>, ReconcileError> {
@@ -109,17 +109,17 @@ pub async fn mirror_leaf(
         Some(known) => Some(known),
         None => stored::read_leaf(context, cluster, &wanted).await?,
     };
-    let leaf = leaf(context, trust, &mut Pace::of(context), &wanted, stored).await?;
+    let leaf = leaf(context, certs, &mut Pace::of(context), &wanted, stored).await?;
     Ok(leaf.map(|(leaf, _)| leaf))
 }
 
 /// Writes the CAs before anything that they have signed. Otherwise a crash in between could leave certificates of a CA that
 /// isn't stored.
-async fn write(context: &Context, cluster: &Cluster, trust: &ClusterCertificates) -> Result<(), ReconcileError> {
+async fn write(context: &Context, cluster: &Cluster, certs: &ClusterCertificates) -> Result<(), ReconcileError> {
     let names = &cluster.names;
     let own = [names.cluster_ca(), names.clients_ca()];
-    let is_authority = |wish: &&HashedObject| trust.is_changing() && own.contains(&wish.name);
-    let (first, rest): (Vec<&HashedObject>, Vec<&HashedObject>) = trust.secrets.iter().partition(is_authority);
+    let is_authority = |desired: &&HashedObject| certs.is_changing() && own.contains(&desired.name);
+    let (first, rest): (Vec<&HashedObject>, Vec<&HashedObject>) = certs.secrets.iter().partition(is_authority);
     for stage in [first, rest] {
         let work: Vec<_> = stage
             .into_iter()

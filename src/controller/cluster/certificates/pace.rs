@@ -21,7 +21,7 @@ impl Pace {
     pub fn of(context: &Context) -> Self {
         Self {
             began: Instant::now(),
-            time: context.world.keys_for,
+            time: context.environment.keys_for,
             created: 0,
             missing: 0,
             is_unfinished: false,
@@ -40,7 +40,7 @@ impl Pace {
     /// rotation there is none, because a node with the present certificate may not trust the next CA yet.
     pub fn postponed(
         &mut self,
-        trust: &ClusterCertificates,
+        certs: &ClusterCertificates,
         stored: Option<StoredLeaf>,
         reason: IssueReason,
     ) -> Option<StoredLeaf> {
@@ -48,7 +48,7 @@ impl Pace {
             reason,
             IssueReason::Expiring | IssueReason::Requested | IssueReason::AlgorithmChanged
         );
-        let kept = stored.filter(|_| merely_renewed && !trust.is_changing());
+        let kept = stored.filter(|_| merely_renewed && !certs.is_changing());
         self.missing += usize::from(kept.is_none());
         kept
     }

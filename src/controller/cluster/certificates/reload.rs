@@ -39,7 +39,7 @@ struct Seen {
     is_shown: bool,
     /// Since when the listener should serve it.
     since: Timestamp,
-    told: Option<Timestamp>,
+    reported: Option<Timestamp>,
     /// The listener answered the last time.
     answers: bool,
 }
@@ -65,7 +65,7 @@ pub struct CertificateReload<'a> {
     pub context: &'a Context,
     pub cluster: &'a Cluster,
     pub identity: &'a ClusterState,
-    pub trust: &'a ClusterCertificates,
+    pub certs: &'a ClusterCertificates,
     pub pods: &'a [KafkaPod],
 }
 
@@ -75,13 +75,13 @@ impl ServedCertificates {
         &self,
         cluster: &Cluster,
         identity: &ClusterState,
-        trust: &ClusterCertificates,
+        certs: &ClusterCertificates,
         pods: &[KafkaPod],
     ) -> bool {
         let nodes = cluster.nodes(identity);
         nodes.iter().filter(|node| node.roles.broker).all(|node| {
             let pod = pods.iter().find(|pod| pod.name == node.names.pod);
-            let serial = trust.servers.get(&node.id);
+            let serial = certs.servers.get(&node.id);
             let shows = |pod: &KafkaPod, port: i32| {
                 let seen = self.0.get(&(pod.uid.clone(), port));
                 seen.is_some_and(|seen| seen.is_shown && Some(&seen.serial) == serial)
@@ -110,7 +110,7 @@ impl CertificateReload<'_> {
         let listeners = self.listeners(&nodes, found);
         let known: BTreeSet<(String, i32)> = listeners.iter().map(Listener::key).collect();
         reloads.0.retain(|key, _| known.contains(key));
-        self.look(&listeners, reloads).await;
+        self.observe(&listeners, reloads).await;
         let now = self.context.now();
         let is_late = |since: Timestamp| now.duration_since(since) > IN_VAIN;
         let (mut hidden, mut stuck, mut to_notify) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
@@ -118,7 +118,9 @@ impl CertificateReload<'_> {
             let Some(seen) = reloads.0.get(&listener.key()).filter(|seen| !seen.is_shown) else {
                 continue;
             };
-            let is_due = seen.told.is_none_or(|told| !is_recent(told, TOLD_EVERY, now));
+            let is_due = seen
+                .reported
+                .is_none_or(|reported| !is_recent(reported, TOLD_EVERY, now));
             // A broker whose listener doesn't answer is only asked while the certificate is new. So a restarted operator
             // doesn't ask again.
             let is_old = is_late(listener.made.unwrap_or(seen.since)) || listener.pod.created > listener.made;
@@ -138,7 +140,7 @@ impl CertificateReload<'_> {
             let notified = tell(admin, &to_notify).await;
             for listener in listeners.iter().filter(|listener| notified.contains(&listener.node)) {
                 if let Some(seen) = reloads.0.get_mut(&listener.key()) {
-                    seen.told = Some(now);
+                    seen.reported = Some(now);
                 }
             }
         }
@@ -157,7 +159,7 @@ impl CertificateReload<'_> {
                 let shown = if listener.certificate.is_some() {
                     own.map(|serial| (serial.as_str(), None))
                 } else {
-                    self.trust.shown_by(node)
+                    self.certs.shown_by(node)
                 };
                 let shown = shown.filter(|_| pod.ports.contains(&listener.port));
                 all.extend(shown.map(|(serial, made)| Listener {
@@ -173,7 +175,7 @@ impl CertificateReload<'_> {
     }
 
     /// Connects to each listener that isn't known to serve the right certificate.
-    async fn look(&self, listeners: &[Listener<'_>], reloads: &mut ServedCertificates) {
+    async fn observe(&self, listeners: &[Listener<'_>], reloads: &mut ServedCertificates) {
         let is_known = |listener: &&Listener<'_>| {
             let seen = reloads.0.get(&listener.key());
             seen.is_some_and(|seen| seen.is_shown && seen.serial == listener.serial)
@@ -186,12 +188,12 @@ impl CertificateReload<'_> {
                 serial: listener.serial.to_owned(),
                 is_shown: false,
                 since: now,
-                told: None,
+                reported: None,
                 answers: false,
             });
             if seen.serial != listener.serial {
                 listener.serial.clone_into(&mut seen.serial);
-                (seen.since, seen.told) = (now, None);
+                (seen.since, seen.reported) = (now, None);
             }
             seen.answers = shown.is_some();
             seen.is_shown = shown.as_deref() == Some(listener.serial);

@@ -25,7 +25,7 @@ const TO_COME: &str = "to be issued";
 /// The stored certificates, and what would change.
 pub struct Stored {
     /// `None`: the CAs would have to be created first.
-    pub trust: Option<ClusterCertificates>,
+    pub certs: Option<ClusterCertificates>,
     /// Certificates that nodes use among themselves. One that would be reissued has a placeholder as its serial number.
     pub running: NodeCertificates,
     /// Secrets whose certificate would be reissued, and why.
@@ -37,8 +37,10 @@ pub struct Stored {
 impl Stored {
     /// The Secrets that wouldn't change.
     pub fn kept(&self) -> impl Iterator<Item = &HashedObject> {
-        let all = self.trust.iter().flat_map(|trust| &trust.secrets);
-        all.filter(|wish| wish.kind == ObjectKind::Secret && !self.due.iter().any(|(name, _)| *name == wish.name))
+        let all = self.certs.iter().flat_map(|certs| &certs.secrets);
+        all.filter(|desired| {
+            desired.kind == ObjectKind::Secret && !self.due.iter().any(|(name, _)| *name == desired.name)
+        })
     }
 }
 
@@ -71,7 +73,7 @@ pub async fn read(
             .chain(wanted.into_iter().map(|wanted| wanted.secret));
         due.extend(all.map(|secret| (secret, IssueReason::Missing)));
         return Ok(Stored {
-            trust: None,
+            certs: None,
             running: NodeCertificates::default(),
             due,
             authorities: Vec::new(),
@@ -80,28 +82,28 @@ pub async fn read(
     let (cluster_ca, clients_ca) = ca::both(context, cluster, identity, None, &leaves).await?;
     let requests = RotationRequests::of(resource);
     let made_for = CertificateInputs::of(cluster, identity, found.clone(), requests);
-    let mut trust = ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for);
+    let mut certs = ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for);
     for wanted in &wanted {
         let stored = leaves.remove(&wanted.secret);
-        let decision = trust.judged(wanted, stored.as_ref(), context.now());
+        let decision = certs.judged(wanted, stored.as_ref(), context.now());
         // No node can run with a certificate that can't be parsed.
         if let Some(stored) = stored.filter(|stored| !stored.serial.is_empty()) {
-            trust.take(wanted, stored);
+            certs.take(wanted, stored);
         }
         if let Some(LeafDecision::Issue { reason }) = decision {
             due.push((wanted.secret.clone(), reason));
             let by_time = reason == IssueReason::Expiring;
             if let Some(id) = wanted.node.filter(|_| wanted.layout == Layout::Node) {
-                trust.running.replaced(
+                certs.running.replaced(
                     id,
                     TO_COME,
                     by_time,
-                    trust.leaves.get(&wanted.secret).map(|leaf| leaf.not_after),
+                    certs.leaves.get(&wanted.secret).map(|leaf| leaf.not_after),
                 );
             }
         }
     }
-    trust.secrets = secrets_of(cluster, identity, &trust);
+    certs.secrets = secrets_of(cluster, identity, &certs);
 
     let authorities = &cluster.security.authorities;
     let given = futures::future::try_join(
@@ -110,14 +112,14 @@ pub async fn read(
     );
     let (given_cluster, given_clients) = given.await?;
     let of_cluster = PlannedCa {
-        stored: &trust.cluster_ca,
+        stored: &certs.cluster_ca,
         given: given_cluster.as_ref(),
         asked: requests.cluster_ca,
         what: "cluster",
         costs: "every node restarts three times, and applications have to read ca.crt again meanwhile",
     };
     let of_clients = PlannedCa {
-        stored: &trust.clients_ca,
+        stored: &certs.clients_ca,
         given: given_clients.as_ref(),
         asked: requests.clients_ca,
         what: "clients",
@@ -126,8 +128,8 @@ pub async fn read(
     let authorities = [of_cluster, of_clients].map(|ca| ca_rotation::planned_rotation(&ca, cluster, context.now()));
     Ok(Stored {
         authorities: authorities.into_iter().flatten().collect(),
-        running: trust.running.clone(),
-        trust: Some(trust),
+        running: certs.running.clone(),
+        certs: Some(certs),
         due,
     })
 }
@@ -140,7 +142,7 @@ pub(crate) async fn stored_leaves(
     known: Option<&ClusterCertificates>,
 ) -> Result<BTreeMap<String, StoredLeaf>, ReconcileError> {
     let of = async |wanted: &DesiredCertificate| {
-        let leaf = known.and_then(|trust| trust.leaves.get(&wanted.secret)).cloned();
+        let leaf = known.and_then(|certs| certs.leaves.get(&wanted.secret)).cloned();
         let leaf = match leaf {
             Some(leaf) => Some(leaf),
             None => read_leaf(context, cluster, wanted).await?,

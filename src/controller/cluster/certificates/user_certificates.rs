@@ -20,12 +20,12 @@ pub struct UserLeaf {
 pub async fn user_leaf(
     context: &Context,
     cluster: &Cluster,
-    trust: &ClusterCertificates,
+    certs: &ClusterCertificates,
     name: &str,
     stored: Option<(String, String)>,
 ) -> Result<Option<UserLeaf>, ReconcileError> {
     let now = context.now();
-    let Some(ca) = trust.clients_ca.signer() else {
+    let Some(ca) = certs.clients_ca.signer() else {
         return Ok(stored.map(|(certificate, key)| UserLeaf {
             certificate,
             key,

@@ -69,7 +69,7 @@ impl Progress {
 
     /// Chooses the one action that may disturb clients or the quorum. No pod restarts while the voters change.
     pub fn choose(&mut self, restart: Option<PlannedRestart>) -> Option<Action> {
-        let restart = restart.filter(|restart| !(self.voters_changed && restart.is_act()));
+        let restart = restart.filter(|restart| !(self.voters_changed && restart.is_disruptive()));
         let restart = restart.map(|restart| Action::UpdatePods(Box::new(restart)));
         self.announced.take().or(restart)
     }
@@ -115,7 +115,7 @@ impl Action {
     pub fn is_disruptive(&self) -> bool {
         match self {
             Self::DeletePods(_) | Self::ChangeVoters(_) => true,
-            Self::UpdatePods(planned) => planned.is_act(),
+            Self::UpdatePods(planned) => planned.is_disruptive(),
             Self::SaveState(_)
             | Self::SetLogLevels(_)
             | Self::AlterBrokerConfig(_)

@@ -117,7 +117,7 @@ impl BrokerConfigPlan {
         brokers: BTreeMap<i32, String>,
         now: Timestamp,
     ) -> Result<Self, ReconcileError> {
-        let seen = Seen::look(cluster, admin, brokers.keys().copied()).await?;
+        let seen = Seen::observe(cluster, admin, brokers.keys().copied()).await?;
         Ok(Self {
             at: now,
             edits: seen.edits(cluster),
@@ -186,7 +186,7 @@ struct Seen {
 
 impl Seen {
     /// Queries all brokers at the same time, for the wanted keys and all thread pools.
-    async fn look(
+    async fn observe(
         cluster: &Cluster,
         admin: &dyn KafkaAdmin,
         ids: impl Iterator<Item = i32>,

@@ -26,15 +26,15 @@ impl KafkaReconcile<'_> {
         &self,
         state: &ClusterState,
         snapshot: &Snapshot,
-        memory: &ClusterCache,
+        cache: &ClusterCache,
     ) -> Result<Option<PlannedRestart>, ReconcileError> {
-        let known = memory.broker_config.as_ref().map(|settings| settings.brokers.clone());
+        let known = cache.broker_config.as_ref().map(|settings| settings.brokers.clone());
         let update = RollingUpdate {
             settings: Some(known.unwrap_or_default()),
             ..self.rolling_update(state, snapshot)
         };
-        let before = last_status(memory, self.resource).and_then(|status| status.rollout.as_ref());
-        if !update.is_called_for(self.pods, before) {
+        let before = last_status(cache, self.resource).and_then(|status| status.rollout.as_ref());
+        if !update.is_needed(self.pods, before) {
             return Ok(None);
         }
         update.plan(snapshot.admin.as_deref(), before).await.map(Some)
@@ -46,25 +46,25 @@ impl KafkaReconcile<'_> {
         action: Action,
         progress: &mut Progress,
         snapshot: &Snapshot,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<(), ReconcileError> {
         if !self.context.leads() {
             return Err(ReconcileError::NotLeading);
         }
         match (action, snapshot.kafka()) {
-            (Action::SaveState(change), _) => self.save(change, progress, memory).await?,
+            (Action::SaveState(change), _) => self.save(change, progress, cache).await?,
             (Action::DeleteVolumes(volumes), _) => volume_reclaim::delete_replaced(self.context, &volumes).await?,
             (Action::SetLogLevels(check), _) => {
                 if let Some(admin) = snapshot.admin.as_deref() {
-                    let levels = check.carry_out(self.cluster, admin, memory.log_levels.as_ref()).await;
+                    let levels = check.carry_out(self.cluster, admin, cache.log_levels.as_ref()).await;
                     progress.open |= levels.on_the_way;
-                    memory.log_levels = Some(levels);
+                    cache.log_levels = Some(levels);
                 }
             }
             (Action::AlterBrokerConfig(plan), Some((admin, _))) => {
                 let settings = plan.carry_out(self.cluster, admin).await?;
                 progress.open |= settings.on_the_way;
-                memory.broker_config = Some(settings);
+                cache.broker_config = Some(settings);
             }
             (Action::RaiseFeatureLevel(level), Some((admin, facts))) => {
                 let input = RaiseInput {
@@ -74,30 +74,30 @@ impl KafkaReconcile<'_> {
                     controllers: &progress.state.controllers,
                     now: self.context.now(),
                 };
-                let outcome = level.carry_out(&input, &mut memory.feature_levels.renewed).await?;
+                let outcome = level.carry_out(&input, &mut cache.feature_levels.renewed).await?;
                 progress.open |= outcome.is_progress();
-                memory.feature_levels.status = Some(level.status(&outcome));
+                cache.feature_levels.status = Some(level.status(&outcome));
             }
             (Action::MakeQuorumDynamic, Some((admin, _))) => {
-                memory.quorum.next = Some(kraft_version::raise(self.cluster, admin).await?);
+                cache.quorum.next = Some(kraft_version::raise(self.cluster, admin).await?);
             }
             (Action::UnregisterControllers(controllers), Some((admin, _))) => {
                 let change = controller_registrations::unregister(admin, controllers, &progress.state).await?;
-                self.save(change, progress, memory).await?;
+                self.save(change, progress, cache).await?;
             }
             (Action::MoveReplicas(moves), Some((admin, _))) => {
-                let status = moves.carry_out(admin, memory.scaling.rebalance.as_ref()).await;
-                memory.scaling.rebalance = Some(status);
+                let status = moves.carry_out(admin, cache.scaling.rebalance.as_ref()).await;
+                cache.scaling.rebalance = Some(status);
                 progress.open = true;
             }
             (Action::ReleaseBrokers(brokers), Some((admin, _))) => {
                 let change = decommission::release(brokers, &progress.state, admin).await;
-                self.save(change, progress, memory).await?;
+                self.save(change, progress, cache).await?;
             }
             (Action::RemoveBrokers(brokers), Some((admin, facts))) => {
                 let decommission = self.decommission(&progress.state, facts);
                 if let Some(change) = decommission.remove(&brokers, admin).await? {
-                    self.save(change, progress, memory).await?;
+                    self.save(change, progress, cache).await?;
                 }
             }
             // Other actions are only planned if Kafka answers.
@@ -110,7 +110,7 @@ impl KafkaReconcile<'_> {
         &self,
         change: StateChange,
         progress: &mut Progress,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<(), ReconcileError> {
         let (cluster, nodes) = (&self.cluster.names.cluster, change.why.nodes());
         if matches!(change.why, StateReason::RecoveryBegun(_)) {
@@ -118,7 +118,7 @@ impl KafkaReconcile<'_> {
         } else {
             tracing::info!(%cluster, ?nodes, "{}", change.why);
         }
-        progress.state = state::commit(self.context, self.cluster, &mut memory.state, *change.next).await?;
+        progress.state = state::commit(self.context, self.cluster, &mut cache.state, *change.next).await?;
         progress.open = true;
         progress.voters_changed |= change.why.changes_voters();
         Ok(())
@@ -130,17 +130,17 @@ impl KafkaReconcile<'_> {
         action: Option<Action>,
         basis @ Basis { state, snapshot }: Basis<'_>,
         status: ProductionKafkaStatus,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<Option<Duration>, ReconcileError> {
         match action {
-            Some(Action::UpdatePods(planned)) => self.update_pods(&planned, basis, status, memory).await,
+            Some(Action::UpdatePods(planned)) => self.update_pods(&planned, basis, status, cache).await,
             Some(Action::ChangeVoters(step)) => {
-                if self.announce(status, memory).await?
+                if self.announce(status, cache).await?
                     && let Some((admin, facts)) = snapshot.kafka()
                 {
                     let caches = VoterCaches {
-                        last: &mut memory.quorum.voter_change,
-                        state: &mut memory.state,
+                        last: &mut cache.quorum.voter_change,
+                        state: &mut cache.state,
                     };
                     let change = self.voter_change(facts, snapshot);
                     Box::pin(change.execute(state.clone(), &step, admin, caches)).await?;
@@ -148,13 +148,13 @@ impl KafkaReconcile<'_> {
                 Ok(Some(SOON))
             }
             Some(Action::DeletePods(pods)) => {
-                if self.announce(status, memory).await? {
-                    memory.quorum.deletion_refused = pods.carry_out(self.context).await?;
+                if self.announce(status, cache).await? {
+                    cache.quorum.deletion_refused = pods.carry_out(self.context).await?;
                 }
                 Ok(Some(SOON))
             }
             _ => {
-                notices::write(self.context, self.resource, memory, status).await?;
+                notices::write(self.context, self.resource, cache, status).await?;
                 Ok(None)
             }
         }
@@ -162,9 +162,9 @@ impl KafkaReconcile<'_> {
 
     /// Writes the status with the action that it names. False: the resource has changed, so the action must not be carried
     /// out.
-    async fn announce(&self, status: ProductionKafkaStatus, memory: &mut ClusterCache) -> Result<bool, ReconcileError> {
-        metrics::publish(self.context, self.resource, &status, memory);
-        writer::write_intent(self.context, self.resource, &mut memory.status.written, status).await
+    async fn announce(&self, status: ProductionKafkaStatus, cache: &mut ClusterCache) -> Result<bool, ReconcileError> {
+        metrics::publish(self.context, self.resource, &status, cache);
+        writer::write_intent(self.context, self.resource, &mut cache.status.written, status).await
     }
 
     async fn update_pods(
@@ -172,15 +172,15 @@ impl KafkaReconcile<'_> {
         planned: &PlannedRestart,
         Basis { state, snapshot }: Basis<'_>,
         mut status: ProductionKafkaStatus,
-        memory: &mut ClusterCache,
+        cache: &mut ClusterCache,
     ) -> Result<Option<Duration>, ReconcileError> {
         let (decision, now) = (planned.decision.to_string(), self.context.now());
-        let refused = memory.restarts.refused.take();
-        let refused = refused.filter(|refused| planned.is_act() && refused.is_of(&decision));
+        let refused = cache.restarts.refused.take();
+        let refused = refused.filter(|refused| planned.is_disruptive() && refused.is_of(&decision));
         let rest = refused.as_ref().and_then(|refused| refused.rests(now));
         if rest.is_some() {
             // The last attempt is still recorded as the intent.
-            status.rollout = last_status(memory, self.resource).and_then(|last| last.rollout.clone());
+            status.rollout = last_status(cache, self.resource).and_then(|last| last.rollout.clone());
         }
         if let Some(refused) = &refused {
             status.next_action = Some(refused.to_string());
@@ -189,22 +189,22 @@ impl KafkaReconcile<'_> {
             }
         }
         if let Some(rest) = rest {
-            memory.restarts.refused = refused;
-            notices::write(self.context, self.resource, memory, status).await?;
+            cache.restarts.refused = refused;
+            notices::write(self.context, self.resource, cache, status).await?;
             return Ok(Some(rest));
         }
-        let events = events(planned, &mut memory.restarts.blocked_by, now);
-        if planned.is_act() {
-            if !self.announce(status, memory).await? {
+        let events = events(planned, &mut cache.restarts.blocked_by, now);
+        if planned.is_disruptive() {
+            if !self.announce(status, cache).await? {
                 return Ok(Some(SOON));
             }
             let update = self.rolling_update(state, snapshot);
             let words = update.act(planned, snapshot.admin.as_deref()).await?;
-            memory.restarts.refused = words.map(|words| EvictionRefusal::new(refused.as_ref(), decision, words, now));
+            cache.restarts.refused = words.map(|words| EvictionRefusal::new(refused.as_ref(), decision, words, now));
         } else {
-            notices::write(self.context, self.resource, memory, status).await?;
+            notices::write(self.context, self.resource, cache, status).await?;
         }
-        if memory.restarts.refused.is_some() {
+        if cache.restarts.refused.is_some() {
             return Ok(planned.again());
         }
         for (kind, reason, note) in events {

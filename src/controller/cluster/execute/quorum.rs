@@ -20,7 +20,7 @@ impl KafkaReconcile<'_> {
         &self,
         progress: &mut Progress,
         snapshot: &Snapshot,
-        memory: &mut QuorumCache,
+        cache: &mut QuorumCache,
     ) -> Result<Option<Action>, ReconcileError> {
         let recovery = unsafe_recovery::UnsafeRecovery {
             context: self.context,
@@ -36,41 +36,41 @@ impl KafkaReconcile<'_> {
                 .map(String::as_str),
         };
         let plan = recovery.plan(&progress.state).await?;
-        memory.recovery_refused = None;
+        cache.recovery_refused = None;
         let (action, next) = match plan {
-            RecoveryPlan::Nothing => return Ok(self.plan_voters(progress, snapshot, memory)),
+            RecoveryPlan::Nothing => return Ok(self.plan_voters(progress, snapshot, cache)),
             RecoveryPlan::Rejected(why) => {
-                memory.recovery_refused = Some(why);
-                return Ok(self.plan_voters(progress, snapshot, memory));
+                cache.recovery_refused = Some(why);
+                return Ok(self.plan_voters(progress, snapshot, cache));
             }
             RecoveryPlan::Wait(next) => (None, next),
             RecoveryPlan::Save(change, next) => (Some(Action::SaveState(change)), next.to_owned()),
             RecoveryPlan::DeletePods(pods) => {
-                let next = pods.next(memory.deletion_refused.as_ref());
+                let next = pods.next(cache.deletion_refused.as_ref());
                 (Some(Action::DeletePods(pods)), next)
             }
         };
-        memory.next = Some(next);
+        cache.next = Some(next);
         progress.open = true;
         progress.voters_changed = true;
         Ok(action)
     }
 
     /// Finds the next change of voters. There is none while the voters are the requested ones.
-    fn plan_voters(&self, progress: &mut Progress, snapshot: &Snapshot, memory: &mut QuorumCache) -> Option<Action> {
+    fn plan_voters(&self, progress: &mut Progress, snapshot: &Snapshot, cache: &mut QuorumCache) -> Option<Action> {
         let (_, facts) = snapshot.kafka().filter(|_| progress.state.bootstrapped)?;
         if !progress.state.static_voters.is_empty() {
-            return self.plan_dynamic_quorum(progress, facts, memory);
+            return self.plan_dynamic_quorum(progress, facts, cache);
         }
         let change = self.voter_change(facts, snapshot);
-        let (action, next) = match change.plan(&progress.state, &memory.voter_change) {
+        let (action, next) = match change.plan(&progress.state, &cache.voter_change) {
             VoterPlan::Settled => (self.plan_registrations(&progress.state, facts), None),
             VoterPlan::Wait(next) => (None, Some(next)),
             VoterPlan::Save(change, next) => (Some(Action::SaveState(change)), Some(next.to_owned())),
             VoterPlan::Change(step, next) => (Some(Action::ChangeVoters(step)), Some(next)),
         };
         progress.open |= next.is_some();
-        memory.next = next;
+        cache.next = next;
         action
     }
 
@@ -79,7 +79,7 @@ impl KafkaReconcile<'_> {
         &self,
         progress: &mut Progress,
         facts: &KafkaSnapshot,
-        memory: &mut QuorumCache,
+        cache: &mut QuorumCache,
     ) -> Option<Action> {
         let quorum = kraft_version::StaticQuorum {
             cluster: self.cluster,
@@ -92,14 +92,14 @@ impl KafkaReconcile<'_> {
             DynamicQuorumPlan::Nothing => (None, None),
             DynamicQuorumPlan::Wait(next) => (None, Some(next)),
             // The status gets Kafka's answer.
-            DynamicQuorumPlan::Raise => (Some(Action::MakeQuorumDynamic), memory.next.clone()),
+            DynamicQuorumPlan::Raise => (Some(Action::MakeQuorumDynamic), cache.next.clone()),
             DynamicQuorumPlan::RemoveList(change) => {
                 let next = "go on: nodes restart without the list of voters";
                 (Some(Action::SaveState(change)), Some(next.to_owned()))
             }
         };
         progress.open |= next.is_some() || action.is_some();
-        memory.next = next;
+        cache.next = next;
         action
     }
 

@@ -27,7 +27,7 @@ pub async fn permit_format(
     pods: &[KafkaPod],
     cache: &mut StateCache,
 ) -> Result<(ClusterState, BTreeSet<i32>), ReconcileError> {
-    let (wanted, withheld) = look(context, cluster, &identity, pods).await?;
+    let (wanted, withheld) = observe(context, cluster, &identity, pods).await?;
     let identity = if wanted == identity {
         identity
     } else {
@@ -37,7 +37,7 @@ pub async fn permit_format(
 }
 
 /// Returns the cluster state to save, and the controllers that don't get the list of initial voters.
-pub async fn look(
+pub async fn observe(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,
@@ -129,7 +129,7 @@ mod tests {
     use crate::model::next_state::StateInput;
     use crate::model::validate::tests::valid_cluster;
 
-    fn world() -> (Cluster, ClusterState) {
+    fn input() -> (Cluster, ClusterState) {
         let cluster = valid_cluster();
         let plan = StateInput {
             names: &cluster.names,
@@ -159,7 +159,7 @@ mod tests {
 
     #[test]
     fn only_a_scheduled_pod_with_the_first_volume_may_format_a_voter() {
-        let (cluster, identity) = world();
+        let (cluster, identity) = input();
         let (unscheduled, withheld) = permitted(&cluster, &identity, &[pod("p1", false)], &claims("v1"));
         assert_eq!(
             (&unscheduled, withheld.len()),

@@ -135,10 +135,10 @@ impl ReassignmentRun<'_> {
         last: Option<&RebalanceStatus>,
     ) -> Result<(Step, Requests), KafkaError> {
         let former: BTreeSet<i32> = last.into_iter().flat_map(|last| &last.leaving).copied().collect();
-        let seen = replicas::look(admin, &asked.leaving, &self.identity.drained).await?;
+        let seen = replicas::observe(admin, &asked.leaving, &self.identity.drained).await?;
         let mut step = Step {
             leaving: self.marked(asked, &seen, &former),
-            moving: !seen.world.ongoing.is_empty(),
+            moving: !seen.input.ongoing.is_empty(),
             ..Step::default()
         };
         let cordons = config_changes::cordons(&seen.cordoned, &self.closed(asked), &former, &seen.up);
@@ -152,11 +152,11 @@ impl ReassignmentRun<'_> {
             return Ok((step, requests));
         }
         let (planned, mut waits) = self.planned(&seen, asked).await;
-        let left = [planned.work(), under_way(&seen.world)].into_iter().sum();
+        let left = [planned.work(), under_way(&seen.input)].into_iter().sum();
         step.left = Some(left).filter(|_| waits.is_empty());
         waits.extend(self.absent(&seen));
         let batch = if waits.is_empty() {
-            next_batch(&planned, &seen.world, AT_ONCE)
+            next_batch(&planned, &seen.input, AT_ONCE)
         } else {
             Vec::new()
         };
@@ -164,7 +164,7 @@ impl ReassignmentRun<'_> {
         step.blocked.extend(waits);
         step.blocked.extend(held(&planned, &seen));
         step.moving |= !batch.is_empty();
-        let quiet = planned.is_empty() && seen.world.ongoing.is_empty() && changes.is_empty();
+        let quiet = planned.is_empty() && seen.input.ongoing.is_empty() && changes.is_empty();
         step.over = quiet && step.blocked.is_empty();
         let target = |next: &&Move| {
             let id = TopicPartition::new(next.id.topic.clone(), next.id.partition);
@@ -212,8 +212,8 @@ impl ReassignmentRun<'_> {
             Some(RebalanceGoal::ReplicationFactor) => Goal::ReplicationFactors(self.resized.clone()),
             None => return (Plan::default(), Vec::new()),
         };
-        let world = Arc::clone(&seen.world);
-        let planned = tokio::task::spawn_blocking(move || plan(&world, &goal, Rules::default()));
+        let input = Arc::clone(&seen.input);
+        let planned = tokio::task::spawn_blocking(move || plan(&input, &goal, Rules::default()));
         match planned.await {
             Ok(Ok(plan)) => (plan, Vec::new()),
             Ok(Err(findings)) => (Plan::default(), findings.iter().map(ToString::to_string).collect()),
@@ -232,7 +232,7 @@ impl ReassignmentRun<'_> {
     fn throttles(&self, seen: &Seen, batch: &[&Move]) -> Vec<ThrottleChange> {
         let given = self.resource.annotations().get(REBALANCE_THROTTLE);
         let rate = given.and_then(|text| validate::throttle(text)).unwrap_or(RATE);
-        let mut needed: Throttle = needed_throttle(&seen.world, batch, rate);
+        let mut needed: Throttle = needed_throttle(&seen.input, batch, rate);
         needed.brokers.retain(|id, _| seen.up.contains(id));
         throttle_changes(&seen.set, &needed)
     }
@@ -245,7 +245,7 @@ fn held(planned: &Plan, seen: &Seen) -> Vec<String> {
         .held
         .iter()
         .map(|id| format!("no in-sync replica of {id} is available"));
-    let disks = (planned.is_empty() && seen.world.ongoing.is_empty() && seen.left > 0).then(|| {
+    let disks = (planned.is_empty() && seen.input.ongoing.is_empty() && seen.left > 0).then(|| {
         format!(
             "{} replicas are still on the disks of brokers that are being decommissioned",
             seen.left

@@ -69,7 +69,7 @@ pub struct PlannedRestart {
 
 impl PlannedRestart {
     /// Whether the decision changes the cluster.
-    pub const fn is_act(&self) -> bool {
+    pub const fn is_disruptive(&self) -> bool {
         matches!(
             self.decision,
             Decision::Restart(_) | Decision::ElectPreferredLeaders { .. }
@@ -107,7 +107,7 @@ impl PlannedRestart {
 
 impl RollingUpdate<'_> {
     /// Whether the planner has to be called, according to the watch cache and the last status.
-    pub fn is_called_for(&self, pods: &[KafkaPod], last: Option<&RolloutStatus>) -> bool {
+    pub fn is_needed(&self, pods: &[KafkaPod], last: Option<&RolloutStatus>) -> bool {
         last.is_some_and(|last| last.phase != RolloutPhase::Settled || last.restore_leaders)
             || self.cluster.nodes(self.identity).iter().any(|node| {
                 let pod = pods.iter().find(|pod| pod.name == node.names.pod);
@@ -124,7 +124,7 @@ impl RollingUpdate<'_> {
         let pods_at = self.context.now();
         let live = self.pods().await?;
         let kafka = match admin {
-            Some(admin) => partitions::look(admin, self.context.now()).await,
+            Some(admin) => partitions::observe(admin, self.context.now()).await,
             None => None,
         };
         let mut nodes = self.nodes(&live);
@@ -192,8 +192,8 @@ impl RollingUpdate<'_> {
     ) -> Result<bool, ReconcileError> {
         let wanted = self.cluster.nodes(self.identity);
         let mut any = false;
-        for victim in &restart.victims {
-            let Some(node) = wanted.iter().find(|node| node.id == victim.node) else {
+        for chosen in &restart.pods {
+            let Some(node) = wanted.iter().find(|node| node.id == chosen.node) else {
                 continue;
             };
             let pod = live.iter().find(|pod| pod.name_any() == node.names.pod);
@@ -210,7 +210,7 @@ impl RollingUpdate<'_> {
                 eviction::dry_run_replacement(self.context, namespace, set, wanted.as_ref(), pod).await?
             };
             any |= why.is_some();
-            if let Some(node) = nodes.iter_mut().find(|node| node.id == victim.node) {
+            if let Some(node) = nodes.iter_mut().find(|node| node.id == chosen.node) {
                 node.refused = why;
             }
         }
@@ -220,7 +220,7 @@ impl RollingUpdate<'_> {
     /// The desired StatefulSet for the replacement pod; `None` if the existing StatefulSet isn't changed.
     fn set(&self, name: &str, restart: &Restart) -> Option<&HashedObject> {
         let mut sets = self.sets.iter().filter(|_| !restart.as_before);
-        sets.find(|wish| wish.name == name)
+        sets.find(|desired| desired.name == name)
     }
 
     /// Carries out a decision that is saved in the status. Returns the reason if Kubernetes or Kafka refuses it.
@@ -241,20 +241,20 @@ impl RollingUpdate<'_> {
     /// may restart together.
     async fn restart(&self, restart: &Restart, planned: &PlannedRestart) -> Result<Option<String>, ReconcileError> {
         let wanted = self.cluster.nodes(self.identity);
-        let mut others = planned.current().len().saturating_sub(restart.victims.len());
-        for victim in &restart.victims {
-            let Some(node) = wanted.iter().find(|node| node.id == victim.node) else {
+        let mut others = planned.current().len().saturating_sub(restart.pods.len());
+        for chosen in &restart.pods {
+            let Some(node) = wanted.iter().find(|node| node.id == chosen.node) else {
                 continue;
             };
             let (cluster, pod) = (&self.cluster.names.cluster, node.names.pod.as_str());
-            let evict = others == 0 && planned.ready.contains(&victim.uid);
+            let evict = others == 0 && planned.ready.contains(&chosen.uid);
             tracing::info!(%cluster, pod, evict, %restart, "evicting a pod");
             let turn = Turn {
                 context: self.context,
                 namespace: &self.cluster.names.namespace,
                 set: self.set(&node.names.stateful_set, restart),
                 pod,
-                uid: &victim.uid,
+                uid: &chosen.uid,
                 evict,
             };
             let refusal = turn.take().await?;

@@ -13,7 +13,7 @@ use crate::controller::cluster::snapshot::Snapshot;
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::controller::error::ReconcileError;
 use crate::controller::topic::decide;
-use crate::controller::topic::snapshot::Look;
+use crate::controller::topic::snapshot::TopicsSnapshot;
 use crate::model::version::METADATA;
 use crate::model::{ClusterState, names};
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,13 +56,13 @@ impl KafkaReconcile<'_> {
         progress: &mut Progress,
         snapshot: &Snapshot,
         last: Option<RebalanceStatus>,
-        memory: &mut ScalingCache,
+        cache: &mut ScalingCache,
     ) -> Result<Option<Action>, ReconcileError> {
         let Some((admin, facts)) = snapshot.with_partitions() else {
             return Ok(None);
         };
         let adoption = adoption::plan(self.cluster, &progress.state, admin, facts).await?;
-        memory.adoption_blocked = adoption.problem;
+        cache.adoption_blocked = adoption.problem;
         if let Some(change) = adoption.change {
             return Ok(Some(Action::SaveState(change)));
         }
@@ -90,7 +90,7 @@ impl KafkaReconcile<'_> {
                 (Some(status), (!free.is_empty()).then_some(Action::ReleaseBrokers(free)))
             }
         };
-        memory.rebalance = status;
+        cache.rebalance = status;
         Ok(action)
     }
 }
@@ -111,14 +111,14 @@ fn changed_replication_factors(reconcile: &KafkaReconcile<'_>, facts: &KafkaSnap
         return BTreeMap::new();
     }
     let owners = decide::owners(&topics);
-    let mut look = Look::default();
-    look.take_in(facts.partitions.iter().flat_map(|view| &view.partitions), facts.at);
+    let mut snapshot = TopicsSnapshot::default();
+    snapshot.take_in(facts.partitions.iter().flat_map(|view| &view.partitions), facts.at);
     let wanted = topics.iter().filter(|topic| named(topic)).filter_map(|topic| {
         decide::rejection(topic, reconcile.cluster, &owners)
             .is_none()
             .then_some(())?;
         let name = decide::name_of(topic);
-        let found = look.topics.get(&name)?;
+        let found = snapshot.topics.get(&name)?;
         if decide::fewer_partitions(topic, found).is_some() {
             return None;
         }

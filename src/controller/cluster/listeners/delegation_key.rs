@@ -42,10 +42,10 @@ pub async fn ensure(
         Some(data) => data,
         None => stored(context, cluster).await?,
     };
-    let wish = render::delegation_secret(cluster, &data.0).into();
+    let desired = render::delegation_secret(cluster, &data.0).into();
     let mark = data.0.values().map(|text| render::hash_of(text.as_bytes())).next();
     known.kept = Some(data);
-    secrets::keep(context, &cluster.names, &wish).await?;
+    secrets::keep(context, &cluster.names, &desired).await?;
     Ok(mark)
 }
 

@@ -118,8 +118,8 @@ pub async fn ensure(
             data
         }
     };
-    let wish = render::listener_files_secret(cluster, &data.0).into();
-    secrets::keep(context, &cluster.names, &wish).await?;
+    let desired = render::listener_files_secret(cluster, &data.0).into();
+    secrets::keep(context, &cluster.names, &desired).await?;
     Ok(files(&data))
 }
 

@@ -63,7 +63,7 @@ pub async fn ensure(
 }
 
 /// Reads the addresses, for `plan`. It must not change anything.
-pub async fn look(
+pub async fn observe(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,
@@ -74,7 +74,7 @@ pub async fn look(
         &mut found,
         cluster,
         identity,
-        tls_routes::look(context, cluster, identity).await?,
+        tls_routes::observe(context, cluster, identity).await?,
     );
     let mut known = advertised::Known::default();
     let nodes = ClusterNodes {

@@ -50,11 +50,14 @@ pub async fn ensure(
     identity: &ClusterState,
     known: &mut Known,
 ) -> Result<Option<BTreeSet<String>>, ReconcileError> {
-    let wishes: Vec<HashedObject> = render::routes(cluster, identity)
+    let objects: Vec<HashedObject> = render::routes(cluster, identity)
         .into_iter()
         .map(HashedObject::from)
         .collect();
-    let wanted = wishes.iter().map(|wish| (wish.name.clone(), wish.hash)).collect();
+    let wanted = objects
+        .iter()
+        .map(|desired| (desired.name.clone(), desired.hash))
+        .collect();
     if known.is_current(&wanted, context.now()) {
         return Ok(Some(known.accepted.clone()));
     }
@@ -64,11 +67,11 @@ pub async fn ensure(
         return Ok(None);
     };
     let mut accepted = accepted(&live, &wanted);
-    for wish in &wishes {
-        let there = live.iter().find(|route| route.name_any() == wish.name);
-        if !there.is_some_and(|route| apply::is_as_wanted(route, &wish.object())) {
-            apply::unwatched(context, &cluster.names.namespace, wish).await?;
-            accepted.remove(&wish.name);
+    for desired in &objects {
+        let there = live.iter().find(|route| route.name_any() == desired.name);
+        if !there.is_some_and(|route| apply::is_as_wanted(route, &desired.object())) {
+            apply::unwatched(context, &cluster.names.namespace, desired).await?;
+            accepted.remove(&desired.name);
         }
     }
     for route in live.iter().filter(|route| is_left_over(route, cluster, &wanted)) {
@@ -85,7 +88,7 @@ pub async fn ensure(
 }
 
 /// Returns the names of the accepted routes, for `plan`. It must not change anything.
-pub async fn look(
+pub async fn observe(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,

@@ -23,7 +23,7 @@ pub struct ConsumerLag {
 
 impl ConsumerLag {
     /// Asks the unfenced brokers if the last result is outdated. Returns whether the result was updated.
-    pub async fn look(
+    pub async fn observe(
         &mut self,
         context: &Context,
         admin: Option<&dyn KafkaAdmin>,

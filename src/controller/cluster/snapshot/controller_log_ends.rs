@@ -38,7 +38,7 @@ pub struct ControllerLogEnds {
 }
 
 /// Asks all running controllers. `last` is the result of the last call.
-pub async fn look(
+pub async fn observe(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,

@@ -60,7 +60,7 @@ impl DiskUsage {
     }
 
     /// Asks the unfenced brokers if the last values are outdated.
-    pub async fn look(&mut self, context: &Context, admin: Option<&dyn KafkaAdmin>, facts: Option<&KafkaSnapshot>) {
+    pub async fn observe(&mut self, context: &Context, admin: Option<&dyn KafkaAdmin>, facts: Option<&KafkaSnapshot>) {
         let now = context.now();
         self.seen.take_if(|(at, _)| !is_recent(*at, HOLDS, now));
         let (Some(admin), Some(scope)) = (admin, facts.and_then(Scope::of)) else {
@@ -132,49 +132,49 @@ mod tests {
     fn a_broker_that_does_not_answer_keeps_its_last_values() {
         let at = |second: i64| Timestamp::from_second(second).unwrap();
         let (most, half) = ([dir(80, "big")], [dir(50, "small")]);
-        let mut fill = DiskUsage::default();
-        fill.take(
+        let mut disk_usage = DiskUsage::default();
+        disk_usage.take(
             at(0),
             &BTreeMap::from([(100, &most[..]), (101, &half[..])]),
             &[100, 101],
         );
-        let topic = |fill: &DiskUsage| fill.usage().unwrap().topics[0].topic.clone();
+        let topic = |disk_usage: &DiskUsage| disk_usage.usage().unwrap().topics[0].topic.clone();
         assert_eq!(
-            (topic(&fill), fill.usage().unwrap().data),
+            (topic(&disk_usage), disk_usage.usage().unwrap().data),
             ("big".to_owned(), Bytes(130))
         );
         let emptier = [dir(40, "small")];
-        fill.take(at(60), &BTreeMap::from([(101, &emptier[..])]), &[100, 101]);
-        let percents = |fill: &DiskUsage| {
-            let volumes = fill.usage().unwrap().volumes.iter();
+        disk_usage.take(at(60), &BTreeMap::from([(101, &emptier[..])]), &[100, 101]);
+        let percents = |disk_usage: &DiskUsage| {
+            let volumes = disk_usage.usage().unwrap().volumes.iter();
             volumes
                 .map(|volume| (volume.node, volume.percent()))
                 .collect::<BTreeMap<_, _>>()
         };
-        assert_eq!(percents(&fill), [(100, 80), (101, 40)].into());
+        assert_eq!(percents(&disk_usage), [(100, 80), (101, 40)].into());
         assert_eq!(
-            (topic(&fill), fill.usage().unwrap().data),
+            (topic(&disk_usage), disk_usage.usage().unwrap().data),
             ("big".to_owned(), Bytes(130))
         );
-        fill.take(at(120), &BTreeMap::from([(101, &emptier[..])]), &[101]);
+        disk_usage.take(at(120), &BTreeMap::from([(101, &emptier[..])]), &[101]);
         assert_eq!(
-            percents(&fill),
+            percents(&disk_usage),
             [(101, 40)].into(),
             "who isn't registered any more is forgotten"
         );
-        assert_eq!(topic(&fill), "small");
+        assert_eq!(topic(&disk_usage), "small");
     }
 
     #[test]
     fn the_forecast_of_an_earlier_process_is_kept_until_there_are_enough_samples() {
         let fill_after = |minutes: i64, resumed: Option<i32>| {
-            let mut fill = DiskUsage::default();
-            fill.resume(resumed);
+            let mut disk_usage = DiskUsage::default();
+            disk_usage.resume(resumed);
             for minute in 0..=minutes {
                 let now = Timestamp::from_second(minute * 60).unwrap();
-                fill.take(now, &BTreeMap::from([(100, &[dir(50, "t")][..])]), &[100]);
+                disk_usage.take(now, &BTreeMap::from([(100, &[dir(50, "t")][..])]), &[100]);
             }
-            fill.days
+            disk_usage.days
         };
         assert_eq!(fill_after(0, None), None);
         assert_eq!(fill_after(0, Some(5)), Some(5));

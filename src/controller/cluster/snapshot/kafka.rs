@@ -88,13 +88,13 @@ impl KafkaAccess {
             state: identity,
             pods,
         }: ClusterNodes<'_>,
-        trust: &ClusterCertificates,
+        certs: &ClusterCertificates,
         open: &mut Option<CachedClient>,
     ) -> Option<Self> {
         let endpoints = endpoints(cluster, identity, pods);
         let controllers = endpoints.controllers.iter().filter_map(|one| one.node_id).collect();
         Some(Self {
-            admin: client(connector, cluster, trust, endpoints, open)?,
+            admin: client(connector, cluster, certs, endpoints, open)?,
             brokers_up: brokers_up(cluster, identity, pods),
             controllers,
         })
@@ -176,7 +176,7 @@ fn brokers_up(cluster: &Cluster, identity: &ClusterState, pods: &[KafkaPod]) -> 
 fn client(
     connector: &dyn KafkaConnector,
     cluster: &Cluster,
-    trust: &ClusterCertificates,
+    certs: &ClusterCertificates,
     endpoints: Endpoints,
     open: &mut Option<CachedClient>,
 ) -> Option<Arc<dyn KafkaAdmin>> {
@@ -184,7 +184,7 @@ fn client(
         *open = None;
         return None;
     }
-    let (identity, serial) = trust.operator(cluster)?;
+    let (identity, serial) = certs.operator(cluster)?;
     let opened_for = format!("{serial} {endpoints:?}");
     if let Some(known) = open.as_ref().filter(|known| known.opened_for == opened_for) {
         return Some(Arc::clone(&known.admin));
@@ -284,7 +284,7 @@ mod tests {
     use super::*;
     use crate::kafka::views::PartitionsView;
 
-    fn look(second: i64, complete: bool) -> KafkaSnapshot {
+    fn observe(second: i64, complete: bool) -> KafkaSnapshot {
         KafkaSnapshot {
             at: jiff::Timestamp::from_second(second).unwrap(),
             quorum: None,
@@ -299,17 +299,17 @@ mod tests {
 
     #[test]
     fn the_last_complete_observation_replaces_an_incomplete_one_only_for_a_while() {
-        let good = Arc::new(look(100, true));
-        assert_eq!(or_last_complete(look(110, false), Some(&good)).at, good.at);
-        assert!(or_last_complete(look(120, false), Some(&good)).partitions.is_none());
-        assert!(or_last_complete(look(110, false), None).problem.is_some());
-        assert_eq!(or_last_complete(look(110, true), Some(&good)).at.as_second(), 110);
+        let good = Arc::new(observe(100, true));
+        assert_eq!(or_last_complete(observe(110, false), Some(&good)).at, good.at);
+        assert!(or_last_complete(observe(120, false), Some(&good)).partitions.is_none());
+        assert!(or_last_complete(observe(110, false), None).problem.is_some());
+        assert_eq!(or_last_complete(observe(110, true), Some(&good)).at.as_second(), 110);
         // The clock was set back since the last observation.
-        let ahead = Arc::new(look(5_000, true));
-        assert_eq!(or_last_complete(look(110, false), Some(&ahead)).at.as_second(), 110);
-        let incomplete = Arc::new(look(100, false));
+        let ahead = Arc::new(observe(5_000, true));
+        assert_eq!(or_last_complete(observe(110, false), Some(&ahead)).at.as_second(), 110);
+        let incomplete = Arc::new(observe(100, false));
         assert_eq!(
-            or_last_complete(look(110, false), Some(&incomplete)).at.as_second(),
+            or_last_complete(observe(110, false), Some(&incomplete)).at.as_second(),
             110
         );
     }

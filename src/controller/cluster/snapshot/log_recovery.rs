@@ -47,7 +47,7 @@ pub struct StartupDelay {
 pub type StartupDelays = BTreeMap<String, StartupDelay>;
 
 /// Checks every pod that should be ready. `last` is the result of the last call.
-pub async fn look(
+pub async fn observe(
     context: &Context,
     cluster: &Cluster,
     identity: &ClusterState,

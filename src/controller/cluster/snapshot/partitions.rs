@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 
 /// Reads everything at once. Returns `None` if Kafka can't be reached. An incomplete result is marked as such.
-pub async fn look(admin: &dyn KafkaAdmin, now: Timestamp) -> Option<KafkaView> {
+pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp) -> Option<KafkaView> {
     let asked = futures::future::join4(
         admin.describe_quorum(Target::Brokers),
         admin.describe_cluster(true),

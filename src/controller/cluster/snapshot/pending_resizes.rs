@@ -29,7 +29,7 @@ pub struct Resizes {
 
 impl Resizes {
     /// Reads the PVCs again if one of them has changed. If that fails, the last result stays and the next call tries again.
-    pub async fn look(&mut self, context: &Context, names: &ClusterNames) {
+    pub async fn observe(&mut self, context: &Context, names: &ClusterNames) {
         let children = context.objects.children_of(&cluster_key(names)).into_iter();
         let claims = children.filter(|(key, _)| key.kind == ObjectKind::PersistentVolumeClaim);
         let versions: BTreeMap<String, String> = claims.map(|(key, meta)| (key.name, meta.resource_version)).collect();

@@ -25,7 +25,7 @@ const SPARE: u64 = 10;
 /// The state of Kafka at one moment.
 pub struct Seen {
     /// Shared with the thread that plans.
-    pub world: Arc<PlannerInput>,
+    pub input: Arc<PlannerInput>,
     /// The replication throttle that is set in Kafka.
     pub set: Throttle,
     /// Brokers that run and aren't fenced.
@@ -41,7 +41,7 @@ pub struct Seen {
 type LogDirs = BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>;
 
 /// Reads everything. Brokers in `removed` aren't asked: they're being shut down.
-pub async fn look(
+pub async fn observe(
     admin: &dyn KafkaAdmin,
     leaving: &BTreeSet<i32>,
     removed: &BTreeSet<i32>,
@@ -77,7 +77,7 @@ pub async fn look(
     let cordoned = cordoned(&settings);
     Ok(Seen {
         left: held(&dirs, leaving),
-        world: Arc::new(world(
+        input: Arc::new(input(
             &cluster,
             &partitions,
             &ongoing,
@@ -147,7 +147,7 @@ fn held(dirs: &LogDirs, leaving: &BTreeSet<i32>) -> usize {
         .sum()
 }
 
-fn world(
+fn input(
     cluster: &ClusterView,
     partitions: &PartitionsView,
     ongoing: &BTreeMap<TopicPartition, Reassignment>,

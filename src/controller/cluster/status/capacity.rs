@@ -14,13 +14,13 @@ const SOON: i32 = 7;
 const STEP: i32 = 3;
 
 pub fn status(observed: &StatusInput<'_>, old: Option<&CapacityStatus>) -> Option<CapacityStatus> {
-    let usage = observed.fill.usage();
+    let usage = observed.disk_usage.usage();
     let old = old.cloned().unwrap_or_default();
     let status = CapacityStatus {
         fullest_percent: usage
             .and_then(Usage::fullest)
             .map(|volume| shown(volume.percent(), old.fullest_percent)),
-        days_until_full: observed.fill.days.map(|days| match old.days_until_full {
+        days_until_full: observed.disk_usage.days.map(|days| match old.days_until_full {
             Some(before) if days > 2 && days.abs_diff(before) < 2 => before,
             _ => days,
         }),
@@ -83,9 +83,9 @@ pub const VOLUME_FULL: &str = "VolumeFull";
 
 /// Determines `CapacitySufficient`. Observed problems take precedence over calculated ones.
 pub fn sufficient(observed: &StatusInput<'_>) -> Verdict {
-    let fullest = observed.fill.usage().and_then(Usage::fullest);
+    let fullest = observed.disk_usage.usage().and_then(Usage::fullest);
     let limit = observed.cluster.thresholds.disk_critical_percent;
-    let full = observed.fill.usage().into_iter().flat_map(|usage| &usage.volumes);
+    let full = observed.disk_usage.usage().into_iter().flat_map(|usage| &usage.volumes);
     let full = full
         .filter(|volume| volume.percent() >= limit)
         .map(|volume| volume.node);
@@ -98,7 +98,7 @@ pub fn sufficient(observed: &StatusInput<'_>) -> Verdict {
         );
         return (ConditionStatus::False, VOLUME_FULL, message);
     }
-    if let Some(days) = observed.fill.days.filter(|days| *days < SOON) {
+    if let Some(days) = observed.disk_usage.days.filter(|days| *days < SOON) {
         let message = format!("a volume will be full in {days} days, as it fills now");
         return (ConditionStatus::False, "VolumeFillsUp", message);
     }

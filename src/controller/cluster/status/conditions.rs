@@ -172,8 +172,8 @@ fn certificates_valid(judged: &Judged<'_>) -> Verdict {
             format!("a certificate expires at {}", until.strftime("%Y-%m-%d %H:%M UTC")),
         );
     }
-    if !judged.observed.ungiven.is_empty() {
-        let message = judged.observed.ungiven.join("; ");
+    if !judged.observed.external_ca_problems.is_empty() {
+        let message = judged.observed.external_ca_problems.join("; ");
         return (ConditionStatus::True, "AuthorityNotGiven", bounded(&message));
     }
     if let Some(first) = judged.observed.certificates.first() {

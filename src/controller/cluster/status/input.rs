@@ -40,7 +40,7 @@ pub struct StatusInput<'a> {
     /// Brokers that still serve their previous certificate to clients, and what CA rotations wait for.
     pub certificates: &'a [String],
     /// Problems with CAs that come from external Secrets.
-    pub ungiven: &'a [String],
+    pub external_ca_problems: &'a [String],
     pub certificates_until: Option<jiff::Timestamp>,
     pub upgrade: Option<&'a UpgradeStatus>,
     /// Progress of the partition reassignment, as far as this process knows it.
@@ -71,9 +71,9 @@ pub struct StatusInput<'a> {
     /// Security controls that the rendered objects violate.
     pub weak: &'a [Outcome],
     /// StatefulSets that aren't created yet, and why.
-    pub unborn: &'a BTreeMap<String, String>,
+    pub postponed: &'a BTreeMap<String, String>,
     /// Disk usage of the brokers' volumes.
-    pub fill: &'a DiskUsage,
+    pub disk_usage: &'a DiskUsage,
     /// Problems with the cluster's CAs, and what to do about them.
     pub losses: &'a [&'a str],
     /// A message for each listener whose Service has no ready broker.

@@ -12,10 +12,10 @@ use crate::runtime::metrics::{ClusterLabels, ClusterReport, Thresholds};
 use kube::ResourceExt;
 
 /// Replaces the cluster's gauges.
-pub fn publish(context: &Context, resource: &ProductionKafka, wanted: &ProductionKafkaStatus, memory: &ClusterCache) {
+pub fn publish(context: &Context, resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) {
     context
         .metrics
-        .set_cluster(&labels(resource), &report(resource, wanted, memory));
+        .set_cluster(&labels(resource), &report(resource, wanted, cache));
 }
 
 /// Replaces the gauges of the cluster's consumer groups.
@@ -30,24 +30,24 @@ fn labels(resource: &ProductionKafka) -> ClusterLabels {
     }
 }
 
-fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, memory: &ClusterCache) -> ClusterReport {
+fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> ClusterReport {
     let replication = |of: fn(&ReplicationStatus) -> i32| whole(of(wanted.replication.as_ref()?));
     let quorum = |of: fn(&QuorumStatus) -> i32| whole(of(wanted.quorum.as_ref()?));
     let nodes = |role: &str, only: fn(&NodeStatus) -> bool| {
         let of_role = wanted.nodes.iter().filter(|node| node.roles.contains(role));
         u64::try_from(of_role.filter(|node| only(node)).count()).ok()
     };
-    if memory
+    if cache
         .cluster
         .as_ref()
         .is_some_and(|cluster| cluster.maintenance.hibernated)
     {
-        return hibernated(resource, wanted, memory);
+        return hibernated(resource, wanted, cache);
     }
     let runs = |node: &NodeStatus| node.phase == "Running";
-    let look = memory.observed.kafka.as_deref();
-    let lag = look.and_then(|look| look.quorum.as_ref()?.max_lag());
-    let usage = memory.observed.disk_usage.usage();
+    let snapshot = cache.observed.kafka.as_deref();
+    let lag = snapshot.and_then(|snapshot| snapshot.quorum.as_ref()?.max_lag());
+    let usage = cache.observed.disk_usage.usage();
     let rolls = wanted
         .rollout
         .as_ref()
@@ -58,7 +58,7 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, memory: &C
         ready: conditions::is_true(&wanted.conditions, "Ready"),
         stalled: conditions::is_true(&wanted.conditions, "Stalled"),
         deletion_held: conditions::is_true(&wanted.conditions, "DeletionHeld"),
-        leaving_volumes: u64::try_from(memory.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
+        leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
         certificates_valid: known(wanted, "CertificatesValid"),
         capacity_sufficient: known(wanted, "CapacitySufficient"),
         partitions: replication(|all| all.partitions),
@@ -79,32 +79,32 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, memory: &C
         quorum_tolerates: quorum(|quorum| quorum.tolerates),
         quorum_epoch: quorum(|quorum| quorum.leader_epoch),
         quorum_max_lag: lag.and_then(|lag| u64::try_from(lag).ok()),
-        certificate_expiry: memory.observed.certificates_until.and_then(second),
-        observed: look.map(|look| look.at).and_then(second),
+        certificate_expiry: cache.observed.certificates_until.and_then(second),
+        observed: snapshot.map(|snapshot| snapshot.at).and_then(second),
         disk_used_percent: usage.and_then(Usage::fullest).map(Volume::percent).and_then(whole),
-        days_until_full: memory.observed.disk_usage.days.and_then(whole),
+        days_until_full: cache.observed.disk_usage.days.and_then(whole),
         data_bytes: usage.map(|usage| usage.data.0),
         rollout_waiting: Some(rolls.map_or(0, |rollout| whole(rollout.waiting).unwrap_or_default())),
         rollout_since: since.and_then(second),
-        thresholds: thresholds(resource, memory),
+        thresholds: thresholds(resource, cache),
     }
 }
 
 /// A hibernated cluster has only the metrics that don't depend on Kafka. So no alert fires because Kafka doesn't run.
-fn hibernated(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, memory: &ClusterCache) -> ClusterReport {
+fn hibernated(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> ClusterReport {
     ClusterReport {
         hibernated: true,
         stalled: conditions::is_true(&wanted.conditions, "Stalled"),
         deletion_held: conditions::is_true(&wanted.conditions, "DeletionHeld"),
-        leaving_volumes: u64::try_from(memory.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
+        leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
         certificates_valid: known(wanted, "CertificatesValid"),
-        certificate_expiry: memory.observed.certificates_until.and_then(second),
-        thresholds: thresholds(resource, memory),
+        certificate_expiry: cache.observed.certificates_until.and_then(second),
+        thresholds: thresholds(resource, cache),
         ..ClusterReport::default()
     }
 }
 
-fn thresholds(resource: &ProductionKafka, memory: &ClusterCache) -> Thresholds {
+fn thresholds(resource: &ProductionKafka, cache: &ClusterCache) -> Thresholds {
     let stated = &resource.spec.monitoring.thresholds;
     let records = |value: i64| u64::try_from(value).ok();
     Thresholds {
@@ -113,10 +113,7 @@ fn thresholds(resource: &ProductionKafka, memory: &ClusterCache) -> Thresholds {
         consumer_lag_warning: records(stated.consumer_lag_warning),
         consumer_lag_critical: records(stated.consumer_lag_critical),
         network_percent: whole(stated.network_percent),
-        network_limit: memory
-            .cluster
-            .as_ref()
-            .and_then(|cluster| cluster.broker_limits.network),
+        network_limit: cache.cluster.as_ref().and_then(|cluster| cluster.broker_limits.network),
         request_p99_milliseconds: whole(stated.request_p99_milliseconds),
     }
 }

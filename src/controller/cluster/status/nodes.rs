@@ -54,7 +54,7 @@ fn one(observed: &StatusInput<'_>, node: &Node<'_>) -> NodeStatus {
 
 fn used(observed: &StatusInput<'_>, node: i32, index: usize) -> Option<i32> {
     let path = render::log_dir(index);
-    let mut volumes = observed.fill.usage()?.volumes.iter();
+    let mut volumes = observed.disk_usage.usage()?.volumes.iter();
     let volume = volumes.find(|volume| volume.node == node && volume.path == path)?;
     Some(volume.percent())
 }
@@ -64,7 +64,7 @@ fn phase(observed: &StatusInput<'_>, node: &Node<'_>, pod: Option<&KafkaPod>) ->
         let delay = observed.delays.get(&node.names.pod);
         let rejected = delay.and_then(|delay| delay.rejected.as_ref());
         let rejected = rejected.map(|why| format!("Kubernetes rejects the pod: {why}"));
-        let why = rejected.or_else(|| observed.unborn.get(&node.names.stateful_set).cloned());
+        let why = rejected.or_else(|| observed.postponed.get(&node.names.stateful_set).cloned());
         return (
             "Missing",
             Some(why.unwrap_or_else(|| "the pod doesn't exist yet".to_owned())),

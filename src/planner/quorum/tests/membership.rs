@@ -118,17 +118,17 @@ impl Story {
         let now = at(self.second);
         let seen = self.raft.describe(now);
         let (wanted, before, attempt) = (self.wanted.clone(), self.before.take(), self.attempt.clone());
-        let world = PlannerInput {
+        let input = PlannerInput {
             now,
             wanted: &wanted,
             seen: seen.as_ref(),
             before: before.as_ref(),
             attempt: attempt.as_ref(),
         };
-        self.kubernetes(&world);
-        let step = plan(&world);
+        self.kubernetes(&input);
+        let step = plan(&input);
         self.before.clone_from(&seen);
-        if !step.is_act() {
+        if !step.is_disruptive() {
             return;
         }
         self.attempt = Some(PendingChange { at: now });
@@ -148,13 +148,13 @@ impl Story {
     }
 
     /// Every wanted controller gets a disk; an unwanted one is deleted as soon as the planner allows it.
-    fn kubernetes(&mut self, world: &PlannerInput<'_>) {
-        for id in world.wanted {
+    fn kubernetes(&mut self, input: &PlannerInput<'_>) {
+        for id in input.wanted {
             if !self.raft.has(*id) {
                 self.raft.format(*id);
             }
         }
-        for id in (0..7).filter(|id| may_go(world, *id)) {
+        for id in (0..7).filter(|id| may_go(input, *id)) {
             self.raft.remove(id);
         }
     }
@@ -178,7 +178,7 @@ proptest! {
                 story.step();
             }
             story.happen(event);
-            prop_assert!(story.raft.accusations.is_empty(), "{:?}", story.raft.accusations);
+            prop_assert!(story.raft.violations.is_empty(), "{:?}", story.raft.violations);
         }
         story.raft.down.clear();
         story.behead = false;
@@ -186,7 +186,7 @@ proptest! {
         for _ in 0..400 {
             story.step();
         }
-        prop_assert!(story.raft.accusations.is_empty(), "{:?}", story.raft.accusations);
+        prop_assert!(story.raft.violations.is_empty(), "{:?}", story.raft.violations);
         prop_assert!(
             story.is_over(),
             "{:?} instead of {:?}: {:?}",

@@ -29,7 +29,7 @@ pub struct Raft {
     committed: Log,
     /// Number of disks that were formatted, for unique directory ids.
     disks: usize,
-    pub accusations: Vec<String>,
+    pub violations: Vec<String>,
 }
 
 impl Raft {
@@ -113,7 +113,7 @@ impl Raft {
         }
         if self.has_majority(leader) {
             if !log.starts_with(&self.committed) {
-                self.accusations
+                self.violations
                     .push(format!("{leader} commits without what was committed before"));
             }
             self.leader = newest(&log).contains(leader).then(|| leader.clone());
@@ -139,7 +139,7 @@ impl Raft {
         let winner = self.logs.keys().rfind(can)?.clone();
         self.epoch += 1;
         if !self.logs[&winner].starts_with(&self.committed) {
-            self.accusations
+            self.violations
                 .push(format!("{winner} leads without what was committed"));
         }
         self.rivals(&winner);
@@ -163,7 +163,7 @@ impl Raft {
             .iter()
             .filter(|other| self.logs[*other].len() >= self.committed.len())
         {
-            self.accusations
+            self.violations
                 .push(format!("{leader} and {other} have majorities that share no voter"));
         }
     }
@@ -189,7 +189,7 @@ impl Raft {
         if changed {
             let open = self.logs[&leader].iter().skip(self.committed.len());
             if open.filter(|(_, entry)| matches!(entry, Entry::Voters(_))).count() > 0 {
-                self.accusations.push(format!("{step} while another change is open"));
+                self.violations.push(format!("{step} while another change is open"));
             }
             self.append(&leader, Entry::Voters(voters));
         }

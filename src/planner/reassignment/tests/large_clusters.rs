@@ -16,11 +16,11 @@ fn large(brokers: i32, partitions: i32) -> PlannerInput {
             u64::from(number.unsigned_abs() * 7919 % 1000),
         )
     };
-    world(super::brokers(0..brokers, 3), (0..partitions).map(placed).collect())
+    input(super::brokers(0..brokers, 3), (0..partitions).map(placed).collect())
 }
 
-fn examined(world: &PlannerInput, goal: &Goal) -> u64 {
-    let plan = plan(world, goal, Rules::default()).unwrap();
+fn examined(input: &PlannerInput, goal: &Goal) -> u64 {
+    let plan = plan(input, goal, Rules::default()).unwrap();
     assert!(!plan.is_empty());
     plan.examined
 }
@@ -44,8 +44,8 @@ fn twice_the_partitions_need_about_twice_the_effort() {
 /// Every partition has a replica in each rack, so nothing can move to a broker in another rack.
 #[test]
 fn brokers_in_other_racks_are_not_tried_with_every_replica() {
-    let world = large(30, 3_600);
+    let input = large(30, 3_600);
     let replicas = 3 * 3_600;
-    let examined = examined(&world, &Goal::Spread);
+    let examined = examined(&input, &Goal::Spread);
     assert!(examined <= 5 * replicas, "{examined} for {replicas} replicas");
 }

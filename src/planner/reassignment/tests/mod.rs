@@ -37,7 +37,7 @@ fn partition(topic: &str, number: i32, replicas: &[i32], bytes: u64) -> Partitio
     }
 }
 
-fn world(brokers: Vec<Broker>, partitions: Vec<Partition>) -> PlannerInput {
+fn input(brokers: Vec<Broker>, partitions: Vec<Partition>) -> PlannerInput {
     PlannerInput {
         brokers,
         partitions,
@@ -54,9 +54,9 @@ fn factor(topic: &str, replicas: usize) -> Goal {
 }
 
 /// Begins a move as Kafka does: cancels an earlier one and starts copying. A move without copies is complete at once.
-fn order(world: &mut PlannerInput, next: &Move) {
-    let earlier = world.ongoing.remove(&next.id).unwrap_or_default();
-    let partition = world.partitions.iter_mut().find(|it| it.id == next.id).unwrap();
+fn order(input: &mut PlannerInput, next: &Move) {
+    let earlier = input.ongoing.remove(&next.id).unwrap_or_default();
+    let partition = input.partitions.iter_mut().find(|it| it.id == next.id).unwrap();
     let held: Vec<i32> = partition
         .replicas
         .iter()
@@ -68,34 +68,34 @@ fn order(world: &mut PlannerInput, next: &Move) {
     partition.replicas = next.to.iter().copied().chain(removing.iter().copied()).collect();
     partition.isr.retain(|id| held.contains(id));
     let over = adding.is_empty();
-    world.ongoing.insert(next.id.clone(), Ongoing { adding, removing });
+    input.ongoing.insert(next.id.clone(), Ongoing { adding, removing });
     if over {
-        finish(world, &next.id);
+        finish(input, &next.id);
     }
 }
 
 /// Completes a move: the new replicas are in sync, and the old ones are removed.
-fn finish(world: &mut PlannerInput, id: &PartitionId) {
-    let Some(ongoing) = world.ongoing.remove(id) else {
+fn finish(input: &mut PlannerInput, id: &PartitionId) {
+    let Some(ongoing) = input.ongoing.remove(id) else {
         return;
     };
-    let partition = world.partitions.iter_mut().find(|it| it.id == *id).unwrap();
+    let partition = input.partitions.iter_mut().find(|it| it.id == *id).unwrap();
     partition.replicas.retain(|broker| !ongoing.removing.contains(broker));
     partition.isr.retain(|broker| !ongoing.removing.contains(broker));
     partition.isr.extend(ongoing.adding);
 }
 
-fn counts(world: &PlannerInput) -> BTreeMap<i32, u64> {
-    let mut counts: BTreeMap<i32, u64> = world.brokers.iter().map(|broker| (broker.id, 0)).collect();
-    for broker in world.partitions.iter().flat_map(|partition| world.target(partition)) {
+fn counts(input: &PlannerInput) -> BTreeMap<i32, u64> {
+    let mut counts: BTreeMap<i32, u64> = input.brokers.iter().map(|broker| (broker.id, 0)).collect();
+    for broker in input.partitions.iter().flat_map(|partition| input.target(partition)) {
         *counts.entry(broker).or_default() += 1;
     }
     counts
 }
 
-fn racks_of(world: &PlannerInput, replicas: &[i32]) -> BTreeSet<Option<String>> {
+fn racks_of(input: &PlannerInput, replicas: &[i32]) -> BTreeSet<Option<String>> {
     let rack = |id: &i32| {
-        world
+        input
             .brokers
             .iter()
             .find(|broker| broker.id == *id)

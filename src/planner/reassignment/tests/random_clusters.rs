@@ -20,7 +20,7 @@ fn clusters() -> impl Strategy<Value = PlannerInput> {
                 let topic = if replicas.len() == 1 { "single" } else { "wide" };
                 partition(topic, i32::try_from(index).unwrap(), &replicas, bytes)
             };
-            world(
+            input(
                 brokers(0..count, racks),
                 partitions.into_iter().enumerate().map(named).collect(),
             )
@@ -28,19 +28,19 @@ fn clusters() -> impl Strategy<Value = PlannerInput> {
 }
 
 /// Checks what must be true for every plan.
-fn check(world: &PlannerInput, plan: &Plan) {
+fn check(input: &PlannerInput, plan: &Plan) {
     for next in &plan.moves {
-        let partition = world.partitions.iter().find(|it| it.id == next.id).unwrap();
+        let partition = input.partitions.iter().find(|it| it.id == next.id).unwrap();
         let distinct: BTreeSet<i32> = next.to.iter().copied().collect();
         assert_ne!(next.from, next.to);
-        assert_eq!(next.from, world.target(partition));
+        assert_eq!(next.from, input.target(partition));
         assert_eq!(distinct.len(), next.to.len(), "{next:?}");
         for id in next.adding() {
-            let broker = world.brokers.iter().find(|broker| broker.id == id).unwrap();
+            let broker = input.brokers.iter().find(|broker| broker.id == id).unwrap();
             assert_eq!(broker.state, BrokerState::Serving);
         }
         if next.from.len() == next.to.len() {
-            let (before, after) = (racks_of(world, &next.from), racks_of(world, &next.to));
+            let (before, after) = (racks_of(input, &next.from), racks_of(input, &next.to));
             assert!(after.len() >= before.len(), "{next:?} loses racks");
         }
     }
@@ -48,29 +48,29 @@ fn check(world: &PlannerInput, plan: &Plan) {
 
 /// Plans, begins a batch, completes some copies depending on `dice`, and repeats that until nothing is left. Returns
 /// the number of copies.
-fn carry_out(world: &mut PlannerInput, goal: &Goal, rules: Rules, limits: Limits, dice: &[u8]) -> u64 {
+fn carry_out(input: &mut PlannerInput, goal: &Goal, rules: Rules, limits: Limits, dice: &[u8]) -> u64 {
     let mut copies = 0;
     for step in 0..2000 {
-        let plan = plan(world, goal, rules).unwrap();
-        check(world, &plan);
-        if plan.is_empty() && world.ongoing.is_empty() {
+        let plan = plan(input, goal, rules).unwrap();
+        check(input, &plan);
+        if plan.is_empty() && input.ongoing.is_empty() {
             return copies;
         }
-        let batch: Vec<Move> = next_batch(&plan, world, limits).into_iter().cloned().collect();
+        let batch: Vec<Move> = next_batch(&plan, input, limits).into_iter().cloned().collect();
         copies += batch.iter().map(|next| next.work().replicas).sum::<u64>();
         for next in &batch {
-            order(world, next);
+            order(input, next);
         }
-        let bytes = under_way(world).bytes;
-        assert!(world.ongoing.len() <= limits.partitions.max(1), "too many at once");
+        let bytes = under_way(input).bytes;
+        assert!(input.ongoing.len() <= limits.partitions.max(1), "too many at once");
         assert!(
-            bytes <= limits.bytes || world.ongoing.len() == 1,
+            bytes <= limits.bytes || input.ongoing.len() == 1,
             "{bytes} bytes at once"
         );
-        let ongoing: Vec<PartitionId> = world.ongoing.keys().cloned().collect();
+        let ongoing: Vec<PartitionId> = input.ongoing.keys().cloned().collect();
         for (index, id) in ongoing.iter().enumerate() {
             if index == step % ongoing.len() || dice[(step + index) % dice.len()].is_multiple_of(2) {
-                finish(world, id);
+                finish(input, id);
             }
         }
     }
@@ -104,21 +104,21 @@ proptest! {
 
     #[test]
     fn draining_ends_with_empty_brokers_and_copies_only_their_replicas(
-        mut world in clusters(), leaving in prop::collection::btree_set(0_i32..8, 1..3), limits in limits(), dice in dice()
+        mut input in clusters(), leaving in prop::collection::btree_set(0_i32..8, 1..3), limits in limits(), dice in dice()
     ) {
         let goal = Goal::Drain(leaving.clone());
-        let must: u64 = counts(&world).iter().filter(|(id, _)| leaving.contains(id)).map(|(_, count)| count).sum();
-        match plan(&world, &goal, Rules::default()) {
+        let must: u64 = counts(&input).iter().filter(|(id, _)| leaving.contains(id)).map(|(_, count)| count).sum();
+        match plan(&input, &goal, Rules::default()) {
             Ok(plan) => {
                 prop_assert_eq!(plan.work().replicas, must);
-                prop_assert_eq!(carry_out(&mut world, &goal, Rules::default(), limits, &dice), must);
-                prop_assert!(counts(&world).iter().all(|(id, count)| !leaving.contains(id) || *count == 0));
+                prop_assert_eq!(carry_out(&mut input, &goal, Rules::default(), limits, &dice), must);
+                prop_assert!(counts(&input).iter().all(|(id, count)| !leaving.contains(id) || *count == 0));
             }
             Err(findings) => {
                 // Without racks, and with at least as many brokers as replicas, draining is always possible.
-                let remaining = world.brokers.iter().filter(|broker| !leaving.contains(&broker.id)).count();
-                let racked = world.brokers.iter().any(|broker| broker.rack.is_some());
-                let widest = world.partitions.iter().map(|it| it.replicas.len()).max().unwrap_or(0);
+                let remaining = input.brokers.iter().filter(|broker| !leaving.contains(&broker.id)).count();
+                let racked = input.brokers.iter().any(|broker| broker.rack.is_some());
+                let widest = input.partitions.iter().map(|it| it.replicas.len()).max().unwrap_or(0);
                 prop_assert!(racked || remaining < widest, "{findings:?}");
             }
         }
@@ -126,55 +126,55 @@ proptest! {
 
     #[test]
     fn spreading_ends_balanced_and_stays_so(
-        mut world in clusters(), tolerance_percent in 0_u32..80, limits in limits(), dice in dice()
+        mut input in clusters(), tolerance_percent in 0_u32..80, limits in limits(), dice in dice()
     ) {
         let rules = Rules { tolerance_percent, ..Rules::default() };
-        carry_out(&mut world, &Goal::Spread, rules, limits, &dice);
-        prop_assert!(plan(&world, &Goal::Spread, rules).unwrap().is_empty());
-        let counts = counts(&world);
+        carry_out(&mut input, &Goal::Spread, rules, limits, &dice);
+        prop_assert!(plan(&input, &Goal::Spread, rules).unwrap().is_empty());
+        let counts = counts(&input);
         let (total, brokers) = (counts.values().sum::<u64>(), counts.len() as u64);
         let tolerated = (total * u64::from(tolerance_percent) / (100 * brokers)).max(1);
-        if world.brokers.iter().all(|broker| broker.rack.is_none()) {
+        if input.brokers.iter().all(|broker| broker.rack.is_none()) {
             let (least, most) = (counts.values().min().unwrap(), counts.values().max().unwrap());
             prop_assert!(most - least <= tolerated, "{counts:?}");
         }
     }
 
     #[test]
-    fn the_first_spread_copies_no_more_than_documented(world in clusters()) {
-        let counts = counts(&world);
-        let first = plan(&world, &Goal::Spread, Rules::default()).unwrap();
+    fn the_first_spread_copies_no_more_than_documented(input in clusters()) {
+        let counts = counts(&input);
+        let first = plan(&input, &Goal::Spread, Rules::default()).unwrap();
         let uneven = counts.values().max().unwrap() - counts.values().min().unwrap() > 1;
-        if uneven && world.brokers.iter().all(|broker| broker.rack.is_none()) {
+        if uneven && input.brokers.iter().all(|broker| broker.rack.is_none()) {
             prop_assert!(first.work().replicas <= bound(&counts), "{counts:?}");
         }
     }
 
     #[test]
     fn a_replication_factor_copies_exactly_the_missing_replicas(
-        mut world in clusters(), replicas in 1_usize..=3, limits in limits(), dice in dice()
+        mut input in clusters(), replicas in 1_usize..=3, limits in limits(), dice in dice()
     ) {
         let goal = factor("wide", replicas);
-        let wide = |world: &PlannerInput| -> Vec<usize> {
-            world.partitions.iter().filter(|it| it.id.topic == "wide").map(|it| it.replicas.len()).collect()
+        let wide = |input: &PlannerInput| -> Vec<usize> {
+            input.partitions.iter().filter(|it| it.id.topic == "wide").map(|it| it.replicas.len()).collect()
         };
-        let before = wide(&world);
-        prop_assume!(!before.is_empty() && replicas <= world.brokers.len());
+        let before = wide(&input);
+        prop_assume!(!before.is_empty() && replicas <= input.brokers.len());
         let missing: usize = before.iter().map(|count| replicas.saturating_sub(*count)).sum();
-        prop_assert_eq!(carry_out(&mut world, &goal, Rules::default(), limits, &dice), missing as u64);
-        prop_assert!(wide(&world).iter().all(|count| *count == replicas));
-        for partition in &world.partitions {
+        prop_assert_eq!(carry_out(&mut input, &goal, Rules::default(), limits, &dice), missing as u64);
+        prop_assert!(wide(&input).iter().all(|count| *count == replicas));
+        for partition in &input.partitions {
             prop_assert!(!partition.isr.is_empty());
         }
     }
 
     #[test]
-    fn the_same_facts_give_the_same_plan_in_any_order(world in clusters(), leaving in 0_i32..8) {
-        let mut turned = world.clone();
+    fn the_same_facts_give_the_same_plan_in_any_order(input in clusters(), leaving in 0_i32..8) {
+        let mut turned = input.clone();
         turned.brokers.reverse();
         turned.partitions.reverse();
         for goal in [drain(&[leaving]), Goal::Spread] {
-            prop_assert_eq!(plan(&world, &goal, Rules::default()), plan(&turned, &goal, Rules::default()));
+            prop_assert_eq!(plan(&input, &goal, Rules::default()), plan(&turned, &goal, Rules::default()));
         }
     }
 }

@@ -64,7 +64,7 @@ fn applied(set: &Throttle, changes: &[ThrottleChange]) -> Throttle {
 }
 
 fn moving() -> (PlannerInput, Move) {
-    let mut world = world(
+    let mut input = input(
         brokers(0..5, 0),
         vec![partition("a", 0, &[0, 1], 10), partition("b", 7, &[1, 2], 10)],
     );
@@ -74,34 +74,34 @@ fn moving() -> (PlannerInput, Move) {
         to: to.to_vec(),
         bytes: 10,
     };
-    order(&mut world, &to(id("a", 0), &[0, 1], &[0, 3]));
-    (world, to(id("b", 7), &[1, 2], &[4, 2]))
+    order(&mut input, &to(id("a", 0), &[0, 1], &[0, 3]));
+    (input, to(id("b", 7), &[1, 2], &[4, 2]))
 }
 
 #[test]
 fn only_sources_and_targets_are_throttled() {
-    let (world, next) = moving();
-    let throttle = needed_throttle(&world, &[&next], 1000);
+    let (input, next) = moving();
+    let throttle = needed_throttle(&input, &[&next], 1000);
     assert_eq!(throttle.brokers, (0..5).map(|id| (id, 1000)).collect());
     assert_eq!(throttle.topics["a"].leaders, [(0, 0), (0, 1)].into());
     assert_eq!(throttle.topics["a"].followers, [(0, 3)].into());
     assert_eq!(throttle.topics["b"].followers, [(7, 4)].into());
-    let alone = needed_throttle(&world, &[], 1000);
+    let alone = needed_throttle(&input, &[], 1000);
     assert_eq!(alone.brokers.keys().copied().collect::<Vec<_>>(), [0, 1, 3]);
     assert!(!alone.topics.contains_key("b"));
-    let mut settled = world;
+    let mut settled = input;
     finish(&mut settled, &id("a", 0));
     assert_eq!(needed_throttle(&settled, &[], 1000), Throttle::default());
 }
 
 #[test]
 fn changes_turn_the_current_throttles_into_the_needed_ones() {
-    let (world, next) = moving();
+    let (input, next) = moving();
     let states = [
         Throttle::default(),
-        needed_throttle(&world, &[], 1000),
-        needed_throttle(&world, &[&next], 1000),
-        needed_throttle(&world, &[&next], 500),
+        needed_throttle(&input, &[], 1000),
+        needed_throttle(&input, &[&next], 1000),
+        needed_throttle(&input, &[&next], 500),
     ];
     for from in &states {
         for to in &states {

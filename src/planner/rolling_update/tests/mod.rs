@@ -194,7 +194,7 @@ impl Case {
 
 pub fn restarted(decision: &Decision) -> Vec<i32> {
     match decision {
-        Decision::Restart(restart) => restart.victims.iter().map(|victim| victim.node).collect(),
+        Decision::Restart(restart) => restart.pods.iter().map(|chosen| chosen.node).collect(),
         _ => Vec::new(),
     }
 }

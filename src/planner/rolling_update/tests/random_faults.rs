@@ -37,7 +37,7 @@ fn partitions(brokers: usize) -> impl Strategy<Value = Vec<Partition>> {
     })
 }
 
-fn world() -> impl Strategy<Value = (usize, Vec<Partition>, bool, usize)> {
+fn input() -> impl Strategy<Value = (usize, Vec<Partition>, bool, usize)> {
     (3_usize..10).prop_flat_map(|brokers| (Just(brokers), partitions(brokers), any::<bool>(), 1_usize..4))
 }
 
@@ -46,7 +46,7 @@ proptest! {
 
     #[test]
     fn no_restart_does_harm_and_every_update_completes_after_the_faults_end(
-        (brokers, partitions, three, limit) in world(),
+        (brokers, partitions, three, limit) in input(),
         faults in prop::collection::vec((0_i64..25, fault()), 1..16),
     ) {
         let controllers: &[i32] = if three { &[0, 1, 2] } else { &[0] };

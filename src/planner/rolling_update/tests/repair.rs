@@ -163,7 +163,7 @@ fn partitions_without_a_spare_replica_do_not_block_an_expiring_certificate() {
         panic!("held")
     };
     let warnings: Vec<_> = restart.warnings.iter().map(BlockedReason::name).collect();
-    assert_eq!((restart.victims[0].node, warnings), (100, vec!["CertificateFirst"]));
+    assert_eq!((restart.pods[0].node, warnings), (100, vec!["CertificateFirst"]));
 }
 
 #[test]
@@ -175,5 +175,5 @@ fn nodes_that_restart_together_for_their_certificates_keep_their_revision() {
     let Decision::Restart(restart) = case.step() else {
         panic!("held")
     };
-    assert_eq!((restart.victims.len(), restart.as_before), (6, true));
+    assert_eq!((restart.pods.len(), restart.as_before), (6, true));
 }

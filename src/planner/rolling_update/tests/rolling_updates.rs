@@ -9,7 +9,7 @@ fn roll(case: &mut Case) -> Vec<Vec<i32>> {
     for _ in 0..100 {
         match case.step() {
             Decision::Restart(restart) => {
-                let ids: Vec<i32> = restart.victims.iter().map(|victim| victim.node).collect();
+                let ids: Vec<i32> = restart.pods.iter().map(|chosen| chosen.node).collect();
                 for id in &ids {
                     case.come_back(*id);
                 }
@@ -78,7 +78,7 @@ fn a_bad_revision_stops_after_the_first_pod_and_reverting_the_spec_recovers() {
     let Decision::Restart(restart) = case.step() else {
         panic!("not repaired")
     };
-    assert_eq!((restart.victims[0].node, restart.repair), (100, true));
+    assert_eq!((restart.pods[0].node, restart.repair), (100, true));
     case.kafka = Case::new().kafka;
     case.come_back(100);
     assert_eq!(case.step(), Decision::Settled);

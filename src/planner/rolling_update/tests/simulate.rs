@@ -14,7 +14,7 @@ fn look(case: &Case) -> SimulatedUpdate {
 }
 
 fn order(foreseen: &SimulatedUpdate) -> Vec<Vec<i32>> {
-    let ids = |restart: &Restart| restart.victims.iter().map(|victim| victim.node).collect();
+    let ids = |restart: &Restart| restart.pods.iter().map(|chosen| chosen.node).collect();
     foreseen.steps.iter().map(ids).collect()
 }
 
@@ -37,7 +37,7 @@ fn a_healthy_cluster_restarts_in_the_order_of_the_planner() {
     assert_eq!(order(&foreseen), WHOLE);
     assert_eq!(holds(&foreseen), []);
     assert!(foreseen.left.is_empty());
-    let why: Vec<RestartReason> = foreseen.steps[0].victims[0].why.clone();
+    let why: Vec<RestartReason> = foreseen.steps[0].pods[0].why.clone();
     assert_eq!(why, [RestartReason::ConfigChanged]);
     let as_wanted = |node: &Node| node.pod.as_ref().is_some_and(|pod| pod.runs == node.wants);
     assert!(foreseen.nodes.iter().all(as_wanted));
@@ -116,7 +116,7 @@ fn pods_that_stay_blocked_are_listed() {
     case.want(&[0], "2");
     let foreseen = look(&case);
     assert!(foreseen.steps.is_empty());
-    assert_eq!(foreseen.left.iter().map(|victim| victim.node).collect::<Vec<_>>(), [0]);
+    assert_eq!(foreseen.left.iter().map(|chosen| chosen.node).collect::<Vec<_>>(), [0]);
     assert!(holds(&foreseen)[0].1.contains("majority 2"));
 }
 

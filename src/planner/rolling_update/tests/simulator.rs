@@ -205,25 +205,25 @@ impl Simulator {
             Some(_) => 1,
             None => usize::MAX,
         };
-        let victims: Vec<i32> = restart.victims.iter().map(|victim| victim.node).collect();
-        self.check(restart, (&victims, &members));
-        for victim in restart.victims.iter().take(reach) {
-            let index = self.case.nodes.iter().position(|node| node.id == victim.node).unwrap();
+        let pods: Vec<i32> = restart.pods.iter().map(|chosen| chosen.node).collect();
+        self.check(restart, (&pods, &members));
+        for chosen in restart.pods.iter().take(reach) {
+            let index = self.case.nodes.iter().position(|node| node.id == chosen.node).unwrap();
             if self.case.nodes[index]
                 .pod
                 .as_ref()
-                .is_some_and(|pod| pod.uid == victim.uid)
+                .is_some_and(|pod| pod.uid == chosen.uid)
             {
                 self.acts += 1;
                 let wants = self.case.nodes[index].wants.clone();
-                self.templates.insert(victim.node, wants);
+                self.templates.insert(chosen.node, wants);
                 self.delete(index);
             }
         }
     }
 
     /// Checks what must be true when pods are deleted.
-    fn check(&mut self, restart: &Restart, (victims, members): (&[i32], &[i32])) {
+    fn check(&mut self, restart: &Restart, (pods, members): (&[i32], &[i32])) {
         let mut broken = Vec::new();
         let case = &self.case;
         let asked_for = |node: &Node| {
@@ -232,8 +232,7 @@ impl Simulator {
         };
         let of = |id: &i32| case.nodes.iter().find(|node| node.id == *id).unwrap();
         broken.extend(
-            victims
-                .iter()
+            pods.iter()
                 .filter(|id| !asked_for(of(id)))
                 .map(|id| format!("{id} runs what it should")),
         );
@@ -248,22 +247,17 @@ impl Simulator {
                 .filter(|pod| fails && pod.runs.revision.starts_with("bad"));
             // After the status is lost, the planner only knows of failures in the same pool.
             let spreads = |id: &&i32| {
-                let victim = of(id);
+                let chosen = of(id);
                 !members.contains(id)
-                    && (victim.pool == node.pool || !self.forgot)
-                    && pod.is_some_and(|pod| victim.wants.revision == pod.runs.revision)
+                    && (chosen.pool == node.pool || !self.forgot)
+                    && pod.is_some_and(|pod| chosen.wants.revision == pod.runs.revision)
             };
-            let others = victims.iter().filter(spreads).filter(|id| **id != node.id);
+            let others = pods.iter().filter(spreads).filter(|id| **id != node.id);
             broken.extend(others.map(|id| format!("{id} gets what {} fails with", node.id)));
         }
         if restart.repair {
             let dead = |id: &&i32| matches!(of(id).phase(), Some(Phase::Failing { .. } | Phase::Pending { .. }));
-            broken.extend(
-                victims
-                    .iter()
-                    .filter(|id| !dead(id))
-                    .map(|id| format!("{id} wasn't dead")),
-            );
+            broken.extend(pods.iter().filter(|id| !dead(id)).map(|id| format!("{id} wasn't dead")));
             self.broken.extend(broken);
             return;
         }
@@ -289,7 +283,7 @@ impl Simulator {
         let kafka = case.kafka.as_ref().unwrap();
         let is_hosted = |partition: &&Partition| {
             let mut brokers = partition.replicas.iter().chain(&partition.isr);
-            brokers.any(|id| victims.contains(id))
+            brokers.any(|id| pods.contains(id))
         };
         for partition in kafka.partitions.iter().filter(is_hosted) {
             let left = partition.isr.iter().filter(|id| !batch.contains(id)).count();
@@ -300,12 +294,12 @@ impl Simulator {
                 broken.push(format!("{} moves", partition.name()));
             }
         }
-        broken.extend(self.lost_majorities(victims));
+        broken.extend(self.lost_majorities(pods));
         self.broken.extend(broken);
     }
 
     /// Controllers without which the quorum has no majority.
-    fn lost_majorities(&self, victims: &[i32]) -> Vec<String> {
+    fn lost_majorities(&self, pods: &[i32]) -> Vec<String> {
         let voters = &self.case.kafka.as_ref().unwrap().quorum.voters;
         let controls = |id: &&i32| {
             self.case
@@ -314,7 +308,7 @@ impl Simulator {
                 .any(|node| node.id == **id && node.roles.controller)
         };
         let left = |id: &i32| voters.iter().filter(|voter| voter.caught_up && voter.id != *id).count();
-        let controllers = victims.iter().filter(controls).filter(|_| voters.len() > 1);
+        let controllers = pods.iter().filter(controls).filter(|_| voters.len() > 1);
         controllers
             .filter(|id| left(id) < voters.len() / 2 + 1)
             .map(|id| format!("{} voters without {id}", left(id)))

@@ -23,7 +23,7 @@ pub fn wanted(user: &KafkaUser, others: Option<&Others>, closed: &[Pattern], nam
 }
 
 /// The user's ACLs under each of its names. A user with certificates has two names during a rotation.
-pub fn rights(user: &KafkaUser, cached: &UserCache, closed: &[Pattern]) -> Vec<PrincipalAcls> {
+pub fn grants(user: &KafkaUser, cached: &UserCache, closed: &[Pattern]) -> Vec<PrincipalAcls> {
     let (with, without) = match &cached.own {
         Some(own) if user.spec.authentication.kind == UserAuthenticationType::Mtls => own.rotation.generations(),
         _ => (vec![1], Vec::new()),
