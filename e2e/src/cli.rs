@@ -98,6 +98,7 @@ pub struct UpArgs {
 }
 
 #[derive(Clone, Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct TestArgs {
     /// Suites to run (default: all).
     pub suites: Vec<String>,
@@ -113,6 +114,12 @@ pub struct TestArgs {
     /// Keep the cluster that was started for this run. On your own cluster: keep the created objects.
     #[arg(long)]
     pub keep: bool,
+    /// Run all suites one after the other on one cluster. By default they share two, which needs about 12 GiB of memory.
+    #[arg(long, env = "E2E_ONE_CLUSTER")]
+    pub one_cluster: bool,
+    /// Use the operator image that the running cluster has, instead of building it again.
+    #[arg(long)]
+    pub image_loaded: bool,
 }
 
 #[allow(clippy::struct_excessive_bools, reason = "each is a flag")]

@@ -28,10 +28,28 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
     }
     let begun = Instant::now();
     let passed = on_cluster(target, arguments, &suites, |context| {
-        let slow = arguments.check.then(|| Beside::start(arguments.full)).transpose()?;
+        let slow = arguments
+            .check
+            .then(|| Beside::slow_checks(arguments.full))
+            .transpose()?;
         let mut closing = vec![format!("cluster and images: {:.0} s", begun.elapsed().as_secs_f64())];
         let mut passed = true;
-        for suite in &suites {
+        let is_shared = arguments.suites.is_empty() && !arguments.one_cluster && context.is_local();
+        let mut second = is_shared
+            .then(|| SecondCluster::start(context, arguments))
+            .transpose()?;
+        for suite in suites
+            .iter()
+            .filter(|suite| !(is_shared && suites::ON_SECOND_CLUSTER.contains(&suite.name)))
+        {
+            if suite.name == suites::LAST
+                && let Some(others) = second.as_mut().and_then(|second| second.suites.take())
+            {
+                let have_passed = others.finish()?;
+                let result = if have_passed { "passed" } else { "FAILED, see above" };
+                closing.push(format!("{}: {result}", suites::ON_SECOND_CLUSTER.join(", ")));
+                passed &= have_passed;
+            }
             println!("suite {}: {}", suite.name, suite.about);
             let started = Instant::now();
             let report = run_suite(suite, context);
@@ -40,6 +58,7 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
             closing.push(line);
             passed &= report.failed.is_empty();
         }
+        drop(second);
         if let Some(slow) = slow {
             passed &= slow.finish()?;
         }
@@ -53,6 +72,45 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
         Ok(passed)
     })?;
     Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// A copy of the local cluster with suites of its own. It ends when this is dropped, unless `--keep` is set.
+struct SecondCluster {
+    name: String,
+    keep: bool,
+    suites: Option<Beside>,
+}
+
+impl SecondCluster {
+    fn start(context: &Context, arguments: &TestArgs) -> Result<Self> {
+        let Spec { nodes, kafka, .. } = Spec::read(&context.target().name)?;
+        let mut second = Self {
+            name: context.second_cluster(),
+            keep: arguments.keep,
+            suites: None,
+        };
+        up::up(&second.name, &UpArgs { nodes, kafka })?;
+        containerd::load(&second.name, &operator::archive())?;
+        second.suites = Some(Beside::suites(&second.name, suites::ON_SECOND_CLUSTER, arguments)?);
+        Ok(second)
+    }
+}
+
+impl Drop for SecondCluster {
+    fn drop(&mut self) {
+        self.suites = None;
+        if let Err(error) = end(&self.name, self.keep) {
+            println!("{error:#}");
+        }
+    }
+}
+
+fn end(cluster: &str, keep: bool) -> Result<()> {
+    if keep {
+        println!("cluster {cluster} is kept: end it with `cargo e2e --name {cluster} down`");
+        return Ok(());
+    }
+    down::down(cluster)
 }
 
 /// Summary line of a suite. It repeats the names of failed tests, because their own lines may be far above.
@@ -140,7 +198,9 @@ fn on_cluster(
                 spec.name
             );
         }
-        load_operator(&target.name, suites)?;
+        if !arguments.image_loaded {
+            load_operator(&target.name, suites)?;
+        }
         return work(&Context::new(target.clone(), arguments.full, arguments.only.clone())?);
     }
     let asked_for = target.name != cli::DEFAULT_CLUSTER;
@@ -161,11 +221,7 @@ fn on_cluster(
     let loaded = operator::image_beside(needs_operator(suites), || up::up(name, &UpArgs { nodes, kafka }))
         .and_then(|archive| archive.map_or(Ok(()), |archive| containerd::load(name, &archive)));
     let result = loaded.and_then(|()| work(&Context::new(fresh.clone(), arguments.full, arguments.only.clone())?));
-    if arguments.keep {
-        println!("cluster {name} is kept: end it with `cargo e2e --name {name} down`");
-    } else {
-        down::down(&fresh.name)?;
-    }
+    end(name, arguments.keep)?;
     result
 }
 

@@ -38,9 +38,19 @@ pub fn image() -> Result<PathBuf> {
     let folder = paths::repository().join("target/e2e");
     let layer = folder.join("operator-image");
     fill_shared(&layer, &paths::repository())?;
-    let archive = folder.join("operator.tar");
+    let archive = archive();
     docker_archive(&image_named(&image_name()), &[layer], &archive)?;
     Ok(archive)
+}
+
+/// The archive that [`image`] has written last.
+pub fn archive() -> PathBuf {
+    paths::repository().join("target/e2e/operator.tar")
+}
+
+/// The operator's binary in that image.
+pub fn binary() -> PathBuf {
+    paths::repository().join("target/e2e/operator-image/productionkafka")
 }
 
 /// Starts a cluster with `start`, and builds the operator image at the same time if it is `needed`. On a new machine

@@ -1,5 +1,5 @@
-//! Runs the slow checks at the same time as the suites, which spend half of their time waiting. The checks get only
-//! idle CPU time (`SCHED_IDLE`), so that they don't slow down the suites.
+//! Runs work at the same time as the suites, which spend half of their time waiting: other suites on a second cluster,
+//! and the slow checks. The checks get only idle CPU time (`SCHED_IDLE`), so that they don't slow down the suites.
 
 use std::fs::{self, File};
 use std::path::PathBuf;
@@ -7,6 +7,7 @@ use std::process::{Child, Command};
 
 use anyhow::{Context as _, Result};
 
+use crate::cli::TestArgs;
 use crate::paths;
 
 /// Shell script that runs its arguments with the lowest CPU priority (sched(7): autogroups, `SCHED_IDLE`).
@@ -15,8 +16,9 @@ const IDLE: &str = r#"echo 19 2>/dev/null > /proc/self/autogroup; exec chrt --id
 /// Environment variables that make the simulation's unit tests run many more cases.
 const THOROUGH: [(&str, &str); 2] = [("EVERY_WRITE", "1"), ("FAULT_PLANS", "5000")];
 
-/// A running `cargo e2e check --part slow`.
+/// Another process of this program. Its output is printed when it has ended.
 pub struct Beside {
+    what: &'static str,
     child: Child,
     log: PathBuf,
 }
@@ -24,36 +26,56 @@ pub struct Beside {
 impl Beside {
     /// Starts the checks. With `full`, the simulation is interrupted at every write and runs thousands of random fault
     /// plans, which takes more than an hour.
-    pub fn start(full: bool) -> Result<Self> {
-        let folder = paths::repository().join("target/e2e");
-        fs::create_dir_all(&folder)?;
-        let log = folder.join("slow-checks.log");
-        let file = File::create(&log).with_context(|| format!("write {}", log.display()))?;
+    pub fn slow_checks(full: bool) -> Result<Self> {
         // The checks get their own session, because the kernel may share CPU time between sessions whatever their
         // priorities are.
         let mut command = Command::new("setsid");
         command.args(["setpriv", "--pdeathsig", "TERM", "sh", "-c", IDLE]);
         command.arg(std::env::current_exe()?).args(["check", "--part", "slow"]);
-        command.stdout(file.try_clone()?).stderr(file);
         if full {
             command.envs(THOROUGH);
         }
-        println!("beside the suites: the slow checks, in {}", log.display());
-        let child = command.spawn().context("start the slow checks")?;
-        Ok(Self { child, log })
+        Self::start("slow checks", command)
     }
 
-    /// Waits for the checks, prints their output, and returns whether they passed.
+    /// Runs suites on a running cluster that has the operator's image.
+    pub fn suites(cluster: &str, names: &[&str], arguments: &TestArgs) -> Result<Self> {
+        let mut command = Command::new("setpriv");
+        command.args(["--pdeathsig", "TERM"]).arg(std::env::current_exe()?);
+        command.args(["--name", cluster, "test", "--image-loaded"]).args(names);
+        command.args(arguments.full.then_some("--full"));
+        command.args(arguments.only.iter().map(|only| format!("--only={only}")));
+        Self::start("other suites", command)
+    }
+
+    fn start(what: &'static str, mut command: Command) -> Result<Self> {
+        let folder = paths::repository().join("target/e2e");
+        fs::create_dir_all(&folder)?;
+        let log = folder.join(format!("{}.log", what.replace(' ', "-")));
+        let file = File::create(&log).with_context(|| format!("write {}", log.display()))?;
+        println!("at the same time: the {what}, in {}", log.display());
+        let child = command
+            .stdout(file.try_clone()?)
+            .stderr(file)
+            .spawn()
+            .with_context(|| format!("start the {what}"))?;
+        Ok(Self { what, child, log })
+    }
+
+    /// Waits for the process, prints its output, and returns whether it succeeded.
     pub fn finish(mut self) -> Result<bool> {
-        let status = self.child.wait().context("wait for the slow checks")?;
-        println!("the slow checks, which ran beside the suites");
+        let status = self
+            .child
+            .wait()
+            .with_context(|| format!("wait for the {}", self.what))?;
+        println!("the {}, which ran at the same time", self.what);
         print!("{}", String::from_utf8_lossy(&fs::read(&self.log)?));
         Ok(status.success())
     }
 }
 
 impl Drop for Beside {
-    /// Kills the checks if they weren't waited for because of an error. Their own child processes end by themselves.
+    /// Kills the process if it wasn't waited for because of an error. Its own child processes end by themselves.
     fn drop(&mut self) {
         if matches!(self.child.try_wait(), Ok(None)) {
             let _ = self.child.kill();

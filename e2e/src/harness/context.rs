@@ -67,6 +67,11 @@ impl Context {
         !self.target.use_current_context
     }
 
+    /// Name of the local cluster on which other suites may run at the same time.
+    pub fn second_cluster(&self) -> String {
+        format!("{:.13}-second", self.target.name)
+    }
+
     pub fn target(&self) -> &Target {
         &self.target
     }

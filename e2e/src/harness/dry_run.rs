@@ -3,8 +3,8 @@
 use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 
+use crate::build;
 use crate::harness::Context;
-use crate::paths;
 
 /// The JSON output of `productionkafka plan`.
 pub struct Planned {
@@ -40,7 +40,7 @@ pub fn whole(context: &Context, mut wanted: Value) -> Result<Planned> {
     if let Some(metadata) = wanted.pointer_mut("/metadata").and_then(Value::as_object_mut) {
         metadata.retain(|field, _| matches!(field.as_str(), "name" | "namespace" | "annotations"));
     }
-    let binary = paths::repository().join("target/e2e/operator-image/productionkafka");
+    let binary = build::operator::binary();
     let line = format!(
         "printf %s '{wanted}' | {} plan - --deletion-protection --output json; code=$?; [ $code -ne 1 ]",
         binary.display()

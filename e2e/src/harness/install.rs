@@ -8,9 +8,10 @@ use serde_json::Value;
 
 use super::diagnosis;
 use super::{Context, RELEASE, existing_cluster};
+use crate::build;
 use crate::build::released::{self, Released};
+use crate::exec;
 use crate::local_cluster::containerd;
-use crate::{exec, paths};
 
 /// Namespace of the operator.
 pub const NAMESPACE: &str = "productionkafka-system";
@@ -91,7 +92,7 @@ fn image(context: &Context) -> String {
 /// A pod annotation that changes with the image. The tag stays the same, so without it, pods would keep the old
 /// image.
 fn image_mark() -> String {
-    let built = std::fs::metadata(paths::repository().join("target/e2e/operator.tar")).and_then(|file| file.modified());
+    let built = std::fs::metadata(build::operator::archive()).and_then(|file| file.modified());
     let age = built.ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
     age.map_or_else(String::new, |time| {
         format!("podAnnotations: {{e2e/image-built: \"{}\"}}\n", time.as_secs())

@@ -71,9 +71,20 @@ pub const ALL: &[Suite] = &[
     operator_rbac::SUITE,
 ];
 
+/// The suites that run on a second cluster if all are asked for. They take about as long as the others.
+pub const ON_SECOND_CLUSTER: &[&str] = &[access::SUITE.name, rolling_updates::SUITE.name, quorum::SUITE.name];
+
+/// The suite that reads what all others have done, and so waits for the second cluster.
+pub const LAST: &str = operator_rbac::SUITE.name;
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_suite_that_waits_for_the_second_cluster_runs_last() {
+        assert_eq!(ALL.last().unwrap().name, LAST);
+    }
 
     #[test]
     fn former_names_of_suites_still_work() {

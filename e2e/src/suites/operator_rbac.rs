@@ -10,7 +10,8 @@ use jiff::Timestamp;
 use super::{ALL, Suite};
 use crate::harness::audit::Entry;
 use crate::harness::install;
-use crate::harness::{Context, Report};
+use crate::harness::{Audit, Context, Report};
+use crate::local_cluster::Spec;
 use crate::paths;
 use crate::versions::DEFAULT_KAFKA;
 
@@ -77,7 +78,10 @@ fn run(context: &Context) -> Result<Report> {
         report.skip(name, "no audit log on this cluster");
         return Ok(report);
     };
-    let entries = audit.since(Timestamp::UNIX_EPOCH, install::ACCOUNT)?;
+    let mut entries = audit.since(Timestamp::UNIX_EPOCH, install::ACCOUNT)?;
+    if let Ok(second) = Spec::read(&context.second_cluster()) {
+        entries.extend(Audit::at(&second.audit_log()).since(Timestamp::UNIX_EPOCH, install::ACCOUNT)?);
+    }
     let seen = |namespace: &&str| {
         let of = |entry: &Entry| {
             entry

@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, Result, ensure};
 
 use super::Suite;
+use crate::build;
 use crate::cli::{Target, UpArgs};
 use crate::harness::{Context, Measurement, Report};
 use crate::local_cluster::{Spec, down, up};
@@ -86,7 +87,7 @@ fn program() -> Result<PathBuf> {
 /// Each run has an empty API server of its own.
 fn measure(context: &Context, program: &Path, name: &str, arguments: &str) -> Result<()> {
     let target = Target {
-        name: format!("{}-api", context.target().name),
+        name: format!("{:.16}-api", context.target().name),
         ..context.target().clone()
     };
     up::up(
@@ -107,9 +108,7 @@ fn print_figures(context: &Context, program: &Path, name: &str, arguments: &str)
     // Each Kafka node takes a connection.
     let mut command = context.command(&["sh", "-c", r#"ulimit -n "$(ulimit -Hn)"; exec "$0" "$@""#])?;
     command.arg(program).args(arguments.split(' '));
-    command
-        .arg("--operator")
-        .arg(paths::repository().join("target/e2e/operator-image/productionkafka"));
+    command.arg("--operator").arg(build::operator::binary());
     command
         .arg("--audit-log")
         .arg(Spec::read(&context.target().name)?.audit_log());

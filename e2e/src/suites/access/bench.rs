@@ -1,6 +1,6 @@
 //! Benchmarks of many users and topics in one cluster: how fast they become ready, how fast Kafka accepts them from
 //! its own admin client, and what they cost afterwards. `--full` uses 10 000 users with three ACLs each and 5 000
-//! topics. `--only topics` or `--only users` runs one part.
+//! topics. `--only few`, `--only topics` or `--only users` runs one part.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -62,6 +62,9 @@ fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     start(context)?;
     user(context, "first", &json!({}))?;
     few(context, figures).context("a few users at once")?;
+    if context.only == ["few"] {
+        return Ok(());
+    }
     ceiling(context, size, figures).context("what Kafka takes from its own client")?;
     let topics = Told::of(("topics", "topics/s"), ("kafkatopics/status", "pkt"), size.topics);
     let users = Told::of(("users", "users/s"), ("kafkausers/status", "pku"), size.users);
@@ -75,8 +78,8 @@ fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     calm(context, figures)
 }
 
-/// Creates users and deletes them again, as somebody with kubectl does. Both times include kubectl's own requests, one for
-/// each user.
+/// Creates users and deletes them again with kubectl. Both times are from the audit log: from kubectl's first write to the
+/// operator's last one. `kubectl wait` would add a tenth of a second for each user.
 fn few(context: &Context, figures: &mut Figures) -> Result<()> {
     let users: String = (0..FEW).map(user_of).collect();
     let file = tempfile::NamedTempFile::new()?;
@@ -84,17 +87,47 @@ fn few(context: &Context, figures: &mut Figures) -> Result<()> {
     let path = file.path().display().to_string();
     let (mut ready, mut gone) = (Vec::new(), Vec::new());
     for _ in 0..REPEATS {
-        let begun = Instant::now();
-        context.kubectl(&["create", "--validate=false", "-f", &path])?;
-        context.kubectl(&["wait", "--for=condition=Ready", "--timeout=120s", "-f", &path])?;
-        ready.push(begun.elapsed().as_secs_f64());
-        let begun = Instant::now();
-        context.kubectl(&["delete", "--timeout=120s", "-f", &path])?;
-        gone.push(begun.elapsed().as_secs_f64());
+        ready.push(time_of_users(
+            context,
+            &["create", "--validate=false", "-f", &path],
+            FEW + 1,
+        )?);
+        gone.push(time_of_users(context, &["delete", "--wait=false", "-f", &path], 1)?);
     }
     figures.add_spread(&format!("{FEW}_users_ready_in"), ready, "s");
     figures.add_spread(&format!("{FEW}_users_deleted_in"), gone, "s");
     Ok(())
+}
+
+/// Runs kubectl, waits until there are `count` users and all are ready, and returns the seconds that this took.
+fn time_of_users(context: &Context, words: &[&str], count: usize) -> Result<f64> {
+    let audit = context.audit.as_ref().context("the cluster has an audit log")?;
+    let since = Timestamp::now();
+    context.kubectl(words)?;
+    // Asking earlier would take CPU time from what is measured.
+    sleep(Duration::from_secs(6));
+    context.wait_until("the users are as asked", Duration::from_mins(2), || {
+        let all = context
+            .kubectl(&["-n", NAMESPACE, "get", "pku", "-o", "name"])?
+            .lines()
+            .count();
+        Ok((all == count && ready(context, "pku")? == count).then_some(()))
+    })?;
+    let is_of_user = |entry: &Entry| entry.is_write() && entry.resource().starts_with("kafkausers");
+    let first = audit
+        .since(since, "admin")?
+        .into_iter()
+        .find(is_of_user)
+        .context("kubectl's request")?;
+    let last = audit
+        .since(since, install::ACCOUNT)?
+        .into_iter()
+        .rfind(is_of_user)
+        .context("the operator's request")?;
+    Ok(last
+        .stage_timestamp
+        .duration_since(first.request_received_timestamp)
+        .as_secs_f64())
 }
 
 fn user_of(number: usize) -> String {

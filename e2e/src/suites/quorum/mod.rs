@@ -22,10 +22,11 @@ use super::rolling_updates::{
     CLUSTER, NAMESPACE, change, generation, is_settled, pod_history, pools as asked_pools, resource, say, settled,
     start, under_load,
 };
+use crate::build;
+use crate::exec;
 use crate::harness::kafka_tools::Admin;
 use crate::harness::{Context, Report};
 use crate::harness::{diagnosis, resources};
-use crate::{exec, paths};
 
 pub const SUITE: Suite = Suite {
     name: "quorum",
@@ -331,7 +332,7 @@ fn claim_of(context: &Context, pod: &str) -> Result<String> {
 
 /// Runs `productionkafka quorum`, and returns its output.
 fn explained(context: &Context, more: &[&str]) -> Result<String> {
-    let binary = paths::repository().join("target/e2e/operator-image/productionkafka");
+    let binary = build::operator::binary();
     let binary = binary.to_string_lossy();
     let mut words = vec![&*binary, "quorum", CLUSTER, "--namespace", NAMESPACE];
     words.extend(more);

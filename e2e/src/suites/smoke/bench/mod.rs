@@ -12,9 +12,9 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 
 use super::setup;
+use crate::build;
 use crate::harness::{Context, Figures, Measurement};
 use crate::harness::{diagnosis, install};
-use crate::paths;
 
 pub const NAMESPACE: &str = "first-light-bench";
 
@@ -55,7 +55,7 @@ fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
 
 /// Size of the uncompressed image archive. Registries store it compressed.
 fn image_size(figures: &mut Figures) -> Result<()> {
-    let archive = paths::repository().join("target/e2e/operator.tar");
+    let archive = build::operator::archive();
     let bytes = std::fs::metadata(&archive)
         .with_context(|| format!("read {}", archive.display()))?
         .len();
