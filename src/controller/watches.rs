@@ -128,7 +128,7 @@ pub(crate) fn child_keys<K>(
     touched.into_iter().map(key).collect()
 }
 
-/// Takes in an event of a pod; says whom it concerns: its cluster, or the users if it's the pod of an ACL Job. Its end is
+/// Caches the event of a pod. Returns what to reconcile: its cluster, or the users if it's the pod of an ACL Job. Its end is
 /// known earlier than that of the Job.
 pub(crate) fn pod_keys(stores: &WatchCache, share: &WatchNamespace, event: Event<Pod>) -> Vec<WorkItem> {
     let of_job = match &event {
@@ -142,7 +142,7 @@ pub(crate) fn pod_keys(stores: &WatchCache, share: &WatchNamespace, event: Event
     stores.pod_event(share, event).into_iter().map(key).collect()
 }
 
-/// ACL Jobs and their documents, and the sentinels of users' credentials: there may be thousands, and they say nothing of nodes.
+/// ACL Jobs and their documents, and the deletion markers of users' credentials: there may be thousands, and they say nothing of nodes.
 fn is_of_users(kind: ObjectKind, meta: &ObjectMeta) -> bool {
     let name = meta.name.as_deref().unwrap_or_default();
     let cluster = meta.labels.as_ref().and_then(|labels| labels.get(CLUSTER));

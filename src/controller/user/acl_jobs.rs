@@ -49,6 +49,7 @@ pub async fn follow(context: &Context, handle: &ClusterHandle, cache: &mut Users
                 name: job.name_any(),
                 grants: None,
                 start_problem: None,
+                since: context.now(),
             })
             .collect();
         cache.is_alone = true;
@@ -205,6 +206,7 @@ pub async fn run_acl_jobs(
         name,
         grants: Some(grants.collect()),
         start_problem: None,
+        since: context.now(),
     });
     Ok(Some(RUNNING))
 }

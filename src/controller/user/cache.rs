@@ -7,6 +7,7 @@ use super::snapshot::UsersSnapshot;
 use crate::api::{PasswordFrom, Pattern};
 use crate::controller::cluster::users_report::UsersReport;
 use crate::controller::resource::ClusterMissing;
+use crate::k8s::age::is_recent;
 use crate::k8s::secrets::SecretData;
 use crate::planner::acl::batches::{AclState, PrincipalAcls};
 use crate::planner::credential_rotation::{Phase, Rotation};
@@ -119,6 +120,21 @@ pub struct RunningJob {
     pub grants: Option<HashMap<String, PrincipalAcls>>,
     /// Why its pod doesn't start.
     pub start_problem: Option<StartProblem>,
+    /// When this process has started or found it.
+    pub since: jiff::Timestamp,
+}
+
+impl UsersCache {
+    /// Whether a Job may write its ACLs at any moment. Kafka has them seconds before Kubernetes reports the end of the pod,
+    /// so it's worth asking Kafka. After 10 s something is in the way, and only Kubernetes is asked.
+    pub fn expects_acls(&self, now: jiff::Timestamp) -> bool {
+        let young = self
+            .jobs
+            .iter()
+            .filter(|job| is_recent(job.since, jiff::SignedDuration::from_secs(10), now));
+        let mut grants = young.filter_map(|job| job.grants.as_ref()).flat_map(HashMap::values);
+        grants.any(|grant| !self.known.has(grant))
+    }
 }
 
 impl RunningJob {

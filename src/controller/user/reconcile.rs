@@ -392,6 +392,9 @@ impl Reconciliation<'_> {
             self.wait(again);
         }
         let now = self.context.now();
+        if let Some(snapshot) = self.cache.snapshot.as_ref().filter(|_| self.cache.expects_acls(now)) {
+            self.sooner(snapshot.pause());
+        }
         let trouble = wanted.iter().find_map(|grant| self.cache.known.failure(grant));
         let trouble = trouble.map(|failure| format!("{} (next try in {} s)", failure.why, failure.wait(now).as_secs()));
         self.cache.report.trouble = trouble;

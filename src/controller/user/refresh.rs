@@ -21,6 +21,7 @@ pub async fn refresh(
 ) -> Result<bool, ReconcileError> {
     let last = cache.snapshot.as_ref();
     let is_full = last.is_none_or(|snapshot| snapshot.is_due(now) && cache.jobs.is_empty());
+    let newest = if cache.expects_acls(now) { Some(now) } else { newest };
     if !is_full && !last.is_some_and(|snapshot| snapshot.is_outdated(newest, now)) {
         return Ok(false);
     }
@@ -33,11 +34,11 @@ pub async fn refresh(
     // One request after the other, because each response may list tens of thousands of entries. The memory needed to
     // read one is then free for the next.
     let scram = admin.describe_user_scram(Vec::new()).await;
-    let scram = scram.map_err(|source| failed("look at SCRAM credentials", source))?;
+    let scram = scram.map_err(|source| failed("read SCRAM credentials", source))?;
     let quotas = admin.describe_client_quotas(filter).await;
-    let quotas = quotas.map_err(|source| failed("look at quotas", source))?;
+    let quotas = quotas.map_err(|source| failed("read quotas", source))?;
     let acls = admin.describe_acls(AclFilter::any()).await;
-    let acls = acls.map_err(|source| failed("look at ACLs", source))?;
+    let acls = acls.map_err(|source| failed("read ACLs", source))?;
     let mut single = BTreeMap::<String, BTreeSet<AclBinding>>::new();
     for acl in acls.iter().filter(|acl| endangered.contains(&acl.principal)) {
         single.entry(acl.principal.clone()).or_default().insert(acl.clone());
@@ -52,7 +53,10 @@ pub async fn refresh(
             .filter_map(|job| job.grants.as_ref())
             .flat_map(HashMap::values)
         {
-            cache.known.changing(grant);
+            // If Kafka has what the Job writes, the Job can't change it any more.
+            if !cache.known.has(grant) {
+                cache.known.changing(grant);
+            }
         }
     }
     cache.snapshot = Some(UsersSnapshot {

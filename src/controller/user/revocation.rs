@@ -30,7 +30,9 @@ pub fn of(user: &KafkaUser, others: &Others, cache: &UsersCache, snapshot: &User
         let left = kept(user, others, &name);
         let acls: BTreeSet<AclBinding> = all.difference(&left).cloned().collect();
         let is_known = !acls.is_empty() && cache.known.has(&PrincipalAcls::of(&principal, &all));
-        is_known.then(|| Revocation {
+        // Kubernetes may run a Job's pod again, which would bring the ACLs back.
+        let is_free = !cache.jobs.iter().any(|job| job.changes(&principal));
+        (is_known && is_free).then(|| Revocation {
             acls,
             left: PrincipalAcls::of(&principal, &left),
         })

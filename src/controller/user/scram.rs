@@ -243,10 +243,10 @@ async fn guard(
 }
 
 /// Salts and hashes passwords, outside the threads of the async runtime.
-async fn made(objects: Vec<DesiredCredential>) -> Result<Vec<ScramUpsert>, ReconcileError> {
-    let halves = split(objects);
-    let make = |objects: Vec<DesiredCredential>| {
-        tokio::task::spawn_blocking(move || objects.iter().map(credential).collect::<Result<Vec<_>, _>>())
+async fn made(credentials: Vec<DesiredCredential>) -> Result<Vec<ScramUpsert>, ReconcileError> {
+    let halves = split(credentials);
+    let make = |credentials: Vec<DesiredCredential>| {
+        tokio::task::spawn_blocking(move || credentials.iter().map(credential).collect::<Result<Vec<_>, _>>())
     };
     let (one, other) = tokio::join!(make(halves.0), make(halves.1));
     let (one, other) = (
@@ -257,9 +257,9 @@ async fn made(objects: Vec<DesiredCredential>) -> Result<Vec<ScramUpsert>, Recon
 }
 
 /// Splits the work in half, for two cores.
-fn split(mut objects: Vec<DesiredCredential>) -> (Vec<DesiredCredential>, Vec<DesiredCredential>) {
-    let other = objects.split_off(objects.len() / 2);
-    (objects, other)
+fn split(mut credentials: Vec<DesiredCredential>) -> (Vec<DesiredCredential>, Vec<DesiredCredential>) {
+    let other = credentials.split_off(credentials.len() / 2);
+    (credentials, other)
 }
 
 fn credential(desired: &DesiredCredential) -> Result<ScramUpsert, ReconcileError> {

@@ -136,3 +136,41 @@ fn users_whose_keys_take_several_reconciliations_get_their_certificates() {
         simulation.assert_no_violations();
     });
 }
+
+/// Kubernetes reports the end of a pod seconds later, and may run the pod again.
+#[test]
+fn a_user_is_ready_before_its_job_has_ended_and_that_job_cannot_undo_its_deletion() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation.put_like("kafkausers", "payments-app", "twin");
+        for _ in 0..10 {
+            if simulation.running_jobs() == 0 {
+                simulation.work_without_kubernetes(1).await;
+            }
+        }
+        let is_ready =
+            |simulation: &Simulation| simulation.condition("kafkausers", "twin", "Ready")["status"] == "True";
+        assert!(!is_ready(&simulation));
+        let mut acls = simulation.kafka.state().acls.clone();
+        acls.retain(|acl| acl.principal == "User:payments-app");
+        for mut acl in acls {
+            acl.principal = "User:twin".into();
+            simulation.kafka.state().acls.insert(acl);
+        }
+        simulation.work_without_kubernetes(2).await;
+        assert_eq!(simulation.running_jobs(), 1);
+        assert!(is_ready(&simulation));
+        simulation.delete("kafkausers", "twin");
+        simulation.work_without_kubernetes(2).await;
+        simulation.settle().await.unwrap();
+        assert!(simulation.get("kafkausers", "twin").is_none());
+        assert!(
+            simulation
+                .kafka
+                .state()
+                .acls
+                .iter()
+                .all(|acl| acl.principal != "User:twin")
+        );
+    });
+}
