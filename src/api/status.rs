@@ -33,7 +33,7 @@ pub struct ProductionKafkaStatus {
     pub quorum: Option<QuorumStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replication: Option<ReplicationStatus>,
-    /// Kafka nodes, at most 100. Those with a message come first.
+    /// Kafka nodes, at most 100. In a larger cluster, brokers that run and are up to date are left out first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<NodeStatus>,
     /// How clients reach each listener.
@@ -53,6 +53,22 @@ pub struct ProductionKafkaStatus {
     /// What the operator does next, or what it waits for and why.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_action: Option<String>,
+}
+
+impl ProductionKafkaStatus {
+    /// Longest list of `nodes`. With a message for each, it takes less than 100 KiB.
+    pub const LISTED_NODES: usize = 100;
+
+    /// Whether the cluster may have more nodes than are listed.
+    pub fn omits_nodes(&self) -> bool {
+        self.nodes.len() >= Self::LISTED_NODES
+    }
+
+    /// The numbers of ready and of desired brokers in `brokers`, if `nodes` can't be counted for them.
+    pub fn broker_counts(&self) -> Option<[u64; 2]> {
+        let (ready, desired) = self.brokers.as_ref().filter(|_| self.omits_nodes())?.split_once('/')?;
+        Some([ready.parse().ok()?, desired.parse().ok()?])
+    }
 }
 
 /// A standard condition (`metav1.Condition`).

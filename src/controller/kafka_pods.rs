@@ -43,7 +43,7 @@ pub struct KafkaPod {
     /// Somebody has asked for this pod to be replaced.
     pub restart_asked: bool,
     /// Its Kubernetes node. Once the pod has one, Kubernetes doesn't delete any of its PVCs (`pvc-protection`).
-    pub machine: Option<String>,
+    pub worker_node: Option<String>,
     /// Condition `Ready`.
     pub ready: bool,
     /// A container runs, whether it's ready or not.
@@ -94,7 +94,7 @@ impl KafkaPod {
             delegation_key: annotation(labels::DELEGATION_KEY),
             created: pod.creation_timestamp().map(|time| time.0),
             restart_asked: super::cluster::snapshot::pods::restart_asked(pod),
-            machine: spec.and_then(|spec| spec.node_name.clone()),
+            worker_node: spec.and_then(|spec| spec.node_name.clone()),
             ready: status.is_some_and(is_ready),
             running: status.is_some_and(is_running),
             process: process(pod),

@@ -8,7 +8,7 @@ use super::resource::IGNORED;
 use super::topic::cache::TopicsCache;
 use super::topic::snapshot::{ExistingTopic, TopicsSnapshot};
 use super::user::cache::UsersCache;
-use crate::api::{Condition, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::api::{Condition, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka, ProductionKafkaStatus};
 use crate::k8s::memory_budget::Purpose;
 use crate::k8s::object_cache::Counted;
 use crate::k8s::secrets::SecretData;
@@ -36,7 +36,7 @@ impl Counted for ProductionKafka {
     fn purpose(&self, bytes: usize) -> Purpose {
         let status = self.status.as_ref().filter(|status| status.cluster_id.is_some());
         let runs = status.is_some_and(|status| {
-            status.observed_generation == self.metadata.generation || nodes(self) <= status.nodes.len()
+            status.observed_generation == self.metadata.generation || nodes(self) <= reported_nodes(status)
         });
         if runs && bytes.saturating_sub(self.remembered()) <= LARGEST_RUNNING {
             Purpose::RunningCluster
@@ -52,6 +52,18 @@ impl Counted for ProductionKafka {
     fn says_ignored(&self) -> bool {
         says_ignored(self.status.as_ref().map(|status| status.conditions.as_slice()))
     }
+}
+
+fn reported_nodes(status: &ProductionKafkaStatus) -> usize {
+    let Some([_, brokers]) = status.broker_counts() else {
+        return status.nodes.len();
+    };
+    let controllers = status
+        .nodes
+        .iter()
+        .filter(|node| !node.roles.contains("Broker"))
+        .count();
+    controllers.saturating_add(usize::try_from(brokers).unwrap_or_default())
 }
 
 fn nodes(cluster: &ProductionKafka) -> usize {

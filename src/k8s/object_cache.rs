@@ -245,8 +245,13 @@ impl<K: Counted> ResourceCache<K> {
 /// Removes what the operator doesn't read and what may be most of an object: managed fields, and annotations of others.
 fn slim<K: ResourceExt + Clone>(object: &K) -> K {
     let mut object = object.clone();
-    object.managed_fields_mut().clear();
-    object.annotations_mut().retain(|name, _| name.starts_with(OWN));
+    let metadata = object.meta_mut();
+    // An emptied list or map would keep its memory.
+    metadata.managed_fields = None;
+    metadata.annotations.take_if(|all| {
+        all.retain(|name, _| name.starts_with(OWN));
+        all.is_empty()
+    });
     object
 }
 

@@ -11,7 +11,7 @@ const PASSING: &str = "node.kubernetes.io/";
 
 /// The properties of a Kubernetes node that determine which pods may run there.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Machine {
+pub struct WorkerNode {
     pub name: String,
     pub labels: BTreeMap<String, String>,
     pub taints: Vec<Taint>,
@@ -19,7 +19,7 @@ pub struct Machine {
     pub cordoned: bool,
 }
 
-impl Machine {
+impl WorkerNode {
     /// Whether pods of this template may run on the Kubernetes node.
     pub fn takes(&self, template: &PodTemplate) -> bool {
         let selected = |(label, value): (&String, &String)| self.labels.get(label) == Some(value);
@@ -140,8 +140,8 @@ mod tests {
     use crate::model::validate::tests::valid_cluster;
     use serde_json::json;
 
-    fn machine(zone: &str, taints: serde_json::Value) -> Machine {
-        Machine {
+    fn machine(zone: &str, taints: serde_json::Value) -> WorkerNode {
+        WorkerNode {
             name: format!("{zone}-1"),
             labels: [("zone".to_owned(), zone.to_owned())].into(),
             taints: serde_json::from_value(taints).unwrap(),
@@ -160,7 +160,7 @@ mod tests {
             json!([{"key": "node.kubernetes.io/memory-pressure", "effect": "NoSchedule"}]),
         );
         let owned = machine("c", json!([{"key": "team", "value": "kafka", "effect": "NoSchedule"}]));
-        let cordoned = Machine {
+        let cordoned = WorkerNode {
             cordoned: true,
             ..machine("d", json!([]))
         };

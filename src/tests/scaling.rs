@@ -511,3 +511,21 @@ fn throttles_of_a_dead_broker_are_removed_without_support_for_cordons() {
         simulation.assert_no_violations();
     });
 }
+
+#[test]
+fn all_brokers_are_counted_although_the_status_lists_only_100_nodes() {
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.create();
+        pool(&simulation, "replicas", json!(100));
+        let status = |simulation: &Simulation| simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"].clone();
+        assert!(
+            simulation
+                .until(|simulation| status(simulation)["brokers"] == "100/100")
+                .await
+        );
+        assert_eq!(status(&simulation)["nodes"].as_array().unwrap().len(), 100);
+        let gauges = ["brokers_ready", "brokers_desired", "controllers_ready"].map(|name| simulation.gauge(name));
+        assert_eq!(gauges, ["100", "100", "3"]);
+    });
+}

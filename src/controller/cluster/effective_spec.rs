@@ -147,8 +147,7 @@ impl SpecReview<'_> {
     async fn observed(&self, cache: &mut SpecCache, state: &mut StateCache) -> Result<ValidationFacts, ReconcileError> {
         let (context, resource) = (self.context, self.resource);
         if let Some((_, mut facts)) = cache.facts.take().filter(|(of, _)| *of == self.generation()) {
-            let known = (state.state(), &mut cache.placed);
-            if let Err(error) = zones::follow(context, resource, self.key, (&mut facts, known)).await {
+            if let Err(error) = zones::follow(context, resource, &mut facts, state.state(), &mut cache.placed).await {
                 tracing::warn!(cluster = %self.key.name, error = %error.chain(), "can't look up the zones of pods that aren't scheduled");
             }
             return Ok(facts);

@@ -44,7 +44,7 @@ impl TopicsCache {
 pub(crate) struct Remembered {
     pub(crate) uid: String,
     /// The finalizer was added (`true`) or removed at this time, and the watch hasn't delivered that yet.
-    pub(crate) cached: Option<(bool, jiff::Timestamp)>,
+    pub(crate) finalizer: Option<(bool, jiff::Timestamp)>,
     /// When the finalizer last couldn't be written.
     pub(crate) finalizer_failed_at: Option<jiff::Timestamp>,
     /// Kafka was asked for a change of the topic that it hasn't shown yet.

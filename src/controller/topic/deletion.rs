@@ -39,19 +39,19 @@ impl Reconciliation<'_> {
     /// Releases resources while the cluster can't be reached. If the cluster doesn't exist, that's all of them,
     /// otherwise only those whose topics stay.
     pub(crate) async fn release_without_cluster(&mut self) -> Result<(), ReconcileError> {
-        let mut cached = self.cached();
-        if cached.is_empty() {
+        let mut with_finalizer = self.with_finalizer();
+        if with_finalizer.is_empty() {
             return Ok(());
         }
         let is_there = deletion_protection::cluster_exists(self.context, self.key).await?;
-        cached.retain(|topic| !is_there || !decide::is_deleted_with_resource(topic));
-        self.remove_finalizers(cached).await
+        with_finalizer.retain(|topic| !is_there || !decide::is_deleted_with_resource(topic));
+        self.remove_finalizers(with_finalizer).await
     }
 
     /// Resources that are being deleted and still have the finalizer.
-    fn cached(&self) -> Vec<Arc<KafkaTopic>> {
-        let cached = self.leaving.iter().filter(|topic| has_finalizer(topic));
-        cached.cloned().collect()
+    fn with_finalizer(&self) -> Vec<Arc<KafkaTopic>> {
+        let with_finalizer = self.leaving.iter().filter(|topic| has_finalizer(topic));
+        with_finalizer.cloned().collect()
     }
 
     /// Removes the finalizers. Each is tried, even if others fail.
@@ -66,7 +66,7 @@ impl Reconciliation<'_> {
         self.forget_deleted();
         let claimed: HashSet<String> = self.staying.iter().map(|topic| name_of(topic)).collect();
         let (mut asked, mut free) = (BTreeMap::new(), Vec::new());
-        for topic in self.cached() {
+        for topic in self.with_finalizer() {
             match self.end(&topic, &claimed) {
                 End::Stays => free.push(topic),
                 End::Wait => self.wait(PENDING),

@@ -129,9 +129,9 @@ impl Reconciliation<'_> {
         let now = self.context.now();
         for topic in &self.staying {
             let (wanted, has) = (is_deleted_with_resource(topic), has_finalizer(topic));
-            let cached = &mut self.known.of(topic).cached;
-            *cached =
-                cached.filter(|(is, at)| *is == wanted && has != wanted && !resource::is_older(Some(*at), HELD, now));
+            let finalizer = &mut self.known.of(topic).finalizer;
+            *finalizer = finalizer
+                .filter(|(is, at)| *is == wanted && has != wanted && !resource::is_older(Some(*at), HELD, now));
         }
     }
 
@@ -158,7 +158,7 @@ impl Reconciliation<'_> {
     /// Whether the finalizer is as it should be, according to the watch or because it was just written.
     pub(super) fn is_held(&self, topic: &KafkaTopic) -> bool {
         let known = self.known.resources.get(&topic.name_any());
-        is_deleted_with_resource(topic) == has_finalizer(topic) || known.is_some_and(|known| known.cached.is_some())
+        is_deleted_with_resource(topic) == has_finalizer(topic) || known.is_some_and(|known| known.finalizer.is_some())
     }
 
     /// Notes which finalizers were written. Returns the states of resources for which that failed.
@@ -171,7 +171,7 @@ impl Reconciliation<'_> {
         for (topic, result) in ended {
             self.known.of(topic).finalizer_failed_at = result.is_err().then_some(now);
             match result {
-                Ok(()) => self.known.of(topic).cached = Some((is_deleted_with_resource(topic), now)),
+                Ok(()) => self.known.of(topic).finalizer = Some((is_deleted_with_resource(topic), now)),
                 // The watch is behind, and will deliver the change that caused the conflict.
                 Err(problem) if problem.category() == "conflict" => self.sooner(PENDING),
                 Err(problem) => {
@@ -192,14 +192,14 @@ impl Reconciliation<'_> {
             self.wait(PENDING);
             return Ok(());
         }
-        let cached = self.staying.iter().filter(|topic| self.is_held(topic));
+        let finalizer = self.staying.iter().filter(|topic| self.is_held(topic));
         let all = if self.context.stores.is_hibernated(key) {
-            cached
+            finalizer
                 .map(|topic| (topic.name_any(), resource::hibernated(key, status::is_ready(topic))))
                 .collect()
         } else {
             let ready_state = resource::without_cluster(key, is_there);
-            let affected = cached.filter(|topic| !(is_there && status::is_ready(topic)));
+            let affected = finalizer.filter(|topic| !(is_there && status::is_ready(topic)));
             let all = affected.map(|topic| (topic.name_any(), ready_state.clone())).collect();
             self.wait(SOON);
             all

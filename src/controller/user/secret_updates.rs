@@ -28,7 +28,12 @@ use std::time::{Duration, Instant};
 /// Keys of users get this part of the time for keys of nodes: 3 s. Deleted users keep their access meanwhile.
 const KEYS: u32 = 15;
 
-type Ended = (Arc<KafkaUser>, UserCache, Result<Option<ReadyState>, ReconcileError>);
+/// A user whose Secret was checked.
+struct Ended {
+    user: Arc<KafkaUser>,
+    cached: UserCache,
+    result: Result<Option<ReadyState>, ReconcileError>,
+}
 
 impl Reconciliation<'_> {
     /// Updates the users' Secrets, a limited number of them. Returns the states of users that can't go on.
@@ -132,7 +137,7 @@ impl Reconciliation<'_> {
                 Ok(Err(ready_state)) => Ok(Some(ready_state)),
                 Err(error) => Err(error),
             };
-            (user, cached, result)
+            Ended { user, cached, result }
         });
         let writes: Vec<_> = writes.collect();
         stream::iter(writes).buffered(AT_ONCE).collect().await
@@ -234,7 +239,11 @@ impl Reconciliation<'_> {
     fn take_in(
         &mut self,
         handle: &ClusterHandle,
-        (user, mut cached, result): Ended,
+        Ended {
+            user,
+            mut cached,
+            result,
+        }: Ended,
         ready_states: &mut BTreeMap<String, ReadyState>,
     ) -> Result<(), ReconcileError> {
         let name = user.name_any();

@@ -39,25 +39,25 @@ pub struct Held {
 
 /// Simulates the rolling update that follows if only the planner changes the cluster.
 pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
-    let mut scene = Simulation::of(input);
+    let mut simulation = Simulation::of(input);
     let (mut steps, mut holds) = (Vec::new(), Vec::new());
     // Each pod restarts once, each of the three kinds of obstacle is removed once, and leaders are restored at most twice.
     for _ in 0..2 * input.nodes.len() + 8 {
-        let (decision, state) = plan(&scene.input());
-        scene.state = state;
+        let (decision, state) = plan(&simulation.input());
+        simulation.state = state;
         match decision {
             Decision::Settled => break,
             Decision::Restart(restart) => {
-                scene.bring_back(&restart);
+                simulation.bring_back(&restart);
                 steps.push(restart);
             }
-            Decision::ElectPreferredLeaders { .. } => scene.give_leaders_back(),
+            Decision::ElectPreferredLeaders { .. } => simulation.give_leaders_back(),
             held => {
                 let after = steps.len();
                 if !repeats(holds.last(), &held) {
                     holds.push(Held { after, decision: held });
                 }
-                if !scene.lift() {
+                if !simulation.lift() {
                     break;
                 }
             }
@@ -66,8 +66,8 @@ pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
     SimulatedUpdate {
         steps,
         holds,
-        left: scene.left(),
-        nodes: scene.nodes,
+        left: simulation.left(),
+        nodes: simulation.nodes,
     }
 }
 

@@ -67,7 +67,10 @@ impl ServedEverywhere {
 /// Returns the CAs after their next step, without any other certificates.
 pub(crate) async fn rotate(
     context: &Context,
-    ((cluster_ca, clients_ca), made_for, shown): ((StoredCa, StoredCa), CertificateInputs, ServedEverywhere),
+    cluster_ca: StoredCa,
+    clients_ca: StoredCa,
+    made_for: CertificateInputs,
+    shown: ServedEverywhere,
 ) -> Result<ClusterCertificates, ReconcileError> {
     let (cluster, requests) = (&made_for.cluster, made_for.requests);
     let overlap = cluster.security.trust_overlap;

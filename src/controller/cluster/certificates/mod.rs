@@ -73,10 +73,10 @@ pub async fn ensure(
     let wanted = desired_certificates(cluster, identity, found);
     let mut stored = stored_leaves(context, cluster, &wanted, known.as_deref()).await?;
     let authorities = known.as_deref().map(|known| (&known.cluster_ca, &known.clients_ca));
-    let authorities = ca::both(context, cluster, identity, authorities, &stored).await?;
+    let (cluster_ca, clients_ca) = ca::both(context, cluster, identity, authorities, &stored).await?;
     let shown = ca_rotation::ServedEverywhere::of(context, cluster, identity, known.as_deref(), &cache.served);
     let made_for = CertificateInputs::of(cluster, identity, found.clone(), requests);
-    let mut certs = ca_rotation::rotate(context, (authorities, made_for, shown)).await?;
+    let mut certs = ca_rotation::rotate(context, cluster_ca, clients_ca, made_for, shown).await?;
     let mut pace = Pace::of(context);
     for wanted in wanted {
         let stored = stored.remove(&wanted.secret);

@@ -66,7 +66,7 @@ fn permitted(
             continue;
         };
         let pod = pods.iter().find(|pod| pod.name == node.names.pod);
-        let pod = pod.filter(|pod| pod.machine.is_some() && !pod.terminating);
+        let pod = pod.filter(|pod| pod.worker_node.is_some() && !pod.terminating);
         if pod.is_some() {
             wanted.volumes.entry(node.id).or_insert_with(|| claim.clone());
         }
@@ -148,7 +148,7 @@ mod tests {
         KafkaPod {
             name: "orders-controllers-0-0".into(),
             uid: uid.into(),
-            machine: scheduled.then(|| "machine".to_owned()),
+            worker_node: scheduled.then(|| "machine".to_owned()),
             ..KafkaPod::default()
         }
     }

@@ -152,7 +152,7 @@ impl UnsafeRecovery<'_> {
     fn reasons_against(&self, identity: &ClusterState, chosen: &LogEnd) -> Vec<String> {
         let controllers: Vec<Node<'_>> = self.controllers(identity);
         let both = controllers.iter().filter(|node| node.roles.broker).map(|node| node.id);
-        let may_run = |node: &&Node<'_>| self.pod(node).is_some_and(|pod| pod.machine.is_some());
+        let may_run = |node: &&Node<'_>| self.pod(node).is_some_and(|pod| pod.worker_node.is_some());
         let running = controllers.iter().filter(may_run).map(|node| node.id);
         let standing = |one: &ControllerLogEnd| LogEnd {
             id: one.id,

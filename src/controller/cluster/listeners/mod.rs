@@ -118,7 +118,7 @@ async fn addresses(
             let Some((version, service)) = self::service(context, cluster, &name, known).await? else {
                 continue;
             };
-            let address = address(listener, &service, machine(listener, node, pods));
+            let address = address(listener, &service, worker_node(listener, node, pods));
             if let Some(address) = named(listener, Some(node.id), address) {
                 found.brokers.insert((listener.name.clone(), node.id), address);
             }
@@ -201,14 +201,14 @@ async fn service(
 }
 
 /// Returns the address that the Service provides, or `None` if it has none yet.
-fn address(listener: &ClientListener, service: &Value, machine: Option<String>) -> Option<ListenerAddress> {
+fn address(listener: &ClientListener, service: &Value, worker_node: Option<String>) -> Option<ListenerAddress> {
     let text = |path: &str| service.pointer(path).and_then(Value::as_str).map(str::to_owned);
     let of = |host: Option<String>, port| Some(ListenerAddress { host, port });
     match listener.exposure.kind {
         ExposureType::ClusterIP => of(Some(text("/spec/clusterIP")?), listener.port),
         ExposureType::NodePort => {
             let port = service.pointer("/spec/ports/0/nodePort").and_then(Value::as_i64)?;
-            of(machine, i32::try_from(port).ok()?)
+            of(worker_node, i32::try_from(port).ok()?)
         }
         ExposureType::LoadBalancer => {
             let host =
@@ -254,11 +254,11 @@ fn by_kubernetes_nodes(found: &mut ObservedListeners, listener: &ClientListener)
 }
 
 /// Address of the Kubernetes node that runs the broker's pod, which the node port leads to.
-fn machine(listener: &ClientListener, node: &Node<'_>, pods: &[KafkaPod]) -> Option<String> {
+fn worker_node(listener: &ClientListener, node: &Node<'_>, pods: &[KafkaPod]) -> Option<String> {
     let pod = pods.iter().find(|pod| pod.name == node.names.pod)?;
     match listener.exposure.node_port.clone().unwrap_or_default().address_type {
         NodeAddressType::InternalIP => pod.host_ip.clone(),
-        NodeAddressType::Hostname => pod.machine.clone(),
+        NodeAddressType::Hostname => pod.worker_node.clone(),
     }
 }
 
@@ -273,9 +273,9 @@ mod tests {
     fn a_node_port_with_a_domain_has_the_name_of_its_broker() {
         let mut cluster = valid_cluster();
         let service = json!({"spec": {"ports": [{"nodePort": 31_100}]}});
-        let host = |cluster: &Cluster, machine: Option<&str>| {
+        let host = |cluster: &Cluster, worker_node: Option<&str>| {
             let listener = &cluster.listeners[0];
-            let address = address(listener, &service, machine.map(str::to_owned));
+            let address = address(listener, &service, worker_node.map(str::to_owned));
             let address = named(listener, Some(100), address).unwrap();
             assert_eq!(address.port, 31_100);
             address.host
@@ -285,8 +285,8 @@ mod tests {
         assert_eq!(host(&cluster, Some("192.0.2.1")).as_deref(), Some("192.0.2.1"));
         let exposure = json!({"type": "NodePort", "nodePort": {"domain": "example.com"}});
         cluster.listeners[0].exposure = serde_json::from_value(exposure).unwrap();
-        for machine in [None, Some("192.0.2.1")] {
-            assert_eq!(host(&cluster, machine).as_deref(), Some("broker-100.example.com"));
+        for worker_node in [None, Some("192.0.2.1")] {
+            assert_eq!(host(&cluster, worker_node).as_deref(), Some("broker-100.example.com"));
         }
     }
 }

@@ -14,7 +14,7 @@ use crate::k8s::request::bounded;
 use crate::model::{Cluster, ClusterState, Node, ports};
 use crate::planner::rolling_update::Recovery;
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Node as Machine;
+use k8s_openapi::api::core::v1::Node as WorkerNode;
 use kube::api::Api;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -119,14 +119,16 @@ async fn missing(context: &Context, cluster: &Cluster, node: &Node<'_>, known: O
 /// Returns a message if the kubelet of the pod's Kubernetes node doesn't report. `None` also if the operator may not read
 /// Kubernetes nodes.
 async fn lost(context: &Context, pod: &KafkaPod) -> Option<String> {
-    let machine = pod.machine.as_deref()?;
-    let api: Api<Machine> = Api::all(context.client.clone());
-    let found = bounded("get", "Node", "", machine, api.get(machine)).await.ok()?;
-    unknown(&found).then(|| format!("Kubernetes node {machine} doesn't answer"))
+    let worker_node = pod.worker_node.as_deref()?;
+    let api: Api<WorkerNode> = Api::all(context.client.clone());
+    let found = bounded("get", "Node", "", worker_node, api.get(worker_node))
+        .await
+        .ok()?;
+    unknown(&found).then(|| format!("Kubernetes node {worker_node} doesn't answer"))
 }
 
-fn unknown(machine: &Machine) -> bool {
-    let conditions = machine
+fn unknown(worker_node: &WorkerNode) -> bool {
+    let conditions = worker_node
         .status
         .iter()
         .flat_map(|status| status.conditions.iter().flatten());
@@ -196,13 +198,13 @@ mod tests {
 
     #[test]
     fn a_kubernetes_node_that_reports_not_ready_counts_as_answering() {
-        let machine = |status: &str| -> Machine {
+        let worker_node = |status: &str| -> WorkerNode {
             let conditions =
                 json!([{"type": "MemoryPressure", "status": "Unknown"}, {"type": "Ready", "status": status}]);
             serde_json::from_value(json!({"metadata": {"name": "m"}, "status": {"conditions": conditions}})).unwrap()
         };
-        assert!(unknown(&machine("Unknown")));
-        assert!(!unknown(&machine("False")));
-        assert!(!unknown(&machine("True")));
+        assert!(unknown(&worker_node("Unknown")));
+        assert!(!unknown(&worker_node("False")));
+        assert!(!unknown(&worker_node("True")));
     }
 }

@@ -58,15 +58,15 @@ pub async fn gather(
         .rack
         .as_ref()
         .map(|rack| rack.topology_key.as_str());
-    let machines = async {
+    let worker_nodes = async {
         match topology {
-            Some(topology) => zones::machines(context, topology).await,
+            Some(topology) => zones::worker_nodes(context, topology).await,
             None => Ok(None),
         }
     };
-    let (storage_classes, machines, existing, claims, identity) = Box::pin(futures::future::try_join5(
+    let (storage_classes, worker_nodes, existing, claims, identity) = Box::pin(futures::future::try_join5(
         storage_classes(context),
-        machines,
+        worker_nodes,
         existing(context, key, resource),
         claims_of(context, key),
         state::load(context, &names, state),
@@ -81,12 +81,12 @@ pub async fn gather(
     };
     let places = match topology {
         Some(topology) => {
-            let lookup = zones::Sight {
+            let lookup = zones::ZoneLookup {
                 context,
                 resource,
                 names: &names,
                 topology,
-                machines: machines.as_deref().unwrap_or_default(),
+                worker_nodes: worker_nodes.as_deref().unwrap_or_default(),
                 claims: &claims,
                 identity: identity.as_ref(),
             };
@@ -94,7 +94,7 @@ pub async fn gather(
         }
         None => Zones::default(),
     };
-    let labelled = machines.as_ref().zip(topology);
+    let labelled = worker_nodes.as_ref().zip(topology);
     let version = bounded("get", "version", "", "", context.client.apiserver_version());
     let (secrets, accepted, version) = futures::future::join3(
         secrets(context, resource, key),
@@ -105,7 +105,7 @@ pub async fn gather(
     let (secrets, accepted) = (secrets?, accepted?);
     Ok(ValidationFacts {
         storage_classes,
-        zones: labelled.map(|(machines, topology)| zones::names_of(machines, topology)),
+        zones: labelled.map(|(worker_nodes, topology)| zones::names_of(worker_nodes, topology)),
         places,
         existing,
         claims,

@@ -11,7 +11,7 @@ use crate::k8s::apply;
 use crate::k8s::request::{allowed, bounded};
 use crate::model::names::ClusterKey;
 use crate::model::validate::facts::Claim;
-use crate::model::zones::{Home, Machine, Zones};
+use crate::model::zones::{Home, WorkerNode, Zones};
 use crate::model::{ClusterNames, ClusterState, ValidationFacts};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Node, NodeSelector, PersistentVolume};
@@ -27,25 +27,25 @@ const PAGE: u32 = 100;
 const AGAIN: Duration = Duration::from_secs(30);
 
 /// Lists the Kubernetes nodes that have the topology label. Returns `None` if the operator may not list them.
-pub async fn machines(context: &Context, topology: &str) -> Result<Option<Vec<Machine>>, ReconcileError> {
+pub async fn worker_nodes(context: &Context, topology: &str) -> Result<Option<Vec<WorkerNode>>, ReconcileError> {
     let api: Api<Node> = Api::all(context.client.clone());
     let mut parameters = ListParams::default().labels(topology).limit(PAGE);
-    let mut machines = Vec::new();
+    let mut worker_nodes = Vec::new();
     loop {
         let list = bounded("list", "Node", "", "", api.list(&parameters)).await;
         let Some(list) = allowed(list)? else { return Ok(None) };
-        machines.extend(list.items.into_iter().map(machine));
+        worker_nodes.extend(list.items.into_iter().map(worker_node));
         match list.metadata.continue_.filter(|token| !token.is_empty()) {
             Some(token) => parameters = parameters.continue_token(&token),
-            None => return Ok(Some(machines)),
+            None => return Ok(Some(worker_nodes)),
         }
     }
 }
 
-fn machine(node: Node) -> Machine {
+fn worker_node(node: Node) -> WorkerNode {
     let name = node.name_any();
     let spec = node.spec.unwrap_or_default();
-    Machine {
+    WorkerNode {
         name,
         labels: node.metadata.labels.unwrap_or_default(),
         taints: spec.taints.unwrap_or_default(),
@@ -58,15 +58,20 @@ fn machine(node: Node) -> Machine {
 pub async fn follow(
     context: &Context,
     resource: &ProductionKafka,
-    key: &ClusterKey,
-    (facts, (identity, last)): (&mut ValidationFacts, (Option<&ClusterState>, &mut Option<Timestamp>)),
+    facts: &mut ValidationFacts,
+    identity: Option<&ClusterState>,
+    last: &mut Option<Timestamp>,
 ) -> Result<(), ReconcileError> {
     let rack = resource.spec.high_availability.rack.as_ref();
     let Some(topology) = rack.map(|rack| rack.topology_key.as_str()) else {
         return Ok(());
     };
+    let key = &ClusterKey {
+        namespace: resource.namespace().unwrap_or_default(),
+        name: resource.name_any(),
+    };
     let pods = context.stores.pods_of(key);
-    let is_stuck = |pod: &KafkaPod| pod.machine.is_none() && !pod.terminating && pod.trouble.is_some();
+    let is_stuck = |pod: &KafkaPod| pod.worker_node.is_none() && !pod.terminating && pod.trouble.is_some();
     if !pods.iter().any(is_stuck) || !is_older(*last, AGAIN, context.now()) {
         return Ok(());
     }
@@ -76,13 +81,13 @@ pub async fn follow(
         namespace: key.namespace.clone(),
         domain: context.settings.cluster_domain.clone(),
     };
-    let machines = machines(context, topology).await?;
-    let lookup = Sight {
+    let worker_nodes = worker_nodes(context, topology).await?;
+    let lookup = ZoneLookup {
         context,
         resource,
         names: &names,
         topology,
-        machines: machines.as_deref().unwrap_or_default(),
+        worker_nodes: worker_nodes.as_deref().unwrap_or_default(),
         claims: &volume_claims::claims_of(context, key).await?,
         identity,
     };
@@ -91,23 +96,25 @@ pub async fn follow(
 }
 
 /// The zones of these Kubernetes nodes, sorted.
-pub fn names_of<'a>(machines: impl IntoIterator<Item = &'a Machine>, topology: &str) -> Vec<String> {
-    let zones = machines.into_iter().filter_map(|machine| machine.labels.get(topology));
+pub fn names_of<'a>(worker_nodes: impl IntoIterator<Item = &'a WorkerNode>, topology: &str) -> Vec<String> {
+    let zones = worker_nodes
+        .into_iter()
+        .filter_map(|worker_node| worker_node.labels.get(topology));
     zones.cloned().collect::<BTreeSet<String>>().into_iter().collect()
 }
 
 /// The cluster whose zones are read.
-pub struct Sight<'a> {
+pub struct ZoneLookup<'a> {
     pub context: &'a Context,
     pub resource: &'a ProductionKafka,
     pub names: &'a ClusterNames,
     pub topology: &'a str,
-    pub machines: &'a [Machine],
+    pub worker_nodes: &'a [WorkerNode],
     pub claims: &'a [Claim],
     pub identity: Option<&'a ClusterState>,
 }
 
-impl Sight<'_> {
+impl ZoneLookup<'_> {
     pub async fn zones(&self) -> Result<Zones, ReconcileError> {
         Ok(Zones {
             of_pools: self.of_pools(),
@@ -121,9 +128,12 @@ impl Sight<'_> {
         let pools = self.resource.spec.node_pools.iter();
         pools
             .map(|pool| {
-                let takes = self.machines.iter().filter(|machine| machine.takes(&pool.template));
+                let takes = self
+                    .worker_nodes
+                    .iter()
+                    .filter(|worker_node| worker_node.takes(&pool.template));
                 let zones = names_of(takes, self.topology);
-                let all = || names_of(self.machines, self.topology);
+                let all = || names_of(self.worker_nodes, self.topology);
                 (pool.name.clone(), if zones.is_empty() { all() } else { zones })
             })
             .collect()
@@ -157,9 +167,9 @@ impl Sight<'_> {
         pods: &[KafkaPod],
     ) -> Result<Option<(i32, Home)>, ReconcileError> {
         let pod = pods.iter().find(|pod| pod.node_id == Some(id));
-        let name = pod.and_then(|pod| pod.machine.as_ref());
-        let machine = name.and_then(|name| self.machines.iter().find(|machine| machine.name == *name));
-        if let Some(zone) = machine.and_then(|machine| machine.labels.get(self.topology)) {
+        let name = pod.and_then(|pod| pod.worker_node.as_ref());
+        let worker_node = name.and_then(|name| self.worker_nodes.iter().find(|worker_node| worker_node.name == *name));
+        if let Some(zone) = worker_node.and_then(|worker_node| worker_node.labels.get(self.topology)) {
             return Ok(Some((id, Home::Zone(zone.clone()))));
         }
         let Some(volume) = self.volume(identity, id) else {
@@ -187,7 +197,10 @@ impl Sight<'_> {
     /// The zone of the Kubernetes nodes that can mount the volume. If there are none, the zone in the volume's own node
     /// affinity.
     fn zone_of(&self, affinity: &NodeSelector, recorded: Option<&String>) -> Home {
-        let near = self.machines.iter().filter(|machine| machine.is_in(affinity));
+        let near = self
+            .worker_nodes
+            .iter()
+            .filter(|worker_node| worker_node.is_in(affinity));
         let mut zones = names_of(near, self.topology);
         if zones.is_empty() {
             let expressions = affinity

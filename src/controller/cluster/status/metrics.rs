@@ -65,8 +65,14 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         under_replicated_partitions: replication(|all| all.under_replicated),
         offline_partitions: replication(|all| all.offline),
         under_min_isr_partitions: replication(|all| all.under_min_isr),
-        brokers_ready: nodes("Broker", runs),
-        brokers_desired: nodes("Broker", |_| true),
+        brokers_ready: wanted
+            .broker_counts()
+            .map(|[ready, _]| ready)
+            .or_else(|| nodes("Broker", runs)),
+        brokers_desired: wanted
+            .broker_counts()
+            .map(|[_, desired]| desired)
+            .or_else(|| nodes("Broker", |_| true)),
         controllers_ready: nodes("Controller", runs),
         controllers_desired: nodes("Controller", |_| true),
         quorum_leader: quorum(|quorum| quorum.leader_id.unwrap_or(-1)),

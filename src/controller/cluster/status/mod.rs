@@ -74,7 +74,7 @@ pub fn status(observed: &StatusInput<'_>, old: Option<&ProductionKafkaStatus>) -
         conditions: merge(old.map(|old| old.conditions.as_slice()), conditions, observed.now),
         quorum,
         replication,
-        nodes,
+        nodes: nodes::listed(nodes),
         listeners: listeners(cluster, observed.assigned),
         rollout: observed.rollout.and_then(|planned| planned.status.clone()),
         upgrade: observed.upgrade.cloned(),

@@ -1,7 +1,7 @@
 //! One status entry per Kafka node: the phase of its pod, and what the pod doesn't run yet.
 
 use super::input::StatusInput;
-use crate::api::{NodeStatus, VolumeStatus};
+use crate::api::{NodeStatus, ProductionKafkaStatus, VolumeStatus};
 use crate::controller::cluster::snapshot::deleted_volumes;
 use crate::controller::kafka_pods::KafkaPod;
 use crate::model::{MountedVolume, Node, names};
@@ -14,17 +14,26 @@ use jiff::{SignedDuration, Timestamp};
 const OVERDUE: SignedDuration = SignedDuration::from_secs(60);
 /// Most volumes are provisioned within this time.
 const PROVISIONED: SignedDuration = SignedDuration::from_secs(60);
-/// Maximum number of nodes in a status.
-const NAMED: usize = 100;
 
-/// Returns the nodes by id. If there are more than 100, nodes that don't run are preferred.
+/// Returns all nodes by id.
 pub fn nodes(observed: &StatusInput<'_>) -> Vec<NodeStatus> {
     let wanted = observed.cluster.nodes(observed.identity);
     let mut nodes: Vec<NodeStatus> = wanted.iter().map(|node| one(observed, node)).collect();
-    if nodes.len() > NAMED {
-        nodes.sort_by_key(|node| (node.phase == "Running" && node.pending_reasons.is_empty(), node.id));
-        nodes.truncate(NAMED);
-    }
+    nodes.sort_by_key(|node| node.id);
+    nodes
+}
+
+/// The nodes that the status lists. If there are too many, it prefers controllers, then brokers that don't run, then those
+/// that wait for a restart.
+pub fn listed(mut nodes: Vec<NodeStatus>) -> Vec<NodeStatus> {
+    nodes.sort_by_key(|node| {
+        (
+            !node.roles.contains("Controller"),
+            node.phase == "Running",
+            node.pending_reasons.is_empty(),
+        )
+    });
+    nodes.truncate(ProductionKafkaStatus::LISTED_NODES);
     nodes.sort_by_key(|node| node.id);
     nodes
 }
@@ -110,7 +119,7 @@ fn not_running(now: Timestamp, claim: Option<&str>, pod: &KafkaPod) -> String {
         pod.created
             .is_some_and(|created| now.duration_since(created) > PROVISIONED)
     };
-    match claim.filter(|_| pod.machine.is_none() && is_late()) {
+    match claim.filter(|_| pod.worker_node.is_none() && is_late()) {
         Some(claim) => {
             format!("the pod waits for its volume. If it isn't created soon, `kubectl describe pvc {claim}` says why")
         }
@@ -121,7 +130,7 @@ fn not_running(now: Timestamp, claim: Option<&str>, pod: &KafkaPod) -> String {
 /// Adds the node's zone to the scheduler's message, which doesn't name it.
 fn with_zone(trouble: &str, node: &Node<'_>, pod: &KafkaPod) -> String {
     match node.rack {
-        Some(zone) if pod.machine.is_none() => {
+        Some(zone) if pod.worker_node.is_none() => {
             format!("{} (it must run in zone {zone})", trouble.trim_end_matches('.'))
         }
         _ => trouble.to_owned(),
@@ -166,10 +175,10 @@ fn failed_disk(node: &Node<'_>, dirs: &[String]) -> String {
 /// gone.
 fn overdue(pod: &KafkaPod, now: Timestamp) -> Option<String> {
     let late = now.duration_since(pod.ends?);
-    let machine = pod.machine.as_deref().unwrap_or("its Kubernetes node");
+    let worker_node = pod.worker_node.as_deref().unwrap_or("its Kubernetes node");
     (late > OVERDUE).then(|| {
         format!(
-            "the pod should have ended and {machine} doesn't confirm it. If that Kubernetes node is off for good, delete its \
+            "the pod should have ended and {worker_node} doesn't confirm it. If that Kubernetes node is off for good, delete its \
              Node object, or taint it with node.kubernetes.io/out-of-service=nodeshutdown:NoExecute: only then does \
              Kubernetes delete the pod"
         )

@@ -144,9 +144,9 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], observed: &S
         let message = format!("{message}; rack {rack} holds the majority, and without it there is no quorum");
         return (ConditionStatus::True, "RackHoldsMajority", message);
     }
-    if let Some(machine) = heaviest_kubernetes_node(quorum, observed.pods) {
+    if let Some(worker_node) = heaviest_kubernetes_node(quorum, observed.pods) {
         let message =
-            format!("{message}; Kubernetes node {machine} runs the majority, and without it there is no quorum");
+            format!("{message}; Kubernetes node {worker_node} runs the majority, and without it there is no quorum");
         return (ConditionStatus::True, "KubernetesNodeHoldsMajority", message);
     }
     (ConditionStatus::True, "LeaderElected", message)
@@ -196,7 +196,10 @@ fn heaviest_rack<'a>(quorum: &QuorumStatus, nodes: &'a [NodeStatus]) -> Option<&
 
 fn heaviest_kubernetes_node<'a>(quorum: &QuorumStatus, pods: &'a [KafkaPod]) -> Option<&'a str> {
     heaviest(quorum, |voter| {
-        pods.iter().find(|pod| pod.node_id == Some(voter))?.machine.as_deref()
+        pods.iter()
+            .find(|pod| pod.node_id == Some(voter))?
+            .worker_node
+            .as_deref()
     })
 }
 
@@ -266,9 +269,9 @@ mod tests {
                 ..QuorumStatus::default()
             };
             assert_eq!(heaviest_rack(&quorum, &nodes), expected, "{racks:?}");
-            let pod = |(id, machine): (i32, Option<&str>)| KafkaPod {
+            let pod = |(id, worker_node): (i32, Option<&str>)| KafkaPod {
                 node_id: Some(id),
-                machine: machine.map(str::to_owned),
+                worker_node: worker_node.map(str::to_owned),
                 ..KafkaPod::default()
             };
             let pods: Vec<KafkaPod> = (0..).zip(racks.iter().copied()).map(pod).collect();
