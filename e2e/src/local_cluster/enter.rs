@@ -37,6 +37,8 @@ pub fn command(name: &str, words: &[String]) -> Result<Command> {
     command
         .args(words)
         .env("KUBECONFIG", spec.admin_kubeconfig())
+        // All local clusters have the same address, so kubectl and Helm would share their cache of API resources.
+        .env("KUBECACHEDIR", spec.folder.join("kubectl-cache"))
         .env("PATH", path(&spec)?);
     Ok(command)
 }
