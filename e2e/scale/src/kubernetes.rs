@@ -26,6 +26,9 @@ pub async fn play(api: &ApiServer, kafka: &Clusters) -> Result<()> {
         once_each(changes(STATEFUL_SET), async |set| start_pod(api, kafka, &set).await),
         once_each(ending, async |pod| replace_pod(api, kafka, &pod).await),
         once_each(changes(JOB), async |job| run_job(api, kafka, &job).await),
+        changes(STATEFUL_SET)
+            .map(Ok)
+            .try_for_each_concurrent(AT_ONCE, async |set| report_set(api, &set).await),
         changes(BUDGET)
             .map(Ok)
             .try_for_each_concurrent(AT_ONCE, async |budget| report_budget(api, &budget).await),
@@ -116,6 +119,19 @@ async fn run_job(api: &ApiServer, kafka: &Clusters, job: &Value) -> Result<()> {
         .await
 }
 
+async fn report_set(api: &ApiServer, set: &Value) -> Result<()> {
+    let generation = set.pointer("/metadata/generation");
+    if set.pointer("/status/observedGeneration") == generation {
+        return Ok(());
+    }
+    let sets = api.of(STATEFUL_SET, text(set, "/metadata/namespace"));
+    sets.set_status(
+        text(set, "/metadata/name"),
+        json!({"observedGeneration": generation, "replicas": 1}),
+    )
+    .await
+}
+
 async fn report_budget(api: &ApiServer, budget: &Value) -> Result<()> {
     let (generation, allowed) = (
         budget.pointer("/metadata/generation"),
@@ -139,7 +155,11 @@ struct File {
 /// The keys of all ConfigMaps and Secrets that a pod mounts.
 async fn mounted_files(api: &ApiServer, namespace: &str, pod: &Value) -> Result<Vec<File>> {
     let mut files = Vec::new();
-    for volume in items(pod, "/spec/volumes") {
+    let volumes = items(pod, "/spec/volumes").iter();
+    for volume in volumes
+        .clone()
+        .chain(volumes.flat_map(|volume| items(volume, "/projected/sources")))
+    {
         let (object, is_encoded) = match (text(volume, "/configMap/name"), text(volume, "/secret/secretName")) {
             ("", "") => continue,
             ("", secret) => (api.of(SECRET, namespace).get(secret).await?, true),

@@ -47,6 +47,7 @@ impl<'a> Run<'a> {
         sampled("deleted_service_back", async |sample| self.repair(sample).await).await?;
         if self.size.has_separate_controllers() {
             sampled("broker_restart", async |sample| self.restart(sample).await).await?;
+            self.decommission().await?;
             let rsa = json!({"spec": {"security": {"tls": {"keyAlgorithm": "Rsa4096"}}}});
             self.api.of(CLUSTER, &namespace(0)).merge(NAME, rsa).await?;
             sampled("deleted_service_back_during_rsa_keys", async |sample| {
@@ -110,6 +111,7 @@ impl<'a> Run<'a> {
         print("idle_reads", requests.reads.into(), "requests/min");
         print("idle_writes", requests.writes.into(), "requests/min");
         print("idle_memory", self.operator.memory("VmRSS")?, "MiB");
+        print("idle_memory_without_program", self.operator.memory("RssAnon")?, "MiB");
         Ok(())
     }
 
@@ -132,6 +134,29 @@ impl<'a> Run<'a> {
         let (services, name) = (self.api.of(SERVICE, &self.namespace(sample)), format!("{NAME}-nodes"));
         services.delete(&name).await?;
         until(async || services.get(&name).await.is_ok()).await
+    }
+
+    /// Removes a tenth of the brokers from the resource, waits until Kafka gets the first moves of the plan, and puts the
+    /// brokers back.
+    async fn decommission(&self) -> Result<()> {
+        let (resources, cluster) = (self.api.of(CLUSTER, &namespace(0)), self.kafka.of(&namespace(0)));
+        let smaller = Size {
+            brokers: self.size.brokers * 9 / 10,
+            ..self.size.clone()
+        };
+        sleep(SETTLE).await;
+        let (begun, cpu) = (Instant::now(), self.operator.cpu()?);
+        resources.merge(NAME, smaller.cluster()).await?;
+        until(async || cluster.lock().is_reassigned).await?;
+        print("decommission_to_first_moves", begun.elapsed().as_secs_f64(), "s");
+        print(
+            "decommission_to_first_moves_operator_cpu",
+            self.operator.cpu()? - cpu,
+            "s",
+        );
+        resources.merge(NAME, self.size.cluster()).await?;
+        sleep(SETTLE).await;
+        Ok(())
     }
 
     /// Asks for the restart of one broker, and waits for its new pod. A scripted broker starts at once, so this is the time

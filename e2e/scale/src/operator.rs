@@ -13,6 +13,13 @@ use crate::api::text;
 
 const METRICS: &str = "127.0.0.1:8080";
 
+/// The settings of glibc's allocator in the chart's Deployment.
+const ALLOCATOR: [(&str, &str); 3] = [
+    ("MALLOC_ARENA_MAX", "1"),
+    ("MALLOC_MMAP_THRESHOLD_", "131072"),
+    ("MALLOC_TRIM_THRESHOLD_", "1048576"),
+];
+
 pub struct Operator {
     process: Child,
     audit_log: PathBuf,
@@ -30,7 +37,7 @@ impl Operator {
     pub fn start(program: &Path, audit_log: &Path, memory_limit: &str) -> Result<Self> {
         let log = File::create(audit_log.with_file_name("operator.log"))?;
         let mut command = Command::new(program);
-        command.env("MEMORY_LIMIT", memory_limit);
+        command.env("MEMORY_LIMIT", memory_limit).envs(ALLOCATOR);
         command
             .args(["run", "--http-address", METRICS])
             .stdout(log.try_clone()?)
@@ -46,7 +53,8 @@ impl Operator {
         Ok(fs::read_to_string(format!("/proc/{id}/{file}"))?)
     }
 
-    /// A line of `/proc/PID/status` in MiB: `VmRSS` is the resident memory, `VmHWM` its peak.
+    /// A line of `/proc/PID/status` in MiB: `VmRSS` is the resident memory, `VmHWM` its peak, and `RssAnon` the part that
+    /// isn't mapped from the binary's file.
     pub fn memory(&self, name: &str) -> Result<f64> {
         let status = self.read("status")?;
         let kib = status

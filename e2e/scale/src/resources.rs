@@ -8,7 +8,7 @@ use crate::api::{ACCOUNT, ApiServer, CLUSTER, NAMESPACE, TOPIC, USER};
 /// Name of every cluster.
 pub const NAME: &str = "orders";
 
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 pub struct Size {
     #[arg(long, default_value_t = 1)]
     pub clusters: u32,
@@ -53,7 +53,7 @@ impl Size {
         Ok(())
     }
 
-    fn cluster(&self) -> Value {
+    pub fn cluster(&self) -> Value {
         let pool = |name: &str, roles: &[&str], replicas: u32| json!({"name": name, "roles": roles, "replicas": replicas, "storage": {"volumes": [{"size": "100Gi"}]}});
         let mut pools = Vec::new();
         if self.has_separate_controllers() {

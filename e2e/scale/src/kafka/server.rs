@@ -6,7 +6,8 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result, bail};
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::messages::{
-    ApiKey, DescribeClientQuotasResponse, ListGroupsResponse, ListPartitionReassignmentsResponse, ResponseHeader,
+    AlterPartitionReassignmentsResponse, ApiKey, DescribeClientQuotasResponse, ListGroupsResponse,
+    ListPartitionReassignmentsResponse, ResponseHeader,
 };
 use kafka_protocol::protocol::{Decodable, Encodable, decode_request_header_from_buffer};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -126,6 +127,10 @@ impl Request {
             ApiKey::DescribeAcls => self.encode(&cluster.describe_acls(&self.decode()?)),
             ApiKey::CreateAcls => self.encode(&cluster.create_acls(self.decode()?)),
             ApiKey::DescribeClientQuotas => self.encode(&DescribeClientQuotasResponse::default()),
+            ApiKey::AlterPartitionReassignments => {
+                cluster.is_reassigned = true;
+                self.encode(&AlterPartitionReassignmentsResponse::default())
+            }
             ApiKey::ListGroups => self.encode(&ListGroupsResponse::default()),
             ApiKey::ListPartitionReassignments => self.encode(&ListPartitionReassignmentsResponse::default()),
             other => bail!("{other:?} isn't scripted"),

@@ -54,6 +54,8 @@ pub struct Cluster {
     /// Iterations by user and mechanism.
     pub passwords: BTreeMap<StrBytes, BTreeMap<i8, i32>>,
     pub acls: Vec<AclCreation>,
+    /// Whether the operator has asked to move replicas. They stay where they are.
+    pub is_reassigned: bool,
     /// Encoded responses that list all partitions, so that this program leaves the CPU to the operator.
     pub responses: HashMap<ResponseKey, Bytes>,
 }
