@@ -343,7 +343,7 @@ spec:
                 nullable: true
                 type: string
               writes:
-                description: Whether applications may write to the topics here.
+                description: "Whether applications may write to the topics here. `Opening`: the ACLs that deny it are being deleted."
                 enum:
                 - Allowed
                 - Opening

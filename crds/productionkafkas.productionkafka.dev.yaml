@@ -2915,7 +2915,9 @@ spec:
                 nullable: true
                 type: string
               nodes:
-                description: Kafka nodes, at most 100. Those with a message come first.
+                description: >-
+                  Kafka nodes, at most 100. In a larger cluster, brokers that run and are up to
+                  date are left out first.
                 items:
                   properties:
                     id:
@@ -3266,6 +3268,12 @@ spec:
                     type: array
                   currentSince:
                     description: When the operator decided to replace `current` (RFC 3339).
+                    nullable: true
+                    type: string
+                  leadersElectedAt:
+                    description: >-
+                      When preferred leaders were last elected since that restart. Clients get a
+                      moment to follow before the next step.
                     nullable: true
                     type: string
                   phase:

@@ -43,7 +43,10 @@ const CONTROLLERS: [(&str, &str); 1] = [
 ];
 
 /// Settings of every node with the role broker.
-const BROKERS: [(&str, &str); 6] = [
+const BROKERS: [(&str, &str); 7] = [
+    // A follower often asks a new leader before that one knows that it leads. Writes with `acks=all` wait for its next
+    // attempt, which comes after 1 s by default.
+    ("replica.fetch.backoff.ms", "100"),
     // A misspelled topic name in a client must not create a topic.
     ("auto.create.topics.enable", "false"),
     // Limits for the load by one client or by all clients. The replication listener is exempt from the totals.

@@ -146,6 +146,7 @@ pub enum BlockedReason {
     LeadersWait {
         partitions: ShortList,
     },
+    LeadersMoved,
     /// Warning: the only controller restarts, and metadata can't change meanwhile.
     SingleController {
         node: i32,
@@ -194,6 +195,7 @@ impl BlockedReason {
             Self::BatchShape { .. } => "BatchTooLarge",
             Self::Refused { .. } => "ReplacementRefused",
             Self::LeadersWait { .. } => "LeadersWaitForSync",
+            Self::LeadersMoved => "LeadersMoved",
             Self::SingleController { .. } => "SingleController",
             Self::Unavailable { .. } => "PartitionsUnavailable",
             Self::CertificateFirst { .. } => "CertificateFirst",
@@ -311,6 +313,7 @@ impl BlockedReason {
             Self::Refused { node, message } => {
                 write!(out, "node {node} can't restart now: {message}")
             }
+            Self::LeadersMoved => write!(out, "clients are connecting to the new leaders of partitions"),
             Self::LeadersWait { partitions } => {
                 write!(
                     out,

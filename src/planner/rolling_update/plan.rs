@@ -52,6 +52,12 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
     if let Some(batch) = state.batch.clone() {
         return under_way(index, state, due, &batch);
     }
+    if preferred_leaders::have_just_moved(state.elected, input.now) && (state.restore_leaders || !due.is_empty()) {
+        return Decision::Hold {
+            reasons: BlockedReasons::of(BlockedReason::LeadersMoved),
+            again: SOON,
+        };
+    }
     // Also between two restarts. Otherwise the brokers that restart last lead more and more partitions, and each of their
     // restarts interrupts more clients.
     let elect = restore_leaders(index, state);
@@ -138,19 +144,22 @@ fn is(due: &OutdatedPod<'_>, member: &Member) -> bool {
     due.node.id == member.node && due.pod.uid == member.uid && !matches!(due.pod.phase, Phase::Terminating { .. })
 }
 
-/// Gives restarted brokers their partitions back, once all replicas are in sync. It's tried once after each restart, so
-/// that a partition for which Kafka refuses it blocks nothing.
+/// Gives restarted brokers their partitions back, once all replicas are in sync. A few come first, then all others. Each step is tried
+/// once after a restart, so that a partition for which Kafka refuses it blocks nothing.
 fn restore_leaders(index: &Index<'_>, state: &mut State) -> Decision {
     if !state.restore_leaders {
         return Decision::Settled;
     }
     match preferred_leaders::misplaced(index) {
         Err(reasons) => hold(reasons),
-        Ok(partitions) => {
-            state.restore_leaders = false;
+        Ok(all) => {
+            let few = preferred_leaders::first_few(&all);
+            state.restore_leaders = state.elected.is_none() && (1..all.len()).contains(&few.len());
+            let partitions = if state.restore_leaders { few } else { all };
             if partitions.is_empty() {
                 Decision::Settled
             } else {
+                state.elected = Some(index.input.now);
                 Decision::ElectPreferredLeaders { partitions }
             }
         }
@@ -216,6 +225,7 @@ fn restart(
         uid: due.pod.uid.clone(),
     }));
     state.batch = Some(batch);
+    state.elected = None;
     state.restore_leaders |= go.iter().any(|due| due.node.roles.broker);
     let pods = go.iter().map(|due| PodToRestart {
         node: due.node.id,
@@ -245,6 +255,9 @@ fn report(input: &PlannerInput<'_>, state: &mut State, due: &[OutdatedPod<'_>], 
         Decision::Halted { .. } => RolloutPhase::Halted,
         _ if input.policy.paused => RolloutPhase::Paused,
         Decision::ElectPreferredLeaders { .. } => RolloutPhase::RestoringLeaders,
+        Decision::Hold { reasons, .. } if reasons.shown == [BlockedReason::LeadersMoved] => {
+            RolloutPhase::RestoringLeaders
+        }
         _ if state.batch.is_some() => RolloutPhase::Rolling,
         _ if due.is_empty() => RolloutPhase::RestoringLeaders,
         _ => RolloutPhase::Waiting,

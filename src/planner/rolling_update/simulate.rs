@@ -5,6 +5,7 @@
 //! maintenance window, then all other problems. So the result shows the full order, and before which pod the planner
 //! would wait. The simulation must not decide anything itself: order, batches and reasons come from the planner.
 
+use super::blocked::BlockedReason;
 use super::decision::{Decision, PodToRestart, Restart};
 use super::guards::STABLE;
 use super::index::Index;
@@ -41,8 +42,8 @@ pub struct Held {
 pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
     let mut simulation = Simulation::of(input);
     let (mut steps, mut holds) = (Vec::new(), Vec::new());
-    // Each pod restarts once, each of the three kinds of obstacle is removed once, and leaders are restored at most twice.
-    for _ in 0..2 * input.nodes.len() + 8 {
+    // Each restart is followed by an election and a pause, and each of the three kinds of obstacle is removed once.
+    for _ in 0..3 * input.nodes.len() + 8 {
         let (decision, state) = plan(&simulation.input());
         simulation.state = state;
         match decision {
@@ -52,6 +53,10 @@ pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
                 steps.push(restart);
             }
             Decision::ElectPreferredLeaders { .. } => simulation.give_leaders_back(),
+            // This pause ends by itself.
+            Decision::Hold { reasons, .. } if reasons.shown == [BlockedReason::LeadersMoved] => {
+                (simulation.state.elected, simulation.state.restore_leaders) = (None, false);
+            }
             held => {
                 let after = steps.len();
                 if !repeats(holds.last(), &held) {

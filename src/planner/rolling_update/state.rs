@@ -20,6 +20,8 @@ pub struct State {
     pub blocked_by: Vec<String>,
     /// Whether pods were replaced since preferred leaders were last restored.
     pub restore_leaders: bool,
+    /// When preferred leaders were last elected since a pod was replaced.
+    pub elected: Option<Timestamp>,
     /// Restart requests that the node's pod has answered, although it looks older because clocks differ.
     pub answered: BTreeMap<i32, Timestamp>,
 }
@@ -67,6 +69,7 @@ impl State {
             queue: status.queue.clone(),
             blocked_by: status.blocked_by.clone(),
             restore_leaders: status.restore_leaders,
+            elected: time(status.leaders_elected_at.as_ref()),
             answered: answered
                 .filter_map(|answer| Some((answer.node, answer.asked.parse().ok()?)))
                 .collect(),
@@ -91,6 +94,7 @@ impl State {
             waiting: i32::try_from(self.queue.len()).unwrap_or(i32::MAX),
             blocked_by: self.blocked_by.clone(),
             restore_leaders: self.restore_leaders,
+            leaders_elected_at: self.elected.map(|at| at.to_string()),
             answered: self
                 .answered
                 .iter()

@@ -22,11 +22,16 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let mut figures = Figures::default();
     resources::clean(context, NAMESPACE)?;
     start(context)?;
+    // The first load warms up the brokers' JVMs. The second shows the latency without restarts.
+    without_restarts(context, "warm")?;
+    for figure in without_restarts(context, "calm")? {
+        figures.add(&format!("calm_{}", figure.name), figure.value, figure.unit);
+    }
     let (mut whole, mut gaps, mut away) = (Vec::new(), Vec::new(), Vec::new());
     let (mut after_controller, mut after_broker) = (Vec::new(), Vec::new());
     let mut latencies: BTreeMap<String, Vec<f64>> = BTreeMap::new();
     for number in 0..ROLLS {
-        let ledger = Ledger::start(context, NAMESPACE, super::CLUSTER, Load::new(&format!("roll-{number}")))?;
+        let ledger = Ledger::start(context, NAMESPACE, super::CLUSTER, load(&format!("roll-{number}")))?;
         let (since, before, begun) = (Timestamp::now(), pod_history::pods(context)?, Instant::now());
         let generation = ask_for_restart(context)?;
         context.wait_until("the roll is over", super::ROLLED, || {
@@ -43,7 +48,11 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
         }
         let steps = steps(context, since)?;
         // Printed to standard error, to find the cause of a long gap.
-        eprintln!("roll {number}: {}", report.where_longest());
+        eprintln!(
+            "roll {number}: {}; microseconds: {:?}",
+            report.where_longest(),
+            report.latency
+        );
         for step in &steps {
             eprintln!(
                 "  {} left after {:.1} s and was ready {:.1} s later",
@@ -79,6 +88,23 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     figures.add_spread("broker_from_ready_to_next_eviction", after_broker, "s");
     resources::clean(context, NAMESPACE)?;
     Ok(figures.0)
+}
+
+/// Six JVMs on two cores carry 50 records per second with time to spare. With 2,000, half of all records wait 250 ms for a
+/// core, which hides what a restart adds.
+fn load(name: &str) -> Load {
+    Load {
+        rate: 50,
+        ..Load::new(name)
+    }
+}
+
+fn without_restarts(context: &Context, name: &str) -> Result<Vec<Measurement>> {
+    let ledger = Ledger::start(context, NAMESPACE, super::CLUSTER, load(name))?;
+    std::thread::sleep(Duration::from_secs(20));
+    let mut figures = ledger.finish()?.figures();
+    figures.retain(|figure| LATENCIES.contains(&figure.name.as_str()));
+    Ok(figures)
 }
 
 /// One restart.

@@ -42,7 +42,7 @@ pub fn events(planned: &PlannedRestart, known: &mut Vec<&'static str>, now: Time
     let is_late = has_waited_long(planned, &holds, now);
     holds.extend(is_late.then_some(FOR_A_WEEK));
     let usual = planned.phase() == RolloutPhase::Rolling && holds.iter().all(|hold| USUAL.contains(hold));
-    let same = usual || holds == *known;
+    let same = usual || holds == ["LeadersMoved"] || holds == *known;
     *known = holds;
     let normal = |reason| vec![(EventType::Normal, reason, note.clone())];
     match &planned.decision {

@@ -16,7 +16,7 @@ fn roll(case: &mut Case) -> Vec<Vec<i32>> {
                 order.push(ids);
             }
             Decision::Settled => return order,
-            Decision::ElectPreferredLeaders { .. } => {}
+            Decision::ElectPreferredLeaders { .. } => let_clients_follow(case),
             other => panic!("after {order:?}: {other}"),
         }
     }
@@ -298,9 +298,11 @@ fn a_restarted_broker_leads_its_partitions_again_before_the_next_one_restarts() 
         partitions: vec![("orders".into(), 7)],
     };
     assert_eq!(case.step(), elected);
+    let_clients_follow(&mut case);
     assert_eq!(case.restarted(), [101], "although Kafka didn't elect it");
     case.come_back(101);
     assert_eq!(case.step(), elected, "once after each restart");
+    let_clients_follow(&mut case);
     assert_eq!(case.restarted(), [102]);
 }
 
@@ -464,4 +466,37 @@ fn nodes_with_expired_certificates_restart_together_only_if_kafka_is_unreachable
         case.pod(id).phase = Phase::Terminating { since: now };
     }
     assert!(case.restarted().is_empty(), "once");
+}
+
+fn let_clients_follow(case: &mut Case) {
+    case.state.elected = case.state.elected.map(|at| at - jiff::SignedDuration::from_secs(2));
+}
+
+#[test]
+fn a_restarted_broker_gets_a_few_partitions_first_and_clients_get_time_after_each_election() {
+    let mut case = Case::new();
+    case.want(&[100, 101], "2");
+    assert_eq!(case.restarted(), [100]);
+    case.come_back(100);
+    let misplaced = Partition {
+        leader: Some(101),
+        ..case.kafka().partitions[0].clone()
+    };
+    case.kafka().partitions = (0..20)
+        .map(|partition| Partition {
+            partition,
+            ..misplaced.clone()
+        })
+        .collect();
+    for count in [2, 20] {
+        let decision = case.step();
+        assert!(
+            matches!(&decision, Decision::ElectPreferredLeaders { partitions } if partitions.len() == count),
+            "{decision}"
+        );
+        assert_eq!(held(&case.step()), ["LeadersMoved"]);
+        let_clients_follow(&mut case);
+    }
+    case.state.elected = Some(jiff::Timestamp::MAX);
+    assert_eq!(case.restarted(), [101], "a clock that was ahead blocks nothing");
 }
