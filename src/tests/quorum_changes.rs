@@ -181,3 +181,21 @@ fn an_outage_is_noticed_although_the_clock_was_set_back() {
         }
     });
 }
+
+#[test]
+fn a_weakened_setting_is_restored_although_the_clock_was_set_back() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        Simulation::pass_time(-7_200);
+        simulation
+            .kafka
+            .state()
+            .defaults
+            .insert("min.insync.replicas".into(), "1".into());
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["metadata"]["annotations"]["example.com/trigger"] = json!("1");
+        });
+        simulation.tick().await;
+        assert_eq!(simulation.kafka.state().defaults["min.insync.replicas"], "2");
+    });
+}

@@ -14,7 +14,7 @@ use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::configs::{ConfigChange, ConfigOp, ConfigResource};
 use crate::kafka::errors::{BrokerError, ErrorCode};
 use crate::kafka::views::{NewPartitions, NewTopic};
-use crate::model::backoff::backoff;
+use crate::model::backoff::{backoff, is_waiting};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -177,7 +177,8 @@ impl Reconciliation<'_> {
         }
         let now = self.context.now();
         let refused = known.refused.as_ref();
-        let refused = refused.filter(|refused| refused.generation == generation && now < refused.retry);
+        let refused =
+            refused.filter(|refused| refused.generation == generation && is_waiting(refused.retry, LONGEST_RETRY, now));
         if let Some(refused) = refused {
             return Some(Step::Say(ReadyState::refused("KafkaRefused", &refused.problem)));
         }

@@ -71,7 +71,7 @@ impl Reconciliation<'_> {
             cached.others = Others::recorded(user);
             cached.unnamed = password_from::unnamed(user);
             let generation = user.metadata.generation;
-            if cached.seen.is_none_or(|(known, _)| known != generation) {
+            if cached.seen.is_none_or(|(known, at)| known != generation || at > now) {
                 cached.seen = Some((generation, now));
             }
         }

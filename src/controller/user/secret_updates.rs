@@ -11,10 +11,11 @@ use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
+use crate::controller::requeue::LONGEST_RETRY;
 use crate::controller::resource::ReadyState;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::resource_status::AT_ONCE;
-use crate::model::backoff::backoff;
+use crate::model::backoff::{backoff, is_waiting};
 use crate::model::names;
 use crate::planner::credential_rotation::Phase;
 use crate::render::{self, ObjectKind};
@@ -162,7 +163,9 @@ impl Reconciliation<'_> {
                 unseen = true;
                 continue;
             }
-            if cached.retry.is_some_and(|retry| now < retry) || !self.is_due(handle, user, cached, is_full) {
+            if cached.retry.is_some_and(|retry| is_waiting(retry, LONGEST_RETRY, now))
+                || !self.is_due(handle, user, cached, is_full)
+            {
                 continue;
             }
             if due.len() == CHUNK {
@@ -341,7 +344,7 @@ impl UserCache {
     /// Notes a failure that concerns only this user. The wait before the next attempt doubles each time, up to a
     /// minute.
     fn failed(&mut self, first: Duration, now: jiff::Timestamp) {
-        let wait = backoff(first, self.failures, Duration::from_mins(1));
+        let wait = backoff(first, self.failures, LONGEST_RETRY);
         self.failures = self.failures.saturating_add(1);
         self.retry = now.checked_add(wait).ok();
         self.mark = None;

@@ -86,7 +86,8 @@ impl Failure {
     /// Time until the next attempt: 10 s after the first failure, then twice as long each time, at most 5 minutes.
     pub fn wait(&self, now: jiff::Timestamp) -> Duration {
         let wait = backoff(FIRST_RETRY, self.count.saturating_sub(1), LONGEST_RETRY);
-        let passed = Duration::try_from(now.duration_since(self.at)).unwrap_or_default();
+        // A failure in the future means that the clock was set back.
+        let passed = Duration::try_from(now.duration_since(self.at)).unwrap_or(Duration::MAX);
         wait.saturating_sub(passed)
     }
 }

@@ -81,7 +81,8 @@ pub(crate) fn awaited(index: &Index<'_>, batch: &Batch, node: &Node) -> Vec<Bloc
     if node.roles.controller && !caught_up(node.id) {
         lacks.push(BlockedReason::NotCaughtUp { node: node.id });
     }
-    let ready_for = input.now.duration_since(*since);
+    // The clock of the pod's Kubernetes node may be ahead.
+    let ready_for = input.now.duration_since(*since).max(jiff::SignedDuration::ZERO);
     if *restarts > 0 && ready_for < STABLE {
         lacks.push(BlockedReason::Unstable {
             node: node.id,

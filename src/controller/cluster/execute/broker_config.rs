@@ -7,6 +7,7 @@
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
+use crate::k8s::age::is_recent;
 use crate::kafka::KafkaAdmin;
 use crate::kafka::configs::{ConfigEntry, ConfigOp, ConfigQuery, ConfigResource};
 use crate::kafka::errors::KafkaError;
@@ -76,7 +77,7 @@ impl BrokerConfigState {
         self.generation == cluster.generation
             && !self.on_the_way
             && known.iter().all(Option::is_some)
-            && now.duration_since(self.at) < bound
+            && is_recent(self.at, bound, now)
     }
 
     /// If this broker has rejected the cluster-wide settings: what it runs with instead, as text for the user.

@@ -4,6 +4,7 @@
 
 use crate::api::LogLevel;
 use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
+use crate::k8s::age::is_recent;
 use crate::kafka::{KafkaAdmin, Target};
 use crate::model::log_levels::covers;
 use crate::model::{Cluster, ClusterState};
@@ -57,7 +58,7 @@ impl LogLevels {
         self.generation == cluster.generation
             && !self.on_the_way
             && running.iter().all(is_same)
-            && now.duration_since(self.at) < bound
+            && is_recent(self.at, bound, now)
     }
 }
 
