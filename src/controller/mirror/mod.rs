@@ -5,8 +5,8 @@
 
 pub(crate) mod cache;
 mod certificate;
-pub(crate) mod closed;
 mod permissions;
+pub(crate) mod read_only_topics;
 pub(crate) mod reconcile;
 mod status;
 mod write_access;

@@ -2,7 +2,7 @@
 //! most once a minute, so that a calm mirror causes no writes.
 
 use super::cache::MirrorCache;
-use super::closed;
+use super::read_only_topics;
 use crate::api::conditions::{condition, merge};
 use crate::api::{ConditionStatus, KafkaMirror, KafkaMirrorStatus, MirrorPhase, MirrorRole, MirrorWrites};
 use crate::controller::context::Context;
@@ -172,7 +172,7 @@ fn status(mirror: &KafkaMirror, old: &KafkaMirrorStatus, seen: &Seen, now: Times
         writes: Some(if seen.is_opening {
             MirrorWrites::Opening
         } else {
-            closed::writes(mirror, report.map(|report| report.open))
+            read_only_topics::writes(mirror, report.map(|report| report.open))
         }),
         complete_until: numbers
             .and(until)

@@ -6,8 +6,8 @@
 //! a principal while another Job may still change that principal, whichever process started it: the older document could
 //! be applied last.
 
-use super::acl_job::{self, End};
 use super::acl_job_permissions;
+use super::acl_job_state::{self, End};
 use super::cache::{RunningJob, UsersCache};
 use super::principals::{bindings_of, name_of};
 use crate::api::KafkaUser;
@@ -43,7 +43,7 @@ pub async fn follow(context: &Context, handle: &ClusterHandle, cache: &mut Users
         let jobs = documents(context, &handle.key, ObjectKind::Job).await?;
         let runs = jobs
             .iter()
-            .filter(|job| acl_job::ended(&job.data, context.now()).is_none());
+            .filter(|job| acl_job_state::ended(&job.data, context.now()).is_none());
         cache.jobs = runs
             .map(|job| RunningJob {
                 name: job.name_any(),
@@ -84,14 +84,14 @@ async fn has_ended(
         }
         return Ok(true);
     };
-    match acl_job::ended(&job.data, context.now()) {
+    match acl_job_state::ended(&job.data, context.now()) {
         None if running.is_done() => Ok(false),
-        None if acl_job::has_succeeded(context, &job).await? => {
+        None if acl_job_state::has_succeeded(context, &job).await? => {
             note_applied(cache, running);
             Ok(false)
         }
         None => {
-            running.start_problem = acl_job::start_problem(context, &job, running.start_problem.take()).await;
+            running.start_problem = acl_job_state::start_problem(context, &job, running.start_problem.take()).await;
             Ok(false)
         }
         Some(End::Complete) => {
@@ -99,7 +99,7 @@ async fn has_ended(
             Ok(true)
         }
         Some(End::Failed(why)) => {
-            let report = acl_job::report(context, &handle.key.namespace, &running.name).await?;
+            let report = acl_job_state::report(context, &handle.key.namespace, &running.name).await?;
             let cause = running.start_problem.take().and_then(|start_problem| start_problem.why);
             let why = cause.map_or_else(
                 || format!("{why}; see the Job's log"),
@@ -277,7 +277,7 @@ async fn clear(context: &Context, key: &ClusterKey, next: &str, running: &[&str]
     jobs.retain(|job| !running.contains(&job.name_any().as_str()));
     if jobs
         .iter()
-        .any(|job| acl_job::ended(&job.data, context.now()).is_none())
+        .any(|job| acl_job_state::ended(&job.data, context.now()).is_none())
     {
         return Ok(false);
     }

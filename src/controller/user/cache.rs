@@ -1,8 +1,8 @@
 //! What is remembered of the users of a cluster between reconciliations. All of it can be lost: it's read again from
 //! Secrets and Kafka.
 
-use super::acl_job::StartProblem;
-use super::others::Others;
+use super::acl_job_state::StartProblem;
+use super::foreign_access::Others;
 use super::snapshot::UsersSnapshot;
 use crate::api::{PasswordFrom, Pattern};
 use crate::controller::cluster::users_report::UsersReport;

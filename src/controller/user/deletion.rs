@@ -4,7 +4,7 @@
 
 use super::cache::UsersCache;
 use super::change::Change;
-use super::others::Others;
+use super::foreign_access::Others;
 use super::ownership::is_renamed;
 use super::principals::{FINALIZER, has_finalizer, mtls_names, name_of};
 use super::revoked_certificates::is_recorded;

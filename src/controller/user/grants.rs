@@ -1,7 +1,7 @@
 //! The ACLs of a user, under each of its names in Kafka. Pure.
 
 use super::cache::UserCache;
-use super::others::Others;
+use super::foreign_access::Others;
 use super::principals::{bindings_of, principal};
 use crate::api::{KafkaUser, Pattern, UserAuthenticationType};
 use crate::kafka::AclBinding;

@@ -1,14 +1,14 @@
 //! `KafkaUser`s: credentials, ACLs and quotas. The steps are in `reconcile`, in their order.
 
-pub(crate) mod acl_job;
 pub(crate) mod acl_job_permissions;
+pub(crate) mod acl_job_state;
 pub mod acl_jobs;
 pub mod cache;
 pub(crate) mod change;
 pub(crate) mod credentials;
 pub(crate) mod deletion;
+pub(crate) mod foreign_access;
 pub(crate) mod grants;
-pub(crate) mod others;
 pub(crate) mod ownership;
 pub(crate) mod password_from;
 pub(crate) mod principals;

@@ -3,7 +3,7 @@
 //! them before anything of the user is changed in Kafka.
 
 use super::cache::UserCache;
-use super::others::{Others, principal};
+use super::foreign_access::{Others, principal};
 use super::principals::name_of;
 use super::snapshot::UsersSnapshot;
 use super::{Reconciliation, password_from};

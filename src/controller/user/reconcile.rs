@@ -5,7 +5,7 @@
 
 use super::cache::{UserCache, UsersCache};
 use super::change::Change;
-use super::others::Others;
+use super::foreign_access::Others;
 pub(crate) use super::principals::{FINALIZER, has_finalizer, name_of};
 use super::revocation::Revocation;
 use super::{
@@ -16,7 +16,7 @@ use crate::api::KafkaUser;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
-use crate::controller::mirror::closed;
+use crate::controller::mirror::read_only_topics;
 use crate::controller::requeue::Requeue;
 use crate::controller::resource;
 pub(crate) use crate::controller::resource::ReadyState;
@@ -212,7 +212,7 @@ impl Reconciliation<'_> {
 
     /// Notes to which topics users can't write, because they are copied from another cluster.
     fn close_topics(&mut self, key: &ClusterKey) {
-        let closed = closed::topics(&self.context.stores.mirrors_of(key));
+        let closed = read_only_topics::topics(&self.context.stores.mirrors_of(key));
         if closed != self.cache.closed {
             self.cache.closed = closed;
             for cached in self.cache.users.values_mut() {

@@ -6,8 +6,8 @@
 
 use super::cache::UsersCache;
 use super::deletion::{kept, names};
+use super::foreign_access::Others;
 use super::grants;
-use super::others::Others;
 use super::snapshot::UsersSnapshot;
 use crate::api::KafkaUser;
 use crate::kafka::{AclBinding, KafkaAdmin, Outcomes};

@@ -2,7 +2,7 @@
 
 use super::cache::{UserCache, changes};
 use super::credentials::{self, ClusterUser, Seen, Texts};
-use super::others::Others;
+use super::foreign_access::Others;
 use super::ownership::Before;
 use super::principals::{has_finalizer, name_of};
 use super::snapshot::UsersSnapshot;

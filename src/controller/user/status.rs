@@ -2,7 +2,7 @@
 
 use super::cache::{UserCache, UsersCache, changes};
 use super::credentials::{self, PASSWORD_UNKNOWN};
-use super::others::was_applied;
+use super::foreign_access::was_applied;
 use super::principals::{bindings_of, name_of, principal};
 use super::{CHUNK, Reconciliation, SOON, password_from};
 use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
