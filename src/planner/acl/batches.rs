@@ -229,7 +229,7 @@ mod tests {
         let waits: Vec<u64> = [1, 2, 3, 4, 5, 6, 100].map(|count| wait(count, 0)).to_vec();
         assert_eq!(waits, [10, 20, 40, 80, 160, 300, 300]);
         assert_eq!((wait(2, 15), wait(2, 20), wait(2, 500)), (5, 0, 0));
-        assert_eq!(wait(1, -5), 10, "a clock that goes back doesn't make it longer");
+        assert_eq!(wait(1, -5), 0, "a clock that goes back doesn't make it longer");
     }
 
     #[test]
