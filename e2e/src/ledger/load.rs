@@ -67,6 +67,8 @@ pub struct Load {
     /// Records per second of all producers together.
     pub rate: u32,
     pub producers: u16,
+    /// Time at the beginning that doesn't count for the latency, because the client's own JVM is still slow.
+    pub warm_up_ms: u32,
     /// Size of a record's value in bytes.
     pub bytes: u32,
     pub acks: Acks,
@@ -89,6 +91,7 @@ impl Load {
             ],
             rate: 2000,
             producers: 2,
+            warm_up_ms: 0,
             bytes: 100,
             acks: Acks::All,
             authentication: Authentication::ScramSha512,

@@ -11,7 +11,7 @@ use crate::harness::client_pod::{BIN, Client};
 use crate::harness::{Context, Figures, Measurement, diagnosis, install, resources};
 
 /// Records that are already there when the mirror starts, and their size in bytes.
-const RECORDS: u32 = 1_000_000;
+const RECORDS: u32 = 300_000;
 const SIZE: u32 = 1000;
 const LIMIT: Duration = Duration::from_mins(10);
 
@@ -20,7 +20,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     for namespace in [EAST, WEST] {
         resources::clean(context, namespace)?;
     }
-    let measured = sites::start(context).and_then(|()| measure(context, &mut figures));
+    let measured = sites::start(context, &[]).and_then(|()| measure(context, &mut figures));
     if let Err(error) = measured {
         diagnosis::print(context, WEST, install::NAMESPACE);
         return Err(error);
@@ -39,7 +39,10 @@ fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
          {BIN}/kafka-producer-perf-test.sh {connect} --topic payments --num-records {RECORDS} --record-size {SIZE} --throughput -1",
         connect = connect()
     );
-    sites.east.run(600, &fill)?;
+    eprintln!(
+        "written: {}",
+        sites.east.run(600, &fill)?.lines().last().unwrap_or_default()
+    );
     sites.apply(WEST, "Standby", "{}")?;
     let (mut begun, started) = (None, Instant::now());
     let done = loop {
@@ -49,7 +52,7 @@ fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
         match begun {
             None if end > 0 => begun = Some((now, end)),
             Some(_) if end >= i64::from(RECORDS) => break now,
-            _ => sleep(Duration::from_millis(200)),
+            _ => sleep(Duration::from_secs(1)),
         }
     };
     let (begun, before) = begun.context("the first look already showed all records")?;
@@ -58,7 +61,11 @@ fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
     figures.add("mirror_copied", rate, "records/s");
     figures.add("mirror_copied_bytes", rate * f64::from(SIZE) / 1024.0 / 1024.0, "MiB/s");
     let usage = Processes::of_mirror(context, WEST, "mirror-east-0")?.usage()?;
-    figures.add("mirror_cpu_per_million_records", usage.busy, "s");
+    figures.add(
+        "mirror_cpu_per_million_records",
+        usage.busy * 1e6 / f64::from(RECORDS),
+        "s",
+    );
     figures.add("mirror_memory_peak", usage.peak_mib, "MiB");
     Ok(())
 }

@@ -11,7 +11,7 @@ mod switchover;
 
 use anyhow::Result;
 
-use super::Suite;
+use super::{Suite, rolling_updates};
 use crate::harness::{Context, Report, diagnosis, install, resources};
 use sites::{EAST, Sites, WEST};
 
@@ -32,7 +32,7 @@ fn run(context: &Context) -> Result<Report> {
         resources::clean(context, namespace)?;
     }
     let is_up = report.setup("two clusters are Ready, and west mirrors east", || {
-        sites::start(context)
+        sites::start(context, &rolling_updates::JVM)
     });
     if is_up {
         let sites = Sites::clients(context)?;

@@ -24,7 +24,7 @@ pub const TOO_LARGE: &str = "paylarge";
 pub const LOST: i64 = 20;
 
 /// A cluster with one node, the user of an application, and the user of the other side's mirror.
-fn cluster(namespace: &str) -> String {
+fn cluster(namespace: &str, jvm: &[&str]) -> String {
     let topics = "{type: Topic, name: pay, patternType: Prefixed}";
     format!(
         r#"
@@ -36,7 +36,7 @@ spec:
   maintenance: {{singleReplicaPartitions: Restart}}
   tuning:
     config: {{group.initial.rebalance.delay.ms: "0"}}
-    jvm: {{options: ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]}}
+    jvm: {{options: {jvm:?}}}
   nodePools:
   - name: node
     roles: [Controller, Broker]
@@ -99,11 +99,12 @@ fn other(namespace: &str) -> &'static str {
     if namespace == EAST { WEST } else { EAST }
 }
 
-pub fn start(context: &Context) -> Result<()> {
+/// `jvm` has the options of both Kafka nodes.
+pub fn start(context: &Context, jvm: &[&str]) -> Result<()> {
     install::operator(context, "")?;
     for namespace in [EAST, WEST] {
         context.restricted_namespace(namespace)?;
-        context.apply(&cluster(namespace))?;
+        context.apply(&cluster(namespace, jvm))?;
     }
     for namespace in [EAST, WEST] {
         resources::wait_ready(context, namespace, "pk/orders", START)?;

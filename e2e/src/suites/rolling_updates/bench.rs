@@ -22,16 +22,15 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let mut figures = Figures::default();
     resources::clean(context, NAMESPACE)?;
     start(context)?;
-    // The first load warms up the brokers' JVMs. The second shows the latency without restarts.
-    without_restarts(context, "warm")?;
-    for figure in without_restarts(context, "calm")? {
+
+    for figure in without_restarts(context)? {
         figures.add(&format!("calm_{}", figure.name), figure.value, figure.unit);
     }
     let (mut whole, mut gaps, mut away) = (Vec::new(), Vec::new(), Vec::new());
     let (mut after_controller, mut after_broker) = (Vec::new(), Vec::new());
     let mut latencies: BTreeMap<String, Vec<f64>> = BTreeMap::new();
     for number in 0..ROLLS {
-        let ledger = Ledger::start(context, NAMESPACE, super::CLUSTER, load(&format!("roll-{number}")))?;
+        let ledger = warm_load(context, &format!("roll-{number}"))?;
         let (since, before, begun) = (Timestamp::now(), pod_history::pods(context)?, Instant::now());
         let generation = ask_for_restart(context)?;
         context.wait_until("the roll is over", super::ROLLED, || {
@@ -92,15 +91,24 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
 
 /// Six JVMs on two cores carry 50 records per second with time to spare. With 2,000, half of all records wait 250 ms for a
 /// core, which hides what a restart adds.
-fn load(name: &str) -> Load {
-    Load {
-        rate: 50,
-        ..Load::new(name)
-    }
+fn warm_load<'a>(context: &'a Context, name: &str) -> Result<Ledger<'a>> {
+    let warm_up_ms = 10_000;
+    let ledger = Ledger::start(
+        context,
+        NAMESPACE,
+        super::CLUSTER,
+        Load {
+            rate: 50,
+            warm_up_ms,
+            ..Load::new(name)
+        },
+    )?;
+    std::thread::sleep(Duration::from_millis(warm_up_ms.into()));
+    Ok(ledger)
 }
 
-fn without_restarts(context: &Context, name: &str) -> Result<Vec<Measurement>> {
-    let ledger = Ledger::start(context, NAMESPACE, super::CLUSTER, load(name))?;
+fn without_restarts(context: &Context) -> Result<Vec<Measurement>> {
+    let ledger = warm_load(context, "calm")?;
     std::thread::sleep(Duration::from_secs(20));
     let mut figures = ledger.finish()?.figures();
     figures.retain(|figure| LATENCIES.contains(&figure.name.as_str()));

@@ -36,7 +36,7 @@ pub const SUITE: Suite = Suite {
 };
 
 /// Without the C2 compiler, a JVM starts in half the time on few CPUs.
-const JVM: [&str; 2] = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+pub(crate) const JVM: [&str; 2] = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 pub(crate) const NAMESPACE: &str = "safe-change";
 pub(crate) const CLUSTER: &str = "orders";
 const READY: Duration = Duration::from_mins(5);
