@@ -65,7 +65,7 @@ pub struct Situation {
     /// `Standby` only once Kafka rejects writes of applications here.
     pub role: MirrorRole,
     pub loss: PromotionLoss,
-    /// The accepted loss has already been used for a takeover.
+    /// The accepted loss no longer counts: see [`uses_up`].
     pub is_used: bool,
     /// Read after the own mark was stored.
     pub peer: Peer,
@@ -125,6 +125,12 @@ const fn store(mark: Mark, notice: Notice) -> Step {
         copies: false,
         notice,
     }
+}
+
+/// Whether a cluster with this mark has used up an accepted loss, even if it never had to take over. Otherwise a former
+/// primary with `Accept` in its manifest would come back after a failover, and drop what was written since.
+pub fn uses_up(mark: Mark, loss: PromotionLoss) -> bool {
+    mark.state == State::Leads && loss == PromotionLoss::Accept
 }
 
 pub fn next(now: &Situation) -> Step {
@@ -309,14 +315,16 @@ mod tests {
             }
             Event::Store => {
                 if let Some(mark) = site.decided.take() {
-                    site.is_used |= mark.state == State::Leads && site.loss == PromotionLoss::Accept;
+                    site.is_used |= uses_up(mark, site.loss);
                     site.mark = mark;
                 }
             }
             Event::Crash => site.decided = None,
             Event::Write if site.mark.state == State::Leads && !site.is_fenced => site.records += 1,
             Event::Copy if copies => site.records = site.records.max(other.records),
-            Event::AcceptLoss => (site.loss, site.is_used) = (PromotionLoss::Accept, false),
+            Event::AcceptLoss => {
+                (site.loss, site.is_used) = (PromotionLoss::Accept, uses_up(site.mark, PromotionLoss::Accept));
+            }
             _ => {}
         }
     }

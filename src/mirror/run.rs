@@ -7,7 +7,7 @@ use super::roles::{self, Mark, Notice, Peer, Situation, State, Step};
 use super::session::{Clients, Session, find_brokers};
 use super::settings::{Settings, own_name};
 use super::{divergence, report_topic, source};
-use crate::api::{MirrorPhase, MirrorRole, PromotionEffect, PromotionLoss, TopicBehind};
+use crate::api::{MirrorPhase, MirrorRole, PromotionEffect, TopicBehind};
 use crate::kafka::bootstrap::{self, ConnectionError};
 use crate::kafka::{KafkaClient, KafkaError};
 use crate::runtime::shutdown::Shutdown;
@@ -124,6 +124,8 @@ impl Mirror {
         report.cluster_id = cluster.cluster_id;
         if role == MirrorRole::Standby {
             report.accepted = None;
+        } else if roles::uses_up(report.mark, settings.spec.promotion.loss) {
+            report.accepted = Some(settings.spec.promotion.request.clone());
         }
         Ok(Self {
             problems: Arc::new(Problems::new(std::mem::take(&mut report.lost))),
@@ -269,9 +271,9 @@ impl Mirror {
         let before = self.report.clone();
         if mark.state == State::Leads {
             self.report.led = mark.epoch;
-            if self.settings.spec.promotion.loss == PromotionLoss::Accept {
-                self.report.accepted = Some(self.settings.spec.promotion.request.clone());
-            }
+        }
+        if roles::uses_up(mark, self.settings.spec.promotion.loss) {
+            self.report.accepted = Some(self.settings.spec.promotion.request.clone());
         }
         if mark.epoch != self.report.mark.epoch {
             self.problems.forget_losses();

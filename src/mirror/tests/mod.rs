@@ -3,9 +3,10 @@
 mod fake_cluster;
 
 use super::report::Report;
+use super::roles::Mark;
 use super::run::{Mirror, QUIET};
 use super::settings::{Settings, own_name};
-use crate::api::MirrorRole;
+use crate::api::{MirrorPhase, MirrorRole, Promotion, PromotionLoss};
 use crate::kafka::bootstrap;
 use fake_cluster::{FakeCluster, State};
 use std::sync::Arc;
@@ -21,6 +22,7 @@ struct Sites {
     /// Credentials for the two clusters.
     files: [TempDir; 2],
     role: MirrorRole,
+    promotion: Promotion,
     /// Where the mirror looks for east.
     source: String,
 }
@@ -31,6 +33,7 @@ impl Sites {
         let east = FakeCluster::start("east", files[0].path()).await;
         Self {
             role: MirrorRole::Standby,
+            promotion: Promotion::default(),
             source: east.address(),
             east,
             west: FakeCluster::start("west", files[1].path()).await,
@@ -43,6 +46,7 @@ impl Sites {
         let spec = serde_json::json!({
             "cluster": "west",
             "role": self.role,
+            "promotion": self.promotion,
             "source": {
                 "bootstrapServers": [self.source],
                 "authentication": {"type": "Mtls", "secretName": "east"},
@@ -272,4 +276,46 @@ async fn a_blocked_port_is_reported_with_its_address_and_what_to_check() {
         }
     };
     sites.mirror(steps).await;
+}
+
+#[tokio::test]
+async fn a_former_primary_takes_over_again_only_with_a_new_request() {
+    let mut sites = Sites::start().await;
+    sites.role = MirrorRole::Primary;
+    sites.promotion.loss = PromotionLoss::Accept;
+    sites
+        .mirror(async {
+            sites.until_reported("it leads", |report| report.open).await;
+        })
+        .await;
+    let failover = Report {
+        mirror: "west".into(),
+        source_id: "west".into(),
+        mark: Mark {
+            epoch: 2,
+            ..Mark::new(MirrorRole::Primary)
+        },
+        ..Report::default()
+    };
+    sites.east.state().create(&own_name("west"));
+    sites
+        .east
+        .state()
+        .write(&own_name("west"), &[&serde_json::to_string(&failover).unwrap()]);
+    let comes_back = async {
+        let replaced = sites
+            .until_reported("a new role", |report| !report.open || report.mark.epoch > 1)
+            .await;
+        let later = sites
+            .until_reported("a later report", |report| report.at > replaced.at)
+            .await;
+        assert_eq!((later.phase, later.open), (MirrorPhase::Replaced, false));
+    };
+    sites.mirror(comes_back).await;
+    sites.promotion.request = "again".into();
+    let takes_over = async {
+        let report = sites.until_reported("it leads again", |report| report.open).await;
+        assert_eq!(report.mark.epoch, 3);
+    };
+    sites.mirror(takes_over).await;
 }
