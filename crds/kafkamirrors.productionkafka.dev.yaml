@@ -45,9 +45,7 @@ spec:
           cluster into a ProductionKafka, and can take over when the other cluster fails.
         properties:
           spec:
-            description: |-
-              A copy of topics of another Kafka cluster.
-              A copy of topics of another Kafka cluster.
+            description: A copy of topics of another Kafka cluster.
             properties:
               cluster:
                 description: Name of the ProductionKafka in the same namespace that gets the copies.
@@ -343,10 +341,13 @@ spec:
                 nullable: true
                 type: string
               writes:
-                description: "Whether applications may write to the topics here. `Opening`: the ACLs that deny it are being deleted."
+                description: |-
+                  Whether applications may write to the topics here. `Opening` and `Closing`: the ACLs that deny it are being deleted or
+                  created.
                 enum:
                 - Allowed
                 - Opening
+                - Closing
                 - Denied
                 - null
                 nullable: true

@@ -27,7 +27,6 @@ use serde::{Deserialize, Serialize};
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     validation = ("size(self.metadata.name) <= 20", "metadata.name can have at most 20 characters: it's part of the names of the mirror's pod and topic")
 )]
-/// A copy of topics of another Kafka cluster.
 #[x_kube(
     validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaMirror for the other cluster")
 )]
@@ -156,7 +155,8 @@ pub struct KafkaMirrorStatus {
     /// What the mirror is doing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phase: Option<MirrorPhase>,
-    /// Whether applications may write to the topics here. `Opening`: the ACLs that deny it are being deleted.
+    /// Whether applications may write to the topics here. `Opening` and `Closing`: the ACLs that deny it are being deleted or
+    /// created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes: Option<MirrorWrites>,
     /// Everything that was written to the other cluster before this time is here.
@@ -208,6 +208,7 @@ pub enum MirrorPhase {
 pub enum MirrorWrites {
     Allowed,
     Opening,
+    Closing,
     Denied,
 }
 

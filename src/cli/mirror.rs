@@ -164,6 +164,7 @@ fn summary(mirror: &KafkaMirror) -> String {
     let mut text = format!("{}: {phase}; {}\n", mirror.name_any(), next_action.unwrap_or_default());
     let writes = match writes {
         Some(MirrorWrites::Allowed) => "can write to",
+        Some(MirrorWrites::Closing) => "may still be able to write to",
         _ => "can only read",
     };
     let _ = writeln!(text, "  applications {writes} the mirrored topics here");

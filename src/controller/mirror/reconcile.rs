@@ -1,10 +1,11 @@
 //! Reconciles all `KafkaMirror`s of a cluster. A failure of one doesn't affect the others.
 
 use super::cache::{MirrorCache, MirrorsCache};
+use super::read_only_topics;
 use super::status::{self, Seen};
 use super::write_access::{still_denied, writers};
 use super::{certificate, permissions};
-use crate::api::{KafkaMirror, MirrorPhase, MirrorRole, MirrorWrites};
+use crate::api::{KafkaMirror, MirrorRole, MirrorWrites};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
@@ -181,12 +182,8 @@ async fn one(
         let writers = writers(context, handle, mirror).await?;
         if !writers.is_empty() {
             let text = format!("wait: Kafka is about to reject writes of {}", few(&writers));
-            return Ok(Seen {
-                report,
-                state: ReadyState::waiting("Closing", &text),
-                phase: Some(MirrorPhase::Promoting),
-                is_opening: false,
-            });
+            let state = ReadyState::waiting("Closing", &text);
+            return Ok(Seen::waiting_for_acls(report, MirrorWrites::Closing, state));
         }
     }
     let Some(serial) = certificate::ensure(context, handle, mirror, cached).await? else {
@@ -209,18 +206,26 @@ async fn one(
         let denied = still_denied(context, handle, mirror).await?;
         if !denied.is_empty() {
             let text = format!("wait: Kafka is about to accept writes of {}", few(&denied));
-            return Ok(Seen {
-                report,
-                state: ReadyState::waiting("Opening", &text),
-                phase: Some(MirrorPhase::Promoting),
-                is_opening: true,
-            });
+            let state = ReadyState::waiting("Opening", &text);
+            return Ok(Seen::waiting_for_acls(report, MirrorWrites::Opening, state));
         }
     }
     let pod = context
         .stores
         .pod(&handle.key.namespace, &format!("{}-0", render::name_of(mirror)));
-    Ok(Seen::of(mirror, report, pod.as_ref(), context.now()))
+    let mut writes = read_only_topics::writes(mirror, report.as_ref().map(|report| report.open));
+    // If the ACLs can't be read, the status must still say `Closing`: that is what creates the denials.
+    if writes == MirrorWrites::Closing
+        && writers(context, handle, mirror)
+            .await
+            .is_ok_and(|writers| writers.is_empty())
+    {
+        writes = MirrorWrites::Denied;
+    }
+    Ok(Seen {
+        writes: Some(writes),
+        ..Seen::of(mirror, report, pod.as_ref(), context.now())
+    })
 }
 
 fn unread(source: KafkaError) -> ReconcileError {

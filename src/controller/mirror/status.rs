@@ -27,8 +27,8 @@ pub struct Seen {
     pub state: ReadyState,
     /// Overrides the phase of the report.
     pub phase: Option<MirrorPhase>,
-    /// The mirror allows writes, but Kafka still denies them to some users.
-    pub is_opening: bool,
+    /// What Kafka's ACLs say, if they were read.
+    pub writes: Option<MirrorWrites>,
 }
 
 impl Seen {
@@ -37,7 +37,17 @@ impl Seen {
             report: None,
             state,
             phase: Some(MirrorPhase::Preparing),
-            is_opening: false,
+            writes: None,
+        }
+    }
+
+    /// The role can't change until the ACLs of some users have.
+    pub const fn waiting_for_acls(report: Option<Report>, writes: MirrorWrites, state: ReadyState) -> Self {
+        Self {
+            report,
+            state,
+            phase: Some(MirrorPhase::Promoting),
+            writes: Some(writes),
         }
     }
 
@@ -54,7 +64,7 @@ impl Seen {
                 report,
                 state: ReadyState::waiting("PodNotRunning", &text),
                 phase: Some(MirrorPhase::Preparing),
-                is_opening: false,
+                writes: None,
             };
         }
         let phase = report.as_ref().map(|report| report.phase).unwrap_or_default();
@@ -72,12 +82,15 @@ impl Seen {
             report,
             state,
             phase: None,
-            is_opening: false,
+            writes: None,
         }
     }
 
     /// Whether the role changes, so that somebody may be waiting.
     pub fn is_changing(&self, mirror: &KafkaMirror) -> bool {
+        if self.writes == Some(MirrorWrites::Closing) {
+            return true;
+        }
         let phase = self
             .phase
             .or(self.report.as_ref().map(|report| report.phase))
@@ -169,11 +182,10 @@ fn status(mirror: &KafkaMirror, old: &KafkaMirrorStatus, seen: &Seen, now: Times
     KafkaMirrorStatus {
         observed_generation: mirror.metadata.generation,
         phase: Some(phase),
-        writes: Some(if seen.is_opening {
-            MirrorWrites::Opening
-        } else {
-            read_only_topics::writes(mirror, report.map(|report| report.open))
-        }),
+        writes: Some(
+            seen.writes
+                .unwrap_or_else(|| read_only_topics::writes(mirror, report.map(|report| report.open))),
+        ),
         complete_until: numbers
             .and(until)
             .map(|until| until.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()),

@@ -107,11 +107,7 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
         })?;
     let lost = format!("{TOO_LARGE}-0: {LOST} records from offset 0 on exist only here");
     sites::wait_problem(sites.context, EAST, &lost)?;
-    sites
-        .context
-        .wait_until("east has a Deny for the application", Duration::from_mins(1), || {
-            sites::rejects_writes(&sites.east, TOO_LARGE).map(Some)
-        })?;
+    sites::rejects_writes(&sites.east, TOO_LARGE)?;
     evidence(format!(
         "east rejects writes {:.0} s after it was Ready",
         begun.elapsed().as_secs_f64()
