@@ -100,8 +100,9 @@ impl Templates<'_> {
         if !self.identity.bootstrapped {
             return None;
         }
-        let nodes = self.status.map(|status| status.nodes.as_slice()).unwrap_or_default();
-        let has_run = nodes.iter().any(|node| node.id == id && node.phase != "Missing");
+        let has_run = self
+            .status
+            .is_some_and(|status| has_run(status, self.cluster.generation, id));
         let is_open = |rollout: &RolloutStatus| rollout.phase == RolloutPhase::Halted || rollout.canary;
         // A node that has run doesn't wait for the first one: the quorum or its partitions may need it.
         let on_trial = if has_run { None } else { self.on_trial(id, is_open) };
@@ -128,6 +129,18 @@ impl Templates<'_> {
         let is_older = others.any(|pod| pod.running && !is_newest(&pod));
         failing.node_id.filter(|_| is_older)
     }
+}
+
+/// Whether the node had a pod at the time of this status. A full list leaves out running brokers first, and a status of an
+/// older generation doesn't know the nodes that the edit has added.
+fn has_run(status: &ProductionKafkaStatus, generation: i64, id: i32) -> bool {
+    if let Some(node) = status.nodes.iter().find(|node| node.id == id) {
+        return node.phase != "Missing";
+    }
+    let mut brokers = status.nodes.iter().filter(|node| !node.roles.contains("Controller"));
+    status.omits_nodes()
+        && status.observed_generation == Some(generation)
+        && brokers.any(|node| node.phase == "Running")
 }
 
 impl Takes {
@@ -246,5 +259,32 @@ impl<'a> Change<'a> {
         };
         apply::settle(self.context, self.key.clone(), comparison, mark).await?;
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::api::NodeStatus;
+
+    #[test]
+    fn a_broker_that_a_full_status_leaves_out_has_run() {
+        let status = |count, phase: &str| {
+            let node = |id| NodeStatus {
+                id,
+                roles: "Broker".into(),
+                phase: phase.into(),
+                ..NodeStatus::default()
+            };
+            ProductionKafkaStatus {
+                nodes: (0..count).map(node).collect(),
+                observed_generation: Some(1),
+                ..ProductionKafkaStatus::default()
+            }
+        };
+        assert!(has_run(&status(100, "Running"), 1, 100));
+        assert!(!has_run(&status(100, "Running"), 2, 100), "the edit may have added it");
+        assert!(!has_run(&status(100, "Missing"), 1, 100), "it may be missing, too");
+        assert!(!has_run(&status(99, "Running"), 1, 100), "the list is complete");
     }
 }
