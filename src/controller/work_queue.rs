@@ -230,12 +230,13 @@ async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option
     Some(next)
 }
 
-/// Adds up to a tenth to the wait, depending on the cluster's name, so that clusters created together aren't always
-/// reconciled at the same time.
+/// Adds up to a tenth to the wait, depending on the cluster's namespace and name, so that clusters created together
+/// aren't always reconciled at the same time.
 fn jittered(after: Duration, place: &ClusterKey) -> Duration {
     let spread = place
-        .name
+        .namespace
         .bytes()
+        .chain(place.name.bytes())
         .fold(0_u32, |sum, byte| sum.wrapping_mul(31).wrapping_add(u32::from(byte)))
         % 100;
     after + after.mul_f64(f64::from(spread) / 1_000.0)
@@ -262,6 +263,20 @@ mod tests {
         tokio::task::yield_now().await;
         queue.send(item("audit"));
         assert_eq!(waiting.await.unwrap(), HashSet::from([item("audit")]));
+    }
+
+    #[test]
+    fn clusters_of_the_same_name_are_not_all_due_at_once() {
+        let wait = |team| {
+            jittered(
+                Duration::from_secs(30),
+                &ClusterKey {
+                    namespace: format!("team-{team}"),
+                    name: "kafka".into(),
+                },
+            )
+        };
+        assert!((0..100).map(wait).collect::<HashSet<_>>().len() > 50);
     }
 
     #[test]
