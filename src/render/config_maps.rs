@@ -1,13 +1,13 @@
 //! ConfigMaps: the files of each node, the identity of the cluster, the last accepted spec and the certificates of
 //! deleted users.
 
+use super::hashes::{content_hash, hash_of_json};
 use super::input::Input;
 use super::java_security::java_security;
 use super::jmx_exporter::JMX_EXPORTER;
 use super::labels::{self, Component};
 use super::listener_properties::reachable;
 use super::log4j2::log4j2;
-use super::revision::{content_hash, hash_of_json};
 use super::server_properties::{BOOTSTRAP_SERVERS, server_properties};
 use super::{DesiredObject, ObjectKind};
 use crate::model::{Cluster, ClusterNames, ClusterState, Node, cluster_state};

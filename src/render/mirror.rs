@@ -1,8 +1,8 @@
 //! The objects of a `KafkaMirror`: its settings, the pod that copies, and the NetworkPolicy of that pod.
 
+use super::hashes::hash_of;
 use super::helper_pod::{self, File, MOUNT};
 use super::labels::{self, CERTIFICATE};
-use super::revision::hash_of;
 use super::{DesiredObject, ObjectKind, file_paths, network_policies, security_context};
 use crate::api::{KafkaMirror, Resources};
 use crate::model::Cluster;

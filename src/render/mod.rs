@@ -11,6 +11,7 @@ mod desired_object;
 mod disruption_budgets;
 mod environment;
 pub(crate) mod file_paths;
+mod hashes;
 mod helper_pod;
 pub(crate) mod input;
 mod java_security;
@@ -24,7 +25,6 @@ mod origin;
 mod pod;
 mod pod_additions;
 mod probes;
-mod revision;
 mod secrets;
 mod security_context;
 mod server_properties;
@@ -47,11 +47,12 @@ pub use desired_object::{DesiredObject, ObjectKind};
 pub use disruption_budgets::{DisruptionsAllowed, budgets};
 pub use environment::{CLUSTER_ID, INITIAL_VOTERS, SOLE_VOTER};
 pub use file_paths::{CERTIFICATE_SUFFIX, DELEGATION_FILE, JAAS, certificate_file};
+pub use hashes::{content_hash, hash_of};
 use input::Input;
 pub use listener_properties::CONTROLLER as CONTROLLER_LISTENER;
 pub use network_policies::operator_namespace;
 pub use origin::{origin, template_of};
-pub use revision::{content_hash, hash_of, revision_of};
+pub use pod::revision_of;
 pub use secrets::{
     UserOwner, acl_sync_tls_secret, clients_ca_secret, cluster_ca_cert_secret, cluster_ca_secret, credentials_secret,
     delegation_secret, listener_files_secret, node_tls_secret, operator_tls_secret,

@@ -1,8 +1,11 @@
 //! The pod template of a node. Annotations show what the pod runs: its revision and the serial number of its
 //! certificate.
 
+use super::containers::PREPARE;
+use super::environment::{FIRST_DAY, JVM, SOLE_VOTER, STORAGE_JVM};
+use super::hashes::hash_of_json;
 use super::input::Input;
-use super::{affinity, config_maps, containers, labels, pod_additions, revision, security_context, volumes};
+use super::{affinity, config_maps, containers, labels, pod_additions, security_context, volumes};
 use crate::model::Node;
 use k8s_openapi::api::core::v1::{PodSpec, PodTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -18,7 +21,7 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
         metadata: Some(metadata(input, node)),
         spec: Some(spec(input, node, config_map)),
     };
-    let revision = revision::revision_of(&template, &config_maps::stable_hash(input, node));
+    let revision = revision_of(&template, &config_maps::stable_hash(input, node));
     // Added after the revision is calculated: the check takes effect when a node starts next, and causes no restart.
     if let Some(kafka) = template.spec.as_mut().and_then(|spec| spec.containers.first_mut()) {
         containers::check_files(kafka, input, node, config_maps::full_hash(input, node));
@@ -42,6 +45,51 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
         annotations.insert(labels::CERTIFICATE.into(), serial.clone());
     }
     template
+}
+
+/// Hash of everything in a pod template that only a restart can change. These parts are left out, so that they don't
+/// make a pod outdated:
+///
+/// - the initial voters, which are removed from the template after the quorum bootstrap;
+/// - the certificate, which is reloaded or has a rolling update of its own;
+/// - the operator's image and the termination message policy, which matter only when the pod starts next.
+///
+/// `files` is the hash of the node's files without the list of bootstrap controllers: a running node knows the voters
+/// from the metadata log.
+pub fn revision_of(template: &PodTemplateSpec, files: &str) -> String {
+    let mut template = template.clone();
+    let volumes = template.spec.as_mut().and_then(|spec| spec.volumes.as_mut());
+    let config = volumes
+        .into_iter()
+        .flatten()
+        .filter_map(|volume| volume.config_map.as_mut());
+    for map in config {
+        files.clone_into(&mut map.name);
+    }
+    if let Some(annotations) = template.metadata.as_mut().and_then(|meta| meta.annotations.as_mut()) {
+        annotations.remove(labels::REVISION);
+        annotations.remove(labels::CERTIFICATE);
+        annotations.remove(labels::IMAGE);
+    }
+    if let Some(spec) = template.spec.as_mut() {
+        for container in &mut spec.containers {
+            container.termination_message_policy = None;
+        }
+        for container in spec.init_containers.iter_mut().flatten() {
+            container.termination_message_policy = None;
+            if container.name == PREPARE {
+                container.image = None;
+            }
+            if let Some(env) = container.env.as_mut() {
+                env.retain(|variable| variable.name != SOLE_VOTER && !FIRST_DAY.contains(&variable.name.as_str()));
+                // The user's flags are also in the environment of the container `kafka`, so the revision has them
+                // already.
+                let flags = env.iter_mut().filter(|variable| variable.name == JVM);
+                flags.for_each(|variable| variable.value = Some(STORAGE_JVM.to_owned()));
+            }
+        }
+    }
+    hash_of_json(&template)
 }
 
 /// Labels and annotations of the user, overridden by those of the operator.

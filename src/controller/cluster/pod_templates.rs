@@ -21,6 +21,7 @@ use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply;
 use crate::k8s::apply::HashedObject;
+use crate::k8s::eviction::{self, How, Removal};
 use crate::k8s::owned_objects::CachedMeta;
 use crate::k8s::request;
 use crate::model::{Cluster, ClusterState, Node};
@@ -215,8 +216,56 @@ fn revision(set: &Value) -> Option<&str> {
     annotations.get(labels::REVISION)?.as_str()
 }
 
+/// Restarts one node: applies the new pod template to its StatefulSet and removes its pod. The intent must be in the
+/// status already.
+///
+/// A node that has to wait must keep its current template, because its pod may crash in the meantime. So this first
+/// checks with a dry run whether Kubernetes would evict the pod. If the operator stops between the two writes, the next
+/// reconciliation finds the node in `status.rollout.current` and continues.
+pub struct Turn<'a> {
+    pub context: &'a Context,
+    pub namespace: &'a str,
+    /// The desired StatefulSet; `None` if the pod is recreated from the existing template.
+    pub set: Option<&'a HashedObject>,
+    pub pod: &'a str,
+    pub uid: &'a str,
+    pub evict: bool,
+}
+
+impl Turn<'_> {
+    /// Returns the reason if Kubernetes refuses to remove the pod now.
+    pub async fn take(&self) -> Result<Option<String>, ReconcileError> {
+        let change = match self.set {
+            Some(set) => Change::of(self.context, self.namespace, set).await?,
+            None => None,
+        };
+        let how = if self.evict { How::Evict } else { How::Delete };
+        let Some(change) = change else {
+            return Ok(self.remove(how).await?.refusal());
+        };
+        if self.evict {
+            // A webhook may not support dry runs. In that case only the eviction itself shows the answer.
+            match self.remove(How::DryRun).await {
+                Ok(Removal::Done) | Err(ReconcileError::Kubernetes { .. }) => {}
+                Ok(other) => return Ok(other.refusal()),
+                Err(error) => return Err(error),
+            }
+        }
+        change.make().await?;
+        let refusal = self.remove(how).await?.refusal();
+        if refusal.is_some() {
+            change.take_back().await?;
+        }
+        Ok(refusal)
+    }
+
+    async fn remove(&self, how: How) -> Result<Removal, ReconcileError> {
+        eviction::evict_or_delete(self.context, self.namespace, self.pod, self.uid, how).await
+    }
+}
+
 /// A pod template that is applied when its node is restarted.
-pub struct Change<'a> {
+struct Change<'a> {
     context: &'a Context,
     key: ObjectKey,
     live: DynamicObject,
@@ -225,7 +274,7 @@ pub struct Change<'a> {
 
 impl<'a> Change<'a> {
     /// Reads the StatefulSet live. Returns `None` if it has the template already or doesn't exist.
-    pub async fn of(
+    async fn of(
         context: &'a Context,
         namespace: &str,
         desired: &'a HashedObject,
@@ -241,12 +290,12 @@ impl<'a> Change<'a> {
         }))
     }
 
-    pub async fn make(&self) -> Result<(), ReconcileError> {
+    async fn make(&self) -> Result<(), ReconcileError> {
         self.write(&self.desired.object(), self.desired.hash).await
     }
 
     /// Restores the template that the pod runs, because the pod isn't restarted after all.
-    pub async fn take_back(&self) -> Result<(), ReconcileError> {
+    async fn take_back(&self) -> Result<(), ReconcileError> {
         let runs = revision(&self.live.data).unwrap_or_default().to_owned();
         let child = with_template_of(&self.live, &self.desired.object());
         self.write(&child, mark(self.desired, &Takes::InTurn { runs })).await

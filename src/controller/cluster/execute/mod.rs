@@ -13,7 +13,6 @@ pub(crate) mod principals;
 pub(crate) mod quorum;
 pub(crate) mod quorum_bootstrap;
 pub(crate) mod reassignment;
-pub(crate) mod restart_turn;
 pub mod rolling_update;
 pub(crate) mod rolling_update_events;
 pub(crate) mod rolling_update_input;

@@ -6,12 +6,12 @@
 //! - let the planner decide
 //! - dry-run the creation of the replacement pod
 //! - save the intent in the status, which fails if the resource has changed since it was read
-//! - carry out one decision; a restart also applies the node's new pod template (see `restart_turn`)
+//! - carry out one decision; a restart also applies the node's new pod template (see `pod_templates`)
 
 use super::broker_config::Standing;
-use super::restart_turn::Turn;
 use crate::api::{ProductionKafka, RolloutPhase, RolloutStatus};
 use crate::controller::cluster::certificates::NodeCertificates;
+use crate::controller::cluster::pod_templates::Turn;
 use crate::controller::cluster::snapshot::deleted_volumes;
 use crate::controller::cluster::snapshot::log_recovery::StartupDelays;
 use crate::controller::cluster::snapshot::partitions;
