@@ -17,6 +17,7 @@ pub mod pki;
 pub mod planner;
 pub mod render;
 pub mod runtime;
+pub mod secret;
 pub mod unsafe_recovery;
 
 #[cfg(test)]

@@ -33,7 +33,6 @@ pub mod sasl;
 pub mod scram;
 #[cfg(test)]
 pub mod scripted;
-pub mod secret;
 pub mod served_certificate;
 mod sizes;
 #[cfg(test)]
@@ -43,6 +42,7 @@ pub mod topic_id;
 pub mod views;
 mod wire;
 
+pub use crate::secret::Secret;
 pub use acls::{AclBinding, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType};
 pub use admin::{AdminFuture, KafkaAdmin};
 pub use call::Observer;
@@ -56,7 +56,6 @@ pub use log::{LogPart, Position, Producer, ReadFrom};
 pub use partition::{LogDir, LogDirReplica, Reassignment, TopicPartition};
 pub use quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaMatch, QuotaName, QuotaValues};
 pub use sasl::Login;
-pub use secret::Secret;
 pub use tls::{ClientIdentity, TlsError};
 pub use topic_id::TopicId;
 pub use views::{

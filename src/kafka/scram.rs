@@ -6,8 +6,8 @@ use aws_lc_rs::pbkdf2;
 use aws_lc_rs::rand;
 use thiserror::Error;
 
-use super::secret::Secret;
 use super::views::{ScramMechanism, ScramUpsert};
+use crate::secret::Secret;
 
 /// Numbers of iterations that Kafka accepts, for both mechanisms (`ScramMechanism.minIterations`, `MAX_ITERATIONS`).
 pub const ITERATIONS: std::ops::RangeInclusive<u32> = 4096..=16384;

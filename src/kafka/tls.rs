@@ -12,7 +12,7 @@ use rustls_pki_types::pem::{self, PemObject};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use thiserror::Error;
 
-use super::secret::Secret;
+use crate::secret::Secret;
 
 /// PEM texts of the client's certificate and key, and of the CA that the client trusts.
 #[derive(Debug, Clone, PartialEq, Eq)]

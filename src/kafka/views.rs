@@ -5,8 +5,8 @@
 
 use super::errors::BrokerError;
 use super::partition::TopicPartition;
-use super::secret::Secret;
 use super::topic_id::TopicId;
+use crate::secret::Secret;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The state of the metadata quorum at one moment.

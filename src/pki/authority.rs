@@ -5,9 +5,9 @@
 
 use super::error::PkiError;
 use super::inspect::{CertificateFacts, facts};
-use super::secret::SecretPem;
 use super::validity::{OutOfRange, set_validity};
 use super::{KeyAlgorithm, keys, parse};
+use crate::secret::SecretPem;
 use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use std::time::Duration;
 use x509_parser::certificate::X509Certificate;

@@ -6,9 +6,9 @@
 use super::authority::{CertificateAuthority, distinguished_name};
 use super::error::PkiError;
 use super::inspect::Usages;
-use super::secret::SecretPem;
 use super::validity::{OutOfRange, set_validity};
 use super::{KeyAlgorithm, keys, parse};
+use crate::secret::SecretPem;
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, IsCa, KeyUsagePurpose, SanType};
 use std::net::IpAddr;
 use std::time::Duration;

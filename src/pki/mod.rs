@@ -13,11 +13,11 @@ mod keys;
 mod leaf;
 mod parse;
 mod renewal;
-mod secret;
 #[cfg(test)]
 mod tests;
 pub(crate) mod validity;
 
+pub use crate::secret::SecretPem;
 pub use authority::{AuthorityRequest, CertificateAuthority};
 pub use ca_rotation::{CaRotation, OtherCa, RotationInput, Step, trusts};
 pub use error::PkiError;
@@ -26,4 +26,3 @@ pub use inspect::{CertificateFacts, PublicKeyAlgorithm, Usages, inspect, serial_
 pub use key_algorithm::KeyAlgorithm;
 pub use leaf::{Leaf, LeafRequest, issue};
 pub use renewal::{ExistingLeaf, IssueReason, LeafDecision, Renewal, decide};
-pub use secret::SecretPem;

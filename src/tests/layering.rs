@@ -39,8 +39,8 @@ const ALLOWED: [(&str, &str, &str); 2] = [
     ("pki", "rand::", "the same"),
 ];
 
-/// What each module may import besides itself. Modules that aren't listed may import all others.
-const MAY_IMPORT: [(&str, &[&str]); 12] = [
+/// What each module may import besides itself and `secret`. Modules that aren't listed may import all others.
+const MAY_IMPORT: [(&str, &[&str]); 13] = [
     (
         "agent",
         &[
@@ -59,6 +59,7 @@ const MAY_IMPORT: [(&str, &[&str]); 12] = [
     ("kafka", &[]),
     ("mirror", &["api", "kafka", "runtime"]),
     ("runtime", &[]),
+    ("secret", &[]),
     ("unsafe_recovery", &[]),
     ("model", &["api"]),
     ("pki", &["api", "model"]),
@@ -180,7 +181,7 @@ fn no_layer_imports_a_higher_one() {
             .filter(|(file, _)| file.first().is_some_and(|first| first == module));
         for (file, target) in files.flat_map(|(file, of)| of.iter().map(move |target| (file, target))) {
             let layer = target.first().map_or("lib", String::as_str);
-            if layer != module && !may_import.contains(&layer) {
+            if layer != module && layer != "secret" && !may_import.contains(&layer) {
                 wrong.push(format!("{} imports {}", file.join("::"), target.join("::")));
             }
         }

@@ -10,8 +10,8 @@ use rustls::server::WebPkiClientVerifier;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
-use crate::kafka::secret::Secret;
 use crate::kafka::tls::ClientIdentity;
+use crate::secret::Secret;
 
 pub struct TestCa {
     pub pem: String,

@@ -7,11 +7,11 @@ use super::keys::StoredLeaf;
 use super::node_certificates::{self, NodeCertificates};
 use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::apply::HashedObject;
-use crate::kafka::secret::Secret;
 use crate::kafka::tls::ClientIdentity;
 use crate::model::{Cluster, ClusterState, Node, ObservedListeners, Roles};
 use crate::pki::{ExistingLeaf, IssueReason, LeafDecision, Renewal, SecretPem, decide, trusts};
 use crate::render;
+use crate::secret::Secret;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 
