@@ -2,16 +2,65 @@
 
 use super::{Condition, ConditionStatus};
 
+/// The conditions that the operator reports. A status stores the name as text, so that a condition of another version
+/// stays readable.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConditionType {
+    Ready,
+    Reconciling,
+    Stalled,
+    QuorumHealthy,
+    FullyReplicated,
+    CertificatesValid,
+    CapacitySufficient,
+    EncryptedAtRest,
+    Upgradeable,
+    Secure,
+    DeletionHeld,
+    CaughtUp,
+    Complete,
+}
+
+impl ConditionType {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Ready => "Ready",
+            Self::Reconciling => "Reconciling",
+            Self::Stalled => "Stalled",
+            Self::QuorumHealthy => "QuorumHealthy",
+            Self::FullyReplicated => "FullyReplicated",
+            Self::CertificatesValid => "CertificatesValid",
+            Self::CapacitySufficient => "CapacitySufficient",
+            Self::EncryptedAtRest => "EncryptedAtRest",
+            Self::Upgradeable => "Upgradeable",
+            Self::Secure => "Secure",
+            Self::DeletionHeld => "DeletionHeld",
+            Self::CaughtUp => "CaughtUp",
+            Self::Complete => "Complete",
+        }
+    }
+}
+
+impl Condition {
+    pub fn is(&self, kind: ConditionType) -> bool {
+        self.kind == kind.as_str()
+    }
+
+    pub fn is_any(&self, kinds: &[ConditionType]) -> bool {
+        kinds.iter().any(|kind| self.is(*kind))
+    }
+}
+
 /// A condition without its time of transition, which `merge` sets.
 pub fn condition(
-    kind: &str,
+    kind: ConditionType,
     status: ConditionStatus,
     reason: &str,
     message: &str,
     generation: Option<i64>,
 ) -> Condition {
     Condition {
-        kind: kind.to_owned(),
+        kind: kind.as_str().to_owned(),
         status,
         reason: reason.to_owned(),
         message: message.to_owned(),
@@ -39,8 +88,8 @@ pub(crate) fn bounded(text: &str) -> String {
 }
 
 /// True when a condition of this type is true.
-pub fn is_true(conditions: &[Condition], kind: &str) -> bool {
+pub fn is_true(conditions: &[Condition], kind: ConditionType) -> bool {
     conditions
         .iter()
-        .any(|condition| condition.kind == kind && condition.status == ConditionStatus::True)
+        .any(|condition| condition.is(kind) && condition.status == ConditionStatus::True)
 }

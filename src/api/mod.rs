@@ -28,6 +28,7 @@ pub use capacity::{BrokerLimits, Capacity, Workload};
 pub use cluster::{
     ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS, default_version,
 };
+pub use conditions::ConditionType;
 pub use listeners::{
     Authentication, AuthenticationType, Exposure, ExposureType, Gateway, Kerberos, Listener, ListenerCertificate,
     LoadBalancer, NetworkPeer, NodeAddressType, NodePort, OAuth, Plain, TrafficPolicy,

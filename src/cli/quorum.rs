@@ -5,7 +5,7 @@
 //! The operator repeats the checks and does the recovery. This command must not choose the controller by itself.
 
 use super::output;
-use crate::api::{NodeStatus, ProductionKafka, ProductionKafkaStatus};
+use crate::api::{ConditionType, NodeStatus, ProductionKafka, ProductionKafkaStatus};
 use crate::controller::cluster::execute::unsafe_recovery::ANNOTATION;
 use crate::unsafe_recovery::checks::{LogEnd, LostQuorum, objections};
 use kube::api::{Api, Patch, PatchParams};
@@ -78,7 +78,7 @@ fn report(name: &str, status: &ProductionKafkaStatus) -> String {
     let healthy = status
         .conditions
         .iter()
-        .find(|condition| condition.kind == "QuorumHealthy");
+        .find(|condition| condition.is(ConditionType::QuorumHealthy));
     let verdict = healthy.map_or("the operator hasn't observed the quorum yet", |condition| {
         condition.message.as_str()
     });
@@ -144,7 +144,9 @@ fn options(name: &str, status: &ProductionKafkaStatus) -> String {
 
 /// The user's decision for this controller, or the objections that the status shows.
 fn decide(status: &ProductionKafkaStatus, id: i32) -> Result<LogEnd, String> {
-    let is = |condition: &&crate::api::Condition| condition.kind == "QuorumHealthy" && condition.reason == "NoLeader";
+    let is = |condition: &&crate::api::Condition| {
+        condition.is(ConditionType::QuorumHealthy) && condition.reason == "NoLeader"
+    };
     let standing: Vec<LogEnd> = status
         .quorum
         .iter()

@@ -8,7 +8,9 @@ use super::resource::IGNORED;
 use super::topic::cache::TopicsCache;
 use super::topic::snapshot::{ExistingTopic, TopicsSnapshot};
 use super::user::cache::UsersCache;
-use crate::api::{Condition, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka, ProductionKafkaStatus};
+use crate::api::{
+    Condition, ConditionType, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka, ProductionKafkaStatus,
+};
 use crate::k8s::memory_budget::Purpose;
 use crate::k8s::object_cache::Counted;
 use crate::k8s::secrets::SecretData;
@@ -111,7 +113,7 @@ impl Counted for KafkaMirror {
 
 fn says_ignored(conditions: Option<&[Condition]>) -> bool {
     let mut conditions = conditions.into_iter().flatten();
-    conditions.any(|condition| condition.kind == "Ready" && condition.reason == IGNORED)
+    conditions.any(|condition| condition.is(ConditionType::Ready) && condition.reason == IGNORED)
 }
 
 /// A cache whose size depends on what Kafka and Secrets contain.

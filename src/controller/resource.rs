@@ -2,7 +2,7 @@
 
 use super::error::ReconcileError;
 use crate::api::conditions::{self, condition, merge};
-use crate::api::{Condition, ConditionStatus};
+use crate::api::{Condition, ConditionStatus, ConditionType};
 use crate::model::names::ClusterKey;
 use std::fmt::Debug;
 use std::time::Duration;
@@ -76,9 +76,9 @@ impl ReadyState {
         };
         let of = |kind, flag| condition(kind, is(flag), self.reason, &self.message, generation);
         let new = vec![
-            of("Ready", self.stage == Stage::Ready),
-            of("Reconciling", self.stage == Stage::Waiting),
-            of("Stalled", self.stage == Stage::Refused),
+            of(ConditionType::Ready, self.stage == Stage::Ready),
+            of(ConditionType::Reconciling, self.stage == Stage::Waiting),
+            of(ConditionType::Stalled, self.stage == Stage::Refused),
         ];
         merge(Some(old), new, now)
     }
@@ -155,7 +155,7 @@ pub fn without_finalizer(problem: &ReconcileError) -> ReadyState {
 
 /// Whether the status reports `Ready` for the current generation of the resource.
 pub fn is_ready(observed: Option<i64>, generation: Option<i64>, conditions: &[Condition]) -> bool {
-    observed == generation && conditions::is_true(conditions, "Ready")
+    observed == generation && conditions::is_true(conditions, ConditionType::Ready)
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use super::snapshot::{Snapshot, unreachable_listeners};
 use super::status;
 use super::status::input::{NOTHING_TO_DO, StatusInput};
 use super::users_report::UsersReport;
-use crate::api::{ProductionKafka, ProductionKafkaStatus, conditions};
+use crate::api::{ConditionType, ProductionKafka, ProductionKafkaStatus, conditions};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
@@ -80,8 +80,8 @@ impl KafkaReconcile<'_> {
             let names = &self.cluster.names;
             tracing::warn!(namespace = %names.namespace, name = %names.cluster, problem = problem.text, "one step failed; continuing with the others");
         }
-        let ready = conditions::is_true(&status.conditions, "Ready");
-        let is_calm = ready && conditions::is_true(&status.conditions, "FullyReplicated");
+        let ready = conditions::is_true(&status.conditions, ConditionType::Ready);
+        let is_calm = ready && conditions::is_true(&status.conditions, ConditionType::FullyReplicated);
         let status = with_notices(status, self.resource, cache, self.context.now());
         let again = self
             .conclude(
@@ -184,8 +184,8 @@ impl KafkaReconcile<'_> {
     /// operator's own restarts, so they come first.
     async fn apply_budgets(&self, status: &ProductionKafkaStatus) -> Result<(), ReconcileError> {
         let spare = DisruptionsAllowed {
-            brokers: conditions::is_true(&status.conditions, "FullyReplicated"),
-            controllers: conditions::is_true(&status.conditions, "QuorumHealthy"),
+            brokers: conditions::is_true(&status.conditions, ConditionType::FullyReplicated),
+            controllers: conditions::is_true(&status.conditions, ConditionType::QuorumHealthy),
         };
         let budgets = render::budgets(self.cluster, spare, KafkaPod::any_combined(self.pods)).into_iter();
         let objects: Vec<HashedObject> = budgets.map(HashedObject::from).collect();

@@ -24,6 +24,7 @@ use super::cluster::status::HIBERNATED;
 use super::cluster::{deletion_protection, effective_spec, listeners, state};
 use super::context::Context;
 use super::error::ReconcileError;
+use crate::api::ConditionType;
 use crate::api::ProductionKafka;
 use crate::controller::cluster::snapshot::validation_facts::Remembered;
 use crate::controller::cluster::state::StateCache;
@@ -178,7 +179,8 @@ impl<'a> Draft<'a> {
     fn hibernation(&self) -> Option<&'static str> {
         let status = self.resource.status.as_ref();
         let mut conditions = status.into_iter().flat_map(|status| &status.conditions);
-        let is_hibernated = conditions.any(|condition| condition.kind == "Ready" && condition.reason == HIBERNATED);
+        let is_hibernated =
+            conditions.any(|condition| condition.is(ConditionType::Ready) && condition.reason == HIBERNATED);
         match (self.cluster.maintenance.hibernated, is_hibernated) {
             (true, false) => Some(
                 "the cluster hibernates: all Kafka pods stop, the brokers first; volumes, certificates, addresses, users and \

@@ -4,7 +4,7 @@
 use super::draft::Draft;
 use super::removed::removed;
 use super::{Action, ObjectChange, Plan};
-use crate::api::{Reclaim, conditions};
+use crate::api::{ConditionType, Reclaim, conditions};
 use crate::controller::cluster::accepted_spec::AcceptedSpec;
 use crate::controller::cluster::certificates::Stored;
 use crate::controller::cluster::listeners::{files, tls_routes};
@@ -81,8 +81,8 @@ impl Draft<'_> {
         let conditions = self.resource.status.iter().flat_map(|status| status.conditions.clone());
         let conditions: Vec<_> = conditions.collect();
         DisruptionsAllowed {
-            brokers: conditions::is_true(&conditions, "FullyReplicated"),
-            controllers: conditions::is_true(&conditions, "QuorumHealthy"),
+            brokers: conditions::is_true(&conditions, ConditionType::FullyReplicated),
+            controllers: conditions::is_true(&conditions, ConditionType::QuorumHealthy),
         }
     }
 

@@ -4,7 +4,9 @@
 use super::cache::MirrorCache;
 use super::read_only_topics;
 use crate::api::conditions::{condition, merge};
-use crate::api::{ConditionStatus, KafkaMirror, KafkaMirrorStatus, MirrorPhase, MirrorRole, MirrorWrites};
+use crate::api::{
+    ConditionStatus, ConditionType, KafkaMirror, KafkaMirrorStatus, MirrorPhase, MirrorRole, MirrorWrites,
+};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
@@ -230,14 +232,26 @@ fn conditions(
             "records are missing that are older than spec.toleratedDelay; see completeUntil and behind"
         };
         let reason = if is_near { "CaughtUp" } else { "Behind" };
-        more.push(condition("CaughtUp", is(is_near), reason, text, generation));
+        more.push(condition(
+            ConditionType::CaughtUp,
+            is(is_near),
+            reason,
+            text,
+            generation,
+        ));
     }
     if seen.report.is_some() {
         let (reason, text) = match problems.first() {
             None => ("Complete", "nothing is missing"),
             Some(first) => ("Incomplete", first.as_str()),
         };
-        more.push(condition("Complete", is(problems.is_empty()), reason, text, generation));
+        more.push(condition(
+            ConditionType::Complete,
+            is(problems.is_empty()),
+            reason,
+            text,
+            generation,
+        ));
     }
     all.extend(merge(Some(&old.conditions), more, now));
     all

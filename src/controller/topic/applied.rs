@@ -2,7 +2,7 @@
 //! others, and stays. Pure.
 
 use super::snapshot::ExistingTopic;
-use crate::api::{KafkaTopic, conditions};
+use crate::api::{ConditionType, KafkaTopic, conditions};
 use crate::kafka::{ConfigOp, TopicId};
 use std::collections::BTreeSet;
 
@@ -36,7 +36,7 @@ impl Applied {
         let Some(found) = found else { return recorded };
         match recorded.topic {
             Some(id) if id != found.id => Self::default(),
-            None if conditions::is_true(&status.conditions, "Ready") => Self::before_records(topic, found),
+            None if conditions::is_true(&status.conditions, ConditionType::Ready) => Self::before_records(topic, found),
             _ => recorded,
         }
     }

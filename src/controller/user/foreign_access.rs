@@ -1,7 +1,7 @@
 //! ACLs and quotas of a principal in Kafka that don't belong to its `KafkaUser`.
 
 use super::principals::{bindings_of, name_of};
-use crate::api::{KafkaUser, conditions};
+use crate::api::{ConditionType, KafkaUser, conditions};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::request::bounded;
@@ -61,7 +61,7 @@ impl Others {
 pub fn was_applied(user: &KafkaUser) -> bool {
     let status = user.status.as_ref();
     status.is_some_and(|status| {
-        status.applied || status.secret.is_some() || conditions::is_true(&status.conditions, "Ready")
+        status.applied || status.secret.is_some() || conditions::is_true(&status.conditions, ConditionType::Ready)
     })
 }
 

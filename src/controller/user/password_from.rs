@@ -5,7 +5,7 @@
 
 use super::cache::UserCache;
 use crate::api::conditions::is_true;
-use crate::api::{KafkaUser, PasswordFrom};
+use crate::api::{ConditionType, KafkaUser, PasswordFrom};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::request;
@@ -85,7 +85,7 @@ pub fn unnamed(user: &KafkaUser) -> Option<PasswordFrom> {
     let is_of_0_1_0 = !status.applied
         && status.secret.is_some()
         && status.observed_generation == user.metadata.generation
-        && !is_true(&status.conditions, "Stalled");
+        && !is_true(&status.conditions, ConditionType::Stalled);
     let own = user.spec.authentication.password_from.as_ref().filter(|_| is_of_0_1_0);
     status.password_from.as_ref().or(own).cloned()
 }

@@ -4,6 +4,7 @@
 use super::live_objects::{LiveObjects, Rule};
 use super::pods::selects;
 use super::verdict::{Judged, Verdict, items, name, text, unless};
+use crate::api::ConditionType;
 use crate::api::DELETION_PROTECTION;
 
 fn rules(seen: &LiveObjects, against: impl Fn(&[Rule]) -> Vec<String>, fine: &str) -> Judged {
@@ -147,7 +148,8 @@ pub fn protected(seen: &LiveObjects) -> Judged {
     )
 }
 
-fn condition(seen: &LiveObjects, kind: &str, is_fine: impl Fn(&str, &str) -> bool) -> Judged {
+fn condition(seen: &LiveObjects, kind: ConditionType, is_fine: impl Fn(&str, &str) -> bool) -> Judged {
+    let kind = kind.as_str();
     let mut all = items(&seen.resource, "/status/conditions").filter(|one| text(one, "/type") == kind);
     let Some(found) = all.next() else {
         return (Verdict::Fail, format!("the status has no condition {kind}"));
@@ -165,15 +167,15 @@ fn condition(seen: &LiveObjects, kind: &str, is_fine: impl Fn(&str, &str) -> boo
 }
 
 pub fn version(seen: &LiveObjects) -> Judged {
-    condition(seen, "Upgradeable", |_, reason| reason != "Vulnerable")
+    condition(seen, ConditionType::Upgradeable, |_, reason| reason != "Vulnerable")
 }
 
 pub fn certificates(seen: &LiveObjects) -> Judged {
-    condition(seen, "CertificatesValid", |status, _| status == "True")
+    condition(seen, ConditionType::CertificatesValid, |status, _| status == "True")
 }
 
 pub fn at_rest(seen: &LiveObjects) -> Judged {
-    condition(seen, "EncryptedAtRest", |status, _| status == "True")
+    condition(seen, ConditionType::EncryptedAtRest, |status, _| status == "True")
 }
 
 /// Policies must select every pod for both directions. Then Kubernetes denies all traffic that no policy allows.

@@ -17,7 +17,9 @@
 use super::input::{Judged, NOTHING_TO_DO, Verdict};
 use super::rolling_update;
 use crate::api::conditions::{bounded, condition};
-use crate::api::{Condition, ConditionStatus, NodeStatus, RebalancePhase, RebalanceStatus, RolloutPhase};
+use crate::api::{
+    Condition, ConditionStatus, ConditionType, NodeStatus, RebalancePhase, RebalanceStatus, RolloutPhase,
+};
 use crate::controller::cluster::execute::broker_config::BrokerConfigState;
 use crate::model::encryption_at_rest::VolumeEncryption;
 
@@ -74,21 +76,27 @@ pub fn judge(judged: &Judged<'_>) -> (Vec<Condition>, String) {
         (reconciling, next)
     };
     let mut conditions: Vec<Condition> = [
-        ("Ready", ready),
-        ("Reconciling", reconciling),
-        ("Stalled", stalled),
-        ("QuorumHealthy", quorum),
-        ("FullyReplicated", replicated),
-        ("CertificatesValid", certificates),
-        ("CapacitySufficient", capacity),
-        ("EncryptedAtRest", encrypted_at_rest(judged.observed.at_rest)),
-        ("Upgradeable", super::upgradeable::upgradeable(judged.observed)),
+        (ConditionType::Ready, ready),
+        (ConditionType::Reconciling, reconciling),
+        (ConditionType::Stalled, stalled),
+        (ConditionType::QuorumHealthy, quorum),
+        (ConditionType::FullyReplicated, replicated),
+        (ConditionType::CertificatesValid, certificates),
+        (ConditionType::CapacitySufficient, capacity),
+        (
+            ConditionType::EncryptedAtRest,
+            encrypted_at_rest(judged.observed.at_rest),
+        ),
+        (
+            ConditionType::Upgradeable,
+            super::upgradeable::upgradeable(judged.observed),
+        ),
     ]
     .into_iter()
     .map(|(kind, (status, reason, message))| condition(kind, status, reason, &message, generation))
     .collect();
     let (status, reason, message) = super::security_controls::secure(judged.observed, judged.nodes, &conditions);
-    conditions.push(condition("Secure", status, reason, &message, generation));
+    conditions.push(condition(ConditionType::Secure, status, reason, &message, generation));
     (conditions, next)
 }
 
@@ -382,7 +390,7 @@ mod tests {
     #[test]
     fn a_transition_time_changes_only_with_the_status() {
         let at = |second: i64| jiff::Timestamp::from_second(second).unwrap();
-        let of = |status| vec![condition("Ready", status, "R", "m", Some(1))];
+        let of = |status| vec![condition(ConditionType::Ready, status, "R", "m", Some(1))];
         let first = merge(None, of(ConditionStatus::False), at(1_000));
         assert_eq!(first[0].last_transition_time, "1970-01-01T00:16:40Z");
         let same = merge(Some(&first), of(ConditionStatus::False), at(2_000));

@@ -2,10 +2,10 @@
 
 use super::input::NOTHING_TO_DO;
 use crate::api::conditions::{bounded, condition, merge};
-use crate::api::{ConditionStatus, ProductionKafkaStatus};
+use crate::api::{ConditionStatus, ConditionType, ProductionKafkaStatus};
 use jiff::Timestamp;
 
-const KIND: &str = "DeletionHeld";
+const KIND: ConditionType = ConditionType::DeletionHeld;
 
 /// Adds the condition to `status`. `since` is the time of the deletion, or `None` if the resource isn't being deleted.
 pub fn held(
@@ -14,7 +14,7 @@ pub fn held(
     old: Option<&ProductionKafkaStatus>,
     now: Timestamp,
 ) -> ProductionKafkaStatus {
-    status.conditions.retain(|condition| condition.kind != KIND);
+    status.conditions.retain(|condition| !condition.is(KIND));
     let Some(since) = since else { return status };
     let message = format!(
         "deleted at {since}, but spec.maintenance.deletionProtection keeps Kafka running, and the operator manages it as \

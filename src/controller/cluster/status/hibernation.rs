@@ -2,7 +2,7 @@
 //! `Ready`: Flux, Argo CD and `helm --wait` would report a failure otherwise. The reason says that nothing runs.
 
 use crate::api::conditions::{condition, merge};
-use crate::api::{Condition, ConditionStatus, NodeStatus, ProductionKafkaStatus};
+use crate::api::{Condition, ConditionStatus, ConditionType, NodeStatus, ProductionKafkaStatus};
 use crate::planner::hibernation::Stage;
 
 /// Reason of the conditions while pods stop.
@@ -10,9 +10,9 @@ pub const HIBERNATING: &str = "Hibernating";
 /// Reason of the conditions, and phase of the nodes, once all pods have stopped.
 pub const HIBERNATED: &str = "Hibernated";
 /// Conditions that can't be determined while Kafka doesn't run.
-const UNKNOWN: [&str; 2] = ["QuorumHealthy", "FullyReplicated"];
+const UNKNOWN: [ConditionType; 2] = [ConditionType::QuorumHealthy, ConditionType::FullyReplicated];
 /// Conditions that stay as they were when Kafka ran.
-const KEPT: [&str; 2] = ["CapacitySufficient", "Upgradeable"];
+const KEPT: [ConditionType; 2] = [ConditionType::CapacitySufficient, ConditionType::Upgradeable];
 
 /// Returns the status. `now`: what could be observed without Kafka; `old`: the last status. What only Kafka knows, such as
 /// its feature levels, is taken from there.
@@ -33,11 +33,13 @@ pub fn hibernated(
     let (yes, no) = (ConditionStatus::True, ConditionStatus::False);
     let (ready, reconciling) = if is_done { (yes, no) } else { (no, yes) };
     let of = |kind, status| condition(kind, status, reason, message, Some(generation));
-    let mut new = vec![of("Ready", ready), of("Reconciling", reconciling)];
+    let mut new = vec![
+        of(ConditionType::Ready, ready),
+        of(ConditionType::Reconciling, reconciling),
+    ];
     new.extend(UNKNOWN.map(|kind| of(kind, ConditionStatus::Unknown)));
     let mut conditions = merge(Some(&old.conditions), new, at);
-    let is_kept = |kind: &str| KEPT.contains(&kind);
-    let kept = old.conditions.iter().filter(|condition| is_kept(&condition.kind));
+    let kept = old.conditions.iter().filter(|condition| condition.is_any(&KEPT));
     conditions.extend(kept.cloned());
     let is_missing = |all: &[Condition], kind: &str| all.iter().all(|condition| condition.kind != kind);
     for condition in now.conditions {

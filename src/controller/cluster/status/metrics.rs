@@ -1,8 +1,8 @@
 //! Metrics of a cluster: the status in numbers, other observed values, and the thresholds that alerts compare with.
 
 use crate::api::{
-    ConditionStatus, NodeStatus, ProductionKafka, ProductionKafkaStatus, QuorumStatus, ReplicationStatus, RolloutPhase,
-    conditions,
+    ConditionStatus, ConditionType, NodeStatus, ProductionKafka, ProductionKafkaStatus, QuorumStatus,
+    ReplicationStatus, RolloutPhase, conditions,
 };
 use crate::controller::cluster::cache::ClusterCache;
 use crate::controller::cluster::snapshot::consumer_lag::ConsumerLag;
@@ -55,12 +55,12 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
     let since = rolls.and_then(|rollout| rollout.since.as_ref()?.parse::<jiff::Timestamp>().ok());
     ClusterReport {
         hibernated: false,
-        ready: conditions::is_true(&wanted.conditions, "Ready"),
-        stalled: conditions::is_true(&wanted.conditions, "Stalled"),
-        deletion_held: conditions::is_true(&wanted.conditions, "DeletionHeld"),
+        ready: conditions::is_true(&wanted.conditions, ConditionType::Ready),
+        stalled: conditions::is_true(&wanted.conditions, ConditionType::Stalled),
+        deletion_held: conditions::is_true(&wanted.conditions, ConditionType::DeletionHeld),
         leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
-        certificates_valid: known(wanted, "CertificatesValid"),
-        capacity_sufficient: known(wanted, "CapacitySufficient"),
+        certificates_valid: known(wanted, ConditionType::CertificatesValid),
+        capacity_sufficient: known(wanted, ConditionType::CapacitySufficient),
         partitions: replication(|all| all.partitions),
         under_replicated_partitions: replication(|all| all.under_replicated),
         offline_partitions: replication(|all| all.offline),
@@ -100,10 +100,10 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
 fn hibernated(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> ClusterReport {
     ClusterReport {
         hibernated: true,
-        stalled: conditions::is_true(&wanted.conditions, "Stalled"),
-        deletion_held: conditions::is_true(&wanted.conditions, "DeletionHeld"),
+        stalled: conditions::is_true(&wanted.conditions, ConditionType::Stalled),
+        deletion_held: conditions::is_true(&wanted.conditions, ConditionType::DeletionHeld),
         leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
-        certificates_valid: known(wanted, "CertificatesValid"),
+        certificates_valid: known(wanted, ConditionType::CertificatesValid),
         certificate_expiry: cache.observed.certificates_until.and_then(second),
         thresholds: thresholds(resource, cache),
         ..ClusterReport::default()
@@ -125,8 +125,8 @@ fn thresholds(resource: &ProductionKafka, cache: &ClusterCache) -> Thresholds {
 }
 
 /// Returns `None` if the condition is `Unknown` or absent.
-fn known(status: &ProductionKafkaStatus, kind: &str) -> Option<bool> {
-    let condition = status.conditions.iter().find(|condition| condition.kind == kind)?;
+fn known(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<bool> {
+    let condition = status.conditions.iter().find(|condition| condition.is(kind))?;
     match condition.status {
         ConditionStatus::True => Some(true),
         ConditionStatus::False => Some(false),

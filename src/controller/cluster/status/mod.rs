@@ -16,7 +16,7 @@ mod upgradeable;
 pub(crate) mod writer;
 
 use crate::api::conditions::{condition, merge};
-use crate::api::{ConditionStatus, ListenerStatus, ProductionKafkaStatus};
+use crate::api::{ConditionStatus, ConditionType, ListenerStatus, ProductionKafkaStatus};
 use crate::controller::cluster::problems::Problem;
 use crate::controller::error::IDENTITY_LOST;
 use crate::model::{ClientListener, Cluster, ObservedListeners};
@@ -110,7 +110,10 @@ pub fn stalled(
         Some(runs) => format!("the resource is invalid; {runs}"),
         None => "the resource is invalid".to_owned(),
     };
-    let reconciling = match (&runs, status.conditions.iter().find(|c| c.kind == "Reconciling")) {
+    let reconciling = match (
+        &runs,
+        status.conditions.iter().find(|c| c.is(ConditionType::Reconciling)),
+    ) {
         (Some(runs), Some(condition)) if condition.status == ConditionStatus::True => {
             format!("{runs}; {}", condition.message)
         }
@@ -120,24 +123,26 @@ pub fn stalled(
     let findings = stalled.findings.summary(1_000);
     let new = if stalled.awaits {
         vec![
-            of("Ready", ConditionStatus::False, &findings),
-            of("Reconciling", ConditionStatus::True, &findings),
+            of(ConditionType::Ready, ConditionStatus::False, &findings),
+            of(ConditionType::Reconciling, ConditionStatus::True, &findings),
             of(
-                "Stalled",
+                ConditionType::Stalled,
                 ConditionStatus::False,
                 "another controller may still create what is missing",
             ),
         ]
     } else {
         vec![
-            of("Ready", ConditionStatus::False, &ready),
-            of("Reconciling", ConditionStatus::False, &reconciling),
-            of("Stalled", ConditionStatus::True, &findings),
+            of(ConditionType::Ready, ConditionStatus::False, &ready),
+            of(ConditionType::Reconciling, ConditionStatus::False, &reconciling),
+            of(ConditionType::Stalled, ConditionStatus::True, &findings),
         ]
     };
     let mut conditions = merge(old.map(|old| old.conditions.as_slice()), new, now);
     let others = status.conditions.drain(..);
-    conditions.extend(others.filter(|c| !["Ready", "Reconciling", "Stalled"].contains(&c.kind.as_str())));
+    conditions.extend(
+        others.filter(|c| !c.is_any(&[ConditionType::Ready, ConditionType::Reconciling, ConditionType::Stalled])),
+    );
     status.conditions = conditions;
     status.observed_generation = stalled.generation;
     let next = format!("correct the resource: {}", stalled.findings.summary(300));
@@ -162,19 +167,22 @@ pub fn failing(
     let reason = problem.reason;
     let text: String = problem.text.chars().take(800).collect();
     let mut new = vec![condition(
-        "Reconciling",
+        ConditionType::Reconciling,
         ConditionStatus::True,
         reason,
         &text,
         generation,
     )];
     if reason == IDENTITY_LOST {
-        new.insert(0, condition("Ready", ConditionStatus::False, reason, &text, generation));
-    } else if !status.conditions.iter().any(|c| c.kind == "Ready") {
+        new.insert(
+            0,
+            condition(ConditionType::Ready, ConditionStatus::False, reason, &text, generation),
+        );
+    } else if !status.conditions.iter().any(|c| c.is(ConditionType::Ready)) {
         new.insert(
             0,
             condition(
-                "Ready",
+                ConditionType::Ready,
                 ConditionStatus::False,
                 "Failing",
                 "reconciliation fails, see condition Reconciling",

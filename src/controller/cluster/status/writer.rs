@@ -2,7 +2,7 @@
 //! action is written with the resourceVersion that was read, so that two processes can't both perform the action.
 
 use super::hibernation::HIBERNATING;
-use crate::api::{ConditionStatus, ProductionKafka, ProductionKafkaStatus, RolloutPhase};
+use crate::api::{ConditionStatus, ConditionType, ProductionKafka, ProductionKafkaStatus, RolloutPhase};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::access::STATUS_MANAGER;
@@ -118,7 +118,7 @@ pub async fn publish_event(context: &Context, resource: &ProductionKafka, type_:
 }
 
 /// Conditions that report a problem when they're true.
-const WARNINGS: [&str; 2] = ["Stalled", "DeletionHeld"];
+const WARNINGS: [ConditionType; 2] = [ConditionType::Stalled, ConditionType::DeletionHeld];
 
 /// Publishes an event for each condition whose status or reason has changed. `Reconciling` only repeats `Ready` and is left
 /// out.
@@ -135,20 +135,20 @@ async fn events(
     for condition in new
         .conditions
         .iter()
-        .filter(|condition| condition.kind != "Reconciling")
+        .filter(|condition| !condition.is(ConditionType::Reconciling))
     {
         let before = old.and_then(|old| old.conditions.iter().find(|before| before.kind == condition.kind));
         if before.is_some_and(|before| before.status == condition.status && before.reason == condition.reason) {
             continue;
         }
-        let warns = WARNINGS.contains(&condition.kind.as_str());
+        let warns = condition.is_any(&WARNINGS);
         let good = warns == (condition.status == ConditionStatus::False);
         // A planned restart takes replicas out of sync for a while.
         let stops = condition.reason == HIBERNATING;
-        let meant = stops || (rolls && condition.kind == "FullyReplicated");
+        let meant = stops || (rolls && condition.is(ConditionType::FullyReplicated));
         let worse = before.is_some() && !good && !meant && condition.status != ConditionStatus::Unknown;
         let warned = warns && !good;
-        if before.is_none() && !warned && condition.kind != "Ready" {
+        if before.is_none() && !warned && !condition.is(ConditionType::Ready) {
             continue;
         }
         let type_ = if worse || warned {
