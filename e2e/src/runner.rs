@@ -33,7 +33,7 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
             .then(|| Beside::slow_checks(arguments.full))
             .transpose()?;
         let mut closing = vec![format!("cluster and images: {:.0} s", begun.elapsed().as_secs_f64())];
-        let mut passed = true;
+        let mut failures = Vec::new();
         let is_shared = arguments.suites.is_empty() && !arguments.one_cluster && context.is_local();
         let mut second = is_shared
             .then(|| SecondCluster::start(context, arguments))
@@ -45,10 +45,10 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
             if suite.name == suites::LAST
                 && let Some(others) = second.as_mut().and_then(|second| second.suites.take())
             {
-                let have_passed = others.finish()?;
-                let result = if have_passed { "passed" } else { "FAILED, see above" };
+                let failed = others.finish()?;
+                let result = if failed.is_empty() { "passed" } else { "failed" };
                 closing.push(format!("{}: {result}", suites::ON_SECOND_CLUSTER.join(", ")));
-                passed &= have_passed;
+                failures.extend(failed);
             }
             println!("suite {}: {}", suite.name, suite.about);
             let started = Instant::now();
@@ -56,11 +56,11 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
             let line = closing_line(suite, &report, started);
             println!("{line}");
             closing.push(line);
-            passed &= report.failed.is_empty();
+            failures.extend(report.failed);
         }
         drop(second);
         if let Some(slow) = slow {
-            passed &= slow.finish()?;
+            failures.extend(slow.finish()?);
         }
         if closing.len() > 2 {
             println!(
@@ -69,7 +69,11 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
                 closing.join("\n  ")
             );
         }
-        Ok(passed)
+        // Their own lines may be far above, and CI systems often show only the end of a log.
+        for failure in &failures {
+            println!("failed: {failure:.600}");
+        }
+        Ok(failures.is_empty())
     })?;
     Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
@@ -84,8 +88,10 @@ struct SecondCluster {
 impl SecondCluster {
     fn start(context: &Context, arguments: &TestArgs) -> Result<Self> {
         let Spec { nodes, kafka, .. } = Spec::read(&context.target().name)?;
+        let name = context.second_cluster();
+        ensure_down(&name)?;
         let mut second = Self {
-            name: context.second_cluster(),
+            name,
             keep: arguments.keep,
             suites: None,
         };
@@ -105,6 +111,13 @@ impl Drop for SecondCluster {
     }
 }
 
+fn ensure_down(name: &str) -> Result<()> {
+    if enter::is_up(name)? {
+        bail!("cluster {name} is up already: another run uses it, or end it with `cargo e2e --name {name} down`");
+    }
+    Ok(())
+}
+
 fn end(cluster: &str, keep: bool) -> Result<()> {
     if keep {
         println!("cluster {cluster} is kept: end it with `cargo e2e --name {cluster} down`");
@@ -113,16 +126,12 @@ fn end(cluster: &str, keep: bool) -> Result<()> {
     down::down(cluster)
 }
 
-/// Summary line of a suite. It repeats the names of failed tests, because their own lines may be far above.
+/// Summary line of a suite.
 fn closing_line(suite: &Suite, report: &Report, started: Instant) -> String {
     let (name, passed, failed) = (suite.name, report.passed, report.failed.len());
     let seconds = started.elapsed().as_secs_f64();
-    let names = if failed == 0 {
-        String::new()
-    } else {
-        format!(": {}", report.failed.join("; "))
-    };
-    format!("{name}: {passed} passed, {failed} failed ({seconds:.0} s){names}")
+
+    format!("{name}: {passed} passed, {failed} failed ({seconds:.0} s)")
 }
 
 /// Runs the benchmarks of suites and prints `name value unit` lines.
@@ -213,9 +222,7 @@ fn on_cluster(
         ..target.clone()
     };
     let name = &fresh.name;
-    if enter::is_up(name)? {
-        bail!("cluster {name} is up already: another run uses it, or end it with `cargo e2e --name {name} down`");
-    }
+    ensure_down(name)?;
     let kafka: BTreeSet<&str> = suites.iter().flat_map(|suite| suite.kafka).copied().collect();
     let kafka = kafka.into_iter().map(str::to_owned).collect();
     let loaded = operator::image_beside(needs_operator(suites), || up::up(name, &UpArgs { nodes, kafka }))

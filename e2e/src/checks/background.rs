@@ -62,15 +62,24 @@ impl Beside {
         Ok(Self { what, child, log })
     }
 
-    /// Waits for the process, prints its output, and returns whether it succeeded.
-    pub fn finish(mut self) -> Result<bool> {
+    /// Waits for the process, prints its output, and returns its failures.
+    pub fn finish(mut self) -> Result<Vec<String>> {
         let status = self
             .child
             .wait()
             .with_context(|| format!("wait for the {}", self.what))?;
         println!("the {}, which ran at the same time", self.what);
-        print!("{}", String::from_utf8_lossy(&fs::read(&self.log)?));
-        Ok(status.success())
+        let output = String::from_utf8_lossy(&fs::read(&self.log)?).into_owned();
+        print!("{output}");
+        if status.success() {
+            return Ok(Vec::new());
+        }
+        let failed = output
+            .lines()
+            .filter_map(|line| line.strip_prefix("  FAILED  ").map(str::to_owned));
+        Ok(failed
+            .chain([format!("the {} ended with {status}", self.what)])
+            .collect())
     }
 }
 

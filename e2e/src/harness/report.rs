@@ -28,7 +28,7 @@ impl Measurement {
 #[derive(Debug, Default)]
 pub struct Report {
     pub passed: usize,
-    /// Names of the failed tests.
+    /// The failed tests, each with its error.
     pub failed: Vec<String>,
     pub skipped: usize,
     /// Run only tests whose name contains one of these texts. If empty, run all.
@@ -72,7 +72,7 @@ impl Report {
             }
             Err(error) => {
                 println!("  FAILED  {name} ({seconds:.1} s): {error:#}");
-                self.failed.push(name.to_owned());
+                self.failed.push(format!("{name}: {error:#}"));
             }
         }
         result.is_ok()
@@ -108,7 +108,7 @@ mod tests {
         report.skip("third", "not here");
         assert_eq!(
             (report.passed, report.failed.as_slice(), report.skipped),
-            (1, ["first".to_owned()].as_slice(), 1)
+            (1, ["first: broken".to_owned()].as_slice(), 1)
         );
     }
     #[test]
