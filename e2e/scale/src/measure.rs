@@ -16,7 +16,7 @@ use crate::resources::{NAME, Size, namespace};
 
 /// A run fails if nothing has happened for this time.
 const LIMIT: Duration = Duration::from_mins(10);
-/// Time in which the operator finishes what follows `Ready`.
+/// Time in which the operator finishes what follows a change.
 const SETTLE: Duration = Duration::from_secs(10);
 /// The operator repeats each of its checks within this time.
 const IDLE: Duration = Duration::from_mins(1);
@@ -41,7 +41,7 @@ impl<'a> Run<'a> {
 
     pub async fn all(&self) -> Result<()> {
         self.create().await?;
-        sleep(SETTLE).await;
+        self.settle().await?;
         self.idle().await?;
         sampled("edit_to_effect", async |sample| self.edit(sample).await).await?;
         sampled("deleted_service_back", async |sample| self.repair(sample).await).await?;
@@ -97,6 +97,19 @@ impl<'a> Run<'a> {
             }
         }
         Ok(())
+    }
+
+    /// After `Ready`, each StatefulSet loses its initial voters. With many clusters, that waits in the queue for a while.
+    async fn settle(&self) -> Result<()> {
+        let begun = Instant::now();
+        loop {
+            let position = self.operator.audit_position()?;
+            sleep(SETTLE).await;
+            if self.operator.requests_since(position)?.writes == 0 {
+                return Ok(());
+            }
+            ensure!(begun.elapsed() < LIMIT, "the operator still writes after {LIMIT:?}");
+        }
     }
 
     async fn idle(&self) -> Result<()> {

@@ -28,15 +28,19 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     }
     let (mut whole, mut gaps, mut away) = (Vec::new(), Vec::new(), Vec::new());
     let (mut after_controller, mut after_broker) = (Vec::new(), Vec::new());
+    let mut starved = Vec::new();
     let mut latencies: BTreeMap<String, Vec<f64>> = BTreeMap::new();
     for number in 0..ROLLS {
         let ledger = warm_load(context, &format!("roll-{number}"))?;
         let (since, before, begun) = (Timestamp::now(), pod_history::pods(context)?, Instant::now());
+        let waited_before = waited_for_cpu();
         let generation = ask_for_restart(context)?;
         context.wait_until("the roll is over", super::ROLLED, || {
             Ok(all_new(context, &before, generation)?.then_some(()))
         })?;
         whole.push(begun.elapsed().as_secs_f64());
+        let waited = waited_for_cpu().zip(waited_before).map(|(now, before)| now - before);
+        starved.extend(waited.map(|waited| waited / begun.elapsed().as_secs_f64() * 100.0));
         let report = ledger.finish()?;
         report.verdict()?;
         gaps.push(report.longest_ack_gap().as_secs_f64());
@@ -75,6 +79,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
         }
     }
     figures.add_spread("roll_of_6_nodes", whole, "s");
+    figures.add_spread("roll_time_without_a_free_core", starved, "%");
     figures.add_spread("roll_longest_ack_gap", gaps, "s");
     for (name, values) in latencies {
         figures.add_spread(&format!("roll_{name}"), values, "ms");
@@ -89,8 +94,8 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     Ok(figures.0)
 }
 
-/// Six JVMs on two cores carry 50 records per second with time to spare. With 2,000, half of all records wait 250 ms for a
-/// core, which hides what a restart adds.
+/// The load is small, because six JVMs share the cores with it. With 2,000 records per second on two cores, half of all
+/// records wait 250 ms for a core, which hides what a restart adds.
 fn warm_load<'a>(context: &'a Context, name: &str) -> Result<Ledger<'a>> {
     let warm_up_ms = 10_000;
     let ledger = Ledger::start(
@@ -98,13 +103,20 @@ fn warm_load<'a>(context: &'a Context, name: &str) -> Result<Ledger<'a>> {
         NAMESPACE,
         super::CLUSTER,
         Load {
-            rate: 50,
+            rate: 20,
             warm_up_ms,
             ..Load::new(name)
         },
     )?;
     std::thread::sleep(Duration::from_millis(warm_up_ms.into()));
     Ok(ledger)
+}
+
+/// Seconds since boot in which some process of this computer waited for a core. `None` if Linux doesn't count them.
+fn waited_for_cpu() -> Option<f64> {
+    let pressure = std::fs::read_to_string("/proc/pressure/cpu").ok()?;
+    let (_, microseconds) = pressure.lines().next()?.split_once("total=")?;
+    Some(microseconds.parse::<f64>().ok()? / 1e6)
 }
 
 fn without_restarts(context: &Context) -> Result<Vec<Measurement>> {

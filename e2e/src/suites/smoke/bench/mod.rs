@@ -23,12 +23,29 @@ const SETTLE: Duration = Duration::from_secs(10);
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let mut figures = Figures::default();
-    let result = measure(context, &mut figures);
+    let result = released(context, &mut figures).and_then(|()| measure(context, &mut figures));
     if let Err(error) = result {
         diagnosis::print(context, super::NAMESPACE, install::NAMESPACE);
         return Err(error);
     }
     Ok(figures.0)
+}
+
+/// Measures the released operator in the same way, to compare it with this one within one run.
+fn released(context: &Context, figures: &mut Figures) -> Result<()> {
+    let built = context.is_local().then(build::released::operator).transpose()?;
+    let Some(released) = built.flatten() else {
+        println!("not measured: the released operator, which needs a local cluster and the repository's history");
+        return Ok(());
+    };
+    setup::clean(context)?;
+    install::released(context, &released)?;
+    let mut own = Figures::default();
+    one_cluster(context, &mut own).context("the released operator")?;
+    for figure in own.0 {
+        figures.add(&format!("released_{}", figure.name), figure.value, figure.unit);
+    }
+    Ok(())
 }
 
 fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
@@ -43,14 +60,18 @@ fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
     std::thread::sleep(SETTLE);
     resident(context, figures, "operator_rss_idle")?;
     object_creation::alone(context, figures).context("objects without pods")?;
-    start::cluster(context, figures).context("start of a cluster")?;
-    steady_state::window(context, figures).context("steady state")?;
-    resident(context, figures, "operator_rss_1_cluster")?;
+    one_cluster(context, figures)?;
     steady_state::service(context, figures).context("Service deleted")?;
     many_clusters::to_twenty(context).context("twenty clusters")?;
     std::thread::sleep(SETTLE);
     resident(context, figures, "operator_rss_20_clusters_19_unschedulable")?;
     setup::clean(context)
+}
+
+fn one_cluster(context: &Context, figures: &mut Figures) -> Result<()> {
+    start::cluster(context, figures).context("start of a cluster")?;
+    steady_state::window(context, figures).context("steady state")?;
+    resident(context, figures, "operator_rss_1_cluster")
 }
 
 /// Size of the uncompressed image archive. Registries store it compressed.
