@@ -154,7 +154,7 @@ fn build(family: &Family) -> Result<PathBuf> {
     let module = source(family.folder);
     let flags = link_flags(family.folder);
     let names = family.names().collect::<Vec<_>>().join(" ");
-    let key = digest::key(&module, &[&flags, TAGS, COMPILER, &names])?;
+    let key = digest::key(&module, &[&flags, TAGS, compiler_flags(&module), &names])?;
     let name = family.names().next().unwrap_or(family.folder);
     cached(&format!("{name}-{}-{key}", family.version), |scratch| {
         if conda::gives(family.packages, family.names(), scratch)? {
@@ -192,8 +192,16 @@ pub fn command(module: &Path) -> Command {
 
 /// Build tag that leaves service discovery out of Prometheus. No other program uses it.
 const TAGS: &str = "remove_all_sd";
-/// Omit debug information. The linker would strip it anyway.
-const COMPILER: &str = "-gcflags=all=-dwarf=false";
+/// Flags of the compiler. The linker would strip debug information anyway. Only Kubernetes and etcd run long enough to
+/// pay for the time that optimisation takes.
+fn compiler_flags(module: &Path) -> &'static str {
+    if module.ends_with("kubernetes") {
+        "-gcflags=all=-dwarf=false"
+    } else {
+        "-gcflags=all=-dwarf=false -N -l"
+    }
+}
+
 /// Collect garbage less often: by default it takes a tenth of the compiler's time.
 const COLLECTOR: (&str, &str) = ("GOGC", "800");
 
@@ -204,7 +212,7 @@ fn compile(module: &Path, package: &str, flags: &str, to: &Path) -> Result<()> {
             "build",
             "-trimpath",
             "-buildvcs=false",
-            COMPILER,
+            compiler_flags(module),
             "-tags",
             TAGS,
             "-ldflags",

@@ -17,10 +17,10 @@ use crate::{exec, paths};
 /// Name of the Helm release and of the operator's Deployment.
 pub const RELEASE: &str = "productionkafka";
 
-/// After this time, [`Context::wait_until`] checks once per second instead of every 200 ms. Each check starts a
+/// [`Context::wait_until`] pauses for a tenth of the time that it has waited, within these limits. Each check starts a
 /// process, and takes CPU time from the cluster.
-const SHORT: Duration = Duration::from_secs(5);
-const PATIENT: Duration = Duration::from_secs(1);
+const SHORTEST_PAUSE: Duration = Duration::from_millis(300);
+const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
 /// A command that runs against the target cluster: inside the local cluster, or with the caller's KUBECONFIG.
 pub fn inside(target: &Target, words: &[String]) -> Result<Command> {
@@ -41,8 +41,6 @@ pub struct Context {
     pub only: Vec<String>,
     /// `None` on the caller's own cluster.
     pub audit: Option<Audit>,
-    /// Time between two checks while waiting.
-    poll: Duration,
 }
 
 impl Context {
@@ -57,7 +55,6 @@ impl Context {
             full,
             only,
             audit,
-            poll: Duration::from_millis(200),
         })
     }
 
@@ -107,6 +104,7 @@ impl Context {
     }
 
     /// Calls `check` repeatedly until it returns a value. On timeout, the error includes the result of the last check.
+    #[expect(clippy::unused_self, reason = "suites reach everything through their context")]
     pub fn wait_until<T>(
         &self,
         what: &str,
@@ -126,7 +124,7 @@ impl Context {
                     .map_or_else(|| "not yet".to_owned(), |error| format!("{error:#}"));
                 bail!("waited {} s until {what}: {last}", timeout.as_secs());
             }
-            sleep(if begun.elapsed() < SHORT { self.poll } else { PATIENT });
+            sleep((begun.elapsed() / 10).clamp(SHORTEST_PAUSE, LONGEST_PAUSE));
         }
     }
 

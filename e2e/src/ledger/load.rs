@@ -100,6 +100,14 @@ impl Load {
         }
     }
 
+    /// Makes producers collect records for 300 ms. A request costs brokers far more CPU time than a record: with the usual
+    /// 5 ms, 600 records/s keep two cores busy.
+    #[must_use]
+    pub fn in_batches(mut self) -> Self {
+        self.producer.push(("linger.ms".into(), "300".into()));
+        self
+    }
+
     /// All partitions of all topics.
     pub fn places(&self) -> Vec<Place> {
         let of_topic =

@@ -102,7 +102,7 @@ spec:
     - >-
       {JAVA} {log} ledger.Main run /ledger/load.properties {DATA} >{DATA}/out.txt 2>&1;
       echo $? >{DATA}/exit; exec sleep infinity
-    readinessProbe: {{exec: {{command: [test, -e, {DATA}/flowing]}}, periodSeconds: 1}}
+    startupProbe: {{exec: {{command: [test, -e, {DATA}/flowing]}}, periodSeconds: 1, failureThreshold: 600}}
     resources: {{requests: {{cpu: 50m, memory: 256Mi}}, limits: {{memory: 640Mi}}}}
     securityContext: {{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {{drop: [ALL]}}}}
     volumeMounts:

@@ -39,6 +39,8 @@ pub fn command(name: &str, words: &[String]) -> Result<Command> {
         .env("KUBECONFIG", spec.admin_kubeconfig())
         // All local clusters have the same address, so kubectl and Helm would share their cache of API resources.
         .env("KUBECACHEDIR", spec.folder.join("kubectl-cache"))
+        // kubectl then ends before its first garbage collection.
+        .env("GOGC", "800")
         .env("PATH", path(&spec)?);
     Ok(command)
 }

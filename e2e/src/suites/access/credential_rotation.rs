@@ -34,7 +34,7 @@ fn load(name: &str, authentication: Authentication) -> Load {
     Load {
         rate: 300,
         authentication,
-        ..Load::new(name)
+        ..Load::new(name).in_batches()
     }
 }
 

@@ -232,7 +232,7 @@ fn load<'a>(context: &'a Context, name: &str, authentication: Authentication) ->
     let load = Load {
         rate: 200,
         authentication,
-        ..Load::new(name)
+        ..Load::new(name).in_batches()
     };
     Ledger::start(context, NAMESPACE, CLUSTER, load)
 }

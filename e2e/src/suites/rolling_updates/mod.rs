@@ -203,7 +203,7 @@ pub(crate) fn settled(context: &Context, generation: i64) -> Result<Value> {
 pub(crate) fn under_load<T>(context: &Context, name: &str, act: impl FnOnce(&Ledger<'_>) -> Result<T>) -> Result<T> {
     let load = Load {
         rate: if context.full { 1000 } else { 600 },
-        ..Load::new(name)
+        ..Load::new(name).in_batches()
     };
     let ledger = Ledger::start(context, NAMESPACE, CLUSTER, load)?;
     let done = act(&ledger);
