@@ -95,7 +95,8 @@ spec:
     )
 }
 
-fn other(namespace: &str) -> &'static str {
+/// The other side, after which the mirror in `namespace` is called.
+pub fn other(namespace: &str) -> &'static str {
     if namespace == EAST { WEST } else { EAST }
 }
 

@@ -1,5 +1,6 @@
 //! A planned switch to west, and back to east. Nothing is lost, and only new records are copied back.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
@@ -8,6 +9,7 @@ use super::evidence;
 use super::sites::{self, EAST, Sites, WEST, records, write};
 use crate::harness::Report;
 use crate::harness::client_pod::Client;
+use crate::suites::rolling_updates::operator_faults;
 
 pub fn run(sites: &Sites<'_>, report: &mut Report) {
     report.test(
@@ -17,6 +19,14 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
     report.test("the way back copies only new records", || {
         switch(sites, (WEST, &sites.west), (EAST, &sites.east))
     });
+    report.long(
+        "the operator and both mirrors are killed after each step of a switch",
+        "three minutes",
+        || {
+            switch_with_kills(sites, EAST)?;
+            switch_with_kills(sites, WEST)
+        },
+    );
 }
 
 fn switch(sites: &Sites<'_>, (from, old): (&str, &Client<'_>), (to, new): (&str, &Client<'_>)) -> Result<()> {
@@ -49,5 +59,65 @@ fn switch(sites: &Sites<'_>, (from, old): (&str, &Client<'_>), (to, new): (&str,
     sites::wait(sites.context, from, "Ready", Duration::from_mins(1))?;
     let count = sites.same_records("payments", Duration::from_mins(1))?;
     ensure!(count >= before + 101, "{count} records, there were {before}");
+    Ok(())
+}
+
+/// A step is each new phase or state of writes that either side reports.
+fn switch_with_kills(sites: &Sites<'_>, from: &str) -> Result<()> {
+    let (context, to) = (sites.context, sites::other(from));
+    let client = |side| if side == EAST { &sites.east } else { &sites.west };
+    write(client(from), "payments", &format!("before-kills-on-{from}"), 100)?;
+    let before = records(client(from), "payments")?.len();
+    sites.apply(to, "Primary", "{}")?;
+    sites.apply(from, "Standby", "{}")?;
+    let state = |side| {
+        context.kubectl(&[
+            "-n",
+            side,
+            "get",
+            "pkm",
+            sites::other(side),
+            "-o",
+            "jsonpath={.status.phase}/{.status.writes}",
+        ])
+    };
+    let mut steps = BTreeSet::new();
+    loop {
+        let step = context.wait_until("the next step", Duration::from_mins(2), || {
+            let step = [state(from)?, state(to)?];
+            ensure!(!steps.contains(&step), "still {step:?}");
+            Ok(Some(step))
+        })?;
+        operator_faults::kill_at_once(context)?;
+        for side in [from, to] {
+            let pod = format!("mirror-{}-0", sites::other(side));
+            context.kubectl(&[
+                "-n",
+                side,
+                "delete",
+                "pod",
+                &pod,
+                "--grace-period=0",
+                "--force",
+                "--ignore-not-found",
+            ])?;
+        }
+        let [old, new] = &step;
+        evidence(format!("killed at {from} {old}, {to} {new}"));
+        if !new.ends_with("/Denied") {
+            sites::rejects_writes(client(from), "payments")?;
+        }
+        if new == "Primary/Allowed" {
+            break;
+        }
+        steps.insert(step);
+    }
+    write(client(to), "payments", &format!("after-kills-on-{to}"), 100)?;
+    sites::wait(context, from, "Ready", Duration::from_mins(2))?;
+    let count = sites.same_records("payments", Duration::from_mins(1))?;
+    ensure!(
+        count == before + 100,
+        "{count} records, there were {before} and 100 are new"
+    );
     Ok(())
 }
