@@ -1,9 +1,8 @@
 //! How fast a mirror copies older records, and what it uses for that.
 
-use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Result, ensure};
 
 use super::sites::{self, EAST, Sites, WEST, connect};
 use crate::harness::Processes;
@@ -44,20 +43,14 @@ fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
         sites.east.run(600, &fill)?.lines().last().unwrap_or_default()
     );
     sites.apply(WEST, "Standby", "{}")?;
-    let (mut begun, started) = (None, Instant::now());
-    let done = loop {
-        anyhow::ensure!(started.elapsed() < LIMIT, "not copied after {LIMIT:?}");
-        let end = end(&sites.west).unwrap_or_default();
-        let now = Instant::now();
-        match begun {
-            None if end > 0 => begun = Some((now, end)),
-            Some(_) if end >= i64::from(RECORDS) => break now,
-            _ => sleep(Duration::from_secs(1)),
-        }
-    };
-    let (begun, before) = begun.context("the first look already showed all records")?;
-    let copied = f64::from(RECORDS) - f64::from(i32::try_from(before)?);
-    let rate = copied / done.duration_since(begun).as_secs_f64();
+    // The time includes the start of the mirror's pod, so the rate is a lower limit.
+    let begun = Instant::now();
+    context.wait_until("all records are copied", LIMIT, || {
+        let end = end(&sites.west)?;
+        ensure!(end >= i64::from(RECORDS), "{end} are");
+        Ok(Some(()))
+    })?;
+    let rate = f64::from(RECORDS) / begun.elapsed().as_secs_f64();
     figures.add("mirror_copied", rate, "records/s");
     figures.add("mirror_copied_bytes", rate * f64::from(SIZE) / 1024.0 / 1024.0, "MiB/s");
     let usage = Processes::of_mirror(context, WEST, "mirror-east-0")?.usage()?;
