@@ -114,7 +114,8 @@ pub struct TestArgs {
     /// Keep the cluster that was started for this run. On your own cluster: keep the created objects.
     #[arg(long)]
     pub keep: bool,
-    /// Run all suites one after the other on one cluster. By default they share two, which needs about 12 GiB of memory.
+    /// Run all suites one after the other on one cluster. With four or more cores they share two by default, which
+    /// needs about 12 GiB of memory.
     #[arg(long, env = "E2E_ONE_CLUSTER")]
     pub one_cluster: bool,
     /// Use the operator image that the running cluster has, instead of building it again.

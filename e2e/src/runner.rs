@@ -17,6 +17,10 @@ use crate::suites::{self, Suite};
 /// Name of the temporary cluster that is started if no cluster is running and `--name` isn't given.
 const FRESH: &str = "test";
 
+/// Cores that two clusters need. On two cores, they leave no time to the slow checks, and some tests take three times as
+/// long.
+const CORES_FOR_TWO: usize = 4;
+
 /// Runs suites and prints a summary line for each. The exit code is a failure if a test failed.
 pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
     let suites = chosen(&arguments.suites)?;
@@ -34,7 +38,8 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
             .transpose()?;
         let mut closing = vec![format!("cluster and images: {:.0} s", begun.elapsed().as_secs_f64())];
         let mut failures = Vec::new();
-        let is_shared = arguments.suites.is_empty() && !arguments.one_cluster && context.is_local();
+        let has_cores = std::thread::available_parallelism().is_ok_and(|cores| cores.get() >= CORES_FOR_TWO);
+        let is_shared = arguments.suites.is_empty() && has_cores && !arguments.one_cluster && context.is_local();
         let mut second = is_shared
             .then(|| SecondCluster::start(context, arguments))
             .transpose()?;

@@ -56,12 +56,15 @@ fn lives(context: &Context) -> Result<()> {
     for object in ["pk/strict", "pkt/used", "pku/app"] {
         resources::wait_ready(context, NAMESPACE, object, READY)?;
     }
-    let before = pods(context)?;
-    let now = jiff::Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
-    let asked = format!("productionkafka.dev/restart={now}");
-    context.kubectl(&["-n", NAMESPACE, "annotate", "pk", "strict", &asked])?;
-    settled(context, &before)?;
-    evidence("all three nodes were restarted");
+    // The upgrade restarts every node, too.
+    if context.full {
+        let before = pods(context)?;
+        let now = jiff::Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+        let asked = format!("productionkafka.dev/restart={now}");
+        context.kubectl(&["-n", NAMESPACE, "annotate", "pk", "strict", &asked])?;
+        settled(context, &before)?;
+        evidence("all three nodes were restarted");
+    }
     let before = pods(context)?;
     let patch = json!({"spec": {"version": DEFAULT_KAFKA}}).to_string();
     context.kubectl(&["-n", NAMESPACE, "patch", "pk", "strict", "--type=merge", "-p", &patch])?;
