@@ -20,7 +20,7 @@ pub const RELEASE: &str = "productionkafka";
 /// [`Context::wait_until`] pauses for a tenth of the time that it has waited, within these limits. Each check starts a
 /// process, and takes CPU time from the cluster.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(300);
-const LONGEST_PAUSE: Duration = Duration::from_secs(2);
+const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
 /// A command that runs against the target cluster: inside the local cluster, or with the caller's KUBECONFIG.
 pub fn inside(target: &Target, words: &[String]) -> Result<Command> {

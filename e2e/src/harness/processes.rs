@@ -64,6 +64,10 @@ impl<'a> Processes<'a> {
         })
     }
 
+    pub fn is_same(&self, other: &Self) -> bool {
+        self.numbers == other.numbers
+    }
+
     /// Sends SIGSTOP. The processes answer nothing, but their connections stay open.
     pub fn stop(&mut self) -> Result<()> {
         let line = self.line("STOP");

@@ -57,14 +57,24 @@ pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) 
     );
 }
 
-/// Kills a broker's process, and waits until the kubelet has restarted it.
+/// Kills a broker's process, and freezes the next one until everything has reported the failure.
 pub fn detect(context: &Context, prometheus: &Prometheus<'_>) -> Result<Detected> {
     let mut processes = Processes::of(context, NAMESPACE, &[POD])?;
     processes.kill()?;
     let start = Instant::now();
-    let seen = || {
-        let told = |what: &str, check: &dyn Fn() -> Result<bool>| {
-            context.wait_until(what, SOON, || Ok(check()?.then_some(())))?;
+    // If its next process runs, the broker is back after 13 s, and a check may miss the report.
+    let mut frozen = None;
+    let mut seen = || {
+        let mut told = |what: &str, check: &dyn Fn() -> Result<bool>| {
+            context.wait_until(what, SOON, || {
+                if check()? {
+                    return Ok(Some(()));
+                }
+                if frozen.is_none() {
+                    frozen = freeze_next(context, &processes).ok();
+                }
+                Ok(None)
+            })?;
             Ok::<f64, anyhow::Error>(start.elapsed().as_secs_f64())
         };
         let status = told("the status says it", &|| Ok(down(&resource(context)?)))?;
@@ -77,8 +87,17 @@ pub fn detect(context: &Context, prometheus: &Prometheus<'_>) -> Result<Detected
         Ok(Detected { status, metric, alert })
     };
     let detected = seen();
+    drop(frozen);
     resources::wait_ready(context, NAMESPACE, &format!("pk/{CLUSTER}"), READY)?;
     detected
+}
+
+/// Freezes the process that the kubelet has started in place of the killed one. Fails if there's none yet.
+fn freeze_next<'a>(context: &'a Context, killed: &Processes<'a>) -> Result<Processes<'a>> {
+    let mut next = Processes::of(context, NAMESPACE, &[POD])?;
+    ensure!(!next.is_same(killed), "the killed process hasn't ended");
+    next.stop()?;
+    Ok(next)
 }
 
 /// Freezes a broker's process. Returns the seconds until Kafka fences the broker, according to the controller's
