@@ -50,7 +50,7 @@ pub fn seconds(entries: &[Entry], name: &str) -> Result<f64> {
 }
 
 fn created<'a>(entries: &'a [Entry], resource: &str) -> impl Iterator<Item = &'a Entry> {
-    let is_wanted = move |entry: &&Entry| entry.is_created() && entry.resource() == resource;
+    let is_wanted = move |entry: &&Entry| entry.is_created() && !entry.is_dry_run() && entry.resource() == resource;
     entries.iter().filter(is_wanted)
 }
 
@@ -109,6 +109,10 @@ mod tests {
         assert!(seconds(&entries, "a").is_err());
         let sets = (0..6).map(|number| entry("operator", "statefulsets", &format!("a-{number}"), 1.5));
         entries.extend(sets);
+        entries.push(Entry {
+            request_uri: "/?&dryRun=All".into(),
+            ..entry("operator", "statefulsets", "a-0", 1.2)
+        });
         entries.push(entry("operator", "statefulsets", "b-0", 9.0));
         entries.push(entry("controller", "pods", "a-0-0", 9.0));
         assert!((seconds(&entries, "a").unwrap() - 0.6).abs() < 0.001);
