@@ -38,6 +38,8 @@ impl Node {
             format!("node.id=1\nprocess.roles={roles}\nlog.dirs={directories}\n"),
         )
         .unwrap();
+        // The version of Kafka is read from the folder `libs` beside this one.
+        fs::create_dir(at("bin")).unwrap();
         let args = FormatArgs {
             node_id: 1,
             cluster_id: CLUSTER.into(),
@@ -46,7 +48,7 @@ impl Node {
             pod_uid: "pod-1".into(),
             first_format: "pod-1 Voter".into(),
             config: at("server.properties"),
-            storage_tool: at("kafka-storage.sh"),
+            storage_tool: at("bin/kafka-storage.sh"),
             sole_voter: None,
             least_map_count: None,
             resolve_timeout: Duration::from_secs(5),
