@@ -89,9 +89,7 @@ spec:
                     - Drill
                     type: string
                   request:
-                    description: >-
-                      Any text. Change it to let a cluster lead again that was replaced while it was
-                      away.
+                    description: "Any text. An accepted loss counts for one takeover: change this text to accept another one."
                     maxLength: 63
                     type: string
                 type: object

@@ -127,7 +127,7 @@ pub struct Promotion {
     /// Whether records may be lost.
     #[serde(default)]
     pub loss: PromotionLoss,
-    /// Any text. Change it to let a cluster lead again that was replaced while it was away.
+    /// Any text. An accepted loss counts for one takeover: change this text to accept another one.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(length(max = 63))]
     pub request: String,

@@ -25,11 +25,11 @@ pub fn say(notice: Notice) -> Said {
         ),
         Notice::SourceGone => (
             Some(MirrorPhase::WaitingForSource),
-            "wait: the other cluster doesn't answer; to take over without its last records, set spec.role: Primary and spec.promotion.loss: Accept",
+            "wait: the other cluster doesn't answer; to take over without its last records, set spec.role: Primary, spec.promotion.loss: Accept and a new spec.promotion.request",
         ),
         Notice::OtherLeads => (
             Some(MirrorPhase::Promoting),
-            "wait: the other cluster still accepts writes; set spec.role: Standby there, or accept a loss here with spec.promotion.loss: Accept",
+            "wait: the other cluster still accepts writes; set spec.role: Standby there, or accept a loss here with spec.promotion.loss: Accept and a new spec.promotion.request",
         ),
         Notice::Draining => (
             Some(MirrorPhase::Promoting),

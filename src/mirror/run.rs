@@ -7,7 +7,7 @@ use super::roles::{self, Mark, Notice, Peer, Situation, State, Step};
 use super::session::{Clients, Session, find_brokers};
 use super::settings::{Settings, own_name};
 use super::{divergence, report_topic, source};
-use crate::api::{MirrorPhase, MirrorRole, PromotionEffect, TopicBehind};
+use crate::api::{MirrorPhase, MirrorRole, PromotionEffect, PromotionLoss, TopicBehind};
 use crate::kafka::bootstrap::{self, ConnectionError};
 use crate::kafka::{KafkaClient, KafkaError};
 use crate::runtime::shutdown::Shutdown;
@@ -122,7 +122,8 @@ impl Mirror {
         });
         report.mirror.clone_from(&settings.name);
         report.cluster_id = cluster.cluster_id;
-        if role == MirrorRole::Standby {
+        // An `Accept` that stays in the manifest stays used. Otherwise the next planned switch would lose records.
+        if role == MirrorRole::Standby && settings.spec.promotion.loss != PromotionLoss::Accept {
             report.accepted = None;
         } else if roles::uses_up(report.mark, settings.spec.promotion.loss) {
             report.accepted = Some(settings.spec.promotion.request.clone());

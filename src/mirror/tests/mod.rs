@@ -319,3 +319,37 @@ async fn a_former_primary_takes_over_again_only_with_a_new_request() {
     };
     sites.mirror(takes_over).await;
 }
+
+#[tokio::test]
+async fn an_accepted_loss_that_stays_in_the_manifest_does_not_count_for_a_later_switch() {
+    let mut sites = Sites::start().await;
+    let primary = Report {
+        mirror: "west".into(),
+        source_id: "west".into(),
+        mark: Mark {
+            epoch: 2,
+            ..Mark::new(MirrorRole::Primary)
+        },
+        ..Report::default()
+    };
+    sites.promotion.loss = PromotionLoss::Accept;
+    sites.role = MirrorRole::Primary;
+    let leads = async { drop(sites.until_reported("it leads", |report| report.open).await) };
+    sites.mirror(leads).await;
+
+    sites.east.state().create(&own_name("west"));
+    let report = serde_json::to_string(&primary).unwrap();
+    sites.east.state().write(&own_name("west"), &[&report]);
+    sites.role = MirrorRole::Standby;
+    let follows = |report: &Report| report.mark.epoch == 2 && report.phase == MirrorPhase::Mirroring;
+    let follows = async { drop(sites.until_reported("it follows", follows).await) };
+    sites.mirror(follows).await;
+
+    sites.role = MirrorRole::Primary;
+    let waits = async {
+        let decided = |report: &Report| report.open || report.phase == MirrorPhase::Promoting;
+        let report = sites.until_reported("a decision", decided).await;
+        assert!(!report.open, "it has taken over while east accepts writes");
+    };
+    sites.mirror(waits).await;
+}
