@@ -177,7 +177,8 @@ async fn one(
         .map_err(unread)?;
     let report = report.and_then(|value| Report::parse(&value));
     let leads = report.as_ref().is_some_and(|report| report.mark.state == State::Leads);
-    if mirror.spec.role == MirrorRole::Standby && leads {
+    let hands_over = mirror.spec.role == MirrorRole::Standby && leads;
+    if hands_over {
         // The pod says that this cluster is closed as soon as it knows its new role, so Kafka has to reject writes first.
         let writers = writers(context, handle, mirror).await?;
         if !writers.is_empty() {
@@ -215,11 +216,8 @@ async fn one(
         .pod(&handle.key.namespace, &format!("{}-0", render::name_of(mirror)));
     let mut writes = read_only_topics::writes(mirror, report.as_ref().map(|report| report.open));
     // If the ACLs can't be read, the status must still say `Closing`: that is what creates the denials.
-    if writes == MirrorWrites::Closing
-        && writers(context, handle, mirror)
-            .await
-            .is_ok_and(|writers| writers.is_empty())
-    {
+    let is_denied = async || writers(context, handle, mirror).await.is_ok_and(|all| all.is_empty());
+    if writes == MirrorWrites::Closing && (hands_over || is_denied().await) {
         writes = MirrorWrites::Denied;
     }
     Ok(Seen {
