@@ -1,7 +1,7 @@
 //! Decides when a node's StatefulSet gets a new pod template. With `OnDelete`, a new template doesn't restart the running
 //! pod, but Kubernetes creates every later pod from it, for example after a crash, a drain or the loss of a Kubernetes
-//! node. So a StatefulSet keeps the template that its pod runs until the rolling update restarts the node. All other fields
-//! are applied immediately.
+//! node. So a StatefulSet keeps the template that its pod runs until the node's turn to restart. Then this module writes the
+//! template and evicts the pod. All other fields are applied immediately.
 //!
 //! | Node                                                                 | Gets the newest template                       |
 //! |----------------------------------------------------------------------|------------------------------------------------|
