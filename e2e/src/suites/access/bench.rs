@@ -78,29 +78,45 @@ fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     calm(context, figures)
 }
 
-/// Creates users and deletes them again with kubectl. Both times are from the audit log: from kubectl's first write to the
-/// operator's last one. `kubectl wait` would add a tenth of a second for each user.
+/// Creates users and deletes them again with kubectl: first one, which shows the time of an ACL Job, and then several.
 fn few(context: &Context, figures: &mut Figures) -> Result<()> {
-    let users: String = (0..FEW).map(user_of).collect();
-    let file = tempfile::NamedTempFile::new()?;
-    std::fs::write(&file, users)?;
-    let path = file.path().display().to_string();
-    let (mut ready, mut gone) = (Vec::new(), Vec::new());
-    for _ in 0..REPEATS {
-        ready.push(time_of_users(
-            context,
-            &["create", "--validate=false", "-f", &path],
-            FEW + 1,
-        )?);
-        gone.push(time_of_users(context, &["delete", "--wait=false", "-f", &path], 1)?);
+    for count in [1, FEW] {
+        let file = tempfile::NamedTempFile::new()?;
+        std::fs::write(&file, (0..count).map(user_of).collect::<String>())?;
+        let path = file.path().display().to_string();
+        let (create, delete) = (
+            ["create", "--validate=false", "-f", &path],
+            ["delete", "--wait=false", "-f", &path],
+        );
+        let (mut created, mut deleted) = (Vec::new(), Vec::new());
+        for _ in 0..REPEATS {
+            created.push(times_of_users(context, &create, count + 1)?);
+            deleted.push(times_of_users(context, &delete, 1)?);
+        }
+        let mut add = |name: &str, seconds| figures.add_spread(&format!("{count}_users_{name}"), seconds, "s");
+        add("sent_in", created.iter().map(|times| times.sent).collect());
+        add(
+            "last_acl_job_in",
+            created.iter().filter_map(|times| times.job).collect(),
+        );
+        add("ready_in", created.iter().map(|times| times.done).collect());
+        add("deleted_in", deleted.iter().map(|times| times.done).collect());
     }
-    figures.add_spread(&format!("{FEW}_users_ready_in"), ready, "s");
-    figures.add_spread(&format!("{FEW}_users_deleted_in"), gone, "s");
     Ok(())
 }
 
-/// Runs kubectl, waits until there are `count` users and all are ready, and returns the seconds that this took.
-fn time_of_users(context: &Context, words: &[&str], count: usize) -> Result<f64> {
+/// Seconds since kubectl's first write, from the audit log. `kubectl wait` would add a tenth of a second for each user.
+struct Times {
+    /// kubectl's last write.
+    sent: f64,
+    /// The creation of the last ACL Job.
+    job: Option<f64>,
+    /// The operator's last write to a user.
+    done: f64,
+}
+
+/// Runs kubectl, and waits until there are `count` users and all are ready.
+fn times_of_users(context: &Context, words: &[&str], count: usize) -> Result<Times> {
     let audit = context.audit.as_ref().context("the cluster has an audit log")?;
     let since = Timestamp::now();
     context.kubectl(words)?;
@@ -114,20 +130,18 @@ fn time_of_users(context: &Context, words: &[&str], count: usize) -> Result<f64>
         Ok((all == count && ready(context, "pku")? == count).then_some(()))
     })?;
     let is_of_user = |entry: &Entry| entry.is_write() && entry.resource().starts_with("kafkausers");
-    let first = audit
-        .since(since, "admin")?
-        .into_iter()
-        .find(is_of_user)
-        .context("kubectl's request")?;
-    let last = audit
-        .since(since, install::ACCOUNT)?
-        .into_iter()
-        .rfind(is_of_user)
-        .context("the operator's request")?;
-    Ok(last
-        .stage_timestamp
-        .duration_since(first.request_received_timestamp)
-        .as_secs_f64())
+    let (kubectl, operator) = (audit.since(since, "admin")?, audit.since(since, install::ACCOUNT)?);
+    let first = kubectl.iter().find(|entry| is_of_user(entry));
+    let begun = first.context("kubectl's request")?.request_received_timestamp;
+    let last = |entries: &[Entry], is: &dyn Fn(&Entry) -> bool| {
+        let entry = entries.iter().rfind(|entry| is(entry))?;
+        Some(entry.stage_timestamp.duration_since(begun).as_secs_f64())
+    };
+    Ok(Times {
+        sent: last(&kubectl, &is_of_user).context("kubectl's request")?,
+        job: last(&operator, &|entry| entry.is_created() && entry.resource() == "jobs"),
+        done: last(&operator, &is_of_user).context("the operator's request")?,
+    })
 }
 
 fn user_of(number: usize) -> String {
