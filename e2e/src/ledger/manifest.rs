@@ -11,10 +11,12 @@ pub const SECRET: &str = "/secret";
 pub const DATA: &str = "/data";
 
 /// The load uses little CPU time, because it runs on the same machine as the cluster: the JVM uses only the C1
-/// compiler and the serial garbage collector. The DNS cache settings are those from docs/connect-an-application.md.
+/// compiler, the serial garbage collector, and the class-data archive of Kafka's tools, which needs Kafka's jars first and in
+/// byte order. The DNS cache settings are those from docs/connect-an-application.md.
 pub const JAVA: &str = "java -Xmx192m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC \
+    -XX:SharedArchiveFile=/opt/kafka/tools.jsa -Xshare:auto -Xlog:disable \
     -Dsun.net.inetaddr.ttl=5 -Dsun.net.inetaddr.negative.ttl=1 -Dlog4j2.configurationFile=/ledger/log4j2.properties \
-    -cp '/ledger/ledger.jar:/opt/kafka/libs/*'";
+    -cp `LC_ALL=C ls /opt/kafka/libs/*.jar | tr '\\n' :`/ledger/ledger.jar";
 
 /// Manifests of the topics and the user.
 pub fn resources(namespace: &str, cluster: &str, load: &Load) -> String {
