@@ -25,8 +25,9 @@ pub fn run(context: &Context, report: &mut Report) {
             || other_class(context),
         );
     }
-    report.test(
+    report.long(
         "disks: one that's being deleted keeps its pod; one that's lost fills up again",
+        "two minutes",
         || lost(context),
     );
 }

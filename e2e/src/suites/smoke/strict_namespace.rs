@@ -1,6 +1,6 @@
 //! Tests a namespace with strict rules: a quota without spare room, default limits, tainted Kubernetes nodes, and
 //! policies for labels and user ids. A cluster, its user and its topic must become ready there, and the cluster
-//! must restart and upgrade.
+//! must restart a node. With `--full` it's upgraded, which restarts all of them.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,6 +18,7 @@ use crate::versions::DEFAULT_KAFKA;
 pub const NAMESPACE: &str = "first-light-strict";
 const READY: Duration = Duration::from_mins(5);
 const ROLLED: Duration = Duration::from_mins(10);
+const FIRST: &str = "strict-nodes-0-0";
 const TAINT: &str = "dedicated=kafka:NoSchedule";
 const POLICY: &str = "first-light-strict";
 
@@ -27,7 +28,7 @@ pub fn run(context: &Context, report: &mut Report) {
         return;
     }
     report.test(
-        "in a namespace with quota, limits, taints and policies a cluster gets Ready, restarts and is upgraded",
+        "in a namespace with quota, limits, taints and policies a cluster gets Ready and restarts",
         || {
             let done = prepare(context).and_then(|()| lives(context));
             let tidied = tidy(context);
@@ -56,15 +57,20 @@ fn lives(context: &Context) -> Result<()> {
     for object in ["pk/strict", "pkt/used", "pku/app"] {
         resources::wait_ready(context, NAMESPACE, object, READY)?;
     }
-    // The upgrade restarts every node, too.
-    if context.full {
-        let before = pods(context)?;
-        let now = jiff::Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
-        let asked = format!("productionkafka.dev/restart={now}");
-        context.kubectl(&["-n", NAMESPACE, "annotate", "pk", "strict", &asked])?;
-        settled(context, &before)?;
-        evidence("all three nodes were restarted");
-    }
+    let uid = context.kubectl(&["-n", NAMESPACE, "get", "pod", FIRST, "-o=jsonpath={.metadata.uid}"])?;
+    context.kubectl(&[
+        "-n",
+        NAMESPACE,
+        "annotate",
+        "pod",
+        FIRST,
+        "productionkafka.dev/restart=now",
+    ])?;
+    settled(context, &[uid.trim().to_owned()].into())?;
+    if context.full { upgrade(context) } else { Ok(()) }
+}
+
+fn upgrade(context: &Context) -> Result<()> {
     let before = pods(context)?;
     let patch = json!({"spec": {"version": DEFAULT_KAFKA}}).to_string();
     context.kubectl(&["-n", NAMESPACE, "patch", "pk", "strict", "--type=merge", "-p", &patch])?;
@@ -83,9 +89,9 @@ fn pods(context: &Context) -> Result<BTreeSet<String>> {
     Ok(diagnosis::items(&list).iter().filter_map(uid).collect())
 }
 
-/// Waits until all earlier pods are replaced and the cluster has settled.
+/// Waits until the pods with these uids are replaced and the cluster has settled.
 fn settled(context: &Context, before: &BTreeSet<String>) -> Result<Value> {
-    context.wait_until("every pod is replaced", ROLLED, || {
+    context.wait_until("the pods are replaced", ROLLED, || {
         let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", "strict"])?;
         let pods = pods(context)?;
         if pods.len() == 3 && pods.is_disjoint(before) && is_settled(&resource, generation(&resource)) {
