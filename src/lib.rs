@@ -7,6 +7,7 @@
 pub mod agent;
 pub mod api;
 pub mod cli;
+pub mod connect;
 pub mod controller;
 pub(crate) mod error;
 pub mod k8s;

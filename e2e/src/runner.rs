@@ -23,7 +23,11 @@ const CORES_FOR_TWO: usize = 4;
 
 /// Runs suites and prints a summary line for each. The exit code is a failure if a test failed.
 pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
-    let suites = chosen(&arguments.suites)?;
+    let mut suites = chosen(&arguments.suites)?;
+    if arguments.suites.is_empty() && !arguments.full {
+        suites.retain(|suite| !suites::LONG.contains(&suite.name));
+        println!("skipped suites {}: --full", suites::LONG.join(" and "));
+    }
     if arguments.check {
         let quick = checks::check(CheckArgs::only(Part::Quick))?;
         if quick != ExitCode::SUCCESS {

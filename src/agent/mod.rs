@@ -6,3 +6,4 @@ pub mod mirror_copy;
 pub mod node_init;
 pub(crate) mod node_tuning;
 pub mod probe;
+pub mod worker_probe;

@@ -1,7 +1,7 @@
 //! Subcommands, one file each. This file only parses the command line and starts an async runtime of the right size.
 
 use crate::agent::probe::node::Args;
-use crate::agent::{acl_sync, mirror_copy, node_init, node_tuning, probe};
+use crate::agent::{acl_sync, mirror_copy, node_init, node_tuning, probe, worker_probe};
 use clap::{Parser, Subcommand};
 use output::exit;
 use std::process::ExitCode;
@@ -62,6 +62,9 @@ enum Command {
     NodeTuning(node_tuning::Args),
     /// Check the health of a Kafka node (run by the kubelet as probe of a Kafka pod).
     Probe(Args),
+    /// Check the health of a Connect worker (run by the kubelet as probe of its pod).
+    #[command(hide = true)]
+    WorkerProbe(worker_probe::Args),
 }
 
 /// The definition of the command line, for tests.
@@ -92,6 +95,7 @@ pub fn main() -> ExitCode {
         Command::NodeInit(args) => block_on(false, async { exit(node_init::run(args).await) }),
         Command::NodeTuning(args) => block_on(false, node_tuning::run(args)),
         Command::Probe(args) => block_on(false, probe::run(args)),
+        Command::WorkerProbe(args) => block_on(false, worker_probe::run(args)),
     }
 }
 

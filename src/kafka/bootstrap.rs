@@ -1,8 +1,10 @@
 //! Connects a command to Kafka, with broker addresses from the command line and a certificate from a directory.
 
 use crate::kafka::{ClientIdentity, ClientOptions, Endpoint, Endpoints, KafkaClient, Secret, TlsError, Transport};
+use rustls::ClientConfig;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use thiserror::Error;
 
 #[derive(Debug, Error)]
@@ -18,15 +20,7 @@ pub enum ConnectionError {
 /// A client for these brokers. Each broker must present a certificate for its host name. The directory `tls` contains
 /// `tls.crt`, `tls.key` and `ca.crt`.
 pub async fn open(bootstrap: &[String], tls: &Path, client_id: &str) -> Result<KafkaClient, ConnectionError> {
-    let identity = ClientIdentity {
-        ca: read(&tls.join("ca.crt")).await?,
-        chain: read(&tls.join("tls.crt")).await?,
-        key: Secret::new(read(&tls.join("tls.key")).await?),
-    };
-    let config = identity.client_config().map_err(|source| ConnectionError::Tls {
-        dir: tls.to_owned(),
-        source,
-    })?;
+    let config = tls_config(tls).await?;
     let brokers = bootstrap
         .iter()
         .map(|address| endpoint(address))
@@ -40,6 +34,19 @@ pub async fn open(bootstrap: &[String], tls: &Path, client_id: &str) -> Result<K
         controllers: Vec::new(),
     };
     Ok(KafkaClient::new(Transport::Tls(config), endpoints, options))
+}
+
+/// Mutual TLS with `ca.crt`, `tls.crt` and `tls.key` of a directory.
+pub async fn tls_config(tls: &Path) -> Result<Arc<ClientConfig>, ConnectionError> {
+    let identity = ClientIdentity {
+        ca: read(&tls.join("ca.crt")).await?,
+        chain: read(&tls.join("tls.crt")).await?,
+        key: Secret::new(read(&tls.join("tls.key")).await?),
+    };
+    identity.client_config().map_err(|source| ConnectionError::Tls {
+        dir: tls.to_owned(),
+        source,
+    })
 }
 
 /// Reads a file. The error contains the path.

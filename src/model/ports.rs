@@ -6,3 +6,5 @@ pub const CONTROLLER: i32 = 9090;
 pub const REPLICATION: i32 = 9091;
 /// Port of the JMX exporter.
 pub const METRICS: i32 = 9404;
+/// Port of the REST API of Connect workers. It's outside of the range that client listeners may use.
+pub const CONNECT: i32 = 9443;

@@ -45,6 +45,8 @@ pub enum PkiError {
         #[source]
         source: rcgen::Error,
     },
+    #[error("write a PKCS#12 key store")]
+    KeyStore(#[from] p12_keystore::error::Error),
     #[error("issue a certificate: the common name is empty")]
     EmptyCommonName,
     #[error("issue {common_name}: the validity ends after the year 9999 or starts before 1970")]

@@ -1,4 +1,4 @@
-//! Generates private keys and serial numbers. Nothing else in `pki` uses randomness.
+//! Generates private keys and serial numbers.
 
 use super::error::PkiError;
 use super::key_algorithm::KeyAlgorithm;

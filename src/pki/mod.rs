@@ -1,6 +1,6 @@
 //! Certificate authorities (CAs) and leaf certificates of a Kafka cluster.
 //!
-//! Pure, except that `keys` generates random keys and serial numbers. The clock is always an argument. This module
+//! Pure, except that keys, serial numbers and salts are random. The clock is always an argument. This module
 //! knows nothing of Kubernetes or Kafka listeners: callers specify the names and usages of a certificate.
 
 mod authority;
@@ -12,6 +12,7 @@ pub(crate) mod key_algorithm;
 mod keys;
 mod leaf;
 mod parse;
+mod pkcs12;
 mod renewal;
 #[cfg(test)]
 mod tests;
@@ -25,4 +26,5 @@ pub use external_certificate::problem as own_certificate_problem;
 pub use inspect::{CertificateFacts, PublicKeyAlgorithm, Usages, inspect, serial_of};
 pub use key_algorithm::KeyAlgorithm;
 pub use leaf::{Leaf, LeafRequest, issue};
+pub use pkcs12::pkcs12;
 pub use renewal::{ExistingLeaf, IssueReason, LeafDecision, Renewal, decide};

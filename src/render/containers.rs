@@ -4,7 +4,8 @@
 use super::file_paths::{DELEGATION, DELEGATION_FILE, STARTING};
 use super::input::Input;
 use super::{environment, listener_properties, probes, security_context, starting, volumes};
-use crate::model::{Node, Pool, ports};
+use crate::api::Resources;
+use crate::model::{Node, ports};
 use k8s_openapi::api::core::v1::{
     Container, ContainerPort, EnvVar, Lifecycle, LifecycleHandler, ResourceRequirements, SleepAction,
 };
@@ -27,10 +28,10 @@ const CONTROLLERS_STOP_LATER: i64 = 6;
 const START: &str = "exec /opt/kafka/bin/kafka-server-start.sh";
 /// The copy of the configuration that Kafka starts with, made of several files.
 const WHOLE: &str = "/tmp/server.properties";
-const TOOL: &str = "/opt/productionkafka/productionkafka";
+pub const TOOL: &str = "/opt/productionkafka/productionkafka";
 
 /// Copies the static binary and the metrics agent from the operator's image.
-pub fn prepare(input: &Input<'_>, node: &Node<'_>) -> Container {
+pub fn prepare(operator_image: &str, resources: &Resources) -> Container {
     Container {
         command: Some(command(&[
             "/productionkafka",
@@ -40,7 +41,7 @@ pub fn prepare(input: &Input<'_>, node: &Node<'_>) -> Container {
             "/opt/productionkafka",
         ])),
         volume_mounts: Some(vec![volumes::tools(false)]),
-        ..container(PREPARE, input.operator_image, node.pool)
+        ..container(PREPARE, operator_image, resources)
     }
 }
 
@@ -51,7 +52,7 @@ pub fn format(input: &Input<'_>, node: &Node<'_>) -> Container {
         command: Some(command(&[TOOL, "node-init", "format"])),
         env: Some(environment::format(input, node)),
         volume_mounts: Some(volumes::for_format(node)),
-        ..container("format", &input.cluster.image, node.pool)
+        ..container("format", &input.cluster.image, &node.pool.resources)
     }
 }
 
@@ -67,7 +68,7 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Container {
         readiness_probe: Some(probes::readiness()),
         liveness_probe: Some(probes::liveness()),
         lifecycle: outlive_brokers(node),
-        ..container("kafka", &input.cluster.image, node.pool)
+        ..container("kafka", &input.cluster.image, &node.pool.resources)
     }
 }
 
@@ -136,12 +137,12 @@ fn outlive_brokers(node: &Node<'_>) -> Option<Lifecycle> {
 
 /// Common settings of all containers. Init containers request the same resources as Kafka. That changes neither the
 /// request nor the QoS class of the pod.
-fn container(name: &str, image: &str, pool: &Pool) -> Container {
+pub fn container(name: &str, image: &str, given: &Resources) -> Container {
     Container {
         name: name.to_owned(),
         image: Some(image.to_owned()),
         image_pull_policy: Some("IfNotPresent".into()),
-        resources: Some(resources(pool)),
+        resources: Some(resources(given)),
         security_context: Some(security_context::container()),
         // Puts the last messages of Kafka or the JVM before a crash into the pod's status.
         termination_message_policy: Some("FallbackToLogsOnError".into()),
@@ -149,14 +150,13 @@ fn container(name: &str, image: &str, pool: &Pool) -> Container {
     }
 }
 
-fn command(words: &[&str]) -> Vec<String> {
+pub fn command(words: &[&str]) -> Vec<String> {
     words.iter().map(|word| (*word).to_owned()).collect()
 }
 
-/// Resources of the pool, with a request and a limit for local storage. If the pool sets only one of the two, the
+/// The given resources, with a request and a limit for local storage. If only one of the two is given, the
 /// other gets the same value.
-fn resources(pool: &Pool) -> ResourceRequirements {
-    let given = &pool.resources;
+fn resources(given: &Resources) -> ResourceRequirements {
     let named = given.limits.get(LOCAL_STORAGE).or(given.requests.get(LOCAL_STORAGE));
     let amounts = |amounts: &BTreeMap<String, crate::api::Quantity>, default: &str| {
         let mut all: BTreeMap<String, Quantity> = amounts

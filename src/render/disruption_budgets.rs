@@ -5,6 +5,7 @@ use super::labels::{self, BROKER, CONTROLLER, Component};
 use super::{DesiredObject, ObjectKind};
 use crate::model::{Cluster, Roles};
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use std::collections::BTreeMap;
 
@@ -40,8 +41,15 @@ pub fn budgets(cluster: &Cluster, spare: DisruptionsAllowed, combined: bool) -> 
 
 fn budget(cluster: &Cluster, of: &str, spare: bool, selector: BTreeMap<String, String>) -> DesiredObject {
     let name = format!("{}-{of}", cluster.names.cluster);
+    let metadata = labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Node));
+    for_pods(metadata, spare, selector)
+}
+
+/// A budget that allows the eviction of one of the selected pods if `spare` is true, and of none otherwise.
+pub(super) fn for_pods(metadata: ObjectMeta, spare: bool, selector: BTreeMap<String, String>) -> DesiredObject {
+    let name = metadata.name.clone().unwrap_or_default();
     let object = PodDisruptionBudget {
-        metadata: labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Node)),
+        metadata,
         spec: Some(PodDisruptionBudgetSpec {
             max_unavailable: Some(IntOrString::Int(i32::from(spare))),
             selector: Some(labels::matching(selector)),

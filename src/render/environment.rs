@@ -37,14 +37,16 @@ pub const JVM: &str = "KAFKA_JVM_PERFORMANCE_OPTS";
 pub const STORAGE_JVM: &str =
     "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:SharedArchiveFile=/opt/kafka/storage.jsa -Xshare:auto -Xlog:cds=off";
 
-/// Sets how long DNS results are cached, and disables config providers, which could read files and the environment
-/// (CVE-2024-31141).
+/// Disables config providers, which could read files and the environment (CVE-2024-31141).
+pub const NO_CONFIG_PROVIDERS: &str = "-Dorg.apache.kafka.automatic.config.providers=none";
+
+/// The file sets how long DNS results are cached.
 const SYSTEM_PROPERTIES: [&str; 2] = [
     "-Djava.security.properties=/etc/kafka/operator/java.security",
-    "-Dorg.apache.kafka.automatic.config.providers=none",
+    NO_CONFIG_PROVIDERS,
 ];
 
-const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
+pub const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 
 /// Environment of the container `kafka`.
 pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
@@ -167,7 +169,7 @@ fn from(name: &str, source: EnvVarSource) -> EnvVar {
     }
 }
 
-fn variable(name: &str, value: &str) -> EnvVar {
+pub fn variable(name: &str, value: &str) -> EnvVar {
     EnvVar {
         name: name.to_owned(),
         value: Some(value.to_owned()),

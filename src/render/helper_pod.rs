@@ -1,4 +1,4 @@
-//! Pods of the operator's own image beside Kafka: ACL Jobs and mirrors. They use the pod template of the brokers, which
+//! Pods beside Kafka: ACL Jobs, mirrors and Connect workers. They use the pod template of the brokers, which
 //! meets the requirements of the namespace and its Kubernetes nodes.
 
 use super::{file_paths, security_context};
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 pub const MOUNT: &str = "/etc/productionkafka";
 const INPUT: &str = "input";
 
-/// Any user id works: the binary is static and reads only its mounts.
+/// Any user id works: these pods write only to their own volumes.
 const USER: i64 = 10_001;
 
 fn template(cluster: &Cluster) -> PodTemplate {

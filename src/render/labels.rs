@@ -112,6 +112,11 @@ pub fn mirror_labels(names: &ClusterNames, mirror: &str) -> Labels {
     labels
 }
 
+/// Labels of the objects of a group of Connect workers. They also select its pods.
+pub fn worker_labels(group: &str) -> Labels {
+    map([(NAME, "kafka-connect"), (INSTANCE, group), (MANAGED_BY, OPERATOR)])
+}
+
 /// Selects the pods of all mirrors that copy to the cluster.
 pub fn mirrors_selector(names: &ClusterNames) -> Labels {
     map([(MIRRORS_TO, &names.cluster), (COMPONENT, Component::Mirror.as_str())])

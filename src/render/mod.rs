@@ -34,6 +34,7 @@ mod stateful_set;
 mod tls_routes;
 mod volumes;
 mod waiting_template;
+pub mod workers;
 
 #[cfg(test)]
 pub(crate) mod tests;

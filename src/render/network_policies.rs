@@ -124,18 +124,39 @@ fn acl_sync(cluster: &Cluster) -> DesiredObject {
 
 /// Lets the pod of a mirror connect to the cluster's brokers, and to these ports of any address.
 pub(super) fn mirror(cluster: &Cluster, metadata: ObjectMeta, others: &BTreeSet<i32>) -> DesiredObject {
-    let name = metadata.name.clone().unwrap_or_default();
     let own = to(&[ports::REPLICATION], own_nodes(&cluster.names));
+    for_helper(metadata, Vec::new(), vec![own], others)
+}
+
+/// Opens the REST API of Connect workers to the operator and to each other. They may connect to the cluster's client
+/// listeners, and to these ports of any address.
+pub(super) fn workers(
+    cluster: &Cluster,
+    metadata: ObjectMeta,
+    operator_namespace: Option<&str>,
+    others: &BTreeSet<i32>,
+) -> DesiredObject {
+    let group = pods(metadata.labels.clone().unwrap_or_default());
+    let listeners: Vec<i32> = by_name(cluster).iter().map(|listener| listener.port).collect();
+    let ingress = vec![from(ports::CONNECT, vec![group.clone(), operator(operator_namespace)])];
+    let egress = vec![to(&listeners, own_nodes(&cluster.names)), to(&[ports::CONNECT], group)];
+    for_helper(metadata, ingress, egress, others)
+}
+
+/// A policy for the pods with the labels of `metadata`. Besides these rules it allows DNS, and `others` at any address.
+fn for_helper(
+    metadata: ObjectMeta,
+    ingress: Vec<NetworkPolicyIngressRule>,
+    egress: Vec<NetworkPolicyEgressRule>,
+    others: &BTreeSet<i32>,
+) -> DesiredObject {
+    let name = metadata.name.clone().unwrap_or_default();
+    let others = others.iter().copied().map(anywhere);
     let spec = NetworkPolicySpec {
         pod_selector: metadata.labels.clone().map(labels::matching),
         policy_types: Some(both_directions()),
-        ingress: Some(Vec::new()),
-        egress: Some(
-            [dns(), own]
-                .into_iter()
-                .chain(others.iter().copied().map(anywhere))
-                .collect(),
-        ),
+        ingress: Some(ingress),
+        egress: Some([dns()].into_iter().chain(egress).chain(others).collect()),
     };
     let object = NetworkPolicy {
         metadata,

@@ -125,7 +125,10 @@ fn spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
         CONTROLLER_GRACE
     };
     PodSpec {
-        init_containers: Some(vec![containers::prepare(input, node), containers::format(input, node)]),
+        init_containers: Some(vec![
+            containers::prepare(input.operator_image, &node.pool.resources),
+            containers::format(input, node),
+        ]),
         containers: vec![containers::kafka(input, node)],
         volumes: Some(volumes::volumes(input, node, config_map)),
         security_context: Some(security_context::pod(

@@ -68,7 +68,7 @@ pub fn volumes(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> Vec<Volu
 /// Volume with the certificate that a broker presents to clients.
 const SERVER: &str = "server-tls";
 
-fn files(volume: &str, config_map: &str) -> Volume {
+pub fn files(volume: &str, config_map: &str) -> Volume {
     Volume {
         name: volume.to_owned(),
         config_map: Some(ConfigMapVolumeSource {
@@ -80,7 +80,7 @@ fn files(volume: &str, config_map: &str) -> Volume {
     }
 }
 
-fn keys(volume: &str, secret: &str) -> Volume {
+pub fn keys(volume: &str, secret: &str) -> Volume {
     Volume {
         name: volume.to_owned(),
         secret: Some(SecretVolumeSource {
@@ -160,7 +160,7 @@ fn item(key: &str) -> KeyToPath {
     }
 }
 
-fn scratch(name: &str, limit: &str) -> Volume {
+pub fn scratch(name: &str, limit: &str) -> Volume {
     Volume {
         name: name.into(),
         empty_dir: Some(EmptyDirVolumeSource {
@@ -204,7 +204,7 @@ pub fn for_kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<VolumeMount> {
     mounts
 }
 
-fn mount(name: &str, path: &str, read_only: bool) -> VolumeMount {
+pub fn mount(name: &str, path: &str, read_only: bool) -> VolumeMount {
     VolumeMount {
         name: name.to_owned(),
         mount_path: path.to_owned(),

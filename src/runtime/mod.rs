@@ -2,6 +2,7 @@
 //!
 //! Each part can be used alone and knows nothing of Kafka resources.
 
+pub mod http;
 pub mod lease;
 pub mod memory_limit;
 pub mod metrics;

@@ -2,11 +2,9 @@
 
 use std::time::Duration;
 
+use super::http::exchange;
 use bytes::Bytes;
 use http::{Request, StatusCode, header};
-use http_body_util::{BodyExt, Empty, Limited};
-use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 
 /// Maximum size of a response body, in bytes.
@@ -19,22 +17,13 @@ pub async fn text(address: &str, path: &str, limit: Duration) -> Option<String> 
 
 async fn fetch(address: &str, path: &str) -> Option<String> {
     let stream = TcpStream::connect(address).await.ok()?;
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.ok()?;
     let request = Request::get(path)
         .header(header::HOST, address)
-        .body(Empty::<Bytes>::new())
+        .body(Bytes::new())
         .ok()?;
-    let answer = async move {
-        let response = sender.send_request(request).await.ok()?;
-        if response.status() != StatusCode::OK {
-            return None;
-        }
-        let body = Limited::new(response.into_body(), LARGEST).collect().await.ok()?;
-        String::from_utf8(body.to_bytes().to_vec()).ok()
-    };
-    // The connection must be polled while the response is read. It ends when its sender is dropped.
-    let (text, _) = tokio::join!(answer, connection);
-    text
+    let response = exchange(stream, request, LARGEST).await.ok()?;
+    let body = (response.status() == StatusCode::OK).then(|| response.into_body())?;
+    String::from_utf8(body.to_vec()).ok()
 }
 
 #[cfg(test)]

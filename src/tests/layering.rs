@@ -40,10 +40,11 @@ const ALLOWED: [(&str, &str, &str); 2] = [
 ];
 
 /// What each module may import besides itself and `secret`. Modules that aren't listed may import all others.
-const MAY_IMPORT: [(&str, &[&str]); 13] = [
+const MAY_IMPORT: [(&str, &[&str]); 14] = [
     (
         "agent",
         &[
+            "connect",
             "kafka",
             "mirror",
             "model",
@@ -54,6 +55,7 @@ const MAY_IMPORT: [(&str, &[&str]); 13] = [
         ],
     ),
     ("api", &[]),
+    ("connect", &["runtime"]),
     ("error", &["kafka", "pki"]),
     ("k8s", &["api", "error", "model", "render", "runtime"]),
     ("kafka", &[]),
@@ -166,9 +168,11 @@ fn pure_modules_use_no_client_clock_randomness_or_environment() {
 }
 
 #[test]
-fn the_kafka_client_does_not_use_kubernetes_libraries() {
+fn the_clients_of_kafka_and_connect_do_not_use_kubernetes_libraries() {
     let words = ["kube::", "use kube", "k8s_openapi"];
-    assert_eq!(named(&sources(), "kafka", &words), Vec::<String>::new());
+    for module in ["kafka", "connect"] {
+        assert_eq!(named(&sources(), module, &words), Vec::<String>::new());
+    }
 }
 
 #[test]

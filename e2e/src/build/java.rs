@@ -9,25 +9,34 @@ use super::{jdk, kafka, packages, remove};
 use crate::versions::{self, DEFAULT_KAFKA};
 use crate::{digest, exec};
 
-/// Compiles the Java files in `sources` against Kafka's client library, and packs them into `jar`.
+/// Compiles the Java files in `sources` against the client libraries of Kafka and Connect. Packs them into `jar`, with the
+/// folder `META-INF` if there is one.
 pub fn jar(sources: &Path, jar: &Path) -> Result<()> {
     packages::for_images()?;
     let work = tempfile::tempdir()?;
     let (libraries, classes) = (work.path().join("libs"), work.path().join("classes"));
     let release = versions::kafka(DEFAULT_KAFKA).context("the default release is known")?;
     kafka::libraries(release, &libraries).context("fetch the libraries of Kafka")?;
-    let sources = digest::files(sources)?;
-    let sources = sources.iter().filter(|path| path.extension() == Some("java".as_ref()));
+    let files = digest::files(sources)?;
+    let files = files.iter().filter(|path| path.extension() == Some("java".as_ref()));
     let home = jdk::home()?;
     let mut compile = Command::new(home.join("bin/javac"));
     compile.args(["--release", "17", "-Xlint:all", "-Werror", "-cp"]);
-    // Only the client library is on the class path. The other jars refer to missing classes, and javac would warn
-    // about them.
-    let client = libraries.join(format!("kafka-clients-{DEFAULT_KAFKA}.jar"));
-    compile.arg(client).arg("-d").arg(&classes).args(sources);
+    // The other jars refer to missing classes, and javac would warn about them.
+    let clients = ["kafka-clients", "connect-api"].map(|name| libraries.join(format!("{name}-{DEFAULT_KAFKA}.jar")));
+    compile.arg(std::env::join_paths(clients)?);
+    compile.arg("-d").arg(&classes).args(files);
     exec::quietly(&mut compile).context("compile Java")?;
     remove(jar)?;
     let mut pack = Command::new(home.join("bin/jar"));
-    pack.arg("--create").arg("--file").arg(jar).arg("-C").arg(&classes);
-    exec::quietly(pack.arg(".")).context("pack the classes")
+    pack.arg("--create")
+        .arg("--file")
+        .arg(jar)
+        .arg("-C")
+        .arg(&classes)
+        .arg(".");
+    if sources.join("META-INF").exists() {
+        pack.arg("-C").arg(sources).arg("META-INF");
+    }
+    exec::quietly(&mut pack).context("pack the classes")
 }

@@ -6,6 +6,7 @@
 
 pub mod archive;
 pub mod conda;
+pub mod connector;
 pub mod crates;
 pub mod debian;
 pub mod go;

@@ -2,6 +2,7 @@
 
 mod access;
 mod certificates;
+mod connect;
 mod ledger;
 mod local_cluster;
 mod mirror;
@@ -67,9 +68,13 @@ pub const ALL: &[Suite] = &[
     rolling_updates::SUITE,
     quorum::SUITE,
     mirror::SUITE,
+    connect::SUITE,
     scale::SUITE,
     operator_rbac::SUITE,
 ];
+
+/// The suites that run only with `--full`, or if they are named. They test nothing that a resource does.
+pub const LONG: &[&str] = &[ledger::SUITE.name, connect::SUITE.name];
 
 /// The suites that run on a second cluster if all are asked for. They take about as long as the others.
 pub const ON_SECOND_CLUSTER: &[&str] = &[access::SUITE.name, rolling_updates::SUITE.name, quorum::SUITE.name];

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
 
-use super::{ALL, Suite};
+use super::{ALL, LONG, Suite};
 use crate::harness::audit::Entry;
 use crate::harness::install;
 use crate::harness::{Audit, Context, Report};
@@ -93,7 +93,7 @@ fn run(context: &Context) -> Result<Report> {
     };
     let mut others = ALL
         .iter()
-        .filter(|suite| suite.operator && !suite.namespaces.is_empty());
+        .filter(|suite| suite.operator && !suite.namespaces.is_empty() && !LONG.contains(&suite.name));
     if let Some(missing) = others.find(|suite| !suite.namespaces.iter().any(&seen)) {
         report.skip(name, &format!("suite {} hasn't run on this cluster", missing.name));
         return Ok(report);

@@ -73,8 +73,9 @@ fn every_pod_complies_with_the_restricted_standard() {
     let mut all = demo().children();
     all.extend(combined().children());
     all.extend(demo_acl_job());
+    all.extend(super::workers::rendered("chain", |_| {}));
     let pods = pod_specs(&all);
-    assert_eq!(pods.len(), 8);
+    assert_eq!(pods.len(), 9);
     for pod in pods {
         assert_eq!(violations(pod), Vec::<String>::new());
     }
