@@ -21,7 +21,7 @@ pub fn start(context: &Context, namespace: &str, (name, manifest): (&str, &str),
 /// namespace.
 pub fn end(context: &Context, namespace: &str, report: Report) -> Result<Report> {
     if report.failed.is_empty() {
-        clean(context, namespace)?;
+        discard(context, namespace)?;
     } else {
         diagnosis::print(context, namespace, install::NAMESPACE);
     }
@@ -59,12 +59,19 @@ pub fn kinds(context: &Context) -> Result<String> {
 
 /// Deletes a namespace and everything in it.
 pub fn clean(context: &Context, namespace: &str) -> Result<()> {
+    discard(context, namespace)?;
+    context.delete_namespace(namespace)
+}
+
+/// Like [`clean`], but waits only for the pods. Kubernetes deletes the rest while the next suite starts.
+pub fn discard(context: &Context, namespace: &str) -> Result<()> {
     let kinds = kinds(context)?;
     if !kinds.is_empty() {
         orphan(context, namespace, &kinds)?;
     }
     stop_pods(context, namespace)?;
-    context.delete_namespace(namespace)
+    let words = ["delete", "namespace", namespace, "--ignore-not-found", "--wait=false"];
+    context.kubectl(&words).map(drop)
 }
 
 /// Deletes objects but not their dependents, because garbage collection would give each pod its whole grace period.

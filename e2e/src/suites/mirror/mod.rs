@@ -44,7 +44,7 @@ fn run(context: &Context) -> Result<Report> {
     }
     if report.failed.is_empty() {
         for namespace in [EAST, WEST] {
-            resources::clean(context, namespace)?;
+            resources::discard(context, namespace)?;
         }
     } else {
         for namespace in [EAST, WEST] {
