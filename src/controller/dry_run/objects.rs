@@ -12,7 +12,7 @@ use crate::controller::cluster::render_cache::RenderedCluster;
 use crate::controller::cluster::{deletion_protection, prune};
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
-use crate::controller::user::acl_jobs;
+use crate::controller::user::acls;
 use crate::k8s::access::MANAGER;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::HashedObject;
@@ -161,7 +161,7 @@ impl Draft<'_> {
             return;
         }
         let users = self.context.stores.users_of(&cluster_key(names));
-        for (kind, name) in acl_jobs::first(names, &users) {
+        for (kind, name) in acls::first(names, &users) {
             plan.objects
                 .push(change(Action::Create, &self.key(kind, &name), Vec::new()));
         }

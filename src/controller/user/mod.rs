@@ -2,7 +2,7 @@
 
 pub(crate) mod acl_job_permissions;
 pub(crate) mod acl_job_state;
-pub mod acl_jobs;
+pub mod acls;
 pub mod cache;
 pub(crate) mod change;
 pub(crate) mod credentials;

@@ -9,7 +9,7 @@ use super::foreign_access::Others;
 pub(crate) use super::principals::{FINALIZER, has_finalizer, name_of};
 use super::revocation::Revocation;
 use super::{
-    CHUNK, PENDING, Reconciliation, SOON, acl_jobs, deletion, grants, quotas, refresh, revocation, scram, snapshot,
+    CHUNK, PENDING, Reconciliation, SOON, acls, deletion, grants, quotas, refresh, revocation, scram, snapshot,
     validation,
 };
 use crate::api::KafkaUser;
@@ -96,7 +96,7 @@ impl Reconciliation<'_> {
         };
         self.cache.cluster_missing.ended();
         self.close_topics(key);
-        acl_jobs::follow(self.context, handle, self.cache).await?;
+        acls::follow(self.context, handle, self.cache).await?;
         let (newest, endangered) = (self.newest(), self.endangered());
         let admin = handle.admin.as_ref();
         let is_full = refresh::refresh(admin, self.cache, newest, &endangered, self.context.now()).await?;
@@ -387,7 +387,7 @@ impl Reconciliation<'_> {
             }
             _ => kept.get(&grant.principal).cloned().unwrap_or_default(),
         };
-        let again = acl_jobs::run_acl_jobs(self.context, handle, self.cache, &all, bindings).await?;
+        let again = acls::run_acl_jobs(self.context, handle, self.cache, &all, bindings).await?;
         if let Some(again) = again {
             self.wait(again);
         }
