@@ -115,8 +115,11 @@ fn controllers(status: &ProductionKafkaStatus) -> impl Iterator<Item = &NodeStat
 
 /// The options without an active controller, the safest first.
 fn options(name: &str, status: &ProductionKafkaStatus) -> String {
+    let survivors = || status.quorum.iter().flat_map(|quorum| &quorum.survivors);
+    // Without a leader, no controller is ready. One that reports a log runs with its disk.
+    let has_log = |id: i32| survivors().any(|one| one.id == id && one.log_end_offset > 0);
     let away: Vec<String> = controllers(status)
-        .filter(|node| node.phase != "Running")
+        .filter(|node| node.phase != "Running" && !has_log(node.id))
         .map(|node| format!("{} ({})", node.id, node.pod))
         .collect();
     let mut text = format!(
@@ -124,8 +127,7 @@ fn options(name: &str, status: &ProductionKafkaStatus) -> String {
          and nothing is lost.\n",
         away.join(", ")
     );
-    let survivors = status.quorum.iter().flat_map(|quorum| &quorum.survivors);
-    match survivors.map(|one| one.id).next() {
+    match survivors().map(|one| one.id).next() {
         Some(id) => {
             let _ = writeln!(
                 text,
@@ -223,7 +225,7 @@ mod tests {
             "nodes": [
                 node(0, "Controller", "Pending"),
                 node(1, "Controller", "Missing"),
-                node(2, "Controller", "Running"),
+                node(2, "Controller", if leader { "Running" } else { "Starting" }),
                 node(100, "Broker", "Running"),
             ],
         }))
@@ -251,7 +253,7 @@ mod tests {
         orders: there is no active controller
           controller 0: Pending, says nothing
           controller 1: Missing, says nothing
-          controller 2: Running, has epoch 7 up to offset 500, committed 490
+          controller 2: Starting, has epoch 7 up to offset 500, committed 490
         what you can do, the safest first:
         1. start controllers with their disks again: 0 (orders-controllers-0-0), 1 (orders-controllers-1-0). The quorum goes on by itself, and nothing is lost.
         2. if the disks are lost for good: continue with controller 2, whose log is the longest. What only the others had

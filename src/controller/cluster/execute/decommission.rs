@@ -141,7 +141,7 @@ impl Decommission<'_> {
             tracing::info!(
                 kind = kind.as_str(),
                 name,
-                "deleting the objects of a decommissioned broker"
+                "deleting the objects of a decommissioned node"
             );
             apply::delete(self.context, &key, &live.uid().unwrap_or_default()).await?;
         }

@@ -89,7 +89,7 @@ impl fmt::Display for StateReason {
             Self::BrokersAdopted(_) => "decommissioning brokers of an earlier resource",
             Self::BrokersDrained(_) => "brokers have no replicas left",
             Self::BrokersRefilled(_) => "brokers have replicas again and must be drained",
-            Self::BrokersRemoved(_) => "decommissioned brokers are removed",
+            Self::BrokersRemoved(_) => "decommissioned nodes are removed",
             Self::VolumesReplaced(_) => "replacing volumes",
             Self::StorageClassNamed(_) => "saving the storage class of existing volumes",
             Self::PrincipalsReserved => "reserving the names of nodes",

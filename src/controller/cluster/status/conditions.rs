@@ -314,6 +314,14 @@ fn needs_a_person(judged: &Judged<'_>, node: &NodeStatus) -> bool {
 }
 
 fn next_without_leader(judged: &Judged<'_>, quorum: &Verdict) -> String {
+    if let Some(empty) = too_many_empty_logs(judged) {
+        let names = &judged.observed.cluster.names;
+        return format!(
+            "fix: controllers {empty} have empty disks, and the others are too few to elect a leader; \
+             `productionkafka quorum {} -n {}` says what you can do",
+            names.cluster, names.namespace
+        );
+    }
     match failing_controller(judged) {
         Some(why) => format!("wait: there is no active controller, since {why}"),
         None if most_controllers_run(judged) => {
@@ -321,6 +329,16 @@ fn next_without_leader(judged: &Judged<'_>, quorum: &Verdict) -> String {
         }
         None => format!("wait: {} (docs/quorum.md says what a person can do)", quorum.2),
     }
+}
+
+/// The controllers with an empty log, if another one has metadata and no majority is left without them. An empty disk has
+/// no vote, so waiting doesn't help then.
+fn too_many_empty_logs(judged: &Judged<'_>) -> Option<String> {
+    let (logs, all) = (judged.observed.survivors, judged.observed.identity.controllers.len());
+    let empty = logs.iter().filter(|log| log.log_end == 0);
+    let empty: Vec<String> = empty.map(|log| log.id.to_string()).collect();
+    (empty.len() < logs.len() && all.saturating_sub(empty.len()) <= all / 2 && !empty.is_empty())
+        .then(|| empty.join(", "))
 }
 
 /// Whether enough controllers run to elect a leader, as far as Kubernetes reports.
