@@ -5,11 +5,11 @@ use super::context::Context;
 use super::error::ReconcileError;
 use super::resource;
 use super::work_item::WorkItem;
+use crate::k8s::bulk;
 use crate::k8s::object_cache::{Counted, ResourceCache};
 use crate::k8s::request::bounded;
-use crate::k8s::resource_status::{AT_ONCE, Written};
+use crate::k8s::resource_status::Written;
 use crate::runtime::metrics::Verb;
-use futures::{StreamExt, stream};
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::json;
 
@@ -33,8 +33,7 @@ pub async fn report(context: &Context, item: &WorkItem) {
 async fn report_each<K: Counted + Written>(context: &Context, objects: &ResourceCache<K>, namespace: &str) {
     let names = objects.take_unreported(namespace, CHUNK).into_iter();
     let writes: Vec<_> = names.map(|name| write::<K>(context, namespace, name)).collect();
-    let mut written = stream::iter(writes).buffer_unordered(AT_ONCE);
-    while let Some(result) = written.next().await {
+    for result in bulk::send(writes).await {
         if let Err(error) = result {
             tracing::warn!(error = %error.chain(), "can't report that a resource is ignored");
         }

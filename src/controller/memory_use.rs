@@ -160,7 +160,8 @@ fn length(SecretData(data): &SecretData) -> usize {
 impl Remembered for UsersCache {
     fn bytes(&self) -> usize {
         let own = self.users.values().filter_map(|user| user.own.as_ref());
-        let more = own.map(|own| length(&own.texts).saturating_sub(CREDENTIALS));
+        let lengths = own.map(|own| own.texts.iter().map(|(_, text)| text.len()).sum::<usize>());
+        let more = lengths.map(|length| length.saturating_sub(CREDENTIALS));
         let snapshot = self.snapshot.as_ref().map_or(0, |snapshot| {
             let acls = snapshot.acls.values().map(|acls| acls.len() * ENTRY);
             (snapshot.scram.len() + snapshot.quotas.len() + snapshot.principals.len()) * ENTRY + acls.sum::<usize>()

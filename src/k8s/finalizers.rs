@@ -5,10 +5,10 @@
 //! resource could never be deleted.
 
 use super::access::{Kubernetes, MANAGER};
+use super::bulk;
 use super::request::bounded;
-use super::resource_status::{AT_ONCE, Written, place};
+use super::resource_status::{Written, place};
 use crate::error::ReconcileError;
-use futures::{StreamExt, stream};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Patch, PatchParams};
@@ -81,7 +81,7 @@ pub async fn of_each<K: Written>(
         (object, ended)
     };
     let work: Vec<_> = all.into_iter().map(one).collect();
-    let ended: Vec<(Arc<K>, Result<(), ReconcileError>)> = stream::iter(work).buffered(AT_ONCE).collect().await;
+    let ended: Vec<(Arc<K>, Result<(), ReconcileError>)> = bulk::send(work).await;
     for (object, problem) in &ended {
         match problem {
             Ok(()) => {}

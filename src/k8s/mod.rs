@@ -5,6 +5,7 @@ pub mod access;
 pub(crate) mod age;
 pub mod applied_cache;
 pub(crate) mod apply;
+pub mod bulk;
 pub mod client;
 pub(crate) mod compare;
 pub(crate) mod container_status;

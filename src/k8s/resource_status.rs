@@ -14,9 +14,6 @@ use std::borrow::Cow;
 use std::fmt::Debug;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-/// Maximum number of concurrent requests to the API server.
-pub const AT_ONCE: usize = 16;
-
 /// A custom resource of this operator.
 pub trait Written:
     Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + Debug + Send + Sync

@@ -8,9 +8,8 @@ use crate::api::{KafkaTopic, KafkaTopicStatus};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::resource::{self, ReadyState};
-use crate::k8s::resource_status::{self, AT_ONCE};
+use crate::k8s::{bulk, resource_status};
 use crate::planner::broker_config;
-use futures::{StreamExt, stream};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -35,8 +34,7 @@ pub async fn write_all(context: &Context, statuses: Vec<Told>) -> Vec<(Told, Res
         let written = resource_status::write_status(context, status.topic.as_ref(), &status.status).await;
         (status, written)
     });
-    let tasks: Vec<_> = tasks.collect();
-    stream::iter(tasks).buffered(AT_ONCE).collect().await
+    bulk::send(tasks.collect()).await
 }
 
 impl Reconciliation<'_> {

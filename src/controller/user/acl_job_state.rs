@@ -1,13 +1,20 @@
-//! Reads the state of an ACL Job from Kubernetes: how it ended, what its pod reported, and why the pod doesn't start.
+//! Follows the running ACL Jobs in Kubernetes: how each ended, what its pod reported, and why a pod doesn't start. What a
+//! Job has done is read from the Job, and everything else from Kafka, so a new operator process doesn't repeat anything.
 
+use super::cache::{RunningJob, StartProblem, UsersCache};
+use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::age::is_recent;
+use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::pod_dry_run;
 use crate::k8s::pod_dry_run::Creator;
 use crate::k8s::request;
+use crate::model::names::ClusterKey;
 use crate::planner::acl::SyncReport;
+use crate::render::ObjectKind;
+use crate::render::labels::{CLUSTER, COMPONENT, Component};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -15,6 +22,7 @@ use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use kube::core::DynamicObject;
 use serde_json::Value;
+use std::collections::HashMap;
 
 /// A younger Job isn't examined: its pod usually needs this time to start.
 const USUAL: SignedDuration = SignedDuration::from_secs(20);
@@ -22,6 +30,126 @@ const USUAL: SignedDuration = SignedDuration::from_secs(20);
 const HOLDS: SignedDuration = SignedDuration::from_secs(20);
 /// Extra time for clocks that differ. The process in the pod ends by itself at the Job's deadline.
 const MARGIN: SignedDuration = SignedDuration::from_mins(1);
+
+/// Checks the running Jobs, and forgets those that have ended.
+pub async fn follow(context: &Context, handle: &ClusterHandle, cache: &mut UsersCache) -> Result<(), ReconcileError> {
+    if !cache.is_alone {
+        let jobs = list(context, &handle.key, ObjectKind::Job).await?;
+        let runs = jobs.iter().filter(|job| ended(&job.data, context.now()).is_none());
+        cache.jobs = runs
+            .map(|job| RunningJob {
+                name: job.name_any(),
+                grants: None,
+                start_problem: None,
+                since: context.now(),
+            })
+            .collect();
+        cache.is_alone = true;
+    }
+    let (mut open, mut problem) = (Vec::new(), None);
+    for mut running in std::mem::take(&mut cache.jobs) {
+        match has_ended(context, handle, cache, &mut running).await {
+            Ok(true) => {}
+            Ok(false) => open.push(running),
+            Err(error) => {
+                open.push(running);
+                problem = Some(error);
+            }
+        }
+    }
+    cache.jobs = open;
+    problem.map_or(Ok(()), Err)
+}
+
+/// Checks one Job, and notes what it has done. Returns whether it has ended.
+async fn has_ended(
+    context: &Context,
+    handle: &ClusterHandle,
+    cache: &mut UsersCache,
+    running: &mut RunningJob,
+) -> Result<bool, ReconcileError> {
+    let key = ObjectKey::new(ObjectKind::Job, &handle.key.namespace, &running.name);
+    let Some(job) = request::get(context, &key).await? else {
+        if !running.is_done() {
+            // Somebody has deleted the Job. Only Kafka shows which ACLs it has written.
+            cache.snapshot = None;
+        }
+        return Ok(true);
+    };
+    match ended(&job.data, context.now()) {
+        None if running.is_done() => Ok(false),
+        None if has_succeeded(context, &job).await? => {
+            note_applied(cache, running);
+            Ok(false)
+        }
+        None => {
+            running.start_problem = start_problem(context, &job, running.start_problem.take()).await;
+            Ok(false)
+        }
+        Some(End::Complete) => {
+            note_applied(cache, running);
+            Ok(true)
+        }
+        Some(End::Failed(why)) => {
+            let report = report(context, &handle.key.namespace, &running.name).await?;
+            let cause = running.start_problem.take().and_then(|start_problem| start_problem.why);
+            let why = cause.map_or_else(
+                || format!("{why}; see the Job's log"),
+                |cause| format!("its pod didn't start: {cause}"),
+            );
+            note_failure(context, cache, running, &why, report.as_ref());
+            cache.snapshot = None;
+            Ok(true)
+        }
+    }
+}
+
+/// Notes that Kafka has the ACLs of a Job. If they aren't known, Kafka is observed again.
+fn note_applied(cache: &mut UsersCache, running: &mut RunningJob) {
+    running.start_problem = None;
+    let Some(grants) = running.grants.replace(HashMap::new()) else {
+        cache.snapshot = None;
+        return;
+    };
+    for grant in grants.values() {
+        cache.known.note_applied(grant);
+        if let Some(snapshot) = &mut cache.snapshot {
+            snapshot.note_acls(grant);
+        }
+    }
+}
+
+/// Notes which principals didn't get their ACLs, and why. If the Job's report names the principals that failed, the
+/// others aren't included.
+fn note_failure(
+    context: &Context,
+    cache: &mut UsersCache,
+    running: &RunningJob,
+    why: &str,
+    report: Option<&SyncReport>,
+) {
+    let own = |principal: &str| report.and_then(|report| report.per_principal.get(principal)?.error.as_deref());
+    let anyone = report.is_some_and(|report| report.per_principal.values().any(|one| one.error.is_some()));
+    let general = report.and_then(|report| report.error.as_deref());
+    for grant in running.grants.iter().flat_map(HashMap::values) {
+        let text = match own(&grant.principal) {
+            Some(text) => text.to_owned(),
+            None if anyone => continue,
+            None => format!("Job {} failed: {}", running.name, general.unwrap_or(why)),
+        };
+        cache.known.failed(grant, &text, context.now());
+    }
+    tracing::warn!(job = running.name, why, error = general, "ACLs aren't in place");
+}
+
+/// All Jobs or ConfigMaps for the ACLs of this cluster.
+pub async fn list(context: &Context, key: &ClusterKey, kind: ObjectKind) -> Result<Vec<DynamicObject>, ReconcileError> {
+    let selector = format!("{CLUSTER}={},{COMPONENT}={}", key.name, Component::AclSync.as_str());
+    let api = request::api(context, kind, &key.namespace);
+    let parameters = ListParams::default().labels(&selector);
+    let list = request::bounded("list", kind.as_str(), &key.namespace, "", api.list(&parameters)).await?;
+    Ok(list.items)
+}
 
 pub enum End {
     Complete,
@@ -69,7 +197,7 @@ async fn pods(context: &Context, namespace: &str, job: &str) -> Result<Vec<Pod>,
 }
 
 /// What the Job's last pod reported when it ended.
-pub async fn report(context: &Context, namespace: &str, job: &str) -> Result<Option<SyncReport>, ReconcileError> {
+async fn report(context: &Context, namespace: &str, job: &str) -> Result<Option<SyncReport>, ReconcileError> {
     let pods = pods(context, namespace, job).await?;
     let message = |pod: &Pod| {
         let containers = pod.status.as_ref()?.container_statuses.as_ref()?;
@@ -80,7 +208,7 @@ pub async fn report(context: &Context, namespace: &str, job: &str) -> Result<Opt
 }
 
 /// Whether a pod of the Job has ended with success. Kubernetes marks the Job as complete only a second or more later.
-pub async fn has_succeeded(context: &Context, job: &DynamicObject) -> Result<bool, ReconcileError> {
+async fn has_succeeded(context: &Context, job: &DynamicObject) -> Result<bool, ReconcileError> {
     let (namespace, uid) = (job.namespace().unwrap_or_default(), job.uid());
     let pods = pods(context, &namespace, &job.name_any()).await?;
     Ok(pods.iter().any(|pod| {
@@ -93,19 +221,8 @@ pub async fn has_succeeded(context: &Context, job: &DynamicObject) -> Result<boo
     }))
 }
 
-/// Why the pod of a Job doesn't start, and when that was examined.
-#[derive(Clone, Debug)]
-pub struct StartProblem {
-    at: Timestamp,
-    pub why: Option<String>,
-}
-
 /// Examines a Job that should have ended by now. `known`: result of the last examination.
-pub async fn start_problem(
-    context: &Context,
-    job: &DynamicObject,
-    known: Option<StartProblem>,
-) -> Option<StartProblem> {
+async fn start_problem(context: &Context, job: &DynamicObject, known: Option<StartProblem>) -> Option<StartProblem> {
     let now = context.now();
     let age = now.duration_since(job.creation_timestamp()?.0);
     if age < USUAL {

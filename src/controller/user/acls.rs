@@ -1,32 +1,30 @@
-//! Runs ACL Jobs. ACLs that aren't known to be in Kafka are written to documents, which are named after the hash of
-//! their content, and a Job applies them. What a Job has done is read from the Job, and everything else from Kafka, so a
-//! new operator process doesn't repeat anything.
+//! Gives users their ACLs. Those that aren't known to be in Kafka are written to documents, which are named after the hash
+//! of their content, and an ACL Job applies them.
 //!
 //! A few Jobs may run at the same time, so that no user waits for another one's Job. This module must not start a Job for
 //! a principal while another Job may still change that principal, whichever process started it: the older document could
 //! be applied last.
 
-use super::acl_job_permissions;
-use super::acl_job_state::{self, End};
-use super::cache::{RunningJob, UsersCache};
-use super::principals::{bindings_of, name_of};
-use crate::api::KafkaUser;
+use super::cache::{RunningJob, UserCache, UsersCache};
+use super::foreign_access::Others;
+use super::principals::{bindings_of, has_finalizer, name_of, principal};
+use super::snapshot::UsersSnapshot;
+use super::{Reconciliation, acl_job_permissions, acl_job_state, deletion, validation};
+use crate::api::{KafkaUser, Pattern, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
+use crate::controller::mirror::read_only_topics;
+use crate::controller::resource::ReadyState;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::{apply, request};
+use crate::k8s::apply;
 use crate::kafka::acls::AclBinding;
 use crate::model::names::ClusterKey;
 use crate::model::{ClusterNames, ports};
-use crate::planner::acl::batches::{DOCUMENT, PrincipalAcls, size};
-use crate::planner::acl::{AclDocument, SyncReport};
-use crate::render::labels::CLUSTER as CLUSTER_LABEL;
-use crate::render::labels::{COMPONENT, Component};
+use crate::planner::acl::batches::PrincipalAcls;
+use crate::planner::acl::{AclDocument, fence};
 use crate::render::{self, ObjectKind};
 use kube::ResourceExt;
-use kube::api::ListParams;
-use kube::core::DynamicObject;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,138 +35,222 @@ const RUNNING: Duration = Duration::from_secs(2);
 /// Jobs that run at the same time. Each changes the ACLs of other principals.
 const AT_ONCE: usize = 4;
 
-/// Checks the running Jobs, and forgets those that have ended.
-pub async fn follow(context: &Context, handle: &ClusterHandle, cache: &mut UsersCache) -> Result<(), ReconcileError> {
-    if !cache.is_alone {
-        let jobs = documents(context, &handle.key, ObjectKind::Job).await?;
-        let runs = jobs
-            .iter()
-            .filter(|job| acl_job_state::ended(&job.data, context.now()).is_none());
-        cache.jobs = runs
-            .map(|job| RunningJob {
-                name: job.name_any(),
-                grants: None,
-                start_problem: None,
-                since: context.now(),
-            })
-            .collect();
-        cache.is_alone = true;
+/// Reconciliations in a row that start no Job, because more new users follow. The pod of a Job takes more CPU time than
+/// ten users.
+const MOST_DELAYS: u8 = 3;
+
+type AclsByPrincipal = HashMap<String, BTreeSet<AclBinding>>;
+
+/// Principals whose ACLs have to change. The ACLs themselves are only computed for those that fit into the next Job.
+struct Missing {
+    principals: Vec<PrincipalAcls>,
+    owners: HashMap<String, Owner>,
+    /// ACLs that stay when their resource is deleted.
+    kept: AclsByPrincipal,
+    /// Topics to which users can't write.
+    closed: Vec<Pattern>,
+}
+
+/// The user that a principal belongs to.
+struct Owner {
+    user: Arc<KafkaUser>,
+    others: Option<Others>,
+}
+
+impl Missing {
+    fn bindings(&self, grant: &PrincipalAcls) -> BTreeSet<AclBinding> {
+        match self.owners.get(&grant.principal) {
+            Some(Owner { user, others }) if grant.size > 0 => {
+                let name = grant.principal.strip_prefix("User:").unwrap_or_default();
+                wanted(user, others.as_ref(), &self.closed, name)
+            }
+            _ => self.kept.get(&grant.principal).cloned().unwrap_or_default(),
+        }
     }
-    let (mut open, mut problem) = (Vec::new(), None);
-    for mut running in std::mem::take(&mut cache.jobs) {
-        match has_ended(context, handle, cache, &mut running).await {
-            Ok(true) => {}
-            Ok(false) => open.push(running),
-            Err(error) => {
-                open.push(running);
-                problem = Some(error);
+}
+
+impl Reconciliation<'_> {
+    /// Notes to which topics users can't write, because they are copied from another cluster.
+    pub(super) fn close_topics(&mut self, key: &ClusterKey) {
+        let closed = read_only_topics::topics(&self.context.stores.mirrors_of(key));
+        if closed != self.cache.closed {
+            self.cache.closed = closed;
+            for cached in self.cache.users.values_mut() {
+                cached.settled = false;
             }
         }
     }
-    cache.jobs = open;
-    problem.map_or(Ok(()), Err)
-}
 
-/// Checks one Job, and notes what it has done. Returns whether it has ended.
-async fn has_ended(
-    context: &Context,
-    handle: &ClusterHandle,
-    cache: &mut UsersCache,
-    running: &mut RunningJob,
-) -> Result<bool, ReconcileError> {
-    let key = ObjectKey::new(ObjectKind::Job, &handle.key.namespace, &running.name);
-    let Some(job) = request::get(context, &key).await? else {
-        if !running.is_done() {
-            // Somebody has deleted the Job. Only Kafka shows which ACLs it has written.
-            cache.snapshot = None;
-        }
-        return Ok(true);
-    };
-    match acl_job_state::ended(&job.data, context.now()) {
-        None if running.is_done() => Ok(false),
-        None if acl_job_state::has_succeeded(context, &job).await? => {
-            note_applied(cache, running);
-            Ok(false)
-        }
-        None => {
-            running.start_problem = acl_job_state::start_problem(context, &job, running.start_problem.take()).await;
-            Ok(false)
-        }
-        Some(End::Complete) => {
-            note_applied(cache, running);
-            Ok(true)
-        }
-        Some(End::Failed(why)) => {
-            let report = acl_job_state::report(context, &handle.key.namespace, &running.name).await?;
-            let cause = running.start_problem.take().and_then(|start_problem| start_problem.why);
-            let why = cause.map_or_else(
-                || format!("{why}; see the Job's log"),
-                |cause| format!("its pod didn't start: {cause}"),
-            );
-            note_failure(context, cache, running, &why, report.as_ref());
-            cache.snapshot = None;
-            Ok(true)
+    /// Determines the ACLs of each user, under each of its names in Kafka.
+    pub(super) fn compute_grants(&mut self, refused: &HashMap<String, ReadyState>) {
+        for user in &self.staying {
+            let name = user.name_any();
+            let Some(cached) = self.cache.users.get_mut(&name) else {
+                continue;
+            };
+            if cached.settled || refused.contains_key(&name) {
+                continue;
+            }
+            cached.grants = grants(user, cached, &self.cache.closed);
         }
     }
-}
 
-/// Notes that Kafka has the ACLs of a Job. If they aren't known, Kafka is observed again.
-fn note_applied(cache: &mut UsersCache, running: &mut RunningJob) {
-    running.start_problem = None;
-    let Some(grants) = running.grants.replace(HashMap::new()) else {
-        cache.snapshot = None;
-        return;
-    };
-    for grant in grants.values() {
-        cache.known.note_applied(grant);
-        if let Some(snapshot) = &mut cache.snapshot {
-            snapshot.note_acls(grant);
-        }
-    }
-}
-
-/// Notes which principals didn't get their ACLs, and why. If the Job's report names the principals that failed, the
-/// others aren't included.
-fn note_failure(
-    context: &Context,
-    cache: &mut UsersCache,
-    running: &RunningJob,
-    why: &str,
-    report: Option<&SyncReport>,
-) {
-    let own = |principal: &str| report.and_then(|report| report.per_principal.get(principal)?.error.as_deref());
-    let anyone = report.is_some_and(|report| report.per_principal.values().any(|one| one.error.is_some()));
-    let general = report.and_then(|report| report.error.as_deref());
-    for grant in running.grants.iter().flat_map(HashMap::values) {
-        let text = match own(&grant.principal) {
-            Some(text) => text.to_owned(),
-            None if anyone => continue,
-            None => format!("Job {} failed: {}", running.name, general.unwrap_or(why)),
+    /// Has an ACL Job write the ACLs that aren't in Kafka yet, and delete those that nobody should have.
+    pub(super) async fn write_acls(
+        &mut self,
+        handle: &ClusterHandle,
+        refused: &HashMap<String, ReadyState>,
+        is_full: bool,
+    ) -> Result<(), ReconcileError> {
+        let Some(snapshot) = &self.cache.snapshot else {
+            return Ok(());
         };
-        cache.known.failed(grant, &text, context.now());
+        let mut missing = self.missing_acls(refused, is_full);
+        missing
+            .principals
+            .extend(self.orphaned_acls(handle, snapshot, &missing.kept));
+        if self.cache.job_delays < MOST_DELAYS && self.can_wait_for_more_users(&missing, snapshot) {
+            self.cache.job_delays += 1;
+            self.wait(Duration::ZERO);
+            return Ok(());
+        }
+        self.cache.job_delays = 0;
+        if let Some(again) = run_acl_jobs(self.context, handle, self.cache, &missing).await? {
+            self.wait(again);
+        }
+        let now = self.context.now();
+        if let Some(snapshot) = self.cache.snapshot.as_ref().filter(|_| self.cache.expects_acls(now)) {
+            self.sooner(snapshot.pause());
+        }
+        let trouble = missing
+            .principals
+            .iter()
+            .find_map(|grant| self.cache.known.failure(grant));
+        let trouble = trouble.map(|failure| format!("{} (next try in {} s)", failure.why, failure.wait(now).as_secs()));
+        self.cache.report.trouble = trouble;
+        Ok(())
     }
-    tracing::warn!(job = running.name, why, error = general, "ACLs aren't in place");
+
+    /// Whether users that get their finalizer now can share the next Job. A Job that may take away an ACL never waits.
+    fn can_wait_for_more_users(&self, missing: &Missing, snapshot: &UsersSnapshot) -> bool {
+        let is_new = |grant: &PrincipalAcls| !snapshot.principals.contains(&grant.principal);
+        let follows = |user: &Arc<KafkaUser>| {
+            let cached = self.cache.users.get(&user.name_any());
+            !has_finalizer(user) && cached.is_some_and(|cached| cached.finalizer_failed_at.is_none())
+        };
+        !missing.principals.is_empty() && missing.principals.iter().all(is_new) && self.staying.iter().any(follows)
+    }
+
+    /// The ACLs of users that Kafka isn't known to have.
+    fn missing_acls(&self, refused: &HashMap<String, ReadyState>, is_full: bool) -> Missing {
+        let mut missing = Missing {
+            principals: Vec::new(),
+            owners: HashMap::new(),
+            kept: self.kept(),
+            closed: self.cache.closed.clone(),
+        };
+        for user in &self.staying {
+            let name = user.name_any();
+            let Some(cached) = self.cache.users.get(&name).filter(|cached| cached.mark.is_some()) else {
+                continue;
+            };
+            if refused.contains_key(&name) || (cached.settled && !is_full) {
+                continue;
+            }
+            for grant in cached.grants.iter().filter(|grant| !self.cache.known.has(grant)) {
+                let owner = Owner {
+                    user: Arc::clone(user),
+                    others: cached.others.clone(),
+                };
+                missing.owners.insert(grant.principal.clone(), owner);
+                missing.principals.push(grant.clone());
+            }
+        }
+        missing
+    }
+
+    /// Principals without a user that have more ACLs than `kept`, each with what it should have.
+    fn orphaned_acls(
+        &self,
+        handle: &ClusterHandle,
+        snapshot: &UsersSnapshot,
+        kept: &AclsByPrincipal,
+    ) -> Vec<PrincipalAcls> {
+        let users = validation::Users {
+            staying: &self.staying,
+            leaving: &self.leaving,
+            cached: &self.cache.users,
+        };
+        let orphaned = validation::orphaned_acls(users, snapshot, self.prunes(handle), handle.identity.principals);
+        let nothing = BTreeSet::new();
+        let left = |principal: &String| PrincipalAcls::of(principal, kept.get(principal).unwrap_or(&nothing));
+        orphaned
+            .iter()
+            .map(left)
+            .filter(|grant| !self.cache.known.has(grant))
+            .collect()
+    }
+
+    /// ACLs that stay in Kafka when their resource is deleted, by principal.
+    fn kept(&self) -> AclsByPrincipal {
+        let others = |user: &Arc<KafkaUser>| {
+            let others = self.cache.users.get(&user.name_any())?.others.as_ref()?;
+            let name = name_of(user);
+            let kept = deletion::kept(user, others, &name);
+            (!kept.is_empty()).then(|| (format!("User:{name}"), kept))
+        };
+        self.leaving.iter().filter_map(others).collect()
+    }
+}
+
+/// All ACLs that Kafka should have under this name: those that the resource lists, and those that were there before it.
+/// Writes to `closed` topics are denied.
+pub fn wanted(user: &KafkaUser, others: Option<&Others>, closed: &[Pattern], name: &str) -> BTreeSet<AclBinding> {
+    let mut all = bindings_of(user, name);
+    let others = others.into_iter().flat_map(|others| &others.acls);
+    all.extend(others.map(|acl| AclBinding {
+        principal: format!("User:{name}"),
+        ..acl.clone()
+    }));
+    all.extend(fence::denials(&format!("User:{name}"), &all, closed));
+    all
+}
+
+/// The user's ACLs under each of its names. A user with certificates has two names during a rotation.
+fn grants(user: &KafkaUser, cached: &UserCache, closed: &[Pattern]) -> Vec<PrincipalAcls> {
+    let (with, without) = match &cached.own {
+        Some(own) if user.spec.authentication.kind == UserAuthenticationType::Mtls => own.rotation.generations(),
+        _ => (vec![1], Vec::new()),
+    };
+    let full = with.into_iter().map(|generation| {
+        let name = principal(user, generation);
+        let wanted = wanted(user, cached.others.as_ref(), closed, &name);
+        PrincipalAcls::of(&format!("User:{name}"), &wanted)
+    });
+    let empty = without
+        .into_iter()
+        .map(|generation| PrincipalAcls::none(&format!("User:{}", principal(user, generation))));
+    full.chain(empty).collect()
 }
 
 /// Starts the next Job if ACLs are missing that no running Job writes. Returns when to check again.
-pub async fn run_acl_jobs(
+async fn run_acl_jobs(
     context: &Context,
     handle: &ClusterHandle,
     cache: &mut UsersCache,
-    wanted: &[&PrincipalAcls],
-    bindings: impl Fn(&PrincipalAcls) -> BTreeSet<AclBinding>,
+    missing: &Missing,
 ) -> Result<Option<Duration>, ReconcileError> {
     if cache.jobs.len() >= AT_ONCE {
         return Ok(Some(RUNNING));
     }
     let is_free = |grant: &&PrincipalAcls| !cache.jobs.iter().any(|job| job.changes(&grant.principal));
-    let free = wanted.iter().copied().filter(is_free);
+    let free = missing.principals.iter().filter(is_free);
     let (next, wait) = cache.known.next(free, context.now());
     if next.is_empty() && !cache.jobs.is_empty() {
         return Ok(Some(wait.map_or(RUNNING, |wait| wait.min(RUNNING))));
     }
     if next.is_empty() {
-        if wanted.is_empty() && !cache.is_clean {
+        if missing.principals.is_empty() && !cache.is_clean {
             // The next reconciliation checks that the deletions took effect.
             cache.is_clean = remove_documents(context, &handle.key, &[]).await? == 0;
         }
@@ -176,12 +258,9 @@ pub async fn run_acl_jobs(
     }
     cache.is_clean = false;
     let grants: Vec<PrincipalAcls> = next.into_iter().cloned().collect();
-    let documents = in_documents(&grants, bindings);
+    let documents = AclDocument::split(&grants, |grant| missing.bindings(grant));
     let texts: Vec<String> = documents.iter().map(AclDocument::to_json).collect();
-    let hash = documents
-        .into_iter()
-        .fold(AclDocument::default(), AclDocument::and)
-        .content_hash();
+    let hash = AclDocument::hash_of_all(documents);
     let name = handle.cluster.names.acl_job(&hash);
     let running: Vec<&str> = cache.jobs.iter().map(|job| job.name.as_str()).collect();
     if !clear(context, &handle.key, &name, &running).await? {
@@ -211,31 +290,6 @@ pub async fn run_acl_jobs(
     Ok(Some(RUNNING))
 }
 
-/// Splits the ACLs into documents of limited size. The Job applies them together, so a principal's ACLs may continue in
-/// the next document.
-fn in_documents(
-    grants: &[PrincipalAcls],
-    bindings: impl Fn(&PrincipalAcls) -> BTreeSet<AclBinding>,
-) -> Vec<AclDocument> {
-    let (mut all, mut last, mut room) = (Vec::new(), AclDocument::default(), DOCUMENT);
-    for grant in grants {
-        last.managed_principals.insert(grant.principal.clone());
-        room = room.saturating_sub(grant.principal.len());
-        for binding in bindings(grant) {
-            let size = size(&binding);
-            if size > room {
-                all.push(std::mem::take(&mut last));
-                last.managed_principals.insert(grant.principal.clone());
-                room = DOCUMENT;
-            }
-            room = room.saturating_sub(size);
-            last.bindings.insert(binding);
-        }
-    }
-    all.push(last);
-    all
-}
-
 fn children(context: &Context, handle: &ClusterHandle, hash: &str, texts: &[String]) -> Vec<render::DesiredObject> {
     let nodes = handle.cluster.nodes(&handle.identity);
     let brokers = nodes.iter().filter(|node| node.roles.broker).take(5);
@@ -260,12 +314,9 @@ pub fn first(names: &ClusterNames, users: &[Arc<KafkaUser>]) -> Vec<(ObjectKind,
         .iter()
         .map(|(principal, bindings)| PrincipalAcls::of(principal, bindings))
         .collect();
-    let documents = in_documents(&grants, |grant| all.get(&grant.principal).cloned().unwrap_or_default());
+    let documents = AclDocument::split(&grants, |grant| all.get(&grant.principal).cloned().unwrap_or_default());
     let count = documents.len();
-    let hash = documents
-        .into_iter()
-        .fold(AclDocument::default(), AclDocument::and)
-        .content_hash();
+    let hash = AclDocument::hash_of_all(documents);
     let maps = (0..count).map(|index| (ObjectKind::ConfigMap, names.acl_document(&hash, index)));
     maps.chain([(ObjectKind::Job, names.acl_job(&hash))]).collect()
 }
@@ -273,7 +324,7 @@ pub fn first(names: &ClusterNames, users: &[Arc<KafkaUser>]) -> Vec<(ObjectKind,
 /// Deletes finished Jobs and their documents, but none of the Jobs that are known to run. Returns `false` if another Job
 /// is running, or if a deleted Job still has the name of the next one. Reads from the API server, not from the cache.
 async fn clear(context: &Context, key: &ClusterKey, next: &str, running: &[&str]) -> Result<bool, ReconcileError> {
-    let mut jobs = documents(context, key, ObjectKind::Job).await?;
+    let mut jobs = acl_job_state::list(context, key, ObjectKind::Job).await?;
     jobs.retain(|job| !running.contains(&job.name_any().as_str()));
     if jobs
         .iter()
@@ -294,7 +345,7 @@ async fn clear(context: &Context, key: &ClusterKey, next: &str, running: &[&str]
 async fn remove_documents(context: &Context, key: &ClusterKey, keep: &[&str]) -> Result<usize, ReconcileError> {
     let is_kept = |name: &str| name.rsplit_once('-').is_some_and(|(job, _)| keep.contains(&job));
     let mut count = 0;
-    for map in documents(context, key, ObjectKind::ConfigMap).await? {
+    for map in acl_job_state::list(context, key, ObjectKind::ConfigMap).await? {
         if is_kept(&map.name_any()) {
             continue;
         }
@@ -303,21 +354,4 @@ async fn remove_documents(context: &Context, key: &ClusterKey, keep: &[&str]) ->
         count += 1;
     }
     Ok(count)
-}
-
-/// All Jobs or ConfigMaps for the ACLs of this cluster.
-async fn documents(
-    context: &Context,
-    key: &ClusterKey,
-    kind: ObjectKind,
-) -> Result<Vec<DynamicObject>, ReconcileError> {
-    let selector = format!(
-        "{CLUSTER_LABEL}={},{COMPONENT}={}",
-        key.name,
-        Component::AclSync.as_str()
-    );
-    let api = request::api(context, kind, &key.namespace);
-    let parameters = ListParams::default().labels(&selector);
-    let list = request::bounded("list", kind.as_str(), &key.namespace, "", api.list(&parameters)).await?;
-    Ok(list.items)
 }

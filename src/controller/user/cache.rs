@@ -1,18 +1,17 @@
 //! What is remembered of the users of a cluster between reconciliations. All of it can be lost: it's read again from
 //! Secrets and Kafka.
 
-use super::acl_job_state::StartProblem;
 use super::foreign_access::Others;
 use super::snapshot::UsersSnapshot;
 use crate::api::{PasswordFrom, Pattern};
 use crate::controller::cluster::users_report::UsersReport;
 use crate::controller::resource::ClusterMissing;
 use crate::k8s::age::is_recent;
-use crate::k8s::secrets::SecretData;
 use crate::planner::acl::batches::{AclState, PrincipalAcls};
 use crate::planner::credential_rotation::{Phase, Rotation};
 use crate::planner::revoked_certificates::Former;
 use crate::planner::scram_password::derived_iterations;
+use crate::secret::Redacted;
 use jiff::Timestamp;
 use std::collections::HashMap;
 
@@ -20,11 +19,40 @@ use std::collections::HashMap;
 pub const PASSWORD: &str = "password";
 pub const NEXT: &str = "password.next";
 
+/// A few texts of a Secret, by key. A map would take 550 bytes for each user.
+#[derive(Clone, Debug)]
+pub struct SecretTexts(Vec<(&'static str, Redacted<String>)>);
+
+impl SecretTexts {
+    pub fn of(texts: impl IntoIterator<Item = (&'static str, String)>) -> Self {
+        let mut all: Vec<_> = texts
+            .into_iter()
+            .map(|(key, text)| (key, Redacted::new(text)))
+            .collect();
+        all.shrink_to_fit();
+        Self(all)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        self.0.iter().map(|(key, text)| (*key, text.expose()))
+    }
+
+    pub fn insert(&mut self, key: &'static str, text: String) {
+        self.remove(key);
+        self.0.push((key, Redacted::new(text)));
+    }
+
+    pub fn remove(&mut self, key: &str) -> Option<String> {
+        let index = self.0.iter().position(|(other, _)| *other == key)?;
+        Some(self.0.remove(index).1.expose().to_owned())
+    }
+}
+
 /// The part of a user's Secret that can't be derived from other objects.
 #[derive(Clone, Debug)]
 pub struct StoredCredentials {
     /// `password`, `password.next`, `user.crt` and `user.key`, if they exist.
-    pub texts: SecretData,
+    pub texts: SecretTexts,
     pub rotation: Rotation,
     /// When the certificate must be checked again.
     pub until: Option<Timestamp>,
@@ -32,7 +60,9 @@ pub struct StoredCredentials {
 
 impl StoredCredentials {
     pub fn text(&self, key: &str) -> Option<&str> {
-        self.texts.0.get(key).map(String::as_str)
+        self.texts
+            .iter()
+            .find_map(|(other, text)| (other == key).then_some(text))
     }
 
     /// Iteration count of the password under this key in Kafka.
@@ -104,6 +134,8 @@ pub struct UsersCache {
     pub is_alone: bool,
     /// ACL Jobs that Kubernetes hasn't marked as complete. No two change the same principal.
     pub jobs: Vec<RunningJob>,
+    /// Reconciliations in a row that have left new ACLs to a later Job.
+    pub job_delays: u8,
     /// Topics that are copied from another cluster. Users can't write to them.
     pub closed: Vec<Pattern>,
     /// No documents of finished Jobs are left.
@@ -122,6 +154,13 @@ pub struct RunningJob {
     pub start_problem: Option<StartProblem>,
     /// When this process has started or found it.
     pub since: jiff::Timestamp,
+}
+
+/// Why the pod of a Job doesn't start, and when that was examined.
+#[derive(Clone, Debug)]
+pub struct StartProblem {
+    pub at: Timestamp,
+    pub why: Option<String>,
 }
 
 impl UsersCache {

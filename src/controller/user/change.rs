@@ -1,11 +1,100 @@
-//! Changes of users in Kafka.
+//! Changes credentials and quotas of users in Kafka, many in one request.
 
-use super::scram;
+use super::cache::UserCache;
+use super::principals::name_of;
+use super::snapshot::UsersSnapshot;
+use super::{Reconciliation, quotas, scram};
+use crate::api::KafkaUser;
+use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::error::ReconcileError;
+use crate::controller::resource::ReadyState;
 use crate::kafka::QuotaChange;
+use crate::planner::acl::batches::PrincipalAcls;
+use crate::planner::quotas as quota;
+use kube::ResourceExt;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::time::Duration;
 
 /// Credentials and quotas that have to change in Kafka, for several users.
 #[derive(Default)]
 pub struct Change {
     pub scram: scram::Change,
     pub quotas: Vec<QuotaChange>,
+}
+
+impl Reconciliation<'_> {
+    /// Sends the changes, and adds the users that Kafka rejects to `ready_states`.
+    pub(super) async fn change_kafka(
+        &mut self,
+        handle: &ClusterHandle,
+        refused: &HashMap<String, ReadyState>,
+        is_full: bool,
+        ready_states: &mut BTreeMap<String, ReadyState>,
+    ) -> Result<(), ReconcileError> {
+        let Some(mut snapshot) = self.cache.snapshot.take() else {
+            return Ok(());
+        };
+        let mut change = self.changes_of_users(&snapshot, refused, is_full);
+        if let Some(wanted) = &handle.cluster.default_user_quotas {
+            let entity = quota::default_entity();
+            let actual = snapshot.quotas.get(&entity);
+            change
+                .quotas
+                .extend(quota::change(entity.clone(), Some(wanted), actual, &BTreeSet::new()));
+        }
+        let admin = handle.admin.as_ref();
+        let scram = scram::carry_out(admin, &self.context.environment, change.scram, &mut snapshot).await;
+        let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
+        // After a failure it's unknown what was written, so Kafka is observed again.
+        self.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
+        let resources = self.staying.iter().map(|user| (name_of(user), user.name_any()));
+        let resources: HashMap<String, String> = resources.collect();
+        for (name, problem) in scram?.into_iter().chain(limits?) {
+            let base = name.split('~').next().unwrap_or(&name);
+            if let Some(resource) = resources.get(&name).or_else(|| resources.get(base)) {
+                ready_states.insert(resource.clone(), ReadyState::waiting("KafkaRefused", &problem));
+            }
+        }
+        Ok(())
+    }
+
+    /// The changes that users need in Kafka, for a limited number of users. Users that are being deleted aren't
+    /// included.
+    fn changes_of_users(
+        &mut self,
+        snapshot: &UsersSnapshot,
+        refused: &HashMap<String, ReadyState>,
+        is_full: bool,
+    ) -> Change {
+        let mut change = Change::default();
+        for user in &self.staying {
+            let name = user.name_any();
+            let cached = self.cache.users.get(&name).filter(|cached| cached.mark.is_some());
+            let Some(cached) = cached.filter(|cached| (is_full || !cached.settled) && !refused.contains_key(&name))
+            else {
+                continue;
+            };
+            let more = scram::change(user, cached, snapshot);
+            change.scram.writes.extend(more.writes);
+            change.scram.deletions.extend(more.deletions);
+            change.quotas.extend(quota_changes(user, cached, snapshot));
+            if change.scram.writes.len() >= scram::BATCH {
+                self.again = Duration::ZERO;
+                break;
+            }
+        }
+        change
+    }
+}
+
+fn quota_changes(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot) -> Vec<QuotaChange> {
+    let change = |grant: &PrincipalAcls| {
+        let name = grant.principal.strip_prefix("User:")?;
+        let entity = quota::entity(name);
+        let actual = snapshot.quotas.get(&entity);
+        let none = BTreeSet::new();
+        let others = cached.others.as_ref().map_or(&none, |others| &others.quotas);
+        quota::change(entity.clone(), user.spec.quotas.as_ref(), actual, others)
+    };
+    cached.grants.iter().filter_map(change).collect()
 }

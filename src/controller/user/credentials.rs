@@ -4,7 +4,7 @@
 //!
 //! This module must not write a password in plain text to anything but that Secret.
 
-use super::cache::{NEXT, PASSWORD, StoredCredentials, UserCache};
+use super::cache::{NEXT, PASSWORD, SecretTexts, StoredCredentials, UserCache};
 use super::ownership::Before;
 use super::password_from::{self, Source};
 use super::principals::name_of;
@@ -198,10 +198,10 @@ pub async fn stored(context: &Context, user: &KafkaUser) -> Result<Option<Option
         return Ok(None);
     };
     let state = data.get(ROTATION).and_then(|text| serde_json::from_str(text).ok());
-    data.retain(|key, text| OWN.contains(&key.as_str()) && !text.is_empty());
+    data.retain(|_, text| !text.is_empty());
     let is_usable = data.contains_key(PASSWORD) || (data.contains_key(CERTIFICATE) && data.contains_key(KEY));
     Ok(Some(is_usable.then(|| StoredCredentials {
-        texts: SecretData(data),
+        texts: SecretTexts::of(OWN.into_iter().filter_map(|key| Some((key, data.remove(key)?)))),
         rotation: state.unwrap_or_else(|| Rotation::first(None, context.now())),
         until: None,
     })))
@@ -243,7 +243,7 @@ fn with_password(
         rotation.iterations = Some(draw(context, is_generated, &seen.iterations)?);
         let text = source.map_or_else(|| context.random_text(), Ok)?;
         return Ok(StoredCredentials {
-            texts: SecretData(BTreeMap::from([(PASSWORD.to_owned(), text)])),
+            texts: SecretTexts::of([(PASSWORD, text)]),
             rotation,
             until: None,
         });
@@ -260,12 +260,12 @@ fn with_password(
     match next.phase {
         Phase::Preparing => {
             let text = source.map_or_else(|| context.random_text(), Ok)?;
-            own.texts.0.insert(NEXT.to_owned(), text);
+            own.texts.insert(NEXT, text);
             next.next_iterations = Some(draw(context, is_generated, &taken)?);
         }
         Phase::Overlapping => {
-            if let Some(text) = own.texts.0.remove(NEXT) {
-                own.texts.0.insert(PASSWORD.to_owned(), text);
+            if let Some(text) = own.texts.remove(NEXT) {
+                own.texts.insert(PASSWORD, text);
             }
             next.iterations = next.next_iterations.take();
         }
@@ -322,18 +322,10 @@ async fn certificate(
         rotation = next;
     }
     let name = principal_name(&user.name_any(), rotation.generation);
-    let kept = own.and_then(
-        |StoredCredentials {
-             texts: SecretData(mut data),
-             ..
-         }| data.remove(CERTIFICATE).zip(data.remove(KEY)),
-    );
+    let kept = own.and_then(|mut own| own.texts.remove(CERTIFICATE).zip(own.texts.remove(KEY)));
     let leaf = certificates::user_leaf(context, &handle.cluster, &handle.certs, &name, kept).await?;
     Ok(leaf.map(|leaf| StoredCredentials {
-        texts: SecretData(BTreeMap::from([
-            (CERTIFICATE.to_owned(), leaf.certificate),
-            (KEY.to_owned(), leaf.key),
-        ])),
+        texts: SecretTexts::of([(CERTIFICATE, leaf.certificate), (KEY, leaf.key)]),
         rotation,
         until: Some(leaf.until),
     }))
@@ -362,7 +354,7 @@ fn texts(
         },
     };
     let mut all = render::client_files(&bootstrap, authority, credentials, handle.cluster.profile);
-    all.extend(own.texts.0.clone());
+    all.extend(own.texts.iter().map(|(key, text)| (key.to_owned(), text.to_owned())));
     if user.spec.authentication.kind == UserAuthenticationType::Mtls {
         all.insert("user.pem".into(), format!("{}{}", text(KEY), text(CERTIFICATE)));
     }

@@ -8,7 +8,6 @@ pub(crate) mod change;
 pub(crate) mod credentials;
 pub(crate) mod deletion;
 pub(crate) mod foreign_access;
-pub(crate) mod grants;
 pub(crate) mod ownership;
 pub(crate) mod password_from;
 pub(crate) mod principals;

@@ -4,7 +4,7 @@
 
 use super::cache::UserCache;
 use super::foreign_access::{Others, principal};
-use super::principals::name_of;
+use super::principals::{has_finalizer, name_of};
 use super::snapshot::UsersSnapshot;
 use super::{Reconciliation, password_from};
 use crate::api::{KafkaUser, UserAuthenticationType};
@@ -79,7 +79,7 @@ impl Reconciliation<'_> {
 
     /// When the newest resource that was never applied was first seen. Kafka must be observed after that.
     pub(crate) fn newest(&self) -> Option<Timestamp> {
-        let ours = self.staying.iter().filter(|user| super::reconcile::has_finalizer(user));
+        let ours = self.staying.iter().filter(|user| has_finalizer(user));
         let new = ours.filter_map(|user| self.cache.users.get(&user.name_any()));
         let new = new.filter(|cached| cached.others.is_none());
         new.filter_map(|cached| cached.seen.map(|(_, at)| at)).max()

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// Entities whose quotas change in one request.
 pub const BATCH: usize = 500;
 
-/// Applies the changes, and records them in `look`. Returns what Kafka rejected, by user.
+/// Applies the changes, and records them in `snapshot`. Returns what Kafka rejected, by user.
 pub async fn carry_out(
     admin: &dyn KafkaAdmin,
     changes: Vec<QuotaChange>,

@@ -3,31 +3,20 @@
 //!
 //! While nothing changes, a reconciliation reads and writes nothing. Once a minute everything is compared with Kafka.
 
-use super::cache::{UserCache, UsersCache};
-use super::change::Change;
-use super::foreign_access::Others;
-pub(crate) use super::principals::{FINALIZER, has_finalizer, name_of};
-use super::revocation::Revocation;
-use super::{
-    CHUNK, PENDING, Reconciliation, SOON, acls, deletion, grants, quotas, refresh, revocation, scram, snapshot,
-    validation,
-};
+use super::cache::UsersCache;
+use super::principals::{FINALIZER, has_finalizer};
+use super::{CHUNK, PENDING, Reconciliation, SOON, acl_job_state, deletion, refresh, validation};
 use crate::api::KafkaUser;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
-use crate::controller::mirror::read_only_topics;
 use crate::controller::requeue::Requeue;
-use crate::controller::resource;
-pub(crate) use crate::controller::resource::ReadyState;
+use crate::controller::resource::{self, ReadyState};
 use crate::k8s::finalizers::{self, Finalizer};
-use crate::kafka::{AclBinding, QuotaChange};
 use crate::model::names::ClusterKey;
-use crate::planner::acl::batches::PrincipalAcls;
-use crate::planner::quotas as quota;
 use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -96,7 +85,7 @@ impl Reconciliation<'_> {
         };
         self.cache.cluster_missing.ended();
         self.close_topics(key);
-        acls::follow(self.context, handle, self.cache).await?;
+        acl_job_state::follow(self.context, handle, self.cache).await?;
         let (newest, endangered) = (self.newest(), self.endangered());
         let admin = handle.admin.as_ref();
         let is_full = refresh::refresh(admin, self.cache, newest, &endangered, self.context.now()).await?;
@@ -113,7 +102,7 @@ impl Reconciliation<'_> {
         let mut ready_states = self.prepare(handle, &refused, is_full).await?;
         self.compute_grants(&refused);
         self.change_kafka(handle, &refused, is_full, &mut ready_states).await?;
-        self.jobs(handle, &refused, is_full).await?;
+        self.write_acls(handle, &refused, is_full).await?;
         if !deletion::remove_finalizers(self.context, self.cache, &self.leaving, &self.names()).await? {
             self.sooner(SOON);
         }
@@ -210,206 +199,9 @@ impl Reconciliation<'_> {
         all
     }
 
-    /// Notes to which topics users can't write, because they are copied from another cluster.
-    fn close_topics(&mut self, key: &ClusterKey) {
-        let closed = read_only_topics::topics(&self.context.stores.mirrors_of(key));
-        if closed != self.cache.closed {
-            self.cache.closed = closed;
-            for cached in self.cache.users.values_mut() {
-                cached.settled = false;
-            }
-        }
-    }
-
-    /// Determines the ACLs of each user, under each of its names in Kafka.
-    fn compute_grants(&mut self, refused: &HashMap<String, ReadyState>) {
-        for user in &self.staying {
-            let name = user.name_any();
-            let Some(cached) = self.cache.users.get_mut(&name) else {
-                continue;
-            };
-            if cached.settled || refused.contains_key(&name) {
-                continue;
-            }
-            cached.grants = grants::grants(user, cached, &self.cache.closed);
-        }
-    }
-
-    /// Deletes what users that are being deleted have in Kafka, many in one request. This comes before everything that
-    /// may take long for other users, such as their keys and ACL Jobs.
-    async fn revoke(&mut self, handle: &ClusterHandle) -> Result<(), ReconcileError> {
-        let Some(mut snapshot) = self.cache.snapshot.take() else {
-            return Ok(());
-        };
-        let (change, revocations) = self.changes_of_deleted_users(&snapshot);
-        let admin = handle.admin.as_ref();
-        revocation::carry_out(admin, revocations, &mut self.cache.known, &mut snapshot).await;
-        let scram = scram::carry_out(admin, &self.context.environment, change.scram, &mut snapshot).await;
-        let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
-        // After a failure it's unknown what was written, so Kafka is observed again.
-        self.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
-        scram.and(limits).map(drop)
-    }
-
-    /// Changes credentials and quotas in Kafka, many in one request.
-    async fn change_kafka(
-        &mut self,
-        handle: &ClusterHandle,
-        refused: &HashMap<String, ReadyState>,
-        is_full: bool,
-        ready_states: &mut BTreeMap<String, ReadyState>,
-    ) -> Result<(), ReconcileError> {
-        let Some(mut snapshot) = self.cache.snapshot.take() else {
-            return Ok(());
-        };
-        let mut change = self.changes_of_users(&snapshot, refused, is_full);
-        if let Some(wanted) = &handle.cluster.default_user_quotas {
-            let entity = quota::default_entity();
-            let actual = snapshot.quotas.get(&entity);
-            change
-                .quotas
-                .extend(quota::change(entity.clone(), Some(wanted), actual, &BTreeSet::new()));
-        }
-        let admin = handle.admin.as_ref();
-        let scram = scram::carry_out(admin, &self.context.environment, change.scram, &mut snapshot).await;
-        let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
-        // After a failure it's unknown what was written, so Kafka is observed again.
-        self.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
-        let resources = self.staying.iter().map(|user| (name_of(user), user.name_any()));
-        let resources: HashMap<String, String> = resources.collect();
-        for (name, problem) in scram?.into_iter().chain(limits?) {
-            let base = name.split('~').next().unwrap_or(&name);
-            if let Some(resource) = resources.get(&name).or_else(|| resources.get(base)) {
-                ready_states.insert(resource.clone(), ReadyState::waiting("KafkaRefused", &problem));
-            }
-        }
-        Ok(())
-    }
-
-    /// The changes that users need in Kafka, for a limited number of users. Users that are being deleted aren't
-    /// included.
-    fn changes_of_users(
-        &mut self,
-        snapshot: &snapshot::UsersSnapshot,
-        refused: &HashMap<String, ReadyState>,
-        is_full: bool,
-    ) -> Change {
-        let mut change = Change::default();
-        for user in &self.staying {
-            let name = user.name_any();
-            let cached = self.cache.users.get(&name).filter(|cached| cached.mark.is_some());
-            let Some(cached) = cached.filter(|cached| (is_full || !cached.settled) && !refused.contains_key(&name))
-            else {
-                continue;
-            };
-            let more = scram::change(user, cached, snapshot);
-            change.scram.writes.extend(more.writes);
-            change.scram.deletions.extend(more.deletions);
-            change.quotas.extend(quota_changes(user, cached, snapshot));
-            if change.scram.writes.len() >= scram::BATCH {
-                self.again = Duration::ZERO;
-                break;
-            }
-        }
-        change
-    }
-
     /// Names in Kafka of the users that aren't being deleted and may have these names.
-    fn names(&self) -> HashSet<String> {
+    pub(super) fn names(&self) -> HashSet<String> {
         validation::names(&self.staying, &self.cache.users)
-    }
-
-    /// The deletions for users that are being deleted, for a limited number of them. If another user has the same name in
-    /// Kafka, everything under that name stays, because it belongs to the other user.
-    fn changes_of_deleted_users(&mut self, snapshot: &snapshot::UsersSnapshot) -> (Change, Vec<Revocation>) {
-        let mine = self.names();
-        let (mut change, mut revocations) = (Change::default(), Vec::new());
-        let leaving = self.leaving.iter().filter(|user| has_finalizer(user));
-        for user in leaving.filter(|user| !mine.contains(&name_of(user))) {
-            if change.scram.deletions.len().max(revocations.len()) >= quotas::BATCH {
-                self.again = Duration::ZERO;
-                break;
-            }
-            let cached = self.cache.users.get(&user.name_any());
-            let Some(others) = cached.and_then(|cached| cached.others.as_ref()) else {
-                continue;
-            };
-            let more = deletion::change(user, others, snapshot);
-            change.scram.deletions.extend(more.scram.deletions);
-            change.quotas.extend(more.quotas);
-            revocations.extend(revocation::of(user, others, &*self.cache, snapshot));
-        }
-        (change, revocations)
-    }
-
-    /// Has ACL Jobs write the ACLs that aren't in Kafka yet, and delete those that nobody should have.
-    async fn jobs(
-        &mut self,
-        handle: &ClusterHandle,
-        refused: &HashMap<String, ReadyState>,
-        is_full: bool,
-    ) -> Result<(), ReconcileError> {
-        let Some(snapshot) = &self.cache.snapshot else {
-            return Ok(());
-        };
-        let mut owners: HashMap<String, (Arc<KafkaUser>, Option<Others>)> = HashMap::new();
-        let mut wanted: Vec<PrincipalAcls> = Vec::new();
-        for user in &self.staying {
-            let name = user.name_any();
-            let Some(cached) = self.cache.users.get(&name).filter(|cached| cached.mark.is_some()) else {
-                continue;
-            };
-            if refused.contains_key(&name) || (cached.settled && !is_full) {
-                continue;
-            }
-            for grant in cached.grants.iter().filter(|grant| !self.cache.known.has(grant)) {
-                owners.insert(grant.principal.clone(), (Arc::clone(user), cached.others.clone()));
-                wanted.push(grant.clone());
-            }
-        }
-        let users = validation::Users {
-            staying: &self.staying,
-            leaving: &self.leaving,
-            cached: &self.cache.users,
-        };
-        let orphaned = validation::orphaned_acls(users, snapshot, self.prunes(handle), handle.identity.principals);
-        let (kept, closed) = (self.kept(), self.cache.closed.clone());
-        let nothing = BTreeSet::new();
-        let orphaned = orphaned
-            .iter()
-            .map(|principal| PrincipalAcls::of(principal, kept.get(principal).unwrap_or(&nothing)));
-        wanted.extend(orphaned.filter(|grant| !self.cache.known.has(grant)));
-        let all: Vec<&PrincipalAcls> = wanted.iter().collect();
-        let bindings = |grant: &PrincipalAcls| match owners.get(&grant.principal) {
-            Some((user, others)) if grant.size > 0 => {
-                let name = grant.principal.strip_prefix("User:").unwrap_or_default();
-                grants::wanted(user, others.as_ref(), &closed, name)
-            }
-            _ => kept.get(&grant.principal).cloned().unwrap_or_default(),
-        };
-        let again = acls::run_acl_jobs(self.context, handle, self.cache, &all, bindings).await?;
-        if let Some(again) = again {
-            self.wait(again);
-        }
-        let now = self.context.now();
-        if let Some(snapshot) = self.cache.snapshot.as_ref().filter(|_| self.cache.expects_acls(now)) {
-            self.sooner(snapshot.pause());
-        }
-        let trouble = wanted.iter().find_map(|grant| self.cache.known.failure(grant));
-        let trouble = trouble.map(|failure| format!("{} (next try in {} s)", failure.why, failure.wait(now).as_secs()));
-        self.cache.report.trouble = trouble;
-        Ok(())
-    }
-
-    /// ACLs that stay in Kafka when their resource is deleted, by principal.
-    fn kept(&self) -> HashMap<String, BTreeSet<AclBinding>> {
-        let others = |user: &Arc<KafkaUser>| {
-            let others = self.cache.users.get(&user.name_any())?.others.as_ref()?;
-            let name = name_of(user);
-            let kept = deletion::kept(user, others, &name);
-            (!kept.is_empty()).then(|| (format!("User:{name}"), kept))
-        };
-        self.leaving.iter().filter_map(others).collect()
     }
 
     /// Whether ACLs of principals without a `KafkaUser` are deleted. That's only so if the cluster asks for it, and
@@ -423,16 +215,4 @@ fn is_ready(user: &KafkaUser) -> bool {
     let generation = user.metadata.generation;
     let status = user.status.as_ref();
     status.is_some_and(|status| resource::is_ready(status.observed_generation, generation, &status.conditions))
-}
-
-fn quota_changes(user: &KafkaUser, cached: &UserCache, snapshot: &snapshot::UsersSnapshot) -> Vec<QuotaChange> {
-    let change = |grant: &PrincipalAcls| {
-        let name = grant.principal.strip_prefix("User:")?;
-        let entity = quota::entity(name);
-        let actual = snapshot.quotas.get(&entity);
-        let none = BTreeSet::new();
-        let others = cached.others.as_ref().map_or(&none, |others| &others.quotas);
-        quota::change(entity.clone(), user.spec.quotas.as_ref(), actual, others)
-    };
-    cached.grants.iter().filter_map(change).collect()
 }

@@ -1,32 +1,79 @@
-//! Revokes the ACLs of deleted users at once. An ACL Job would do the same, but its pod takes seconds to start, and until
-//! then a certificate of a deleted user would keep its access.
+//! Revokes the credentials, quotas and ACLs of deleted users at once. An ACL Job could delete the ACLs, too, but its pod
+//! takes seconds to start, and until then a certificate of a deleted user would keep its access.
 //!
 //! This module must only delete ACLs that Kafka has for certain, and that no Job may be changing. For all others, and if
 //! Kafka rejects a deletion, an ACL Job follows.
 
 use super::cache::UsersCache;
-use super::deletion::{kept, names};
+use super::change::Change;
+use super::deletion::{self, kept, names};
 use super::foreign_access::Others;
-use super::grants;
+use super::principals::{has_finalizer, name_of};
 use super::snapshot::UsersSnapshot;
+use super::{Reconciliation, acls, quotas, scram};
 use crate::api::KafkaUser;
+use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::error::ReconcileError;
 use crate::kafka::{AclBinding, KafkaAdmin, Outcomes};
 use crate::planner::acl::batches::{AclState, PrincipalAcls};
+use kube::ResourceExt;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// ACLs to delete from one principal.
-pub struct Revocation {
-    pub acls: BTreeSet<AclBinding>,
+struct Revocation {
+    acls: BTreeSet<AclBinding>,
     /// What stays, because it doesn't belong to the resource.
-    pub left: PrincipalAcls,
+    left: PrincipalAcls,
+}
+
+impl Reconciliation<'_> {
+    /// Deletes what users that are being deleted have in Kafka, many in one request. This comes before everything that
+    /// may take long for other users, such as their keys and ACL Jobs.
+    pub(super) async fn revoke(&mut self, handle: &ClusterHandle) -> Result<(), ReconcileError> {
+        let Some(mut snapshot) = self.cache.snapshot.take() else {
+            return Ok(());
+        };
+        let (change, revocations) = self.changes_of_deleted_users(&snapshot);
+        let admin = handle.admin.as_ref();
+        carry_out(admin, revocations, &mut self.cache.known, &mut snapshot).await;
+        let scram = scram::carry_out(admin, &self.context.environment, change.scram, &mut snapshot).await;
+        let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
+        // After a failure it's unknown what was written, so Kafka is observed again.
+        self.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
+        scram.and(limits).map(drop)
+    }
+
+    /// The deletions for users that are being deleted, for a limited number of them. If another user has the same name in
+    /// Kafka, everything under that name stays, because it belongs to the other user.
+    fn changes_of_deleted_users(&mut self, snapshot: &UsersSnapshot) -> (Change, Vec<Revocation>) {
+        let mine = self.names();
+        let (mut change, mut revocations) = (Change::default(), Vec::new());
+        let leaving = self.leaving.iter().filter(|user| has_finalizer(user));
+        for user in leaving.filter(|user| !mine.contains(&name_of(user))) {
+            if change.scram.deletions.len().max(revocations.len()) >= quotas::BATCH {
+                self.again = Duration::ZERO;
+                break;
+            }
+            let cached = self.cache.users.get(&user.name_any());
+            let Some(others) = cached.and_then(|cached| cached.others.as_ref()) else {
+                continue;
+            };
+            let more = deletion::change(user, others, snapshot);
+            change.scram.deletions.extend(more.scram.deletions);
+            change.quotas.extend(more.quotas);
+            revocations.extend(of(user, others, &*self.cache, snapshot));
+        }
+        (change, revocations)
+    }
 }
 
 /// The ACLs of a user that is being deleted, under each of its names.
-pub fn of(user: &KafkaUser, others: &Others, cache: &UsersCache, snapshot: &UsersSnapshot) -> Vec<Revocation> {
+fn of(user: &KafkaUser, others: &Others, cache: &UsersCache, snapshot: &UsersSnapshot) -> Vec<Revocation> {
     let is_certain = cache.is_alone && cache.jobs.iter().all(|job| job.grants.is_some());
     let revocation = |name: String| {
         let principal = format!("User:{name}");
-        let all = grants::wanted(user, Some(others), &cache.closed, &name);
+        let all = acls::wanted(user, Some(others), &cache.closed, &name);
         let left = kept(user, others, &name);
         let acls: BTreeSet<AclBinding> = all.difference(&left).cloned().collect();
         let is_known = !acls.is_empty() && cache.known.has(&PrincipalAcls::of(&principal, &all));
@@ -41,8 +88,8 @@ pub fn of(user: &KafkaUser, others: &Others, cache: &UsersCache, snapshot: &User
     names.filter_map(revocation).collect()
 }
 
-/// Deletes the ACLs, and records that in `known` and `look`.
-pub async fn carry_out(
+/// Deletes the ACLs, and records that in `known` and `snapshot`.
+async fn carry_out(
     admin: &dyn KafkaAdmin,
     revocations: Vec<Revocation>,
     known: &mut AclState,

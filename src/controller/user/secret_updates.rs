@@ -14,12 +14,11 @@ use crate::controller::error::ReconcileError;
 use crate::controller::requeue::LONGEST_RETRY;
 use crate::controller::resource::ReadyState;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::resource_status::AT_ONCE;
+use crate::k8s::bulk;
 use crate::model::backoff::{backoff, is_waiting};
 use crate::model::names;
 use crate::planner::credential_rotation::Phase;
 use crate::render::{self, ObjectKind};
-use futures::{StreamExt, stream};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -74,8 +73,7 @@ impl Reconciliation<'_> {
             let own = credentials::stored(context, &user).await;
             (user.name_any(), own)
         });
-        let reads: Vec<_> = reads.collect();
-        let read: Vec<_> = stream::iter(reads).buffered(AT_ONCE).collect().await;
+        let read: Vec<_> = bulk::send(reads.collect()).await;
         for (name, own) in read {
             if let (Some(cached), Ok(stored)) = (self.cache.users.get_mut(&name), own) {
                 (cached.own, cached.was_rescued) = (stored.flatten(), true);
@@ -104,8 +102,7 @@ impl Reconciliation<'_> {
             let gathered = credentials::gather(context, &user, &mut cached).await;
             (user, cached, seen, gathered)
         });
-        let reads: Vec<_> = reads.collect();
-        let read: Vec<_> = stream::iter(reads).buffered(AT_ONCE).collect().await;
+        let read: Vec<_> = bulk::send(reads.collect()).await;
         let (mut decided, began) = (Vec::new(), Instant::now());
         for (user, mut cached, seen, gathered) in read {
             if !decided.is_empty() && began.elapsed() >= context.environment.keys_for / KEYS {
@@ -140,8 +137,7 @@ impl Reconciliation<'_> {
             };
             Ended { user, cached, result }
         });
-        let writes: Vec<_> = writes.collect();
-        stream::iter(writes).buffered(AT_ONCE).collect().await
+        bulk::send(writes.collect()).await
     }
 
     /// Users whose Secret has to be checked.

@@ -9,12 +9,11 @@ use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, User
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::resource::{self, ReadyState};
-use crate::k8s::resource_status::{self, AT_ONCE};
+use crate::k8s::{bulk, resource_status};
 use crate::model::names;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{bindings, line};
 use crate::planner::credential_rotation::Phase;
-use futures::{StreamExt, stream};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -83,7 +82,7 @@ impl Reconciliation<'_> {
             let said = report(context, &user, &mut cached, &ready_state).await;
             (user, cached, ready_state, said)
         });
-        let ended: Vec<_> = stream::iter(tasks).buffered(AT_ONCE).collect().await;
+        let ended: Vec<_> = bulk::send(tasks.collect()).await;
         let mut problem = None;
         for (user, mut cached, ready_state, said) in ended {
             cached.settled = ready_state.is_ready() && said.is_ok() && !changes(&cached);

@@ -1,4 +1,4 @@
-//! Chooses the principals whose ACLs the next ACL Job applies. One Job runs at a time, with ACLs that aren't known to
+//! Chooses the principals whose ACLs the next ACL Job applies. A Job gets ACLs that aren't known to
 //! be in Kafka, up to a size limit. If Kafka rejects the ACLs of a principal, each retry waits longer, without
 //! delaying other principals.
 

@@ -7,6 +7,7 @@ use aws_lc_rs::digest;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
+use super::batches::{DOCUMENT, PrincipalAcls, size};
 use super::diff::Diff;
 use crate::kafka::AclBinding;
 
@@ -41,6 +42,33 @@ impl AclDocument {
             }),
             None => Ok(document),
         }
+    }
+
+    /// Splits the ACLs into documents of limited size. The Job applies them together, so a principal's ACLs may continue in
+    /// the next document.
+    pub fn split(grants: &[PrincipalAcls], bindings: impl Fn(&PrincipalAcls) -> BTreeSet<AclBinding>) -> Vec<Self> {
+        let (mut all, mut last, mut room) = (Vec::new(), Self::default(), DOCUMENT);
+        for grant in grants {
+            last.managed_principals.insert(grant.principal.clone());
+            room = room.saturating_sub(grant.principal.len());
+            for binding in bindings(grant) {
+                let size = size(&binding);
+                if size > room {
+                    all.push(std::mem::take(&mut last));
+                    last.managed_principals.insert(grant.principal.clone());
+                    room = DOCUMENT;
+                }
+                room = room.saturating_sub(size);
+                last.bindings.insert(binding);
+            }
+        }
+        all.push(last);
+        all
+    }
+
+    /// The content hash of several documents together.
+    pub fn hash_of_all(documents: Vec<Self>) -> String {
+        documents.into_iter().fold(Self::default(), Self::and).content_hash()
     }
 
     /// Merges two documents, because the ACLs of several ConfigMaps are applied together.

@@ -1,6 +1,6 @@
 //! Many users at once: how many requests the operator sends to create them, and while nothing changes.
 
-use super::{put, topic};
+use super::{is_ready, put, topic};
 use crate::tests::simulation::{Simulation, on_one_thread};
 use serde_json::json;
 
@@ -43,5 +43,56 @@ fn many_users_are_created_in_few_requests_and_then_cause_no_writes() {
         let looks = simulation.kafka.state().access_looks - looks;
         assert!(looks <= 6, "{looks} looks");
         simulation.assert_no_violations();
+    });
+}
+
+/// Creates one user for each reconciliation, as kubectl does with a file of many. Returns the number of ACL Jobs.
+async fn jobs_while_users_arrive(simulation: &mut Simulation, count: usize) -> usize {
+    for number in 0..count {
+        put(
+            simulation,
+            &name(number),
+            &json!({"acls": [topic("payments", &["Read"])]}),
+        );
+        simulation.work_without_kubernetes(1).await;
+    }
+    simulation.running_jobs()
+}
+
+#[test]
+fn users_that_arrive_together_share_an_acl_job() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        assert_eq!(jobs_while_users_arrive(&mut simulation, 4).await, 0);
+        simulation.work_without_kubernetes(3).await;
+        assert_eq!(simulation.running_jobs(), 1);
+        simulation.settle().await.unwrap();
+        assert!((0..4).all(|number| is_ready(&simulation, &name(number))));
+        simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn a_new_user_gets_its_acl_job_although_users_keep_arriving() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        assert_eq!(jobs_while_users_arrive(&mut simulation, 5).await, 1);
+    });
+}
+
+#[test]
+fn taking_away_an_acl_does_not_wait_for_new_users() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        put(
+            &simulation,
+            "old",
+            &json!({"acls": [topic("payments", &["Read", "Write"])]}),
+        );
+        simulation.settle().await.unwrap();
+        simulation.edit("kafkausers", "old", |user| {
+            user["spec"]["acls"] = json!([topic("payments", &["Read"])]);
+        });
+        assert_eq!(jobs_while_users_arrive(&mut simulation, 1).await, 1);
     });
 }
