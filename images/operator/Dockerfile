@@ -4,11 +4,12 @@
 FROM rust:1.95.0-bookworm AS build
 WORKDIR /source
 COPY . .
-# Static, because the binary also runs inside the Kafka image, whatever libc that has.
+# Static, because the binary also runs inside the Kafka image, whatever libc that has. Packed relocations save 2.5 MB
+# of the binary and of its memory; they need glibc 2.36.
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/source/target \
-    RUSTFLAGS="-C target-feature=+crt-static" \
-    cargo build --release --locked --package productionkafka --target "$(uname -m)-unknown-linux-gnu" \
- && cp "target/$(uname -m)-unknown-linux-gnu/release/productionkafka" /productionkafka
+    RUSTFLAGS="-C target-feature=+crt-static -C link-arg=-Wl,-z,pack-relative-relocs" \
+    cargo build --profile image --locked --package productionkafka --target "$(uname -m)-unknown-linux-gnu" \
+ && cp "target/$(uname -m)-unknown-linux-gnu/image/productionkafka" /productionkafka
 
 FROM scratch
 COPY --from=build --chmod=0755 /productionkafka /productionkafka

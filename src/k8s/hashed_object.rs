@@ -2,7 +2,15 @@
 
 use super::applied_cache::{ObjectKey, text_hash};
 use crate::render::{DesiredObject, ObjectKind};
+use serde_json::Value;
 use std::fmt;
+use std::sync::Arc;
+
+/// Objects that are compressed together. Reading one of them decompresses all, so the number must not grow with the
+/// cluster.
+const TOGETHER: usize = 32;
+/// zstd's fastest usual level. The objects of a cluster repeat each other so much that higher ones gain little.
+const LEVEL: i32 = 1;
 
 /// An object as JSON text, which takes a fraction of the memory of a tree of values. While its hash is the one that was
 /// applied last, nothing needs its content.
@@ -11,29 +19,80 @@ pub struct HashedObject {
     pub kind: ObjectKind,
     pub name: String,
     pub hash: u64,
-    json: Box<str>,
+    texts: Arc<Texts>,
+    /// Position of its JSON in `texts`, in bytes.
+    start: usize,
+    length: usize,
 }
 
-impl From<DesiredObject> for HashedObject {
-    fn from(DesiredObject { kind, name, body }: DesiredObject) -> Self {
-        let json: Box<str> = body.to_string().as_str().into();
-        Self {
-            kind,
-            name,
-            hash: text_hash(&json),
-            json,
+/// The JSON of some objects, one after the other.
+enum Texts {
+    Plain(Box<[u8]>),
+    Compressed { bytes: Box<[u8]>, plain_length: usize },
+}
+
+impl Texts {
+    fn compressed(plain: Vec<u8>) -> Self {
+        match zstd::bulk::compress(&plain, LEVEL) {
+            // A copy, because shrinking the buffer would leave holes in the heap.
+            Ok(bytes) => Self::Compressed {
+                bytes: bytes.as_slice().into(),
+                plain_length: plain.len(),
+            },
+            Err(_) => Self::Plain(plain.into()),
+        }
+    }
+
+    fn parse(&self, start: usize, length: usize) -> Option<Value> {
+        let parse = |plain: &[u8]| serde_json::from_slice(plain.get(start..)?.get(..length)?).ok();
+        match self {
+            Self::Plain(plain) => parse(plain),
+            Self::Compressed { bytes, plain_length } => parse(&zstd::bulk::decompress(bytes, *plain_length).ok()?),
         }
     }
 }
 
+impl From<DesiredObject> for HashedObject {
+    fn from(object: DesiredObject) -> Self {
+        let json = object.body.to_string();
+        Self::within(&Arc::new(Texts::Plain(json.as_bytes().into())), 0, &object, &json)
+    }
+}
+
 impl HashedObject {
+    /// For objects that stay in memory: they take a fraction of it, and a little longer to read.
+    pub fn compressed(objects: &[DesiredObject]) -> Vec<Self> {
+        let mut all = Vec::with_capacity(objects.len());
+        for some in objects.chunks(TOGETHER) {
+            let jsons: Vec<String> = some.iter().map(|object| object.body.to_string()).collect();
+            let texts = Arc::new(Texts::compressed(jsons.concat().into_bytes()));
+            let mut start = 0;
+            for (object, json) in some.iter().zip(&jsons) {
+                all.push(Self::within(&texts, start, object, json));
+                start += json.len();
+            }
+        }
+        all
+    }
+
+    fn within(texts: &Arc<Texts>, start: usize, object: &DesiredObject, json: &str) -> Self {
+        Self {
+            kind: object.kind,
+            name: object.name.clone(),
+            hash: text_hash(json),
+            texts: Arc::clone(texts),
+            start,
+            length: json.len(),
+        }
+    }
+
     /// Parses the object.
     pub fn object(&self) -> DesiredObject {
         // The text was written from a value, so it can be read. The API server would reject `null`.
         DesiredObject {
             kind: self.kind,
             name: self.name.clone(),
-            body: self.json.parse().unwrap_or_default(),
+            body: self.texts.parse(self.start, self.length).unwrap_or_default(),
         }
     }
 
@@ -41,9 +100,9 @@ impl HashedObject {
         ObjectKey::new(self.kind, namespace, &self.name)
     }
 
-    /// Memory that it takes.
+    /// Memory that it takes without compression. The compressed size would tell something about the content of Secrets.
     pub fn bytes(&self) -> usize {
-        size_of::<Self>() + self.name.len() + self.json.len()
+        size_of::<Self>() + self.name.len() + self.length
     }
 }
 
@@ -51,5 +110,30 @@ impl HashedObject {
 impl fmt::Debug for HashedObject {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}/{}", self.kind.as_str(), self.name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn compressed_objects_have_the_same_content_and_hash_in_less_memory() {
+        let object = |number: usize| DesiredObject {
+            kind: ObjectKind::ConfigMap,
+            name: format!("map-{number}"),
+            body: json!({"data": {"number": number, "text": "größe=1\n".repeat(200 + number)}}),
+        };
+        let objects: Vec<DesiredObject> = (0..=2 * TOGETHER).map(object).collect();
+        let mut compressed = Vec::new();
+        let used = allocation_counter::measure(|| compressed = HashedObject::compressed(&objects)).bytes_current;
+        assert_eq!(compressed.len(), objects.len());
+        for (compressed, object) in compressed.iter().zip(objects) {
+            assert_eq!(compressed.object().body, object.body);
+            assert_eq!(compressed.hash, HashedObject::from(object).hash);
+        }
+        let plain: usize = compressed.iter().map(HashedObject::bytes).sum();
+        assert!(usize::try_from(used).unwrap() < plain / 5, "{used} of {plain} bytes");
     }
 }

@@ -16,16 +16,19 @@ use crate::{digest, exec, paths, versions};
 /// User and group of the process. 65532 is the usual id of an unprivileged user.
 const USER: &str = "65532:65532";
 
+/// Each process reads the binary's relocations when it starts. This shrinks them from 2.5 MB to 20 KB.
+const PACKED_RELOCATIONS: &str = "link-arg=-Wl,-z,pack-relative-relocs";
+
 /// Repository of the image in the charts' default values.
 pub const REPOSITORY: &str = "docker.io/productionkafka/operator";
 
-/// Whether the binary contains paths of the machine that compiled it.
+/// What the binary is compiled for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Paths {
-    /// No paths, so that the same source gives the same bytes everywhere. Compiled dependencies are not shared with
-    /// other checkouts.
-    Hidden,
-    Shown,
+pub enum Purpose {
+    /// Fully optimised, and without paths of this computer, so that the same source gives the same bytes everywhere.
+    /// Compiled dependencies are not shared with other checkouts.
+    Release,
+    Suites,
 }
 
 /// Name of the image inside the cluster. Its tag is the crate's version, which both workspace members share.
@@ -51,6 +54,15 @@ pub fn archive() -> PathBuf {
 /// The operator's binary in that image.
 pub fn binary() -> PathBuf {
     paths::repository().join("target/e2e/operator-image/productionkafka")
+}
+
+/// Compiles the binary as for a release, which takes about a quarter of an hour. It needs less memory than [`binary`].
+pub fn binary_for_release() -> Result<PathBuf> {
+    let _lock = super::lock("operator-release")?;
+    let target = paths::cache()?.join("operator-release");
+    let binary = target.join("productionkafka");
+    compile(&paths::repository(), &target, Purpose::Release, &binary)?;
+    Ok(binary)
 }
 
 /// Starts a cluster with `start`, and builds the operator image at the same time if it is `needed`. On a new machine
@@ -84,15 +96,15 @@ pub fn fill_shared(layer: &Path, source: &Path) -> Result<()> {
     // Held until the binary is copied.
     let _lock = super::lock("operator-target")?;
     let target = paths::cache()?.join("operator-target");
-    fill(layer, source, &target, Paths::Shown)
+    fill(layer, source, &target, Purpose::Suites)
 }
 
 /// Writes the image's files into the folder `layer`: the binary, compiled from `source` in `target`, and the
 /// exporter.
-pub fn fill(layer: &Path, source: &Path, target: &Path, paths: Paths) -> Result<()> {
+pub fn fill(layer: &Path, source: &Path, target: &Path, purpose: Purpose) -> Result<()> {
     remove(layer)?;
     fs::create_dir_all(layer)?;
-    compile(source, target, paths, &layer.join("productionkafka"))?;
+    compile(source, target, purpose, &layer.join("productionkafka"))?;
     let jar = exporter()?;
     fs::copy(&jar, layer.join("jmx_prometheus_javaagent.jar")).with_context(|| format!("copy {}", jar.display()))?;
     Ok(())
@@ -100,31 +112,41 @@ pub fn fill(layer: &Path, source: &Path, target: &Path, paths: Paths) -> Result<
 
 /// Compiles the operator in its own target folder. Its flags differ from the usual ones, and would rebuild
 /// everything each time.
-fn compile(source: &Path, target: &Path, paths: Paths, to: &Path) -> Result<()> {
+fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<()> {
     fs::create_dir_all(target)?;
     let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
+    let profile = if purpose == Purpose::Release {
+        "image"
+    } else {
+        "release"
+    };
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.current_dir(source);
     cargo.args([
-        "build",
-        "--release",
+        "rustc",
+        "--profile",
+        profile,
         "--locked",
         "--package",
+        "productionkafka",
+        "--bin",
         "productionkafka",
         "--target",
         &triple,
         "--target-dir",
     ]);
     cargo.arg(target);
+    if packs_relocations(source) {
+        cargo.args(["--", "-C", PACKED_RELOCATIONS]);
+    }
     // A static binary also runs inside the Kafka image, whatever libc that has.
     let mut flags = vec!["-C target-feature=+crt-static".to_owned()];
-    if paths == Paths::Shown {
-        // This build is repeated after each change. Without LTO it takes much less time, and the binary is a little
-        // larger.
+    if purpose == Purpose::Suites {
+        // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.
         cargo.env("CARGO_PROFILE_RELEASE_LTO", "off");
         cargo.env("CARGO_PROFILE_RELEASE_INCREMENTAL", "true");
     }
-    if paths == Paths::Hidden {
+    if purpose == Purpose::Release {
         let places = [(source, "/source"), (target, "/target"), (&cargo_home()?, "/cargo")];
         flags.extend(places.map(|(path, name)| format!("--remap-path-prefix={}={name}", path.display())));
         let mapped = places.map(|(path, name)| format!("-ffile-prefix-map={}={name}", path.display()));
@@ -132,9 +154,26 @@ fn compile(source: &Path, target: &Path, paths: Paths, to: &Path) -> Result<()> 
     }
     cargo.env("RUSTFLAGS", flags.join(" "));
     exec::run(&mut cargo).context("compile the operator")?;
-    let binary = target.join(triple).join("release/productionkafka");
+    let binary = target.join(triple).join(profile).join("productionkafka");
     fs::copy(&binary, to).with_context(|| format!("copy {}", binary.display()))?;
     Ok(())
+}
+
+/// Whether the Dockerfile of `source` packs relocations, and this computer's glibc can read them.
+fn packs_relocations(source: &Path) -> bool {
+    let dockerfile = fs::read_to_string(source.join("images/operator/Dockerfile")).unwrap_or_default();
+    let glibc = Command::new("getconf").arg("GNU_LIBC_VERSION").output();
+    dockerfile.contains(PACKED_RELOCATIONS)
+        && glibc.is_ok_and(|glibc| reads_packed_relocations(&String::from_utf8_lossy(&glibc.stdout)))
+}
+
+/// A static binary with an older glibc than 2.36 would crash at its start.
+fn reads_packed_relocations(glibc: &str) -> bool {
+    let minor = glibc
+        .trim()
+        .strip_prefix("glibc 2.")
+        .and_then(|minor| minor.parse::<u32>().ok());
+    minor.is_some_and(|minor| minor >= 36)
 }
 
 /// Folder where Cargo keeps the sources of dependencies.
@@ -181,4 +220,26 @@ fn exporter() -> Result<PathBuf> {
         }
         fs::rename(jar, scratch).context("keep the jar")
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn relocations_are_packed_only_with_a_glibc_that_reads_them() {
+        for (glibc, reads) in [
+            ("glibc 2.36\n", true),
+            ("glibc 2.35\n", false),
+            ("glibc 2.4", false),
+            ("", false),
+        ] {
+            assert_eq!(reads_packed_relocations(glibc), reads, "{glibc}");
+        }
+    }
+
+    #[test]
+    fn the_dockerfile_packs_relocations() {
+        assert!(include_str!("../../../images/operator/Dockerfile").contains(PACKED_RELOCATIONS));
+    }
 }

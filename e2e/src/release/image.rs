@@ -65,7 +65,7 @@ fn compiled(image: &Image, folder: &Path) -> Result<(String, PathBuf)> {
     let (source, layer) = (folder.join("source"), folder.join("layer"));
     copy_sources(&source)?;
     println!("compiling the operator in {} (minutes)", folder.display());
-    operator::fill(&layer, &source, &folder.join("target"), operator::Paths::Hidden)?;
+    operator::fill(&layer, &source, &folder.join("target"), operator::Purpose::Release)?;
     let archive = folder.join("operator.tar");
     Ok((oci::archive(image, &[layer], &archive)?, archive))
 }

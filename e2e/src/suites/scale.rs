@@ -2,7 +2,7 @@
 //! double size. `e2e/scale` has the program that plays Kubernetes' controllers and Kafka, and measures.
 
 use std::io::{BufRead as _, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
@@ -52,7 +52,7 @@ fn run(context: &Context) -> Report {
         report.long(name, "two minutes", || {
             measure(
                 context,
-                &program()?,
+                &Programs::with(build::operator::binary())?,
                 "large",
                 "--brokers=100 --existing-topics=10000 --applications=20",
             )
@@ -67,25 +67,34 @@ fn bench(context: &Context) -> Result<Vec<Measurement>> {
         println!("not measured: many and large clusters, which need a local API server");
         return Ok(Vec::new());
     }
-    let program = program()?;
+    let programs = Programs::with(build::operator::binary_for_release()?)?;
     for (name, arguments) in TENTH.iter().chain(LARGE.iter().filter(|_| context.full)) {
         if context.only.is_empty() || context.only.iter().any(|only| only == name) {
-            measure(context, &program, name, arguments)?;
+            measure(context, &programs, name, arguments)?;
         }
     }
     Ok(Vec::new())
 }
 
-/// Compiles the program. With `--workspace`, it shares its dependencies with the unit tests.
-fn program() -> Result<PathBuf> {
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.args(["build", "--quiet", "--workspace", "--example", "scale"]);
-    exec::run(cargo.current_dir(paths::repository()))?;
-    Ok(std::env::current_exe()?.with_file_name("scale"))
+struct Programs {
+    /// The program in `e2e/scale`.
+    scale: PathBuf,
+    operator: PathBuf,
+}
+
+impl Programs {
+    /// Compiles `e2e/scale`. With `--workspace`, it shares its dependencies with the unit tests.
+    fn with(operator: PathBuf) -> Result<Self> {
+        let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+        cargo.args(["build", "--quiet", "--workspace", "--example", "scale"]);
+        exec::run(cargo.current_dir(paths::repository()))?;
+        let scale = std::env::current_exe()?.with_file_name("scale");
+        Ok(Self { scale, operator })
+    }
 }
 
 /// Each run has an empty API server of its own.
-fn measure(context: &Context, program: &Path, name: &str, arguments: &str) -> Result<()> {
+fn measure(context: &Context, programs: &Programs, name: &str, arguments: &str) -> Result<()> {
     let target = Target {
         name: format!("{:.16}-api", context.target().name),
         ..context.target().clone()
@@ -98,17 +107,17 @@ fn measure(context: &Context, program: &Path, name: &str, arguments: &str) -> Re
         },
     )?;
     let measured = Context::new(target.clone(), false, Vec::new())
-        .and_then(|empty| print_figures(&empty, program, name, arguments));
+        .and_then(|empty| print_figures(&empty, programs, name, arguments));
     down::down(&target.name)?;
     measured
 }
 
-fn print_figures(context: &Context, program: &Path, name: &str, arguments: &str) -> Result<()> {
+fn print_figures(context: &Context, programs: &Programs, name: &str, arguments: &str) -> Result<()> {
     context.install_chart("productionkafka-crds", "default", "")?;
     // Each Kafka node takes a connection.
     let mut command = context.command(&["sh", "-c", r#"ulimit -n "$(ulimit -Hn)"; exec "$0" "$@""#])?;
-    command.arg(program).args(arguments.split(' '));
-    command.arg("--operator").arg(build::operator::binary());
+    command.arg(&programs.scale).args(arguments.split(' '));
+    command.arg("--operator").arg(&programs.operator);
     command
         .arg("--audit-log")
         .arg(Spec::read(&context.target().name)?.audit_log());

@@ -42,9 +42,8 @@ impl RenderedCluster {
         let objects = render::desired_objects(input);
         let weak = status::of_objects(&objects.iter().collect::<Vec<_>>());
         let revisions = objects.iter().filter_map(revision).collect();
-        let (stateful_sets, before): (Vec<HashedObject>, Vec<HashedObject>) = objects
+        let (stateful_sets, before): (Vec<HashedObject>, Vec<HashedObject>) = HashedObject::compressed(&objects)
             .into_iter()
-            .map(HashedObject::from)
             .partition(|object| object.kind == ObjectKind::StatefulSet);
         Self {
             bytes: before.iter().chain(&stateful_sets).map(HashedObject::bytes).sum(),

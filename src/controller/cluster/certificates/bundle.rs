@@ -93,7 +93,7 @@ pub(crate) fn secrets_of(cluster: &Cluster, identity: &ClusterState, certs: &Clu
             secrets.extend(texts(name).map(|texts| render::node_tls_secret(cluster, &node, name, texts)));
         }
     }
-    secrets.into_iter().map(HashedObject::from).collect()
+    HashedObject::compressed(&secrets)
 }
 
 pub(crate) fn nodes(cluster: &Cluster, identity: &ClusterState) -> Vec<(i32, Roles)> {
