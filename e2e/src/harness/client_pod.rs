@@ -69,8 +69,11 @@ impl<'a> Client<'a> {
     /// Copies a local file into the pod.
     pub fn put(&self, file: &str, to: &str) -> Result<()> {
         let (namespace, name) = (&self.namespace, &self.name);
-        let line = format!("kubectl -n {namespace} exec -i {name} -- sh -c 'cat > {to} && wc -c < {to}' < {file}");
-        let expected = std::fs::metadata(file).with_context(|| format!("read {file}"))?.len();
+        // A copy, because the file may grow meanwhile, like the log of a running controller.
+        let copy = tempfile::NamedTempFile::new()?;
+        let expected = std::fs::copy(file, &copy).with_context(|| format!("read {file}"))?;
+        let from = copy.path().display();
+        let line = format!("kubectl -n {namespace} exec -i {name} -- sh -c 'cat > {to} && wc -c < {to}' < {from}");
         // `kubectl exec` occasionally closes the input before it has sent all of it, so the length is checked.
         self.context.wait_until(&format!("{file} is in the pod"), PUT, || {
             let written = self.context.sh(&line)?;

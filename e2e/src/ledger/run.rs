@@ -17,6 +17,8 @@ use crate::harness::Context;
 use crate::harness::resources;
 use crate::{exec, paths};
 
+/// Finalizers stay while Kafka is down, and kubectl would wait for a week.
+const DELETION: &str = "--timeout=2m";
 /// Producers may retry for two minutes, and the consumer has another minute to catch up.
 const FINISH: Duration = Duration::from_mins(4);
 /// Size of a row in the load client's files.
@@ -265,7 +267,7 @@ impl<'a> Ledger<'a> {
     /// Deletes pod, user and topic resources. The topics stay in Kafka, because that is their default deletion policy.
     fn remove(&self) -> Result<()> {
         self.remove_pod()?;
-        let mut words = vec!["-n", &self.namespace, "delete", "pkt", "--ignore-not-found"];
+        let mut words = vec!["-n", &self.namespace, "delete", "pkt", "--ignore-not-found", DELETION];
         words.extend(self.load.topics.iter().map(|topic| topic.name.as_str()));
         self.context.kubectl(&words)?;
         self.context
@@ -276,6 +278,7 @@ impl<'a> Ledger<'a> {
                 "pku",
                 &self.load.name,
                 "--ignore-not-found",
+                DELETION,
             ])
             .map(drop)
     }

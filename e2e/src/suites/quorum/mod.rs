@@ -172,6 +172,7 @@ fn moved(context: &Context) -> Result<()> {
         if let Some(fields) = other.as_object_mut() {
             fields.insert("name".into(), json!("quorum"));
             fields.remove("excludedNodeIds");
+            fields.remove("firstNodeId");
         }
         set(pools, "replicas", &json!(0));
         pools.push(other);
@@ -285,6 +286,12 @@ fn given_up(context: &Context) -> Result<()> {
         }
         say(&leaderless(context)?);
         sleep(Duration::from_secs(30));
+        // The command rejects the request while a controller runs whose log is unknown.
+        context.wait_until("all controllers report their logs", Duration::from_mins(3), || {
+            let resource = resource(context)?;
+            let logs = resource.pointer("/status/quorum/survivors").and_then(Value::as_array);
+            Ok(logs.is_some_and(|logs| logs.len() == before.len()).then_some(()))
+        })?;
         say(&explained(context, &[])?);
         let id = survivor.to_string();
         ensure!(
