@@ -6,6 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
+use jiff::Timestamp;
 
 use super::gaps::{self, Window};
 use super::load::Load;
@@ -40,7 +41,11 @@ pub fn report(folder: &Path, load: &Load) -> Result<Report> {
     let read = rows::seen(&bytes("read.bin")?).context("parse read.bin")?;
     let tail = rows::seen(&bytes("tail.bin")?).context("parse tail.bin")?;
     let ranges = ranges(&text("ranges.txt")?).context("parse ranges.txt")?;
-    let (window, errors) = summary(&text("summary.txt")?).context("parse summary.txt")?;
+    let Summary {
+        started,
+        window,
+        errors,
+    } = summary(&text("summary.txt")?).context("parse summary.txt")?;
     let places = load.places();
     let min_isr = load.topics.iter().map(|topic| (topic.name.clone(), topic.min_insync));
     Ok(Report {
@@ -57,6 +62,8 @@ pub fn report(folder: &Path, load: &Load) -> Result<Report> {
         ack_gaps: gaps::between_acks(&sent, &places, window),
         consumer_stalls: gaps::between_reads(&tail, &places, window),
         availability: samples::sum(&text("samples.txt")?, &min_isr.collect(), window)?,
+        started,
+        sent,
         errors,
         retried: retried(&text("client.log")?),
     })
@@ -81,8 +88,14 @@ fn ranges(text: &str) -> Result<Ranges> {
     Ok(ranges)
 }
 
-fn summary(text: &str) -> Result<(Window, BTreeMap<String, u64>)> {
-    let number = |name: &str| -> Result<u32> {
+struct Summary {
+    started: Timestamp,
+    window: Window,
+    errors: BTreeMap<String, u64>,
+}
+
+fn summary(text: &str) -> Result<Summary> {
+    let number = |name: &str| -> Result<i64> {
         let value = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
         value
             .with_context(|| format!("{name} is there"))?
@@ -90,15 +103,19 @@ fn summary(text: &str) -> Result<(Window, BTreeMap<String, u64>)> {
             .with_context(|| format!("read {name}"))
     };
     let window = Window {
-        from_ms: number("flowing_ms")?,
-        to_ms: number("stopped_ms")?,
+        from_ms: number("flowing_ms")?.try_into()?,
+        to_ms: number("stopped_ms")?.try_into()?,
     };
     let mut errors = BTreeMap::new();
     for line in text.lines().filter_map(|line| line.strip_prefix("error ")) {
         let (name, count) = line.rsplit_once(' ').context("class and count")?;
         errors.insert(name.to_owned(), count.parse()?);
     }
-    Ok((window, errors))
+    Ok(Summary {
+        started: Timestamp::from_millisecond(number("epoch_ms")?)?,
+        window,
+        errors,
+    })
 }
 
 /// Counts retried produce requests by error, and failed authentications, from the client's log.
@@ -128,7 +145,12 @@ mod tests {
     #[test]
     fn window_and_errors_are_parsed_from_the_summary() {
         let text = "epoch_ms 1700000000000\nflowing_ms 1200\nstopped_ms 9000\nerror TimeoutException 7\n";
-        let (window, errors) = summary(text).unwrap();
+        let Summary {
+            started,
+            window,
+            errors,
+        } = summary(text).unwrap();
+        assert_eq!(started.as_second(), 1_700_000_000);
         assert_eq!((window.from_ms, window.to_ms), (1200, 9000));
         assert_eq!(errors, BTreeMap::from([("TimeoutException".to_owned(), 7)]));
         assert!(summary("flowing_ms 1200\n").is_err());

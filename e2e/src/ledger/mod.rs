@@ -22,6 +22,7 @@ mod run;
 mod samples;
 mod verify;
 
+pub use gaps::Latency;
 pub use load::{Acks, Authentication, Load, Topic};
 pub use report::Report;
 pub use run::Ledger;

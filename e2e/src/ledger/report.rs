@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use jiff::Timestamp;
 
-use super::gaps::{Latency, Silence, Window};
-use super::rows::Place;
+use super::gaps::{self, Latency, Silence, Window};
+use super::rows::{Place, Sent};
 use super::samples::Availability;
 use super::verify::Findings;
 use crate::harness::Measurement;
@@ -19,6 +20,9 @@ pub struct Report {
     pub window: Window,
     pub findings: Findings,
     pub latency: Latency,
+    /// When the load client started. The times of `window` and `sent` count from then.
+    pub started: Timestamp,
+    pub sent: Vec<Sent>,
     /// The longest gap between two acknowledgements in each partition.
     pub ack_gaps: BTreeMap<Place, Silence>,
     /// The longest gap between two records that the consumer read in each partition.
@@ -35,6 +39,19 @@ impl Report {
     /// The longest time in which some partition acknowledged no record.
     pub fn longest_ack_gap(&self) -> Duration {
         longest(&self.ack_gaps).map_or(Duration::ZERO, |(_, gap)| Duration::from_millis(gap.ms.into()))
+    }
+
+    /// Latency of the records that were sent in this period.
+    pub fn latency_between(&self, from: Timestamp, to: Timestamp) -> Latency {
+        let ms =
+            |time: Timestamp| u32::try_from(time.duration_since(self.started).as_millis().max(0)).unwrap_or(u32::MAX);
+        gaps::latency(
+            &self.sent,
+            Window {
+                from_ms: ms(from),
+                to_ms: ms(to),
+            },
+        )
     }
 
     /// The partition and start time of that gap. The time counts from the start of the window.
@@ -178,6 +195,7 @@ fn number(count: u64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ledger::rows::{Outcome, Value};
     use crate::ledger::verify::Loss;
 
     fn report(findings: Findings) -> Report {
@@ -196,6 +214,8 @@ mod tests {
                 p999: 3000,
                 max: 4000,
             },
+            started: Timestamp::UNIX_EPOCH,
+            sent: Vec::new(),
             ack_gaps: BTreeMap::from([(place(0), silence(40)), (place(1), silence(700))]),
             consumer_stalls: BTreeMap::from([(place(0), silence(55))]),
             availability: Availability {
@@ -206,6 +226,29 @@ mod tests {
             errors: BTreeMap::from([("TimeoutException".to_owned(), 2)]),
             retried: BTreeMap::from([("NOT_ENOUGH_REPLICAS".to_owned(), 9)]),
         }
+    }
+
+    #[test]
+    fn the_latency_of_a_period_counts_only_its_records() {
+        let record = |second: u32| Sent {
+            to: Place { topic: 0, partition: 0 },
+            value: Value {
+                producer: 0,
+                sequence: 0,
+                hash: 0,
+            },
+            outcome: Outcome::Acked(None),
+            at_ms: second * 1000,
+            took_us: second,
+        };
+        let at = |second| Timestamp::from_second(second).unwrap();
+        let report = Report {
+            started: at(100),
+            sent: (0..10).map(record).collect(),
+            ..report(clean())
+        };
+        assert_eq!(report.latency_between(at(90), at(103)).max, 3);
+        assert_eq!(report.latency_between(at(107), at(200)).p50, 8);
     }
 
     fn clean() -> Findings {

@@ -1,5 +1,5 @@
-//! Measures a rolling restart of three controllers and three brokers under load: the total time, each restart, and
-//! the time between two restarts. All times come from the API server.
+//! Measures a rolling restart of three controllers and three brokers under load: the total time, each restart, the
+//! time between two restarts, and the producers' latency in each phase. The times of restarts come from the API server.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -11,87 +11,102 @@ use super::{NAMESPACE, all_new, ask_for_restart, pod_history, start};
 use crate::harness::audit::Entry;
 use crate::harness::{Context, Figures, Measurement};
 use crate::harness::{install, resources};
-use crate::ledger::{Ledger, Load};
+use crate::ledger::{Latency, Ledger, Load, Report};
 
 /// Each rolling restart has five intervals between restarts. Four give enough values for a 95th percentile.
 const ROLLS: usize = 4;
-/// The ledger's figures of how long producers wait for an acknowledgement.
-const LATENCIES: [&str; 2] = ["produce_p99", "produce_max"];
 
-pub fn run(context: &Context) -> Result<Vec<Measurement>> {
-    let mut figures = Figures::default();
-    resources::clean(context, NAMESPACE)?;
-    start(context)?;
+/// The values of each figure, by name and unit.
+#[derive(Default)]
+struct Samples(BTreeMap<(String, &'static str), Vec<f64>>);
 
-    for figure in without_restarts(context)? {
-        figures.add(&format!("calm_{}", figure.name), figure.value, figure.unit);
+impl Samples {
+    fn add(&mut self, name: &str, value: f64, unit: &'static str) {
+        self.0.entry((name.to_owned(), unit)).or_default().push(value);
     }
-    let (mut whole, mut gaps, mut away) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut after_controller, mut after_broker) = (Vec::new(), Vec::new());
-    let mut starved = Vec::new();
-    let mut latencies: BTreeMap<String, Vec<f64>> = BTreeMap::new();
-    for number in 0..ROLLS {
-        let ledger = warm_load(context, &format!("roll-{number}"))?;
-        let (since, before, begun) = (Timestamp::now(), pod_history::pods(context)?, Instant::now());
-        let waited_before = waited_for_cpu();
-        let generation = ask_for_restart(context)?;
-        context.wait_until("the roll is over", super::ROLLED, || {
-            Ok(all_new(context, &before, generation)?.then_some(()))
-        })?;
-        whole.push(begun.elapsed().as_secs_f64());
-        let waited = waited_for_cpu().zip(waited_before).map(|(now, before)| now - before);
-        starved.extend(waited.map(|waited| waited / begun.elapsed().as_secs_f64() * 100.0));
-        let report = ledger.finish()?;
-        report.verdict()?;
-        gaps.push(report.longest_ack_gap().as_secs_f64());
-        for figure in report.figures() {
-            if LATENCIES.contains(&figure.name.as_str()) {
-                latencies.entry(figure.name).or_default().push(figure.value);
-            }
-        }
-        let steps = steps(context, since)?;
-        // Printed to standard error, to find the cause of a long gap.
-        eprintln!(
-            "roll {number}: {}; microseconds: {:?}",
-            report.where_longest(),
-            report.latency
-        );
-        for step in &steps {
-            eprintln!(
-                "  {} left after {:.1} s and was ready {:.1} s later",
-                step.pod, step.at, step.away
+
+    fn add_latency(&mut self, name: &str, latency: Latency) {
+        for (quantile, microseconds) in [("p50", latency.p50), ("p99", latency.p99), ("max", latency.max)] {
+            self.add(
+                &format!("{name}_produce_{quantile}"),
+                f64::from(microseconds) / 1000.0,
+                "ms",
             );
         }
-        ensure!(
-            steps.len() == before.len(),
-            "{} of {} restarts",
-            steps.len(),
-            before.len()
-        );
-        away.extend(steps.iter().map(|step| step.away));
-        for step in steps {
-            let added = if step.pod.contains("-controllers-") {
-                &mut after_controller
-            } else {
-                &mut after_broker
-            };
-            added.extend(step.added);
-        }
     }
-    figures.add_spread("roll_of_6_nodes", whole, "s");
-    figures.add_spread("roll_time_without_a_free_core", starved, "%");
-    figures.add_spread("roll_longest_ack_gap", gaps, "s");
-    for (name, values) in latencies {
-        figures.add_spread(&format!("roll_{name}"), values, "ms");
+}
+
+pub fn run(context: &Context) -> Result<Vec<Measurement>> {
+    resources::clean(context, NAMESPACE)?;
+    start(context)?;
+    let (mut samples, mut pauses) = (Samples::default(), Vec::new());
+    samples.add_latency("calm", without_restarts(context)?);
+    for number in 0..ROLLS {
+        pauses.extend(roll(context, number, &mut samples)?.iter().filter_map(Step::pause));
     }
-    figures.add_spread("restart_from_eviction_to_ready", away, "s");
-    let all = [after_controller.as_slice(), after_broker.as_slice()].concat();
-    figures.add("restart_from_ready_to_next_eviction_p95", percentile_95(all)?, "s");
-    // A controller has caught up once it is ready. A broker's replicas may still have to, which takes Kafka's time.
-    figures.add_spread("controller_from_ready_to_next_eviction", after_controller, "s");
-    figures.add_spread("broker_from_ready_to_next_eviction", after_broker, "s");
+    let mut figures = Figures::default();
+    for ((name, unit), values) in samples.0 {
+        figures.add_spread(&name, values, unit);
+    }
+    figures.add("restart_from_ready_to_next_eviction_p95", percentile_95(pauses)?, "s");
     resources::clean(context, NAMESPACE)?;
     Ok(figures.0)
+}
+
+/// Restarts all nodes once.
+fn roll(context: &Context, number: usize, samples: &mut Samples) -> Result<Vec<Step>> {
+    let ledger = warm_load(context, &format!("roll-{number}"))?;
+    let (since, before, begun) = (Timestamp::now(), pod_history::pods(context)?, Instant::now());
+    let waited_before = waited_for_cpu();
+    let generation = ask_for_restart(context)?;
+    context.wait_until("the roll is over", super::ROLLED, || {
+        Ok(all_new(context, &before, generation)?.then_some(()))
+    })?;
+    let whole = begun.elapsed().as_secs_f64();
+    samples.add("roll_of_6_nodes", whole, "s");
+    if let Some((now, before)) = waited_for_cpu().zip(waited_before) {
+        samples.add("roll_time_without_a_free_core", (now - before) / whole * 100.0, "%");
+    }
+    let report = ledger.finish()?;
+    report.verdict()?;
+    samples.add("roll_longest_ack_gap", report.longest_ack_gap().as_secs_f64(), "s");
+    samples.add_latency("roll", report.latency);
+    let steps = steps(context, since)?;
+    ensure!(
+        steps.len() == before.len(),
+        "{} of {} restarts",
+        steps.len(),
+        before.len()
+    );
+    for step in &steps {
+        add_step(step, &report, samples);
+    }
+    Ok(steps)
+}
+
+/// No record passes through a controller. So the latency during its restart shows what the start of any JVM on the same
+/// cores costs.
+fn add_step(step: &Step, report: &Report, samples: &mut Samples) {
+    let role = if step.pod.contains("-controllers-") {
+        "controller"
+    } else {
+        "broker"
+    };
+    samples.add("restart_from_eviction_to_ready", seconds(step.evicted, step.ready), "s");
+    // A controller has caught up once it is ready. A broker's replicas may still have to, which takes Kafka's time.
+    if let Some(pause) = step.pause() {
+        samples.add(&format!("{role}_from_ready_to_next_eviction"), pause, "s");
+    }
+    for (phase, from, to) in [
+        ("stops", step.evicted, step.stopped),
+        ("starts", step.stopped, step.ready),
+        ("returns", step.ready, step.next.unwrap_or(Timestamp::MAX)),
+    ] {
+        let latency = report.latency_between(from, to);
+        if latency != Latency::default() {
+            samples.add_latency(&format!("{role}_{phase}"), latency);
+        }
+    }
 }
 
 /// The load is small, because six JVMs share the cores with it. With 2,000 records per second on two cores, half of all
@@ -119,24 +134,29 @@ fn waited_for_cpu() -> Option<f64> {
     Some(microseconds.parse::<f64>().ok()? / 1e6)
 }
 
-fn without_restarts(context: &Context) -> Result<Vec<Measurement>> {
+fn without_restarts(context: &Context) -> Result<Latency> {
     let ledger = warm_load(context, "calm")?;
     std::thread::sleep(Duration::from_secs(20));
-    let mut figures = ledger.finish()?.figures();
-    figures.retain(|figure| LATENCIES.contains(&figure.name.as_str()));
-    Ok(figures)
+    Ok(ledger.finish()?.latency)
 }
 
-/// One restart.
+/// The times of one restart.
 struct Step {
     pod: String,
-    /// Time of the eviction, in seconds after the restart was requested.
-    at: f64,
-    /// Seconds from the eviction until the new pod is ready, according to the kubelet's last status update.
-    away: f64,
-    /// Seconds from then to the next eviction: the time for replicas to catch up, and for the operator's own work.
-    /// `None` for the last restart.
-    added: Option<f64>,
+    evicted: Timestamp,
+    /// The kubelet has removed the old pod.
+    stopped: Timestamp,
+    /// The kubelet's last status update of the new pod.
+    ready: Timestamp,
+    /// The next eviction; `None` for the last restart.
+    next: Option<Timestamp>,
+}
+
+impl Step {
+    /// Seconds for replicas to catch up, and for the operator's own work.
+    fn pause(&self) -> Option<f64> {
+        self.next.map(|next| seconds(self.ready, next))
+    }
 }
 
 fn steps(context: &Context, since: Timestamp) -> Result<Vec<Step>> {
@@ -146,30 +166,31 @@ fn steps(context: &Context, since: Timestamp) -> Result<Vec<Step>> {
         .into_iter()
         .filter(|entry| entry.resource() == "pods/eviction" && !entry.is_dry_run() && code(entry) < 300)
         .collect();
-    let mut said: BTreeMap<String, Vec<Timestamp>> = BTreeMap::new();
+    let mut of_kubelets = Vec::new();
     for number in 1..=3 {
-        for entry in audit.since(since, &format!("system:node:node-{number}"))? {
-            if entry.resource() == "pods/status" {
-                let pod = entry.object_ref.clone().unwrap_or_default().name;
-                said.entry(pod).or_default().push(entry.request_received_timestamp);
-            }
-        }
+        of_kubelets.extend(audit.since(since, &format!("system:node:node-{number}"))?);
     }
     let mut steps = Vec::new();
     for (index, eviction) in evictions.iter().enumerate() {
-        let begun = eviction.request_received_timestamp;
+        let (pod, evicted) = (eviction.name(), eviction.request_received_timestamp);
         let next = evictions.get(index + 1).map(|next| next.request_received_timestamp);
-        let pod = eviction.object_ref.clone().unwrap_or_default().name;
-        let words = said.get(&pod).map(Vec::as_slice).unwrap_or_default();
-        let during = words
-            .iter()
-            .filter(|at| **at > begun && next.is_none_or(|next| **at < next));
-        let ready = during.max().with_context(|| format!("{pod} came back"))?;
+        let writes = |resource: &'static str| {
+            let of_pod = of_kubelets
+                .iter()
+                .filter(move |entry| entry.is_write() && entry.resource() == resource && entry.name() == pod);
+            let times = of_pod.map(|entry| entry.request_received_timestamp);
+            times.filter(move |at| *at > evicted && next.is_none_or(|next| *at < next))
+        };
         steps.push(Step {
-            pod,
-            at: seconds(since, begun),
-            away: seconds(begun, *ready),
-            added: next.map(|next| seconds(*ready, next)),
+            pod: pod.to_owned(),
+            evicted,
+            stopped: writes("pods")
+                .min()
+                .with_context(|| format!("the deletion of pod {pod}"))?,
+            ready: writes("pods/status")
+                .max()
+                .with_context(|| format!("the start of pod {pod}"))?,
+            next,
         });
     }
     Ok(steps)
