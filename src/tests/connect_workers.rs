@@ -26,12 +26,12 @@ const DAY: Duration = Duration::from_hours(24);
 #[tokio::test]
 #[ignore = "needs a cluster: cargo e2e test connect"]
 async fn two_workers_run_connectors_and_accept_only_their_own_ca() {
-    let ca = authority();
+    let ca = new_ca();
     start(&ca);
     let workers = [0, 1].map(|number| client(number, &ca, &ca));
     let no_certificate = crate::kafka::tls::anonymous(ca.cert_pem().as_bytes()).unwrap();
     let anonymous = ConnectClient::new(worker(0), no_certificate, Duration::from_mins(1));
-    for stranger in [client(0, &authority(), &ca), anonymous] {
+    for stranger in [client(0, &new_ca(), &ca), anonymous] {
         let error = stranger.health().await.unwrap_err();
         assert!(matches!(error.failure, Failure::Connection(_)), "{error:?}");
     }
@@ -140,7 +140,7 @@ fn kubectl(words: &str) -> Vec<u8> {
     output.stdout
 }
 
-fn authority() -> CertificateAuthority {
+fn new_ca() -> CertificateAuthority {
     let request = AuthorityRequest {
         common_name: "exports CA".into(),
         organisation: None,

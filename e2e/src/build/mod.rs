@@ -6,15 +6,14 @@
 
 pub mod archive;
 pub mod conda;
-pub mod connector;
 pub mod crates;
 pub mod debian;
 pub mod go;
 pub mod java;
 pub mod jdk;
 pub mod kafka;
+pub mod kafka_variants;
 pub mod ledger;
-pub mod nonsense;
 pub mod oci;
 pub mod operator;
 pub mod pack;

@@ -59,19 +59,24 @@ pub fn kinds(context: &Context) -> Result<String> {
 
 /// Deletes a namespace and everything in it.
 pub fn clean(context: &Context, namespace: &str) -> Result<()> {
-    discard(context, namespace)?;
+    empty(context, namespace)?;
     context.delete_namespace(namespace)
 }
 
 /// Like [`clean`], but waits only for the pods. Kubernetes deletes the rest while the next suite starts.
 pub fn discard(context: &Context, namespace: &str) -> Result<()> {
+    empty(context, namespace)?;
+    let words = ["delete", "namespace", namespace, "--ignore-not-found", "--wait=false"];
+    context.kubectl(&words).map(drop)
+}
+
+/// Deletes the resources and pods of a namespace.
+fn empty(context: &Context, namespace: &str) -> Result<()> {
     let kinds = kinds(context)?;
     if !kinds.is_empty() {
         orphan(context, namespace, &kinds)?;
     }
-    stop_pods(context, namespace)?;
-    let words = ["delete", "namespace", namespace, "--ignore-not-found", "--wait=false"];
-    context.kubectl(&words).map(drop)
+    stop_pods(context, namespace)
 }
 
 /// Deletes objects but not their dependents, because garbage collection would give each pod its whole grace period.

@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use super::Suite;
+use crate::build::kafka_variants::WITH_CONNECTOR;
 use crate::harness::kafka_tools::Admin;
 use crate::harness::{Context, Report, resources};
 use crate::local_cluster::containerd;
@@ -79,7 +80,7 @@ fn run(context: &Context) -> Result<Report> {
         start(context)?;
         let mut test = context.command(&[&tests, "--ignored", "--nocapture", "tests::connect_workers::"])?;
         test.env("E2E_OPERATOR_IMAGE", build::operator::image_name());
-        test.env("E2E_WORKER_IMAGE", build::connector::IMAGE);
+        test.env("E2E_WORKER_IMAGE", WITH_CONNECTOR.image);
         let output = exec::output(test.env("E2E_NUMBERS", NUMBERS.to_string()))?;
         ensure!(output.contains("ok. 1 passed"), "the test didn't run: {output}");
         written_once(context)
@@ -88,7 +89,7 @@ fn run(context: &Context) -> Result<Report> {
 }
 
 fn start(context: &Context) -> Result<()> {
-    containerd::load(&context.target().name, &build::connector::image()?)?;
+    containerd::load(&context.target().name, &WITH_CONNECTOR.build()?)?;
     resources::clean(context, NAMESPACE)?;
     resources::start(context, NAMESPACE, ("orders", MANIFEST), READY)?;
     for object in ["pkt/lines", "pkt/numbers", "pku/exports"] {

@@ -67,6 +67,22 @@ impl Sites {
         }
     }
 
+    /// Writes the report of a mirror in east that became the primary after west was.
+    fn east_takes_over(&self) {
+        let report = Report {
+            mirror: "west".into(),
+            source_id: "west".into(),
+            mark: Mark {
+                epoch: 2,
+                ..Mark::new(MirrorRole::Primary)
+            },
+            ..Report::default()
+        };
+        let mut east = self.east.state();
+        east.create(&own_name("west"));
+        east.write(&own_name("west"), &[&serde_json::to_string(&report).unwrap()]);
+    }
+
     async fn until_copied(&self, topic: &str, values: &[&str]) {
         let what = format!("{topic} has {values:?}");
         self.west.until(&what, |west| west.values(topic) == values).await;
@@ -288,20 +304,7 @@ async fn a_former_primary_takes_over_again_only_with_a_new_request() {
             sites.until_reported("it leads", |report| report.open).await;
         })
         .await;
-    let failover = Report {
-        mirror: "west".into(),
-        source_id: "west".into(),
-        mark: Mark {
-            epoch: 2,
-            ..Mark::new(MirrorRole::Primary)
-        },
-        ..Report::default()
-    };
-    sites.east.state().create(&own_name("west"));
-    sites
-        .east
-        .state()
-        .write(&own_name("west"), &[&serde_json::to_string(&failover).unwrap()]);
+    sites.east_takes_over();
     let comes_back = async {
         let replaced = sites
             .until_reported("a new role", |report| !report.open || report.mark.epoch > 1)
@@ -323,23 +326,12 @@ async fn a_former_primary_takes_over_again_only_with_a_new_request() {
 #[tokio::test]
 async fn an_accepted_loss_that_stays_in_the_manifest_does_not_count_for_a_later_switch() {
     let mut sites = Sites::start().await;
-    let primary = Report {
-        mirror: "west".into(),
-        source_id: "west".into(),
-        mark: Mark {
-            epoch: 2,
-            ..Mark::new(MirrorRole::Primary)
-        },
-        ..Report::default()
-    };
     sites.promotion.loss = PromotionLoss::Accept;
     sites.role = MirrorRole::Primary;
     let leads = async { drop(sites.until_reported("it leads", |report| report.open).await) };
     sites.mirror(leads).await;
 
-    sites.east.state().create(&own_name("west"));
-    let report = serde_json::to_string(&primary).unwrap();
-    sites.east.state().write(&own_name("west"), &[&report]);
+    sites.east_takes_over();
     sites.role = MirrorRole::Standby;
     let follows = |report: &Report| report.mark.epoch == 2 && report.phase == MirrorPhase::Mirroring;
     let follows = async { drop(sites.until_reported("it follows", follows).await) };

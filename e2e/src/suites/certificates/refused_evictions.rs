@@ -18,7 +18,7 @@ const SOON: Duration = Duration::from_mins(1);
 const WATCHED: Duration = Duration::from_secs(22);
 
 pub fn run(context: &Context, report: &mut Report) {
-    report.long("a policy that freezes changes is heard", "a minute", || {
+    report.long("the status names a policy that rejects evictions", "a minute", || {
         freeze(context)?;
         let outcome = waits(context);
         for kind in ["validatingadmissionpolicybinding", "validatingadmissionpolicy"] {

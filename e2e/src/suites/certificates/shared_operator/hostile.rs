@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::super::say;
 use super::NAME;
 use super::inputs::{self, BUSY, Input};
-use crate::build::nonsense;
+use crate::build::kafka_variants::NONSENSE;
 use crate::harness::Context;
 use crate::harness::client_pod::Client;
 use crate::harness::resources;
@@ -32,14 +32,14 @@ pub struct Team<'a> {
 
 impl<'a> Team<'a> {
     pub fn start(context: &'a Context) -> Result<Self> {
-        containerd::load(&context.target().name, &nonsense::image()?)?;
+        containerd::load(&context.target().name, &NONSENSE.build()?)?;
         resources::clean(context, NAME)?;
         context.restricted_namespace(NAME)?;
         context.apply(&inputs::passwords("of-nobody-for-years").to_string())?;
         let plain = json!({"type": "Plain", "plain": {"secretName": inputs::PASSWORDS}});
         let scram = json!({"type": "ScramSha512"});
         context.apply(&cluster(BUSY, None, &[plain, scram.clone()]))?;
-        context.apply(&cluster(LIAR, Some(nonsense::IMAGE), &[scram]))?;
+        context.apply(&cluster(LIAR, Some(NONSENSE.image), &[scram]))?;
         resources::wait_ready(context, NAME, &format!("pk/{BUSY}"), READY)?;
         context.wait_ready_pods(NAME, &format!("productionkafka.dev/cluster={LIAR}"), 1, READY)?;
         let client = Client::start(context, NAME, "requests", &[])?;
