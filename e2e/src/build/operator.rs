@@ -61,6 +61,8 @@ pub fn binary_for_release() -> Result<PathBuf> {
     let _lock = super::lock("operator-release")?;
     let target = paths::cache()?.join("operator-release");
     let binary = target.join("productionkafka");
+    // Another benchmark may be running it, and a running program can't be overwritten.
+    remove(&binary)?;
     compile(&paths::repository(), &target, Purpose::Release, &binary)?;
     Ok(binary)
 }

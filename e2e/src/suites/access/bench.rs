@@ -100,6 +100,7 @@ fn few(context: &Context, figures: &mut Figures) -> Result<()> {
             created.iter().filter_map(|times| times.job).collect(),
         );
         add("ready_in", created.iter().map(|times| times.done).collect());
+        add("deletion_sent_in", deleted.iter().map(|times| times.sent).collect());
         add("deleted_in", deleted.iter().map(|times| times.done).collect());
     }
     Ok(())
