@@ -35,8 +35,7 @@ const RUNNING: Duration = Duration::from_secs(2);
 /// Jobs that run at the same time. Each changes the ACLs of other principals.
 const AT_ONCE: usize = 4;
 
-/// Reconciliations in a row that start no Job, because more new users follow. The pod of a Job takes more CPU time than
-/// ten users.
+/// Reconciliations in a row that start no Job, because more new users follow. Otherwise each of them would start a pod.
 const MOST_DELAYS: u8 = 3;
 
 type AclsByPrincipal = HashMap<String, BTreeSet<AclBinding>>;
