@@ -336,6 +336,50 @@ fn a_decommission_survives_lost_answers_and_kills_before_the_answer() {
     struck(&REPLACE, Fault::Refuse(500), 7);
 }
 
+#[test]
+fn a_decommission_keeps_its_totals_if_the_cluster_state_cannot_be_saved_at_first() {
+    on_one_thread(async {
+        let mut simulation = grown(None).await;
+        (REPLACE.change)(&simulation);
+        assert!(simulation.until(REPLACE.over).await);
+        let mut writes = (1..).zip(simulation.trace());
+        assert!(writes.any(|(_, write)| write == "kafka AlterPartitionReassignments"));
+        let saved = writes.find(|(_, write)| write == "PUT configmaps/orders-identity");
+        let fault = (saved.unwrap().0, Fault::Refuse(500));
+        let (_, _, reference) = told(&REPLACE, None).await.unwrap();
+        let (_, _, end) = told(&REPLACE, Some(fault)).await.unwrap();
+        assert!(end == reference, "{}", Simulation::difference(&reference, &end));
+    });
+}
+
+#[test]
+fn a_decommission_of_nodes_with_both_roles_keeps_its_totals() {
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.create();
+        let resize = |simulation: &Simulation, replicas: usize| {
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                let mut pool = cluster["spec"]["nodePools"].as_array_mut().unwrap().pop().unwrap();
+                pool["roles"] = json!(["Controller", "Broker"]);
+                pool["replicas"] = json!(replicas);
+                cluster["spec"]["nodePools"] = json!([pool]);
+            });
+        };
+        resize(&simulation, 5);
+        simulation.settle().await.unwrap();
+        let moved: usize = counts(&simulation).into_values().skip(3).sum();
+        assert!(moved > 0, "{:?}", counts(&simulation));
+        resize(&simulation, 3);
+        let gone = |simulation: &Simulation| registered(simulation).len() == 3 && drained(simulation).is_empty();
+        assert!(simulation.until(gone).await, "{}", rebalance(&simulation));
+        simulation.settle().await.unwrap();
+        let end = rebalance(&simulation);
+        assert!(is_finished(&simulation) && end["replicasTotal"] == moved, "{end}");
+        simulation.stay_quiet().await.unwrap();
+        simulation.assert_no_violations();
+    });
+}
+
 /// The last broker of a pool is decommissioned. When the pool grows again, the broker returns with its old volume.
 #[test]
 fn a_pool_can_shrink_and_grow_again() {

@@ -66,8 +66,8 @@ pub enum ReassignmentPlan {
     Move(ReplicaMoves),
     /// The work is complete.
     Finished(RebalanceStatus),
-    /// The same, and the brokers that are being decommissioned have no replicas left, neither in Kafka's metadata nor on
-    /// their disks.
+    /// The brokers that are being decommissioned have no replicas left, neither in Kafka's metadata nor on their disks.
+    /// The status isn't `Finished` until the cluster state says so too. Otherwise the work would start again.
     Drained(RebalanceStatus),
 }
 
@@ -111,7 +111,7 @@ impl ReassignmentRun<'_> {
             return ReassignmentPlan::Wait(status::begun(&asked, last, now));
         }
         let planned = self.step(admin, &asked, last).await;
-        let (step, requests) = planned.unwrap_or_else(|error| (failed(&error, last), Requests::default()));
+        let (mut step, requests) = planned.unwrap_or_else(|error| (failed(&error, last), Requests::default()));
         if !requests.settings.is_empty() || !requests.moves.is_empty() {
             return ReassignmentPlan::Move(ReplicaMoves {
                 asked,
@@ -120,11 +120,15 @@ impl ReassignmentRun<'_> {
                 now,
             });
         }
+        if step.over && asked.goal == Some(RebalanceGoal::Drain) {
+            step.over = false;
+            return ReassignmentPlan::Drained(status::stands(&asked, &step, last, now));
+        }
         let status = status::stands(&asked, &step, last, now);
-        match (step.over, asked.goal) {
-            (false, _) => ReassignmentPlan::Wait(status),
-            (true, Some(RebalanceGoal::Drain)) => ReassignmentPlan::Drained(status),
-            (true, _) => ReassignmentPlan::Finished(status),
+        if step.over {
+            ReassignmentPlan::Finished(status)
+        } else {
+            ReassignmentPlan::Wait(status)
         }
     }
 
