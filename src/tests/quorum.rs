@@ -349,7 +349,11 @@ fn a_lost_majority_waits_for_the_decision_of_a_user() {
         let said = |simulation: &Simulation| healthy(simulation)["reason"] == "NoLeader" && survivors(simulation) == 3;
         assert!(simulation.until(said).await, "{}", healthy(&simulation));
         let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].clone();
-        assert!(next.as_str().unwrap().starts_with("fix: controllers 0, 1 "), "{next}");
+        let next = next.as_str().unwrap();
+        assert!(
+            next.starts_with("fix: ") && next.contains("controller 0, controller 1)"),
+            "{next}"
+        );
         let decision = |id: i32| {
             let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
             let survivors = resource["status"]["quorum"]["survivors"].as_array().unwrap().clone();

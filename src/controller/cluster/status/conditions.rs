@@ -317,7 +317,7 @@ fn next_without_leader(judged: &Judged<'_>, quorum: &Verdict) -> String {
     if let Some(empty) = too_many_empty_logs(judged) {
         let names = &judged.observed.cluster.names;
         return format!(
-            "fix: controllers {empty} have empty disks, and the others are too few to elect a leader; \
+            "fix: too few controllers have metadata to elect a leader (empty disks: {empty}); \
              `productionkafka quorum {} -n {}` says what you can do",
             names.cluster, names.namespace
         );
@@ -336,7 +336,7 @@ fn next_without_leader(judged: &Judged<'_>, quorum: &Verdict) -> String {
 fn too_many_empty_logs(judged: &Judged<'_>) -> Option<String> {
     let (logs, all) = (judged.observed.survivors, judged.observed.identity.controllers.len());
     let empty = logs.iter().filter(|log| log.log_end == 0);
-    let empty: Vec<String> = empty.map(|log| log.id.to_string()).collect();
+    let empty: Vec<String> = empty.map(|log| format!("controller {}", log.id)).collect();
     (empty.len() < logs.len() && all.saturating_sub(empty.len()) <= all / 2 && !empty.is_empty())
         .then(|| empty.join(", "))
 }
