@@ -117,13 +117,25 @@ pub fn fill(layer: &Path, source: &Path, target: &Path, purpose: Purpose) -> Res
 fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<()> {
     fs::create_dir_all(target)?;
     let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
-    let profile = if purpose == Purpose::Release {
-        "image"
-    } else {
-        "release"
-    };
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.current_dir(source);
+    // A static binary also runs inside the Kafka image, whatever libc that has.
+    let mut flags = vec!["-C target-feature=+crt-static".to_owned()];
+    let profile = match purpose {
+        Purpose::Suites => {
+            // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.
+            cargo.env("CARGO_PROFILE_RELEASE_LTO", "off");
+            cargo.env("CARGO_PROFILE_RELEASE_INCREMENTAL", "true");
+            "release"
+        }
+        Purpose::Release => {
+            let places = [(source, "/source"), (target, "/target"), (&cargo_home()?, "/cargo")];
+            flags.extend(places.map(|(path, name)| format!("--remap-path-prefix={}={name}", path.display())));
+            let mapped = places.map(|(path, name)| format!("-ffile-prefix-map={}={name}", path.display()));
+            cargo.env("CFLAGS", mapped.join(" "));
+            "image"
+        }
+    };
     cargo.args([
         "rustc",
         "--profile",
@@ -140,19 +152,6 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     cargo.arg(target);
     if packs_relocations(source) {
         cargo.args(["--", "-C", PACKED_RELOCATIONS]);
-    }
-    // A static binary also runs inside the Kafka image, whatever libc that has.
-    let mut flags = vec!["-C target-feature=+crt-static".to_owned()];
-    if purpose == Purpose::Suites {
-        // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.
-        cargo.env("CARGO_PROFILE_RELEASE_LTO", "off");
-        cargo.env("CARGO_PROFILE_RELEASE_INCREMENTAL", "true");
-    }
-    if purpose == Purpose::Release {
-        let places = [(source, "/source"), (target, "/target"), (&cargo_home()?, "/cargo")];
-        flags.extend(places.map(|(path, name)| format!("--remap-path-prefix={}={name}", path.display())));
-        let mapped = places.map(|(path, name)| format!("-ffile-prefix-map={}={name}", path.display()));
-        cargo.env("CFLAGS", mapped.join(" "));
     }
     cargo.env("RUSTFLAGS", flags.join(" "));
     exec::run(&mut cargo).context("compile the operator")?;
