@@ -47,6 +47,11 @@ impl Report {
         }
     }
 
+    /// Whether `--only` lets this test run.
+    pub fn selects(&self, name: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|only| name.contains(only))
+    }
+
     /// Like [`Report::test`], for a step that other tests need. It always runs.
     pub fn setup(&mut self, name: &str, check: impl FnOnce() -> Result<()>) -> bool {
         let only = std::mem::take(&mut self.only);
@@ -58,7 +63,7 @@ impl Report {
     /// Runs one test, prints its result, and returns whether it passed or was left out. The suite continues after a
     /// failure.
     pub fn test(&mut self, name: &str, check: impl FnOnce() -> Result<()>) -> bool {
-        if !self.only.is_empty() && !self.only.iter().any(|only| name.contains(only)) {
+        if !self.selects(name) {
             self.skipped += 1;
             return true;
         }

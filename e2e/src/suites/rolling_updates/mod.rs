@@ -53,15 +53,16 @@ fn run(context: &Context) -> Result<Report> {
         return Ok(report);
     }
     resources::clean(context, NAMESPACE)?;
+    let from_release = released_operator::is_selected(&report);
     let mut follows = false;
     let up = report.setup("Kafka 4.2.1: three controllers and three brokers are Ready", || {
-        follows = released_operator::start(context)?;
+        follows = from_release && released_operator::start(context)?;
         if follows { Ok(()) } else { start(context) }
     });
     if up {
         if follows {
             released_operator::run(context, &mut report);
-        } else {
+        } else if from_release {
             report.skip("the way from the released operator", "the repository has no history");
         }
         restarts::run(context, &mut report);

@@ -16,6 +16,13 @@ use crate::harness::{Context, Report};
 use crate::harness::{diagnosis, install, resources};
 
 const OURS: &str = "productionkafka.dev/cluster=orders";
+const UPGRADE: &str = "helm upgrade from the released operator keeps identity, passwords, certificates and records";
+const PRINCIPALS: &str = "its nodes get names that no client can log in under";
+
+/// Whether one of these tests runs. Otherwise the suite starts with this version of the operator.
+pub(crate) fn is_selected(report: &Report) -> bool {
+    report.selects(UPGRADE) || report.selects(PRINCIPALS)
+}
 
 /// Starts the suite's cluster with the released operator. Returns false if the repository has no history to compile
 /// it from.
@@ -31,15 +38,9 @@ pub(crate) fn start(context: &Context) -> Result<bool> {
 }
 
 pub(crate) fn run(context: &Context, report: &mut Report) {
-    report.test(
-        "helm upgrade from the released operator keeps identity, passwords, certificates and records",
-        || upgrade(context),
-    );
-    report.long(
-        "its nodes get names that no client can log in under",
-        "two restarts of all nodes",
-        || reserve_principals(context),
-    );
+    // All later tests need the new operator.
+    report.setup(UPGRADE, || upgrade(context));
+    report.long(PRINCIPALS, "two restarts of all nodes", || reserve_principals(context));
 }
 
 /// Gives the nodes new principals, which takes two restarts of each node. Nodes with old and new principals must
