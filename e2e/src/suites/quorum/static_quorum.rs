@@ -42,7 +42,7 @@ fn formed(context: &Context) -> Result<()> {
     let mut identity: Value = serde_json::from_str(text.context("the identity outlives the resource")?)?;
     let identity_of = identity.as_object_mut().context("an object")?;
     // Remove what other tests have recorded about the controllers.
-    for field in ["retiring", "drained", "departed"] {
+    for field in ["retiring", "drained", "departed", "disks", "formattedBy", "recovered"] {
         identity_of.remove(field);
     }
     for field in ["staticVoters", "controllers"] {

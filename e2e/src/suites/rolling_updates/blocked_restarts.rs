@@ -164,7 +164,10 @@ fn recovering(context: &Context) -> Result<()> {
     let admin = admin(context)?;
     let topic = "--create --topic recovery --partitions 60 --replication-factor 3";
     admin.tool("kafka-topics.sh", topic)?;
-    fill(&admin, "recovery", 240_000)?;
+    // In parts, because a tool may run for a minute.
+    for _ in 0..4 {
+        fill(&admin, "recovery", 60_000)?;
+    }
     settled(context, generation(&resource(context)?))?;
     let (before, since) = (pod_history::pods(context)?, Timestamp::now());
     under_load(context, "recovering", |_| {

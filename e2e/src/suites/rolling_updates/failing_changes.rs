@@ -88,9 +88,11 @@ fn jvm(more: &[&str]) -> Value {
 }
 
 fn refused(context: &Context) -> Result<()> {
+    // A list of `host:count`. Only Kafka checks its form.
+    const KEY: &str = "max.connections.per.ip.overrides";
     let before = pod_history::pods(context)?;
     under_load(context, "refused", |_| {
-        change(context, &json!({"tuning": {"config": {"log.retention.ms": "soon"}}}))?;
+        change(context, &json!({"tuning": {"config": {KEY: "nobody"}}}))?;
         let says = wait(context, "Kafka refuses it", Duration::from_mins(1), |resource| {
             reason(resource).as_deref() == Some("ConfigRefused")
         })?;
@@ -98,9 +100,9 @@ fn refused(context: &Context) -> Result<()> {
             .map(Value::to_string)
             .unwrap_or_default();
         say(&message);
-        ensure!(message.contains("log.retention.ms"), "{message}");
+        ensure!(message.contains(KEY), "{message}");
         sleep(Duration::from_secs(10));
-        let generation = change(context, &json!({"tuning": {"config": {"log.retention.ms": null}}}))?;
+        let generation = change(context, &json!({"tuning": {"config": {KEY: null}}}))?;
         settled(context, generation).map(drop)
     })?;
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);

@@ -14,6 +14,8 @@ use crate::harness::{Context, Report};
 
 /// Taint that tells Kubernetes that a node is shut down, so that it deletes the node's pods.
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
+/// Leaves out the pods of finished Jobs.
+const RUNNING: &str = "--field-selector=status.phase=Running";
 /// The local cluster reports a kubelet as lost after 20 s of silence, and a pod as overdue one minute after its grace period.
 const NOTICED: Duration = Duration::from_mins(4);
 
@@ -25,6 +27,9 @@ pub fn run(context: &Context, report: &mut Report) {
 
 fn lost(context: &Context) -> Result<()> {
     let before = pod_history::pods(context)?;
+    // Only the load and the operator may keep a Kubernetes node from being chosen.
+    let admin = ["pod", "admin", "--ignore-not-found", "--force", "--grace-period=0"];
+    context.kubectl(&[&["-n", NAMESPACE, "delete"][..], &admin].concat())?;
     let since = Timestamp::now();
     under_load(context, "lost", |_| {
         let mut machine = Machine::pick(context)?;
@@ -88,7 +93,7 @@ impl<'a> Machine<'a> {
         ];
         let mut taken = Vec::new();
         for (namespace, selector) in busy {
-            let list = context.kubectl_json(&["-n", namespace, "get", "pods", "-l", selector])?;
+            let list = context.kubectl_json(&["-n", namespace, "get", "pods", "-l", selector, RUNNING])?;
             let name = |pod: &Value| pod.pointer("/spec/nodeName").and_then(Value::as_str).map(str::to_owned);
             taken.extend(diagnosis::items(&list).iter().filter_map(name));
         }

@@ -81,7 +81,7 @@ fn disturbed(context: &Context) -> Result<()> {
     };
     let ledger = Ledger::start(context, NAMESPACE, CLUSTER, load)?;
     let generation = ask_for_restart(context)?;
-    let killed = kill_others(context, &before);
+    let killed = kill_others(context, &before, since);
     let over = context.wait_until("the roll is over", super::ROLLED, || {
         Ok(all_new(context, &before, generation)?.then_some(()))
     });
@@ -107,7 +107,7 @@ struct Away {
 }
 
 /// Kills another broker while one restarts, twice.
-fn kill_others(context: &Context, before: &pod_history::Pods) -> Result<Vec<Away>> {
+fn kill_others(context: &Context, before: &pod_history::Pods, since: Timestamp) -> Result<Vec<Away>> {
     let brokers: Vec<&String> = before.keys().filter(|pod| pod.contains("-brokers-")).collect();
     let mut killed = Vec::new();
     for pod in brokers.into_iter().rev().take(2) {
@@ -123,7 +123,13 @@ fn kill_others(context: &Context, before: &pod_history::Pods) -> Result<Vec<Away
                 .filter_map(|pod| pod.get("node")?.as_i64())
                 .collect::<Vec<_>>();
             let other = nodes.iter().any(|id| *id >= 100 && !pod.contains(&format!("-{id}-")));
-            Ok(other.then_some(()))
+            if !other {
+                return Ok(None);
+            }
+            // The status names a broker shortly before its eviction.
+            let evictions = pod_history::evictions(context, since)?;
+            let is_evicted = evictions.iter().any(|(pod, _)| pod.contains("-brokers-"));
+            Ok(is_evicted.then_some(()))
         })?;
         let from = Timestamp::now();
         context.kubectl(&["-n", NAMESPACE, "delete", "pod", pod, "--force", "--grace-period=0"])?;
