@@ -202,7 +202,10 @@ fn other_class(context: &Context) -> Result<()> {
             "claims: {claims:?}"
         );
         Ok(Some(()))
-    })
+    })?;
+    // Later tests expect that volumes are kept.
+    let retained = json!({"volumes": encrypted.get("volumes"), "reclaim": "Retain"});
+    settled(context, brokers(context, &json!({"storage": retained}))?).map(drop)
 }
 
 /// Names of the brokers' PVCs.
