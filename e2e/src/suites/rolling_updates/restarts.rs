@@ -70,7 +70,11 @@ pub(in crate::suites) fn upgrade(context: &Context, spec: &Value, level: i64) ->
     );
     // Compares only the set of pods, because the active controller may change, and with it the order.
     let pods: BTreeSet<&String> = planned.pods.iter().collect();
-    ensure!(taken.keys().collect::<BTreeSet<_>>() == pods, "planned: {pods:?}");
+    ensure!(
+        taken.keys().collect::<BTreeSet<_>>() == pods,
+        "planned: {}",
+        planned.text()
+    );
     Ok(())
 }
 
