@@ -350,10 +350,8 @@ fn a_lost_majority_waits_for_the_decision_of_a_user() {
         assert!(simulation.until(said).await, "{}", healthy(&simulation));
         let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].clone();
         let next = next.as_str().unwrap();
-        assert!(
-            next.starts_with("fix: ") && next.contains("controller 0, controller 1)"),
-            "{next}"
-        );
+        assert!(next.starts_with("fix: "), "{next}");
+        assert!(next.contains("controller 0, controller 1)"), "{next}");
         let decision = |id: i32| {
             let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
             let survivors = resource["status"]["quorum"]["survivors"].as_array().unwrap().clone();
