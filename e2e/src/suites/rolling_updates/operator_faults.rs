@@ -81,7 +81,7 @@ fn disturbed(context: &Context) -> Result<()> {
     };
     let ledger = Ledger::start(context, NAMESPACE, CLUSTER, load)?;
     let generation = ask_for_restart(context)?;
-    let killed = kill_others(context, &before, since);
+    let killed = kill_others(context, &before);
     let over = context.wait_until("the roll is over", super::ROLLED, || {
         Ok(all_new(context, &before, generation)?.then_some(()))
     });
@@ -106,31 +106,20 @@ struct Away {
     to: Timestamp,
 }
 
-/// Kills another broker while one restarts, twice.
-fn kill_others(context: &Context, before: &pod_history::Pods, since: Timestamp) -> Result<Vec<Away>> {
-    let brokers: Vec<&String> = before.keys().filter(|pod| pod.contains("-brokers-")).collect();
+/// Kills another broker while one restarts, twice. The first one that is killed needs no restart of its own.
+fn kill_others(context: &Context, before: &pod_history::Pods) -> Result<Vec<Away>> {
+    let mut old: Vec<&String> = before.keys().filter(|pod| pod.contains("-brokers-")).collect();
+    let brokers = old.clone();
     let mut killed = Vec::new();
-    for pod in brokers.into_iter().rev().take(2) {
-        context.wait_until("another broker is on its way back", super::ROLLED, || {
-            let resource = super::resource(context)?;
-            let current = resource
-                .pointer("/status/rollout/current")
-                .and_then(Value::as_array)
-                .cloned();
-            let nodes = current
-                .unwrap_or_default()
-                .iter()
-                .filter_map(|pod| pod.get("node")?.as_i64())
-                .collect::<Vec<_>>();
-            let other = nodes.iter().any(|id| *id >= 100 && !pod.contains(&format!("-{id}-")));
-            if !other {
-                return Ok(None);
-            }
-            // The status names a broker shortly before its eviction.
-            let evictions = pod_history::evictions(context, since)?;
-            let is_evicted = evictions.iter().any(|(pod, _)| pod.contains("-brokers-"));
-            Ok(is_evicted.then_some(()))
+    for _ in 0..2 {
+        let restarting = context.wait_until("the next broker has a new pod", super::ROLLED, || {
+            let now = pod_history::pods(context)?;
+            let is_new = |pod: &&String| now.get(*pod).is_some_and(|now| before.get(*pod) != Some(now));
+            Ok(old.iter().copied().find(is_new))
         })?;
+        let other = brokers.iter().copied().rfind(|pod| *pod != restarting);
+        let pod = other.context("another broker")?;
+        old.retain(|name| ![pod, restarting].contains(name));
         let from = Timestamp::now();
         context.kubectl(&["-n", NAMESPACE, "delete", "pod", pod, "--force", "--grace-period=0"])?;
         let to = context.wait_until("the killed broker is back", Duration::from_mins(3), || {
