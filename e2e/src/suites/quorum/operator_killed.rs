@@ -7,11 +7,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::json;
 
-use super::{is_settled, kept, resource, say, set, settled, under_load, voters};
+use super::{NAMESPACE, is_settled, kept, resource, say, set, settled, under_load, voters};
+use crate::harness::audit::Entry;
 use crate::harness::install;
 use crate::harness::{Context, Report};
 use crate::suites::rolling_updates::{change, operator_faults, pod_history, pools};
-use crate::suites::smoke::steady_state::{is_real_write, line};
+use crate::suites::smoke::steady_state::line;
 
 /// Maximum number of writes. A change of controllers needs fewer.
 const MOST: usize = 300;
@@ -64,13 +65,9 @@ fn killed(context: &Context, begin: impl FnOnce() -> Result<i64>) -> Result<usiz
     let mut quiet = Instant::now();
     let mut kills: Vec<String> = Vec::new();
     while kills.len() < MOST && started.elapsed() < LONGEST {
-        if let Some(write) = follower
-            .news(install::ACCOUNT)?
-            .iter()
-            .find(|entry| is_real_write(entry))
-        {
+        if let Some(write) = follower.news(install::ACCOUNT)?.into_iter().find(changes_cluster) {
             operator_faults::kill_at_once(context)?;
-            kills.push(line(write));
+            kills.push(line(&write));
             // Skip the other writes of the killed operator.
             follower.news(install::ACCOUNT)?;
             quiet = Instant::now();
@@ -84,4 +81,11 @@ fn killed(context: &Context, begin: impl FnOnce() -> Result<i64>) -> Result<usiz
     }
     let last: Vec<&String> = kills.iter().rev().take(6).collect();
     bail!("not over after {} kills; the last writes: {last:?}", kills.len())
+}
+
+/// Whether the request writes to the cluster's namespace. Each new operator first announces itself in its own
+/// namespace, and would never get further if that counted.
+fn changes_cluster(entry: &Entry) -> bool {
+    let object = entry.object_ref.as_ref();
+    entry.is_write() && object.is_some_and(|object| object.namespace == NAMESPACE)
 }
