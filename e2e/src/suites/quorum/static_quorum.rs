@@ -41,13 +41,13 @@ fn formed(context: &Context) -> Result<()> {
     let text = held.pointer("/data/identity.json").and_then(Value::as_str);
     let mut identity: Value = serde_json::from_str(text.context("the identity outlives the resource")?)?;
     let identity_of = identity.as_object_mut().context("an object")?;
-    // Remove what other tests have recorded about the controllers.
-    for field in ["retiring", "drained", "departed", "disks", "formattedBy", "recovered"] {
+    // Remove what was recorded about the former controllers. The operator rejects a cluster whose controllers have
+    // lost all their volumes.
+    let former = "controllers volumes retiring drained departed disks formattedBy recovered";
+    for field in former.split(' ') {
         identity_of.remove(field);
     }
-    for field in ["staticVoters", "controllers"] {
-        identity_of.insert(field.into(), json!([0, 1, 2]));
-    }
+    identity_of.insert("staticVoters".into(), json!([0, 1, 2]));
     let patch = json!({"data": {"identity.json": identity.to_string()}}).to_string();
     context.kubectl(&["-n", NAMESPACE, "patch", "cm", &map, "--type=merge", "-p", &patch])?;
     start(context)?;
