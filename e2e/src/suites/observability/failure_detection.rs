@@ -29,6 +29,12 @@ pub struct Detected {
 }
 
 pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) {
+    // Before any broker fails: Kafka gives it its partitions back up to five minutes later, which changes the status.
+    report.long(
+        "a steady cluster that is watched costs no write",
+        "five minutes, and the suite smoke counts the writes of a steady cluster",
+        || steady(context),
+    );
     report.test("a broker that is killed is told, and its alert is pending", || {
         let detected = detect(context, prometheus)?;
         say(&format!(
@@ -50,11 +56,6 @@ pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) 
         },
     );
     report.test("alerts that should be silent are", || silent(context, prometheus));
-    report.long(
-        "a steady cluster that is watched costs no write",
-        "five minutes, and the suite smoke counts the writes of a steady cluster",
-        || steady(context),
-    );
 }
 
 /// Kills a broker's process, and freezes the next one until everything has reported the failure.
@@ -140,10 +141,12 @@ fn down(resource: &Value) -> bool {
     resource.pointer("/status/brokers").and_then(Value::as_str) == Some("2/3")
 }
 
-/// Waits until no alert fires. Alerts about volumes are ignored, because they depend on the machine's disk.
+/// Waits until no alert fires. Alerts about volumes are ignored, because they depend on the machine's disk. So is the
+/// warning about lag, because an earlier test has left a group behind.
 fn silent(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
+    let ignored = "KafkaDisk.*|KafkaCapacity.*|KafkaConsumerLag";
     context.wait_until("no alert fires", Duration::from_mins(3), || {
-        let firing = prometheus.query(r#"ALERTS{alertstate="firing", alertname!~"KafkaDisk.*|KafkaCapacity.*"}"#)?;
+        let firing = prometheus.query(&format!(r#"ALERTS{{alertstate="firing", alertname!~"{ignored}"}}"#))?;
         ensure!(firing.is_empty(), "{firing:?}");
         Ok(Some(()))
     })
