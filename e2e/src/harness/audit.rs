@@ -74,6 +74,11 @@ impl Entry {
         self.object_ref.as_ref().map_or("", |object| object.name.as_str())
     }
 
+    /// Namespace of the object, or an empty string.
+    pub fn namespace(&self) -> &str {
+        self.object_ref.as_ref().map_or("", |object| object.namespace.as_str())
+    }
+
     /// Whether the request created an object.
     pub fn is_created(&self) -> bool {
         self.response_status.as_ref().is_some_and(|status| status.code == 201)

@@ -95,10 +95,7 @@ fn idle(sites: &Sites<'_>) -> Result<()> {
     let since = Timestamp::now();
     sleep(IDLE);
     let mut entries = audit.since(since, install::ACCOUNT)?;
-    let is_ours = |entry: &Entry| {
-        let namespace = entry.object_ref.as_ref().map(|object| object.namespace.as_str());
-        namespace.is_some_and(|namespace| [EAST, WEST].contains(&namespace))
-    };
+    let is_ours = |entry: &Entry| [EAST, WEST].contains(&entry.namespace());
     entries.retain(|entry| entry.is_write() && !entry.is_dry_run() && is_ours(entry));
     let written: Vec<String> = entries
         .iter()

@@ -86,6 +86,5 @@ fn killed(context: &Context, begin: impl FnOnce() -> Result<i64>) -> Result<usiz
 /// Whether the request writes to the cluster's namespace. Each new operator first announces itself in its own
 /// namespace, and would never get further if that counted.
 fn changes_cluster(entry: &Entry) -> bool {
-    let object = entry.object_ref.as_ref();
-    entry.is_write() && object.is_some_and(|object| object.namespace == NAMESPACE)
+    entry.is_write() && entry.namespace() == NAMESPACE
 }
