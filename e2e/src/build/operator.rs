@@ -25,10 +25,20 @@ pub const REPOSITORY: &str = "docker.io/productionkafka/operator";
 /// What the binary is compiled for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
-    /// Fully optimised, and without paths of this computer, so that the same source gives the same bytes everywhere.
-    /// Compiled dependencies are not shared with other checkouts.
+    /// Optimised as in the source's Dockerfile, and without paths of this computer, so that the same source gives the
+    /// same bytes everywhere. Compiled dependencies are not shared with other checkouts.
     Release,
     Suites,
+}
+
+impl Purpose {
+    /// Name of the folder in the cache where Cargo compiles, and of its lock.
+    const fn target(self) -> &'static str {
+        match self {
+            Self::Release => "operator-release",
+            Self::Suites => "operator-target",
+        }
+    }
 }
 
 /// Name of the image inside the cluster. Its tag is the crate's version, which both workspace members share.
@@ -36,17 +46,22 @@ pub fn image_name() -> String {
     format!("{REPOSITORY}:{}", env!("CARGO_PKG_VERSION"))
 }
 
-/// Builds the operator image. The archive in the checkout's `target` folder is replaced each time.
+/// Builds the operator image for the suites.
 pub fn image() -> Result<PathBuf> {
+    image_for(Purpose::Suites)
+}
+
+/// Builds the operator image. The archive in the checkout's `target` folder is replaced each time.
+pub fn image_for(purpose: Purpose) -> Result<PathBuf> {
     let folder = paths::repository().join("target/e2e");
     let layer = folder.join("operator-image");
-    fill_shared(&layer, &paths::repository())?;
+    fill_shared(&layer, &paths::repository(), purpose)?;
     let archive = archive();
     docker_archive(&image_named(&image_name()), &[layer], &archive)?;
     Ok(archive)
 }
 
-/// The archive that [`image`] has written last.
+/// The archive that [`image_for`] has written last.
 pub fn archive() -> PathBuf {
     paths::repository().join("target/e2e/operator.tar")
 }
@@ -58,8 +73,8 @@ pub fn binary() -> PathBuf {
 
 /// Compiles the binary as for a release, which takes about a quarter of an hour. It needs less memory than [`binary`].
 pub fn binary_for_release() -> Result<PathBuf> {
-    let _lock = super::lock("operator-release")?;
-    let target = paths::cache()?.join("operator-release");
+    let _lock = super::lock(Purpose::Release.target())?;
+    let target = paths::cache()?.join(Purpose::Release.target());
     let binary = target.join("productionkafka");
     // Another benchmark may be running it, and a running program can't be overwritten.
     remove(&binary)?;
@@ -93,12 +108,11 @@ pub fn image_named(name: &str) -> Image {
     }
 }
 
-/// Writes the image's files into a folder. All checkouts share the compiled dependencies.
-pub fn fill_shared(layer: &Path, source: &Path) -> Result<()> {
+/// Writes the image's files into a folder. It compiles in the cache, which all checkouts share.
+pub fn fill_shared(layer: &Path, source: &Path, purpose: Purpose) -> Result<()> {
     // Held until the binary is copied.
-    let _lock = super::lock("operator-target")?;
-    let target = paths::cache()?.join("operator-target");
-    fill(layer, source, &target, Purpose::Suites)
+    let _lock = super::lock(purpose.target())?;
+    fill(layer, source, &paths::cache()?.join(purpose.target()), purpose)
 }
 
 /// Writes the image's files into the folder `layer`: the binary, compiled from `source` in `target`, and the
@@ -121,6 +135,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     cargo.current_dir(source);
     // A static binary also runs inside the Kafka image, whatever libc that has.
     let mut flags = vec!["-C target-feature=+crt-static".to_owned()];
+    let dockerfile = fs::read_to_string(source.join("images/operator/Dockerfile")).unwrap_or_default();
     let profile = match purpose {
         Purpose::Suites => {
             // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.
@@ -133,7 +148,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
             flags.extend(places.map(|(path, name)| format!("--remap-path-prefix={}={name}", path.display())));
             let mapped = places.map(|(path, name)| format!("-ffile-prefix-map={}={name}", path.display()));
             cargo.env("CFLAGS", mapped.join(" "));
-            "image"
+            profile_of(&dockerfile)
         }
     };
     cargo.args([
@@ -150,7 +165,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
         "--target-dir",
     ]);
     cargo.arg(target);
-    if packs_relocations(source) {
+    if packs_relocations(&dockerfile) {
         cargo.args(["--", "-C", PACKED_RELOCATIONS]);
     }
     cargo.env("RUSTFLAGS", flags.join(" "));
@@ -160,9 +175,14 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     Ok(())
 }
 
-/// Whether the Dockerfile of `source` packs relocations, and this computer's glibc can read them.
-fn packs_relocations(source: &Path) -> bool {
-    let dockerfile = fs::read_to_string(source.join("images/operator/Dockerfile")).unwrap_or_default();
+/// The Cargo profile that a Dockerfile compiles with.
+fn profile_of(dockerfile: &str) -> &str {
+    let mut words = dockerfile.split_whitespace().skip_while(|word| *word != "--profile");
+    words.nth(1).unwrap_or("release")
+}
+
+/// Whether the Dockerfile packs relocations, and this computer's glibc can read them.
+fn packs_relocations(dockerfile: &str) -> bool {
     let glibc = Command::new("getconf").arg("GNU_LIBC_VERSION").output();
     dockerfile.contains(PACKED_RELOCATIONS)
         && glibc.is_ok_and(|glibc| reads_packed_relocations(&String::from_utf8_lossy(&glibc.stdout)))
@@ -227,6 +247,8 @@ fn exporter() -> Result<PathBuf> {
 mod tests {
     use super::*;
 
+    const DOCKERFILE: &str = include_str!("../../../images/operator/Dockerfile");
+
     #[test]
     fn relocations_are_packed_only_with_a_glibc_that_reads_them() {
         for (glibc, reads) in [
@@ -241,6 +263,12 @@ mod tests {
 
     #[test]
     fn the_dockerfile_packs_relocations() {
-        assert!(include_str!("../../../images/operator/Dockerfile").contains(PACKED_RELOCATIONS));
+        assert!(DOCKERFILE.contains(PACKED_RELOCATIONS));
+    }
+
+    #[test]
+    fn a_release_is_compiled_with_the_profile_of_its_dockerfile() {
+        assert_eq!(profile_of(DOCKERFILE), "image");
+        assert_eq!(profile_of("RUN cargo build --release --locked"), "release");
     }
 }

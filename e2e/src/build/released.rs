@@ -1,4 +1,4 @@
-//! Builds the released version of the operator from the repository's history, for upgrade tests.
+//! Builds the released version of the operator from the repository's history, for upgrade tests and benchmarks.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result};
 
+use super::operator::Purpose;
 use super::pack::docker_archive;
 use super::{cached, operator, remove};
 use crate::{exec, paths, versions};
@@ -20,12 +21,15 @@ pub struct Released {
 }
 
 /// Builds the released operator. `None` if it isn't cached and the commit is missing, as in a shallow clone.
-pub fn operator() -> Result<Option<Released>> {
-    let name = format!("release-{}", versions::RELEASED);
+pub fn operator(purpose: Purpose) -> Result<Option<Released>> {
+    let name = match purpose {
+        Purpose::Release => format!("release-image-{}", versions::RELEASED),
+        Purpose::Suites => format!("release-{}", versions::RELEASED),
+    };
     if !paths::built()?.join(&name).exists() && !is_in_history()? {
         return Ok(None);
     }
-    let entry = cached(&name, make)?;
+    let entry = cached(&name, |entry| make(entry, purpose))?;
     Ok(Some(Released {
         archive: entry.join("operator.tar"),
         charts: entry.join("charts"),
@@ -45,14 +49,14 @@ fn is_in_history() -> Result<bool> {
     Ok(status.success())
 }
 
-fn make(entry: &Path) -> Result<()> {
-    println!("compiling the released operator (a minute the first time)");
+fn make(entry: &Path, purpose: Purpose) -> Result<()> {
+    println!("compiling the released operator (minutes, only the first time)");
     let (source, layer) = (entry.join("source"), entry.join("layer"));
     fs::create_dir_all(&source)?;
     let archive = entry.join("source.tar");
     exec::quietly(git(&["archive", "--output"]).arg(&archive).arg(versions::RELEASED))?;
     exec::quietly(Command::new("tar").arg("-xf").arg(&archive).arg("-C").arg(&source))?;
-    operator::fill_shared(&layer, &source)?;
+    operator::fill_shared(&layer, &source, purpose)?;
     let image = operator::image_named(&format!("{}:{TAG}", operator::REPOSITORY));
     docker_archive(&image, std::slice::from_ref(&layer), &entry.join("operator.tar"))?;
     // One chart links to the CRDs in the folder beside it.

@@ -21,6 +21,7 @@ use std::time::Instant;
 use anyhow::{Context as _, Result, bail, ensure};
 
 use self::manifests::Kubeconform;
+use crate::build::operator::Purpose;
 use crate::build::{crates, go, released};
 use crate::cli::{CheckArgs, Part};
 use crate::{digest, exec, paths, versions};
@@ -118,7 +119,9 @@ fn slow(steps: &mut Steps, only_manifests: bool) {
     // What later suites need comes first. On a new machine they would wait for it for minutes.
     steps.step("alert rules: promtool", || alerts::judged(&tool("promtool")?));
     if !only_manifests {
-        steps.step("the released operator compiles", || released::operator().map(drop));
+        steps.step("the released operator compiles", || {
+            released::operator(Purpose::Suites).map(drop)
+        });
         let lints = "clippy --workspace --all-targets --quiet -- --deny warnings";
         steps.cargo("clippy", lints);
         steps.cargo("unit, golden, layering and CRD tests", "test --workspace --quiet");

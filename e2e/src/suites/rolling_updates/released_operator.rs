@@ -11,6 +11,7 @@ use super::{
     CLUSTER, NAMESPACE, READY, ROLLED, change, generation, is_settled, pod_history, resource, resource_to_apply, say,
     settled, under_load, wait,
 };
+use crate::build::operator::Purpose;
 use crate::build::released;
 use crate::harness::{Context, Report};
 use crate::harness::{diagnosis, install, resources};
@@ -27,7 +28,7 @@ pub(crate) fn is_selected(report: &Report) -> bool {
 /// Starts the suite's cluster with the released operator. Returns false if the repository has no history to compile
 /// it from.
 pub(crate) fn start(context: &Context) -> Result<bool> {
-    let Some(released) = released::operator()? else {
+    let Some(released) = released::operator(Purpose::Suites)? else {
         return Ok(false);
     };
     install::released(context, &released)?;

@@ -13,8 +13,11 @@ use anyhow::{Context as _, Result};
 
 use super::setup;
 use crate::build;
+use crate::build::operator::Purpose;
+use crate::build::released::Released;
 use crate::harness::{Context, Figures, Measurement};
 use crate::harness::{diagnosis, install};
+use crate::local_cluster::containerd;
 
 pub const NAMESPACE: &str = "first-light-bench";
 
@@ -23,7 +26,8 @@ const SETTLE: Duration = Duration::from_secs(10);
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let mut figures = Figures::default();
-    let result = released(context, &mut figures).and_then(|()| measure(context, &mut figures));
+    let built = build_both(context)?;
+    let result = released(context, built, &mut figures).and_then(|()| measure(context, &mut figures));
     if let Err(error) = result {
         diagnosis::print(context, super::NAMESPACE, install::NAMESPACE);
         return Err(error);
@@ -31,10 +35,22 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     Ok(figures.0)
 }
 
+/// Builds the released operator. With `--full`, both operators are compiled as for their published images, because most
+/// of their memory is the pages of their binaries.
+fn build_both(context: &Context) -> Result<Option<Released>> {
+    if !context.is_local() {
+        return Ok(None);
+    }
+    if !context.full {
+        return build::released::operator(Purpose::Suites);
+    }
+    containerd::load(&context.target().name, &build::operator::image_for(Purpose::Release)?)?;
+    build::released::operator(Purpose::Release)
+}
+
 /// Measures the released operator in the same way, to compare it with this one within one run.
-fn released(context: &Context, figures: &mut Figures) -> Result<()> {
-    let built = context.is_local().then(build::released::operator).transpose()?;
-    let Some(released) = built.flatten() else {
+fn released(context: &Context, built: Option<Released>, figures: &mut Figures) -> Result<()> {
+    let Some(released) = built else {
         println!("not measured: the released operator, which needs a local cluster and the repository's history");
         return Ok(());
     };
