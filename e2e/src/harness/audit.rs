@@ -63,6 +63,11 @@ impl Entry {
         )
     }
 
+    /// Whether the request is a write other than a renewal of the leader's Lease.
+    pub fn is_write_except_lease(&self) -> bool {
+        self.is_write() && self.resource() != "leases"
+    }
+
     /// Whether it is a dry run. Not reliable for deletions: they can set `dryRun` in the request body, which isn't
     /// logged.
     pub fn is_dry_run(&self) -> bool {

@@ -295,10 +295,7 @@ fn calm(context: &Context, figures: &mut Figures) -> Result<()> {
     sleep(CALM);
     let after = process::operator(context)?;
     let entries = audit.since(since, install::ACCOUNT)?;
-    let writes: Vec<_> = entries
-        .iter()
-        .filter(|entry| entry.is_write() && entry.resource() != "leases")
-        .collect();
+    let writes: Vec<_> = entries.iter().filter(|entry| entry.is_write_except_lease()).collect();
     let first: Vec<String> = writes
         .iter()
         .take(5)

@@ -162,7 +162,7 @@ fn steady(context: &Context) -> Result<()> {
     let entries = audit.since(since, install::ACCOUNT)?;
     let writes: Vec<String> = entries
         .iter()
-        .filter(|entry| entry.is_write() && !entry.resource().contains("leases"))
+        .filter(|entry| entry.is_write_except_lease())
         .map(|entry| format!("{} {}", entry.resource(), entry.name()))
         .collect();
     ensure!(writes.is_empty(), "it wrote {writes:?}");

@@ -30,7 +30,7 @@ const WRITES: [&str; 8] = [
 ];
 /// Time to wait after the last change. The operator checks Kafka at least every 30 s if there are no problems, and
 /// then updates the number of topics in the status once more.
-const SETTLE: Duration = Duration::from_secs(40);
+pub const SETTLE: Duration = Duration::from_secs(40);
 
 pub fn run(context: &Context, clients: &Clients<'_>, report: &mut Report) {
     // One minute includes one check of the volumes and two checks of consumer lag.
@@ -92,7 +92,11 @@ fn unchanged(context: &Context, window: Duration) -> Result<()> {
         leases > 0,
         "the audit log shows no renewal of the Lease: it does not see the operator"
     );
-    let writes: Vec<String> = entries.iter().filter(|entry| is_real_write(entry)).map(line).collect();
+    let writes: Vec<String> = entries
+        .iter()
+        .filter(|entry| entry.is_write_except_lease())
+        .map(line)
+        .collect();
     ensure!(
         writes.is_empty(),
         "{} writes: {}; changed in the status: {}",
@@ -117,11 +121,6 @@ fn changed(before: &Value, after: &Value) -> String {
         .map(|name| format!("{name}: {:?} -> {:?}", before.get(name), after.get(name)))
         .collect();
     changes.join("; ")
-}
-
-/// Whether the request is a write other than a renewal of the leader's Lease.
-pub fn is_real_write(entry: &Entry) -> bool {
-    entry.is_write() && entry.resource() != "leases"
 }
 
 pub fn line(entry: &Entry) -> String {

@@ -19,21 +19,22 @@ const SERVICE: &str = "orders-scram-bootstrap";
 pub fn window(context: &Context, figures: &mut Figures) -> Result<()> {
     let Some(audit) = &context.audit else { return Ok(()) };
     setup::wait_ready(context)?;
-    sleep(super::SETTLE);
+    sleep(steady_state::SETTLE);
     let window = Duration::from_secs(if context.full { 600 } else { 60 });
     let (since, before) = (Timestamp::now(), process::operator(context)?);
     sleep(window);
     let after = process::operator(context)?;
     let entries = audit.since(since, install::ACCOUNT)?;
     let requests = entries.iter().filter(|entry| entry.resource() != "leases").count();
-    let writes = entries
-        .iter()
-        .filter(|entry| steady_state::is_real_write(entry))
-        .count();
+    let writes: Vec<_> = entries.iter().filter(|entry| entry.is_write_except_lease()).collect();
+    for write in &writes {
+        let after = write.request_received_timestamp.duration_since(since).as_secs();
+        eprintln!("write after {after} s without changes: {}", steady_state::line(write));
+    }
     let seconds = window.as_secs_f64();
     let hourly = |count: usize| Ok::<_, anyhow::Error>(f64::from(u32::try_from(count)?) * 3600.0 / seconds);
     figures.add("requests_per_cluster_hour_without_lease", hourly(requests)?, "1/h");
-    figures.add("writes_per_cluster_hour_without_lease", hourly(writes)?, "1/h");
+    figures.add("writes_per_cluster_hour_without_lease", hourly(writes.len())?, "1/h");
     figures.add(
         "cpu_at_steady_state",
         (after.busy - before.busy) * 1000.0 / seconds,
