@@ -50,7 +50,13 @@ impl<'a> Ledger<'a> {
         ledger.ready_to_write(cluster)?;
         ledger.config_map()?;
         context.apply(&manifest::pod(namespace, &ledger.load))?;
-        ledger.flows()?;
+        if let Err(error) = ledger.flows() {
+            // The load client would keep trying, and slow down later tests.
+            if let Err(left) = ledger.remove_pod() {
+                println!("          pod {} could not be deleted: {left:#}", ledger.load.name);
+            }
+            return Err(error);
+        }
         Ok(ledger)
     }
 

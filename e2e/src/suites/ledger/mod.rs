@@ -2,6 +2,7 @@
 //! must detect the records that two unsafe configurations lose.
 
 mod blocked;
+mod failed_start;
 mod healthy;
 mod lossy;
 
@@ -40,6 +41,7 @@ fn run(context: &Context) -> Result<Report> {
     let up = report.setup("a cluster of three brokers is Ready", || start(context));
     if up {
         healthy::run(context, &mut report);
+        failed_start::run(context, &mut report);
         if context.audit.is_some() {
             blocked::run(context, &mut report);
             lossy::run(context, &mut report);
