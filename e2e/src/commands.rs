@@ -82,7 +82,7 @@ fn status(name: &str) -> Result<()> {
 }
 
 fn images(target: &Target) -> Result<()> {
-    let archive = operator::image()?;
+    let archive = operator::image_for(operator::Purpose::Suites)?;
     println!("{} is in {}", operator::image_name(), archive.display());
     if target.use_current_context || !enter::is_up(&target.name)? {
         return Ok(());

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::build::operator;
+use crate::build::operator::{self, Purpose};
 use crate::checks;
 use crate::checks::background::Beside;
 use crate::cli::{self, CheckArgs, Part, Target, TestArgs, UpArgs};
@@ -35,7 +35,13 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
         }
     }
     let begun = Instant::now();
-    let passed = on_cluster(target, arguments, &suites, |context| {
+    let is_measured = arguments.full || suites.iter().any(|suite| suites::MEASURING.contains(&suite.name));
+    let purpose = if is_measured {
+        Purpose::Measurement
+    } else {
+        Purpose::Suites
+    };
+    let passed = on_cluster(target, arguments, &suites, purpose, |context| {
         let slow = arguments
             .check
             .then(|| Beside::slow_checks(arguments.full))
@@ -146,7 +152,7 @@ fn closing_line(suite: &Suite, report: &Report, started: Instant) -> String {
 /// Runs the benchmarks of suites and prints `name value unit` lines.
 pub fn bench(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
     let suites = chosen(&arguments.suites)?;
-    on_cluster(target, arguments, &suites, |context| {
+    on_cluster(target, arguments, &suites, Purpose::Measurement, |context| {
         for suite in &suites {
             let Some(bench) = suite.bench else { continue };
             for figure in bench(context).with_context(|| format!("measure {}", suite.name))? {
@@ -191,8 +197,10 @@ fn on_cluster(
     target: &Target,
     arguments: &TestArgs,
     suites: &[&Suite],
+    purpose: Purpose,
     work: impl FnOnce(&Context) -> Result<bool>,
 ) -> Result<bool> {
+    let purpose = needs_operator(suites).then_some(purpose);
     let nodes = suites.iter().map(|suite| suite.nodes).max().unwrap_or(1);
     if target.use_current_context {
         return as_guest(target, arguments, suites, work);
@@ -216,8 +224,8 @@ fn on_cluster(
                 spec.name
             );
         }
-        if !arguments.image_loaded {
-            load_operator(&target.name, suites)?;
+        if let Some(purpose) = purpose.filter(|_| !arguments.image_loaded) {
+            containerd::load(&target.name, &operator::image_for(purpose)?)?;
         }
         return work(&Context::new(target.clone(), arguments.full, arguments.only.clone())?);
     }
@@ -234,7 +242,7 @@ fn on_cluster(
     ensure_down(name)?;
     let kafka: BTreeSet<&str> = suites.iter().flat_map(|suite| suite.kafka).copied().collect();
     let kafka = kafka.into_iter().map(str::to_owned).collect();
-    let loaded = operator::image_beside(needs_operator(suites), || up::up(name, &UpArgs { nodes, kafka }))
+    let loaded = operator::image_beside(purpose, || up::up(name, &UpArgs { nodes, kafka }))
         .and_then(|archive| archive.map_or(Ok(()), |archive| containerd::load(name, &archive)));
     let result = loaded.and_then(|()| work(&Context::new(fresh.clone(), arguments.full, arguments.only.clone())?));
     end(name, arguments.keep)?;
@@ -269,11 +277,4 @@ fn as_guest(
 
 fn needs_operator(suites: &[&Suite]) -> bool {
     suites.iter().any(|suite| suite.operator)
-}
-
-fn load_operator(name: &str, suites: &[&Suite]) -> Result<()> {
-    if !needs_operator(suites) {
-        return Ok(());
-    }
-    containerd::load(name, &operator::image()?)
 }

@@ -2,8 +2,11 @@
 //!
 //! The Go programs are also pinned in `go.mod` and `go.sum` below `e2e/go`. A test checks that both agree.
 
-/// Commit of the released version that upgrade tests start from.
-pub const RELEASED: &str = "ae72b07fa6ed70a55a24f23023ad4a6441e05e0a";
+/// Commit of version 0.1.0. Benchmarks compare with it, and the suite `rolling-updates` upgrades from it.
+pub const FIRST_RELEASE: &str = "ae72b07fa6ed70a55a24f23023ad4a6441e05e0a";
+
+/// Commit of the last release. The suite `tour` upgrades from it.
+pub const LAST_RELEASE: &str = "95f8c4d279d9ef4fb196e994ba1c0fe0a7b20cbe";
 
 /// Kubernetes 1.34 is the newest minor release whose kubelet still runs with cgroup v1. 1.34.0 is its only patch
 /// release on conda-forge.

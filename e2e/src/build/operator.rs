@@ -28,6 +28,9 @@ pub enum Purpose {
     /// Optimised as in the source's Dockerfile, and without paths of this computer, so that the same source gives the
     /// same bytes everywhere. Compiled dependencies are not shared with other checkouts.
     Release,
+    /// Optimised, but quicker to compile than a release. For benchmarks, and for tests of the operator's memory.
+    Measurement,
+    /// Not optimised, so that the demo and the tests start soon.
     Suites,
 }
 
@@ -36,7 +39,8 @@ impl Purpose {
     const fn target(self) -> &'static str {
         match self {
             Self::Release => "operator-release",
-            Self::Suites => "operator-target",
+            Self::Measurement => "operator-target",
+            Self::Suites => "operator-unoptimised",
         }
     }
 }
@@ -44,11 +48,6 @@ impl Purpose {
 /// Name of the image inside the cluster. Its tag is the crate's version, which both workspace members share.
 pub fn image_name() -> String {
     format!("{REPOSITORY}:{}", env!("CARGO_PKG_VERSION"))
-}
-
-/// Builds the operator image for the suites.
-pub fn image() -> Result<PathBuf> {
-    image_for(Purpose::Suites)
 }
 
 /// Builds the operator image. The archive in the checkout's `target` folder is replaced each time.
@@ -82,12 +81,12 @@ pub fn binary_for_release() -> Result<PathBuf> {
     Ok(binary)
 }
 
-/// Starts a cluster with `start`, and builds the operator image at the same time if it is `needed`. On a new machine
+/// Starts a cluster with `start`, and builds the operator image at the same time if it has a `purpose`. On a new machine
 /// both take minutes, and the cluster's images spend much of theirs on downloads. If both fail, the cluster's error is
 /// returned.
-pub fn image_beside(needed: bool, start: impl FnOnce() -> Result<()>) -> Result<Option<PathBuf>> {
+pub fn image_beside(purpose: Option<Purpose>, start: impl FnOnce() -> Result<()>) -> Result<Option<PathBuf>> {
     thread::scope(|scope| {
-        let building = needed.then(|| scope.spawn(image));
+        let building = purpose.map(|purpose| scope.spawn(move || image_for(purpose)));
         let started = start();
         let built = building.map(|handle| {
             handle
@@ -137,10 +136,15 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     let mut flags = vec!["-C target-feature=+crt-static".to_owned()];
     let dockerfile = fs::read_to_string(source.join("images/operator/Dockerfile")).unwrap_or_default();
     let profile = match purpose {
-        Purpose::Suites => {
+        Purpose::Measurement | Purpose::Suites => {
             // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.
             cargo.env("CARGO_PROFILE_RELEASE_LTO", "off");
-            cargo.env("CARGO_PROFILE_RELEASE_INCREMENTAL", "true");
+            // A released version is compiled once. The other setting also keeps its files apart from those of the checkout.
+            let is_checkout = source == paths::repository();
+            cargo.env("CARGO_PROFILE_RELEASE_INCREMENTAL", is_checkout.to_string());
+            if purpose == Purpose::Suites {
+                cargo.env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0");
+            }
             "release"
         }
         Purpose::Release => {

@@ -1,4 +1,4 @@
-//! Builds the released version of the operator from the repository's history, for upgrade tests and benchmarks.
+//! Builds a released version of the operator from the repository's history, for upgrade tests and benchmarks.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 use super::operator::Purpose;
 use super::pack::docker_archive;
 use super::{cached, operator, remove};
-use crate::{exec, paths, versions};
+use crate::{exec, paths};
 
 /// Tag of the image.
 pub const TAG: &str = "released";
@@ -20,16 +20,17 @@ pub struct Released {
     pub charts: PathBuf,
 }
 
-/// Builds the released operator. `None` if it isn't cached and the commit is missing, as in a shallow clone.
-pub fn operator(purpose: Purpose) -> Result<Option<Released>> {
+/// Builds the operator of a commit. `None` if it isn't cached and the commit is missing, as in a shallow clone.
+pub fn operator(commit: &str, purpose: Purpose) -> Result<Option<Released>> {
     let name = match purpose {
-        Purpose::Release => format!("release-image-{}", versions::RELEASED),
-        Purpose::Suites => format!("release-{}", versions::RELEASED),
+        Purpose::Release => format!("release-image-{commit}"),
+        Purpose::Measurement => format!("release-{commit}"),
+        Purpose::Suites => format!("release-unoptimised-{commit}"),
     };
-    if !paths::built()?.join(&name).exists() && !is_in_history()? {
+    if !paths::built()?.join(&name).exists() && !is_in_history(commit)? {
         return Ok(None);
     }
-    let entry = cached(&name, |entry| make(entry, purpose))?;
+    let entry = cached(&name, |entry| make(entry, commit, purpose))?;
     Ok(Some(Released {
         archive: entry.join("operator.tar"),
         charts: entry.join("charts"),
@@ -42,20 +43,27 @@ fn git(words: &[&str]) -> Command {
     git
 }
 
-fn is_in_history() -> Result<bool> {
-    let commit = format!("{}^{{commit}}", versions::RELEASED);
+fn is_in_history(commit: &str) -> Result<bool> {
+    let commit = format!("{commit}^{{commit}}");
     let mut git = git(&["cat-file", "-e", &commit]);
     let status = git.stderr(Stdio::null()).status().context("ask git for the release")?;
     Ok(status.success())
 }
 
-fn make(entry: &Path, purpose: Purpose) -> Result<()> {
+fn make(entry: &Path, commit: &str, purpose: Purpose) -> Result<()> {
     println!("compiling the released operator (minutes, only the first time)");
     let (source, layer) = (entry.join("source"), entry.join("layer"));
     fs::create_dir_all(&source)?;
     let archive = entry.join("source.tar");
-    exec::quietly(git(&["archive", "--output"]).arg(&archive).arg(versions::RELEASED))?;
-    exec::quietly(Command::new("tar").arg("-xf").arg(&archive).arg("-C").arg(&source))?;
+    exec::quietly(git(&["archive", "--output"]).arg(&archive).arg(commit))?;
+    // With the times of the commit, Cargo could take what it has compiled from another commit for up to date.
+    exec::quietly(
+        Command::new("tar")
+            .args(["--touch", "-xf"])
+            .arg(&archive)
+            .arg("-C")
+            .arg(&source),
+    )?;
     operator::fill_shared(&layer, &source, purpose)?;
     let image = operator::image_named(&format!("{}:{TAG}", operator::REPOSITORY));
     docker_archive(&image, std::slice::from_ref(&layer), &entry.join("operator.tar"))?;

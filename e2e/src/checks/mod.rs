@@ -120,7 +120,7 @@ fn slow(steps: &mut Steps, only_manifests: bool) {
     steps.step("alert rules: promtool", || alerts::judged(&tool("promtool")?));
     if !only_manifests {
         steps.step("the released operator compiles", || {
-            released::operator(Purpose::Suites).map(drop)
+            released::operator(versions::LAST_RELEASE, Purpose::Suites).map(drop)
         });
         let lints = "clippy --workspace --all-targets --quiet -- --deny warnings";
         steps.cargo("clippy", lints);

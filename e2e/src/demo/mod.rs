@@ -64,7 +64,7 @@ fn cluster(clock: &Clock, target: &Target) -> Result<()> {
             target.name
         ));
     }
-    let archive = operator::image_beside(true, || {
+    let archive = operator::image_beside(Some(operator::Purpose::Suites), || {
         let arguments = UpArgs {
             nodes: 1,
             kafka: vec![versions::DEFAULT_KAFKA.to_owned()],

@@ -76,6 +76,9 @@ pub const ALL: &[Suite] = &[
 /// The suites that run only with `--full`, or if they are named. They test nothing that a resource does.
 pub const LONG: &[&str] = &[ledger::SUITE.name, connect::SUITE.name];
 
+/// The suites that check how much memory the operator needs. They get an optimised build.
+pub const MEASURING: &[&str] = &[certificates::SUITE.name, scale::SUITE.name];
+
 /// The suites that run on a second cluster if all are asked for. They take about as long as the others.
 pub const ON_SECOND_CLUSTER: &[&str] = &[access::SUITE.name, rolling_updates::SUITE.name, quorum::SUITE.name];
 

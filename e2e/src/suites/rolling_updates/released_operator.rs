@@ -1,6 +1,7 @@
 //! Upgrades the released operator to this version with `helm upgrade`, with a cluster in use. All data must be
 //! kept, and no pod may restart without a reported reason.
 
+use crate::versions;
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
@@ -28,7 +29,7 @@ pub(crate) fn is_selected(report: &Report) -> bool {
 /// Starts the suite's cluster with the released operator. Returns false if the repository has no history to compile
 /// it from.
 pub(crate) fn start(context: &Context) -> Result<bool> {
-    let Some(released) = released::operator(Purpose::Suites)? else {
+    let Some(released) = released::operator(versions::FIRST_RELEASE, Purpose::Suites)? else {
         return Ok(false);
     };
     install::released(context, &released)?;

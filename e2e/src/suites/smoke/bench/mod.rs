@@ -18,6 +18,7 @@ use crate::build::released::Released;
 use crate::harness::{Context, Figures, Measurement};
 use crate::harness::{diagnosis, install};
 use crate::local_cluster::containerd;
+use crate::versions::FIRST_RELEASE;
 
 pub const NAMESPACE: &str = "first-light-bench";
 
@@ -42,10 +43,10 @@ fn build_both(context: &Context) -> Result<Option<Released>> {
         return Ok(None);
     }
     if !context.full {
-        return build::released::operator(Purpose::Suites);
+        return build::released::operator(FIRST_RELEASE, Purpose::Measurement);
     }
     containerd::load(&context.target().name, &build::operator::image_for(Purpose::Release)?)?;
-    build::released::operator(Purpose::Release)
+    build::released::operator(FIRST_RELEASE, Purpose::Release)
 }
 
 /// Measures the released operator in the same way, to compare it with this one within one run.
