@@ -153,6 +153,12 @@ spec:
                     description: Rotation of credentials. The old ones work for a while beside the new ones.
                     nullable: true
                     properties:
+                      keepMechanism:
+                        description: |-
+                          For applications that read only `username` and `password` from the Secret: that password always works with
+                          SCRAM-SHA-512. A rotation then takes two overlaps, and the Secret gets the new password after the first. A password from
+                          `passwordFrom` always works with SCRAM-SHA-512.
+                        type: boolean
                       overlap:
                         default: 24h
                         description: >-

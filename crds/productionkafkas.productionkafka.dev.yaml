@@ -713,6 +713,12 @@ spec:
                       Stops all Kafka pods, the brokers first, and keeps everything else: volumes, certificates, addresses, users and
                       topics. With `false`, Kafka starts again with the same data. For clusters that nobody uses at night.
                     type: boolean
+                  listenerOverlap:
+                    description: "How long the former address of a listener keeps working after the users' Secrets got the new one. Default: `1h`."
+                    maxLength: 12
+                    nullable: true
+                    pattern: ^[1-9][0-9]{0,9}(s|m|h|d|y)$
+                    type: string
                   paused:
                     default: false
                     description: >-

@@ -26,6 +26,9 @@ pub struct Maintenance {
     /// topic changes or a certificate is about to expire, or `Restart` and make them unavailable meanwhile.
     #[serde(default)]
     pub single_replica_partitions: SingleReplicaPartitions,
+    /// How long the former address of a listener keeps working after the users' Secrets got the new one. Default: `1h`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub listener_overlap: Option<DurationText>,
     /// The API server rejects deletion of this resource, its volumes, CAs and cluster state. If the resource is deleted all the
     /// same, a finalizer keeps Kafka running. Deleting the namespace deletes everything. Needs the chart value
     /// `admissionPolicies.enabled`.

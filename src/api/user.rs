@@ -119,6 +119,11 @@ pub struct Rotation {
     /// How long the old credentials still work. Applications must read the Secret again in this time.
     #[serde(default = "day")]
     pub overlap: DurationText,
+    /// For applications that read only `username` and `password` from the Secret: that password always works with
+    /// SCRAM-SHA-512. A rotation then takes two overlaps, and the Secret gets the new password after the first. A password from
+    /// `passwordFrom` always works with SCRAM-SHA-512.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keep_mechanism: bool,
 }
 
 fn day() -> DurationText {

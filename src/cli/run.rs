@@ -9,7 +9,7 @@ use crate::controller::{Context, Environment, Settings, fencing_poll, start};
 use crate::k8s::access::{Kubernetes, MANAGER};
 use crate::k8s::applied_cache::AppliedCache;
 use crate::k8s::client::{self, ClientError, Clients};
-use crate::k8s::memory_budget::MemoryBudget;
+use crate::k8s::limits::MemoryLimit;
 use crate::model::quantities;
 use crate::runtime::lease::config::{LeaseConfig, LeaseError};
 use crate::runtime::lease::{LeaderElection, Leadership, Outcome};
@@ -121,8 +121,8 @@ async fn operate(args: Args) -> Result<(), RunError> {
     let synced = health.readiness_gate("watches");
     let serving = tokio::spawn(server.serve(health, metrics.clone(), shutdown.clone()));
     let clients = client::connect().await?;
-    let memory = MemoryBudget::of_container(args.memory_limit.or_else(memory_limit::read));
-    let stores = Arc::new(WatchCache::new(&Arc::new(memory)));
+    let memory = MemoryLimit(args.memory_limit.or_else(memory_limit::read));
+    let stores = Arc::new(WatchCache::new(memory));
     let triggers = WorkQueue::default();
     let namespaces: Vec<String> = args
         .watch_namespaces

@@ -32,8 +32,10 @@ pub struct KafkaPod {
     pub ip: Option<String>,
     /// Address of its Kubernetes node.
     pub host_ip: Option<String>,
-    /// Ports that Kafka listens on.
-    pub ports: Vec<i32>,
+    /// Ports that Kafka listens on, with their names.
+    pub ports: Vec<(String, i32)>,
+    /// PVCs with Kafka's data.
+    pub claims: Vec<String>,
     /// Annotation that changes with the files of client listeners, as the pod was created with it.
     pub listener_files: Option<String>,
     /// Keys that the pod mounts from the Secret with the files of client listeners.
@@ -89,6 +91,7 @@ impl KafkaPod {
             ip: status.and_then(|status| status.pod_ip.clone()),
             host_ip: status.and_then(|status| status.host_ip.clone()),
             ports: spec.map(ports).unwrap_or_default(),
+            claims: spec.map(claims).unwrap_or_default(),
             listener_files: annotation(labels::LISTENER_FILES),
             listener_keys: spec.map(listener_keys).unwrap_or_default(),
             delegation_key: annotation(labels::DELEGATION_KEY),
@@ -126,6 +129,13 @@ impl KafkaPod {
         self.ready && !self.terminating && self.revision.as_ref() == revision
     }
 
+    /// The port on which the pod has a client listener.
+    pub fn port_of(&self, listener: &str) -> Option<i32> {
+        self.ports
+            .iter()
+            .find_map(|(name, port)| (name == listener).then_some(*port))
+    }
+
     /// Its IP address as it's written before a port: an IPv6 address is in brackets (RFC 3986 §3.2.2).
     pub fn host(&self) -> Option<String> {
         let ip = self.ip.as_deref()?;
@@ -156,9 +166,22 @@ fn kafka_version(status: &PodStatus) -> Option<String> {
     last_words.strip_prefix(KAFKA_VERSION).map(str::to_owned)
 }
 
-fn ports(spec: &PodSpec) -> Vec<i32> {
+fn ports(spec: &PodSpec) -> Vec<(String, i32)> {
     let containers = spec.containers.iter().flat_map(|container| &container.ports);
-    containers.flatten().map(|port| port.container_port).collect()
+    containers
+        .flatten()
+        .filter_map(|port| Some((port.name.clone()?, port.container_port)))
+        .collect()
+}
+
+fn claims(spec: &PodSpec) -> Vec<String> {
+    let data = spec
+        .volumes
+        .iter()
+        .flatten()
+        .filter(|volume| volume.name.starts_with("data-"));
+    data.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.clone()))
+        .collect()
 }
 
 fn listener_keys(spec: &PodSpec) -> Vec<String> {

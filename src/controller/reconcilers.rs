@@ -9,18 +9,18 @@ use super::cluster::handle::ClusterHandle;
 use super::cluster::users_report::UsersReport;
 use super::context::Context;
 use super::error::ReconcileError;
-use super::memory_use::Remembered;
+use super::memory_use::{self, Remembered};
 use super::mirror::cache::MirrorsCache;
 use super::requeue::Requeue;
 use super::topic::cache::TopicsCache;
 use super::user::cache::UsersCache;
 use super::work_item::WorkItem;
-use super::{cluster, ignored, mirror, topic, user};
-use crate::k8s::memory_budget::Reservation;
+use super::{cluster, mirror, over_limit, topic, user};
+use crate::k8s::object_cache::lock;
 use crate::model::names::ClusterKey;
 use crate::runtime::metrics::{ClusterLabels, Outcome};
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Wait before the next attempt if the resource's namespace hasn't been listed yet.
@@ -40,7 +40,7 @@ pub struct Reconcilers {
     /// What the cluster's status says about its users.
     reports: ByCluster<UsersReport>,
     /// Memory of the caches above, as far as it depends on what Kafka and Secrets contain.
-    counted: Mutex<HashMap<WorkItem, Reservation>>,
+    counted: Mutex<HashMap<WorkItem, usize>>,
 }
 
 impl Reconcilers {
@@ -86,29 +86,36 @@ impl Reconcilers {
             WorkItem::Mirrors(key) => Box::pin(self.mirrors(key)).await,
         };
         if ended.is_none() {
-            self.count(item, None);
+            lock(&self.counted).remove(item);
         }
-        ignored::report(&self.context, item).await;
+        over_limit::report(&self.context, item).await;
         ended
     }
 
-    /// Counts what a cache takes. If its namespace uses too much memory, the cache forgets what it can get again.
+    /// Counts what a cache takes. If its namespace is over the limit with it, the cache forgets what it can get again.
     fn remember(&self, item: &WorkItem, cache: &mut impl Remembered) {
-        let (memory, namespace) = (&self.context.stores.memory, &item.cluster().namespace);
-        self.count(item, Some(cache.bytes()));
-        if memory.excess().is_some_and(|excess| excess.namespace == *namespace) {
+        let mut counted = lock(&self.counted);
+        counted.remove(item);
+        let others = counted
+            .iter()
+            .filter(|(other, _)| other.cluster().namespace == item.cluster().namespace);
+        let mut bytes = cache.bytes();
+        if others.map(|(_, bytes)| bytes).sum::<usize>() + bytes > self.context.stores.memory.scaled(memory_use::LIMIT)
+        {
             cache.forget();
-            self.count(item, Some(cache.bytes()));
+            bytes = cache.bytes();
         }
-        self.context.stores.make_room();
+        counted.insert(item.clone(), bytes);
     }
 
-    fn count(&self, item: &WorkItem, bytes: Option<usize>) {
-        let mut counted = self.counted.lock().unwrap_or_else(PoisonError::into_inner);
-        counted.remove(item);
-        let memory = &self.context.stores.memory;
-        let now = bytes.map(|bytes| memory.count(&item.cluster().namespace, bytes));
-        counted.extend(now.map(|now| (item.clone(), now)));
+    /// All memory that is counted for resources and caches.
+    #[cfg(test)]
+    pub fn memory_in_use(&self) -> usize {
+        let stores = &self.context.stores;
+        lock(&self.counted).values().sum::<usize>()
+            + stores.clusters.in_use()
+            + stores.users.in_use()
+            + stores.topics.in_use()
     }
 
     async fn cluster(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {

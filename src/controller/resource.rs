@@ -84,14 +84,14 @@ impl ReadyState {
     }
 }
 
-/// Reason of a resource that the operator ignores because it has no memory for it.
-pub const IGNORED: &str = "OperatorMemoryExhausted";
+/// Reason of a resource that is over the limit of its namespace.
+pub const OVER_LIMIT: &str = "OperatorMemoryExhausted";
 
-/// State of such a resource.
-pub fn ignored() -> ReadyState {
-    let message = "the operator ignores this resource, because the resources of this namespace need more memory than it \
-                   has for them: delete some of them, or raise the operator's memory limit (chart value resources.limits)";
-    ReadyState::refused(IGNORED, message)
+/// State of a new resource for a topic or user that exists in Kafka, while another resource can't be read.
+pub fn owner_unknown() -> ReadyState {
+    let message = "this exists in Kafka already, and may belong to a resource of this namespace that this version of the operator \
+                   can't read (its log names it): correct or delete that resource, or upgrade the operator";
+    ReadyState::waiting("OwnerUnknown", message)
 }
 
 /// State of a resource whose cluster doesn't exist, or has no broker that answers.

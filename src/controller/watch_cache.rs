@@ -8,9 +8,10 @@
 use super::endpoints::Slice;
 use super::kafka_pods::KafkaPod;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
-use crate::k8s::memory_budget::{Excess, MemoryBudget};
-use crate::k8s::object_cache::{ResourceCache, Table, Tables, WatchNamespace, feed, lock, rows_of};
+use crate::k8s::limits::MemoryLimit;
+use crate::k8s::object_cache::{Table, Tables, WatchNamespace, feed, lock, rows_of};
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
+use crate::k8s::resource_cache::{ResourceCache, Selection};
 use crate::model::names::ClusterKey;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
@@ -30,7 +31,7 @@ pub struct WatchCache {
     pub users: ResourceCache<KafkaUser>,
     pub topics: ResourceCache<KafkaTopic>,
     pub mirrors: ResourceCache<KafkaMirror>,
-    pub memory: Arc<MemoryBudget>,
+    pub memory: MemoryLimit,
     /// Watches whose first list isn't complete.
     pending: Mutex<BTreeSet<String>>,
     /// Watches for which the operator has no permission. Nothing waits for their first list.
@@ -39,32 +40,14 @@ pub struct WatchCache {
 }
 
 impl WatchCache {
-    /// `memory`: what clusters, users and topics may take, with everything that is remembered of them.
-    pub fn new(memory: &Arc<MemoryBudget>) -> Self {
+    pub fn new(memory: MemoryLimit) -> Self {
         Self {
-            memory: Arc::clone(memory),
+            memory,
             clusters: ResourceCache::new(memory),
             users: ResourceCache::new(memory),
             topics: ResourceCache::new(memory),
             mirrors: ResourceCache::new(memory),
             ..Self::default()
-        }
-    }
-
-    /// Ignores the newest topics and users of the namespace that uses the most memory, while there's too little.
-    pub fn make_room(&self) {
-        while let Some(Excess { namespace, bytes }) = self.memory.excess() {
-            let topics = self.topics.ignore(&namespace, bytes);
-            let users = self.users.ignore(&namespace, bytes.saturating_sub(topics));
-            if topics + users == 0 {
-                return;
-            }
-            tracing::error!(
-                namespace,
-                freed = topics + users,
-                "this namespace uses more memory than the operator has for it, so the operator ignores its newest topics and \
-                 users; delete some of them, or raise the operator's memory limit"
-            );
         }
     }
 
@@ -190,6 +173,11 @@ impl WatchCache {
 
     /// The users of a cluster, sorted by name.
     pub fn users_of(&self, cluster: &ClusterKey) -> Vec<Arc<KafkaUser>> {
+        self.select_users(cluster).objects
+    }
+
+    /// The same, and whether these are all.
+    pub fn select_users(&self, cluster: &ClusterKey) -> Selection<KafkaUser> {
         self.users
             .select(&cluster.namespace, |user| user.spec.cluster == cluster.name)
     }
@@ -198,10 +186,11 @@ impl WatchCache {
     pub fn mirrors_of(&self, cluster: &ClusterKey) -> Vec<Arc<KafkaMirror>> {
         self.mirrors
             .select(&cluster.namespace, |mirror| mirror.spec.cluster == cluster.name)
+            .objects
     }
 
     /// The topics of a cluster, sorted by name.
-    pub fn topics_of(&self, cluster: &ClusterKey) -> Vec<Arc<KafkaTopic>> {
+    pub fn select_topics(&self, cluster: &ClusterKey) -> Selection<KafkaTopic> {
         self.topics
             .select(&cluster.namespace, |topic| topic.spec.cluster == cluster.name)
     }

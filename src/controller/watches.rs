@@ -5,7 +5,8 @@ use super::watch_cache::WatchCache;
 use super::work_item::WorkItem;
 use super::work_queue::WorkQueue;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
-use crate::k8s::object_cache::{Counted, ResourceCache, RowState, WatchNamespace};
+use crate::k8s::object_cache::WatchNamespace;
+use crate::k8s::resource_cache::{Limited, ResourceCache, RowState};
 use crate::model::ClusterNames;
 use crate::model::names::{self, ClusterKey};
 use crate::render::labels::{CLUSTER, COMPONENT, Component, MANAGED_BY, OPERATOR};
@@ -265,7 +266,7 @@ impl Watching {
     fn resources<K>(&self, store: fn(&WatchCache) -> &ResourceCache<K>, concerned: fn(&K) -> Vec<WorkItem>)
     where
         K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
-            + Counted
+            + Limited
             + DeserializeOwned
             + Debug
             + Send
@@ -281,14 +282,13 @@ impl Watching {
         self.clone().run(api, watcher::Config::default(), take, needs_list);
     }
 
-    fn resource_event<K: Counted>(
+    fn resource_event<K: Limited>(
         &self,
         kind: &str,
         objects: &ResourceCache<K>,
         event: Event<DeserializeGuard<K>>,
         concerned: fn(&K) -> Vec<WorkItem>,
     ) -> Vec<WorkItem> {
-        let is_listed = matches!(event, Event::InitApply(_));
         let (mut keys, mut id) = (Vec::new(), (String::new(), String::new()));
         if let Event::Apply(guard) | Event::InitApply(guard) | Event::Delete(guard) = &event {
             id = (guard.namespace().unwrap_or_default(), guard.name_any());
@@ -301,22 +301,11 @@ impl Watching {
                 }
             }
         }
-        if let Some(RowState::TooLarge(bytes)) = objects.event(&self.share, event) {
+        if let Some(RowState::OverLimit(bytes)) = objects.event(&self.share, event) {
             let (namespace, name) = &id;
-            tracing::error!(
-                kind,
-                namespace,
-                name,
-                bytes,
-                "the resources of this namespace need more memory than the operator \
-             has for them, so it ignores this one; delete some of them, or raise the operator's memory limit"
-            );
+            tracing::warn!(kind, namespace, name, bytes, "{}", objects.limit_message());
         }
-        self.stores.make_room();
-        // Counting goes through all objects; the end of the list does it once for those that were listed.
-        if !is_listed {
-            self.metrics.set_unreadable(kind, objects.unreadable());
-        }
+        self.metrics.set_unreadable(kind, objects.unreadable());
         keys
     }
 }

@@ -13,6 +13,9 @@ const OUT_OF_MEMORY: &str = "OOMKilled";
 /// Exit code after SIGTERM (128 + 15), which isn't a failure.
 const ASKED_TO: i32 = 143;
 
+/// The kubelet forgets the crashes of a container after this time.
+const BACKOFF_RESET: jiff::SignedDuration = jiff::SignedDuration::from_mins(10);
+
 /// Why a container isn't running: it exited with an error, or Kubernetes can't start it.
 pub fn not_running_reason(status: &PodStatus) -> Option<String> {
     all(status).find_map(|container| failing_now(container, container.state.as_ref()?))
@@ -36,6 +39,18 @@ pub fn unstartable(status: &PodStatus) -> bool {
         before.is_none() && reason.is_some_and(|reason| !ON_ITS_WAY.contains(&reason))
     };
     all(status).any(never_ran)
+}
+
+/// Whether the container has just ended, and that isn't part of a crash loop.
+pub fn has_ended_once(container: &ContainerStatus) -> bool {
+    let Some(ended) = container.state.as_ref().and_then(|state| state.terminated.as_ref()) else {
+        return false;
+    };
+    let Some(before) = container.last_state.as_ref().and_then(|last| last.terminated.as_ref()) else {
+        return true;
+    };
+    let times = ended.finished_at.as_ref().zip(before.finished_at.as_ref());
+    times.is_some_and(|(ended, before)| ended.0.duration_since(before.0) > BACKOFF_RESET)
 }
 
 fn all(status: &PodStatus) -> impl Iterator<Item = &ContainerStatus> {

@@ -2,10 +2,10 @@
 
 use super::pool::{BLOCK, Pool, Roles, is_collector};
 use super::workload::{BrokerLimits, Workload};
-use super::{ClusterNames, ClusterState, KafkaVersion, NodeNames, NodeVolume, dynamic_config};
+use super::{ClientListener, ClusterNames, ClusterState, KafkaVersion, NodeNames, NodeVolume, dynamic_config};
 use crate::api::{
-    Audit, Exposure, ExposureType, ExtraMetadata, Finalize, Kerberos, KeyAlgorithm, LogLevel, MaintenanceWindow,
-    NetworkPeer, OAuth, Plain, Profile, Quotas, SingleReplicaPartitions, Thresholds, TlsVersion,
+    Audit, ExtraMetadata, Finalize, KeyAlgorithm, LogLevel, MaintenanceWindow, NetworkPeer, Profile, Quotas,
+    SingleReplicaPartitions, Thresholds, TlsVersion,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -60,6 +60,8 @@ pub struct MaintenancePolicy {
     pub single_replica: SingleReplicaPartitions,
     /// How many brokers of one rack may be unavailable at once, at least 1.
     pub max_unavailable: usize,
+    /// How long the former address of a listener works after clients got the new one.
+    pub listener_overlap: Duration,
 }
 
 /// When an upgrade is finalized.
@@ -106,39 +108,6 @@ pub struct TokenLifetimes {
     /// Time until a token expires if it isn't renewed.
     pub expiry: Duration,
     pub max_lifetime: Duration,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub struct ClientListener {
-    pub name: String,
-    pub port: i32,
-    pub authentication: ClientAuth,
-    pub exposure: Exposure,
-    /// Secret with a server certificate that the user provides.
-    pub certificate: Option<String>,
-    pub allowed_peers: Vec<NetworkPeer>,
-}
-
-impl ClientListener {
-    /// Whether clients outside the pod network can connect, so that each broker needs an address besides that of its
-    /// pod.
-    pub fn is_exposed(&self) -> bool {
-        self.exposure.kind != ExposureType::Internal
-    }
-
-    /// Name of the listener in Kafka's configuration.
-    pub fn kafka_name(&self) -> String {
-        self.name.to_ascii_uppercase()
-    }
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub enum ClientAuth {
-    ScramSha512,
-    Mtls,
-    Plain(Plain),
-    OAuth(OAuth),
-    Kerberos(Kerberos),
 }
 
 /// One Kafka node: its pool's settings, with an id, a rack and names.

@@ -2,6 +2,7 @@
 //! operator writes it to a ConfigMap before the first node exists. That ConfigMap outlives the ProductionKafka
 //! resource, so a resource that is deleted and created again adopts the identity, and with it the data.
 
+use super::observed_state::ObservedState;
 use super::pool::BLOCK;
 use super::principals::Principals;
 use super::{KafkaUuid, KafkaVersion, NodeVolumes, Pool};
@@ -11,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Key of the identity in its ConfigMap.
 pub const KEY: &str = "identity.json";
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ClusterState {
     pub cluster_id: KafkaUuid,
@@ -75,6 +76,9 @@ pub struct ClusterState {
     /// Which principal names of nodes and of the operator Kafka accepts.
     #[serde(default, skip_serializing_if = "is_default")]
     pub principals: Principals,
+    /// Stored under its own key.
+    #[serde(skip)]
+    pub observed: ObservedState,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]

@@ -4,17 +4,20 @@
 pub mod backoff;
 pub mod broker_keys;
 pub(crate) mod broker_tuning;
+mod client_listener;
 pub(crate) mod client_tuning;
 pub mod cluster;
 pub mod cluster_state;
 pub mod dynamic_config;
 pub mod encryption_at_rest;
 pub mod kafka_uuid;
+pub mod listener_changes;
 pub mod log_levels;
 pub mod maintenance_windows;
 pub mod names;
 pub(crate) mod next_state;
 mod observed_listeners;
+pub mod observed_state;
 pub(crate) mod pool;
 pub mod ports;
 pub mod principals;
@@ -29,9 +32,9 @@ pub mod vulnerabilities;
 pub mod workload;
 pub mod zones;
 
+pub use client_listener::{ClientAuth, ClientListener, FormerAddress, ListenerTransition};
 pub use cluster::{
-    ClientAuth, ClientListener, Cluster, ExternalCas, MaintenancePolicy, MountedVolume, Node, SecuritySettings,
-    TokenLifetimes, UpgradePolicy,
+    Cluster, ExternalCas, MaintenancePolicy, MountedVolume, Node, SecuritySettings, TokenLifetimes, UpgradePolicy,
 };
 pub use cluster_state::ClusterState;
 pub use kafka_uuid::KafkaUuid;

@@ -1,6 +1,7 @@
 //! Completes the identity of a cluster with what its pools need.
 
 use super::cluster_state::ClusterState;
+use super::observed_state::ObservedState;
 use super::pool::BLOCK;
 use super::principals::Principals;
 use super::{ClusterNames, KafkaUuid, Pool, Zones, ports};
@@ -65,6 +66,7 @@ impl StateInput<'_> {
             disks: BTreeMap::new(),
             formatted_by: BTreeMap::new(),
             principals: Principals::Reserved,
+            observed: ObservedState::default(),
         }
     }
 

@@ -69,17 +69,30 @@ impl ObservedListeners {
         self.brokers.get(&(listener.to_owned(), broker))
     }
 
-    /// Host names and addresses outside the pod network by which clients know the broker.
+    /// Host names and addresses outside the pod network by which clients know the broker, also former ones.
     pub fn hosts(&self, cluster: &Cluster, broker: i32) -> Vec<String> {
         let mut hosts = Vec::new();
-        let reachable = |listener: &&ClientListener| listener.is_exposed() && self.is_reachable(listener, broker);
-        for listener in cluster.listeners.iter().filter(reachable) {
-            hosts.extend(self.of(&listener.name, broker).and_then(|address| address.host.clone()));
-            hosts.extend(self.bootstrap_hosts.get(&listener.name).cloned().unwrap_or_default());
+        for listener in &cluster.listeners {
+            hosts.extend(self.hosts_of(listener, broker));
+            let former = listener
+                .transition
+                .former
+                .iter()
+                .filter_map(|former| former.hosts.get(&broker));
+            hosts.extend(former.flatten().cloned());
         }
         hosts.sort();
         hosts.dedup();
         hosts
+    }
+
+    /// Those of the present address of one listener.
+    pub fn hosts_of(&self, listener: &ClientListener, broker: i32) -> Vec<String> {
+        let Some(address) = self.of(&listener.name, broker).filter(|_| listener.is_exposed()) else {
+            return Vec::new();
+        };
+        let bootstrap = self.bootstrap_hosts.get(&listener.name).into_iter().flatten();
+        address.host.iter().chain(bootstrap).cloned().collect()
     }
 
     /// A message for each broker that still waits for the address of a listener.

@@ -2,6 +2,7 @@
 //! must be known for certain: a guessed identity would restart nodes or give them other volumes. The module must not
 //! do any I/O.
 
+use super::observed_state::ObservedState;
 use super::pool::BLOCK;
 use super::principals::Principals;
 use super::{ClusterNames, ClusterState, KafkaUuid, NodeNames, NodeVolume, NodeVolumes, ports};
@@ -107,6 +108,7 @@ impl Remains<'_> {
             disks: self.disks(),
             formatted_by: BTreeMap::new(),
             principals: self.nodes.iter().map(|node| node.principals).min().unwrap_or_default(),
+            observed: ObservedState::default(),
         })
     }
 

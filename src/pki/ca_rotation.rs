@@ -115,6 +115,17 @@ impl CaRotation {
         Some(self.clone().begun(given.clone(), now, self.answered))
     }
 
+    /// Whether `ca` is the signing CA or the next one, perhaps with another certificate.
+    pub fn has_key_of(&self, ca: &CertificateAuthority) -> bool {
+        let next = match &self.beside {
+            Some(OtherCa::Next { ca, .. }) => Some(ca.as_ref()),
+            _ => None,
+        };
+        next.into_iter()
+            .chain([&self.signer])
+            .any(|own| trusts(&own.own_pem()) == trusts(&ca.own_pem()))
+    }
+
     /// Decides the next step.
     pub fn step(&self, input: &RotationInput) -> Step {
         let after = |since: Timestamp, time: Duration, step: Step| {

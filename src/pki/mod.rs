@@ -14,6 +14,7 @@ mod leaf;
 mod parse;
 mod pkcs12;
 mod renewal;
+mod stacked;
 #[cfg(test)]
 mod tests;
 pub(crate) mod validity;
@@ -28,3 +29,4 @@ pub use key_algorithm::KeyAlgorithm;
 pub use leaf::{Leaf, LeafRequest, issue};
 pub use pkcs12::pkcs12;
 pub use renewal::{ExistingLeaf, IssueReason, LeafDecision, Renewal, decide};
+pub use stacked::are_stacked;

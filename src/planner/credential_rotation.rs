@@ -8,9 +8,14 @@
 //! | Overlapping | next    | current and next   | current and next | the overlap is over                 |
 //! | Ending      | next    | next               | next             | Kafka has only these                |
 //!
-//! Kafka stores one password per user and SCRAM mechanism (KIP-554), so two passwords need two mechanisms:
-//! SCRAM-SHA-512 for the first password, SCRAM-SHA-256 for the second, and so on in turn. After a rotation, the new
-//! password is set for both mechanisms. Each certificate has its own name in Kafka, and the ACLs follow the rotation.
+//! Each certificate has its own name in Kafka, and the ACLs follow the rotation.
+//!
+//! Kafka stores one password per user and SCRAM mechanism (KIP-554), so two passwords need two mechanisms: SCRAM-SHA-512 for
+//! the first password, SCRAM-SHA-256 for the second, and so on in turn. After a rotation, both have the new password.
+//!
+//! Applications with SCRAM-SHA-512 in their own settings need every password there. For them a rotation goes through
+//! `Preparing` and `Overlapping` twice: first the Secret names SCRAM-SHA-256 with the present password, then SCRAM-SHA-512 with
+//! the new one. A password that the user provides skips the first overlap, because applications may have it already.
 //!
 //! Each phase is written to the Secret before Kafka is changed for it, so that the rotation continues after a crash.
 
@@ -133,6 +138,29 @@ impl Rotation {
             Phase::Ending if facts.in_place_since.is_some() => later(Phase::Steady),
             _ => None,
         }
+    }
+
+    /// The next phase for a password. `takes_two_turns`: a request stays open while the first turn changes the mechanism.
+    pub fn next_for_password(&self, facts: &Facts<'_>, takes_two_turns: bool) -> Option<Self> {
+        let prepare = |from: &Self| {
+            Self {
+                phase: Phase::Steady,
+                ..from.clone()
+            }
+            .next(facts)
+        };
+        let mut next = match self.next(facts) {
+            _ if facts.other_password && self.phase != Phase::Preparing => prepare(self)?,
+            Some(next) if next.phase == Phase::Overlapping && next.uses_second_mechanism() && facts.other_password => {
+                prepare(&next)?
+            }
+            Some(next) if next.phase == Phase::Ending && next.uses_second_mechanism() => prepare(&next).unwrap_or(next),
+            next => next?,
+        };
+        if next.phase == Phase::Preparing && !next.uses_second_mechanism() && takes_two_turns {
+            next.request.clone_from(&self.request);
+        }
+        Some(next)
     }
 
     /// Time until the phase can end; zero if that doesn't depend on time, or if Kafka lacks something. The other

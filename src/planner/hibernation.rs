@@ -7,6 +7,7 @@
 //! | a PVC that somebody has deleted      | Kubernetes deletes the volume once its pod ends                         |
 //! | a change of voters without an answer | the stopped controllers may not agree on who votes                      |
 //! | a recovery with one controller       | until the others have their new volumes, it has the only copy of the metadata |
+//! | a node that is being removed         | its pod stops only when the removal ends, which needs Kafka             |
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -25,6 +26,8 @@ pub struct PlannerInput<'a> {
     pub voting: bool,
     /// The quorum is being recovered with one controller.
     pub recovering: bool,
+    /// A node that was decommissioned and still has objects.
+    pub removing: Option<i32>,
 }
 
 /// How far the cluster is.
@@ -45,6 +48,7 @@ pub enum BlockedReason {
     VolumeLost(String),
     VotersChange,
     Recovery,
+    Removal(i32),
 }
 
 impl fmt::Display for BlockedReason {
@@ -56,6 +60,7 @@ impl fmt::Display for BlockedReason {
             ),
             Self::VotersChange => out.write_str("Kafka hasn't confirmed the last change of voters yet"),
             Self::Recovery => out.write_str("the quorum is being recovered with one controller"),
+            Self::Removal(node) => write!(out, "node {node} is being removed"),
         }
     }
 }
@@ -94,6 +99,9 @@ pub fn stage(input: &PlannerInput<'_>) -> Stage {
     if input.voting {
         return Stage::Blocked(BlockedReason::VotersChange);
     }
+    if let Some(node) = input.removing {
+        return Stage::Blocked(BlockedReason::Removal(node));
+    }
     if input.brokers > 0 {
         Stage::StoppingBrokers
     } else {
@@ -118,6 +126,7 @@ mod tests {
             leaving: &none,
             voting: false,
             recovering: false,
+            removing: None,
         };
         let lost = BlockedReason::VolumeLost("data-0-orders-brokers-100-0".to_owned());
         for (input, expected) in [

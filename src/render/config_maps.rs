@@ -10,6 +10,7 @@ use super::listener_properties::reachable;
 use super::log4j2::log4j2;
 use super::server_properties::{BOOTSTRAP_SERVERS, server_properties};
 use super::{DesiredObject, ObjectKind};
+use crate::model::observed_state;
 use crate::model::{Cluster, ClusterNames, ClusterState, Node, cluster_state};
 use k8s_openapi::api::core::v1::ConfigMap;
 use std::collections::BTreeMap;
@@ -80,6 +81,8 @@ pub fn identity_config_map(names: &ClusterNames, identity: &ClusterState) -> Des
         .map(|(id, permit)| (cluster_state::format_key(*id), permit.clone()));
     let mut data: BTreeMap<String, String> = permits.collect();
     data.insert(cluster_state::KEY.to_owned(), text);
+    let observed = serde_json::to_string(&identity.observed).unwrap_or_default();
+    data.insert(observed_state::KEY.to_owned(), observed);
     let object = ConfigMap {
         metadata: labels::surviving(&names.namespace, &name, labels::labels(names, Component::Identity)),
         data: Some(data),

@@ -188,7 +188,7 @@ fn container_ports(input: &Input<'_>, node: &Node<'_>) -> Vec<ContainerPort> {
     if node.roles.broker {
         all.push(port("replication", ports::REPLICATION));
         let clients = listener_properties::reachable(input, node);
-        all.extend(clients.iter().map(|listener| port(&listener.name, listener.port)));
+        all.extend(clients.iter().map(|listener| port(&listener.name, listener.pod_port())));
     }
     if input.cluster.jmx_exporter {
         all.push(port("metrics", ports::METRICS));

@@ -103,8 +103,8 @@ fn sockets(input: &Input<'_>, node: &Node<'_>) -> Vec<Socket> {
         sockets.extend(clients.map(|listener| {
             let address = input.found.of(&listener.name, node.id);
             let outside = address.map(|address| outside(listener, address));
-            let advertised = outside.unwrap_or_else(|| own(listener.port));
-            socket(&listener.kafka_name(), listener.port, advertised)
+            let advertised = outside.unwrap_or_else(|| own(listener.pod_port()));
+            socket(&listener.kafka_name(), listener.pod_port(), advertised)
         }));
     }
     sockets

@@ -59,7 +59,7 @@ pub use secrets::{
     delegation_secret, listener_files_secret, node_tls_secret, operator_tls_secret,
 };
 pub use server_properties::log_dir;
-pub use services::bootstrap_servers;
+pub use services::{bootstrap_servers, client_address, client_addresses};
 pub use starting::is_known as is_starting_key;
 pub use tls_routes::routes;
 pub use volumes::{CERTIFICATE_KEYS, KERBEROS_KEYS, LISTENERS, OAUTH_KEYS};

@@ -5,7 +5,7 @@
 //! | controllers | 9090 | this cluster's nodes, the operator |
 //! | brokers | 9091 | this cluster's nodes, the operator, its ACL Jobs, the pods of its mirrors |
 //! | brokers | client ports | see below |
-//! | nodes | 9404 | `monitoring.allowedPeers`; by default every pod of the Kubernetes cluster |
+//! | nodes | 9404 | `monitoring.allowedPeers` and the operator; by default every pod of the Kubernetes cluster |
 //! | DNS, ports 9090 and 9091 of own nodes | | nodes; ACL Jobs (9091 only) |
 //! | JWKS endpoints of OAuth listeners at any address, or the proxy to them | | brokers |
 //!
@@ -42,7 +42,7 @@ pub(super) fn network_policies(cluster: &Cluster, operator_namespace: Option<&st
     }
     let operator = operator(operator_namespace);
     vec![
-        nodes(cluster),
+        nodes(cluster, &operator),
         controllers(cluster, &operator),
         brokers(cluster, &operator),
         acl_sync(cluster),
@@ -50,11 +50,12 @@ pub(super) fn network_policies(cluster: &Cluster, operator_namespace: Option<&st
 }
 
 /// Selects all nodes for both directions. Traffic that no policy allows is then denied.
-fn nodes(cluster: &Cluster) -> DesiredObject {
+fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
     let names = &cluster.names;
     let readers = match cluster.metrics_peers.as_slice() {
         [] => vec![any_namespace()],
-        peers => peers.iter().map(peer).collect(),
+        // The operator reads the progress of a log recovery there, and where the logs of controllers end.
+        peers => peers.iter().map(peer).chain([operator.clone()]).collect(),
     };
     let metrics = cluster.jmx_exporter.then(|| from(ports::METRICS, readers));
     let spec = NetworkPolicySpec {
@@ -137,7 +138,7 @@ pub(super) fn workers(
     others: &BTreeSet<i32>,
 ) -> DesiredObject {
     let group = pods(metadata.labels.clone().unwrap_or_default());
-    let listeners: Vec<i32> = by_name(cluster).iter().map(|listener| listener.port).collect();
+    let listeners: Vec<i32> = by_name(cluster).into_iter().flat_map(pod_ports).collect();
     let ingress = vec![from(ports::CONNECT, vec![group.clone(), operator(operator_namespace)])];
     let egress = vec![to(&listeners, own_nodes(&cluster.names)), to(&[ports::CONNECT], group)];
     for_helper(metadata, ingress, egress, others)
@@ -224,12 +225,10 @@ fn anywhere(port: i32) -> NetworkPolicyEgressRule {
 
 fn clients(listener: &ClientListener, operator: &NetworkPolicyPeer) -> NetworkPolicyIngressRule {
     let mut given: Vec<NetworkPolicyPeer> = listener.allowed_peers.iter().map(peer).collect();
-    if given.is_empty() && listener.is_exposed() {
+    let ports = Some(pod_ports(listener).chain([MESH]).map(tcp).collect());
+    if given.is_empty() && listener.with_widest_exposure().is_exposed() {
         // External traffic comes from Kubernetes nodes or addresses that no selector matches.
-        return NetworkPolicyIngressRule {
-            from: None,
-            ports: Some(vec![tcp(listener.port), tcp(MESH)]),
-        };
+        return NetworkPolicyIngressRule { from: None, ports };
     }
     if given.is_empty() {
         let whole_namespace = NetworkPolicyPeer {
@@ -239,7 +238,14 @@ fn clients(listener: &ClientListener, operator: &NetworkPolicyPeer) -> NetworkPo
         given.push(whole_namespace);
     }
     given.push(operator.clone());
-    from(listener.port, given)
+    NetworkPolicyIngressRule {
+        from: Some(given),
+        ports,
+    }
+}
+
+fn pod_ports(listener: &ClientListener) -> impl Iterator<Item = i32> {
+    std::iter::once(listener.pod_port()).chain(listener.transition.other_pod_ports.iter().copied())
 }
 
 fn peer(peer: &NetworkPeer) -> NetworkPolicyPeer {

@@ -4,11 +4,14 @@
 use super::listener_properties::by_name;
 use super::{DesiredObject, ObjectKind, labels};
 use crate::api::{ExposureType, TrafficPolicy};
+use crate::model::ClientAuth;
+use crate::model::listener_changes::{IN_SECRETS, ListenerRecords};
 use crate::model::{ClientListener, Cluster, ClusterState, Node, ObservedListeners, ports};
 use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// Annotation from which external-dns reads the host name for a Service.
 const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/hostname";
@@ -19,15 +22,44 @@ pub(super) fn services(cluster: &Cluster, identity: &ClusterState) -> Vec<Desire
     let mut all = vec![nodes(cluster), controllers(cluster)];
     let nodes = cluster.nodes(identity);
     let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
-    for listener in by_name(cluster).into_iter().filter(|listener| listener.is_exposed()) {
+    let listeners: Vec<ClientListener> = by_name(cluster)
+        .into_iter()
+        .map(ClientListener::with_widest_exposure)
+        .collect();
+    for listener in listeners.iter().filter(|listener| listener.is_exposed()) {
         all.extend(brokers.iter().map(|node| broker(cluster, listener, node)));
     }
-    all.extend(
-        by_name(cluster)
-            .into_iter()
-            .map(|listener| bootstrap(cluster, listener)),
-    );
+    all.extend(listeners.iter().map(|listener| bootstrap(cluster, listener)));
     all
+}
+
+/// The listener for the Secrets of users with this authentication, and its address. `None` until every broker has one.
+pub fn client_address<'a>(
+    cluster: &'a Cluster,
+    records: &ListenerRecords,
+    found: &ObservedListeners,
+    authentication: &ClientAuth,
+) -> Option<(&'a ClientListener, String)> {
+    let record = records.in_secrets(authentication)?;
+    let listener = cluster
+        .listeners
+        .iter()
+        .find(|listener| listener.name == record.listener.name)?;
+    let is_current = listener.is_same_for_clients(&record.listener);
+    let address = if is_current {
+        bootstrap_servers(cluster, listener, found)
+    } else {
+        record.address.clone()
+    };
+    Some((listener, address)).filter(|(_, address)| !address.is_empty())
+}
+
+/// All addresses that the Secrets of users get.
+pub fn client_addresses(cluster: &Cluster, records: &ListenerRecords, found: &ObservedListeners) -> Vec<String> {
+    let addresses = IN_SECRETS
+        .iter()
+        .filter_map(|method| client_address(cluster, records, found, method));
+    addresses.map(|(_, address)| address).collect()
 }
 
 /// `host:port` list for `bootstrap.servers` of clients. For an exposed listener it's the address outside the pod
@@ -46,7 +78,7 @@ fn nodes(cluster: &Cluster) -> DesiredObject {
         port("controller", ports::CONTROLLER),
         port("replication", ports::REPLICATION),
     ];
-    ports.extend(by_name(cluster).iter().map(|l| port(&l.name, l.port)));
+    ports.extend(by_name(cluster).iter().map(|l| port(&l.name, l.pod_port())));
     if cluster.jmx_exporter {
         ports.push(port("metrics", ports::METRICS));
     }
@@ -76,7 +108,7 @@ fn controllers(cluster: &Cluster) -> DesiredObject {
 fn bootstrap(cluster: &Cluster, listener: &ClientListener) -> DesiredObject {
     let spec = ServiceSpec {
         selector: Some(labels::role_selector(&cluster.names, labels::BROKER)),
-        ports: Some(vec![port(&listener.name, listener.port)]),
+        ports: Some(client_ports(listener)),
         ..first(listener)
     };
     annotated(
@@ -93,7 +125,7 @@ fn broker(cluster: &Cluster, listener: &ClientListener, node: &Node<'_>) -> Desi
     let spec = ServiceSpec {
         publish_not_ready_addresses: Some(true),
         selector: Some(labels::node_selector(&cluster.names, node)),
-        ports: Some(vec![port(&listener.name, listener.port)]),
+        ports: Some(client_ports(listener)),
         ..exposed(listener)
     };
     annotated(
@@ -194,6 +226,22 @@ fn service(cluster: &Cluster, name: &str, spec: ServiceSpec) -> DesiredObject {
         status: None,
     };
     DesiredObject::new(ObjectKind::Service, name, &object)
+}
+
+/// The port of a listener and its former ones. Each leads to the pod's port with the listener's name, so it reaches brokers
+/// before and after they restart with another number.
+fn client_ports(listener: &ClientListener) -> Vec<ServicePort> {
+    let former: BTreeSet<i32> = listener.transition.former.iter().map(|former| former.port).collect();
+    let former = former.into_iter().filter(|number| *number != listener.port);
+    let all = former.map(|number| port(&format!("former-{number}"), number));
+    let to_listener = |port| ServicePort {
+        target_port: Some(IntOrString::String(listener.name.clone())),
+        ..port
+    };
+    std::iter::once(port(&listener.name, listener.port))
+        .chain(all)
+        .map(to_listener)
+        .collect()
 }
 
 fn port(name: &str, number: i32) -> ServicePort {

@@ -188,3 +188,92 @@ fn a_ca_in_an_existing_secret_of_the_operator_is_used() {
         simulation.assert_no_violations();
     });
 }
+
+/// A CA that `issuer` has signed.
+fn below(issuer: &CertificateAuthority) -> CertificateAuthority {
+    let issuer = rcgen::Issuer::from_ca_cert_pem(
+        issuer.cert_pem(),
+        rcgen::KeyPair::from_pem(issuer.key_pem().expose()).unwrap(),
+    )
+    .unwrap();
+    let (key, mut parameters) = (rcgen::KeyPair::generate().unwrap(), rcgen::CertificateParams::default());
+    parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    parameters.key_usages = vec![rcgen::KeyUsagePurpose::KeyCertSign];
+    CertificateAuthority::from_pem(
+        &parameters.signed_by(&key, &issuer).unwrap().pem(),
+        &key.serialize_pem(),
+    )
+    .unwrap()
+}
+
+#[test]
+fn a_new_cluster_gets_no_cas_of_which_one_has_signed_the_other() {
+    for case in [
+        "signed",
+        "signed the other way",
+        "through another CA",
+        "the same key",
+        "siblings",
+    ] {
+        on_one_thread(async {
+            let mut simulation = Simulation::new(None);
+            let upper = authority("upper");
+            let middle = below(&upper);
+            let (nodes, clients, issuer) = match case {
+                "signed" => (upper.clone(), middle, upper),
+                "signed the other way" => (middle, upper.clone(), upper),
+                "through another CA" => (upper, below(&middle), middle),
+                "the same key" => (upper.clone(), upper.clone(), upper),
+                _ => (middle, below(&upper), upper),
+            };
+            give(&simulation, "for-nodes", &nodes, &nodes);
+            give(&simulation, "for-clients", &clients, &issuer);
+            simulation.create();
+            simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
+                resource["spec"]["security"]["tls"] = json!({"clusterAuthority": {"secretName": "for-nodes"}, "clientsAuthority": {"secretName": "for-clients"}});
+            });
+            simulation.work_without_kubernetes(5).await;
+            let says = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["message"].to_string();
+            let is_rejected =
+                simulation.get("secrets", "orders-clients-ca").is_none() && says.contains("isn't independent");
+            assert_eq!(is_rejected, case != "siblings", "{case}: {says}");
+        });
+    }
+}
+
+#[test]
+fn a_stacked_ca_replaces_no_other_and_one_that_is_in_use_is_reported() {
+    on_one_thread(async {
+        let (mut simulation, root) = given().await;
+        let secure = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Secure")["reason"].clone();
+        let of_nodes = texts(&simulation, "for-nodes");
+        let of_nodes = CertificateAuthority::from_pem(&of_nodes["tls.crt"], &of_nodes["tls.key"]).unwrap();
+        let (before, stacked) = (texts(&simulation, "orders-clients-ca"), below(&of_nodes));
+        give(&simulation, "for-clients", &stacked, &of_nodes);
+        Simulation::pass_time(600);
+        assert!(
+            simulation
+                .until(|simulation| reason(simulation) == "AuthorityNotGiven")
+                .await
+        );
+        assert_eq!(texts(&simulation, "orders-clients-ca"), before);
+
+        // As an earlier operator has copied it.
+        simulation.kill();
+        simulation.edit("secrets", "orders-clients-ca", |secret| {
+            secret["data"]["next.crt"] = secrets::encoded(stacked.cert_pem());
+            secret["data"]["next.key"] = secrets::encoded(stacked.key_pem().expose());
+        });
+        assert!(
+            simulation
+                .until(|simulation| secure(simulation) == "StackedCertificateAuthorities")
+                .await
+        );
+        give(&simulation, "for-clients", &authority("independent"), &root);
+        for _ in 0..6 {
+            Simulation::pass_time(8 * DAY);
+            crate::tests::incidents::ticks(&mut simulation, 70).await;
+        }
+        assert_ne!(secure(&simulation), "StackedCertificateAuthorities");
+    });
+}

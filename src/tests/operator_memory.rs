@@ -1,7 +1,7 @@
 //! How much memory the operator uses for clusters, users and topics, and that one namespace can't use up all of it.
 
 use super::simulation::{Actor, Key, Simulation, on_one_thread};
-use crate::controller::resource::IGNORED;
+use crate::controller::resource::OVER_LIMIT;
 use serde_json::{Value, json};
 
 /// Users and topics whose memory is measured.
@@ -21,7 +21,7 @@ fn topic(cluster: &str, text: usize) -> Value {
         "spec": {"cluster": cluster, "partitions": 3, "config": config}})
 }
 
-/// Run it with `--nocapture` to see what fits into the chart's default memory limit.
+/// Run it with `--nocapture` to see the sizes.
 #[test]
 fn resources_take_no_more_memory_than_is_counted_for_them() {
     on_one_thread(async {
@@ -45,8 +45,7 @@ fn resources_take_no_more_memory_than_is_counted_for_them() {
             ("topic", each(topics, users)),
         ];
         for (what, (used, counted)) in all {
-            let fit = (128 << 20) / counted;
-            println!("{what}: {used} bytes used, {counted} counted; {fit} fit into 128 MiB");
+            println!("{what}: {used} bytes used, {counted} counted");
         }
         for (what, (used, counted)) in all {
             assert!(used <= counted, "{what}: {used} bytes used, {counted} counted");
@@ -54,15 +53,16 @@ fn resources_take_no_more_memory_than_is_counted_for_them() {
     });
 }
 
-/// Memory that the operator gets for resources in the next test.
-const LIMIT: usize = 6 << 20;
+/// The operator's memory limit in the next test, and the part of it that resources may take.
+const MEMORY: usize = 8 << 20;
+const LIMIT: usize = MEMORY / 4 * 3;
 
 #[test]
 fn a_namespace_with_very_many_and_very_large_resources_takes_no_memory_from_others() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kill();
-        simulation.memory = Some(LIMIT);
+        simulation.memory = Some(MEMORY);
         let put = |plural: &str, name: String, object: Value| {
             let key = Key {
                 namespace: "many".into(),
@@ -93,12 +93,12 @@ fn a_namespace_with_very_many_and_very_large_resources_takes_no_memory_from_othe
                 ..Key::new(plural, name)
             };
             let object = simulation.api.state().get(&key).cloned().unwrap();
-            object["status"]["conditions"][0]["reason"] == IGNORED
+            object["status"]["conditions"][0]["reason"] == OVER_LIMIT
         };
         let all_told = |simulation: &Simulation| {
             told(simulation, "kafkatopics", "topic-1499") && told(simulation, "productionkafkas", "large-0")
         };
-        assert!(simulation.until(all_told).await, "ignored resources say so");
+        assert!(simulation.until(all_told).await, "resources over the limit say so");
         let (used, counted) = simulation.weigh();
         println!("{used} bytes used, {counted} counted");
         assert!(

@@ -42,8 +42,8 @@ spec:
   policyName: {{ printf "%s-protected-clusters" $clusterName }}
   validationActions: [Deny]
 ---
-# Rejects the deletion of a protected cluster's PVCs, CA Secrets and identity ConfigMap. The cluster can't be restored
-# without them.
+# Rejects the deletion of a protected cluster's PVCs, CA Secrets, identity ConfigMap and record of deleted users'
+# certificates. The cluster can't be restored without them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -74,7 +74,8 @@ spec:
   - name: needed
     expression: >-
       request.resource.resource == "persistentvolumeclaims" || oldObject.metadata.name in
-      [variables.cluster + "-cluster-ca", variables.cluster + "-clients-ca", variables.cluster + "-identity"]
+      [variables.cluster + "-cluster-ca", variables.cluster + "-clients-ca", variables.cluster + "-identity",
+      variables.cluster + "-former-users"]
   validations:
   - expression: >-
       has(namespaceObject.metadata.deletionTimestamp) || params == null || params.metadata.name != variables.cluster || !variables.needed ||

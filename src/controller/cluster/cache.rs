@@ -61,6 +61,8 @@ pub struct Observations {
     pub resizes: Resizes,
     /// Names of PVCs that are being deleted and still exist.
     pub deleted_pvcs: BTreeSet<String>,
+    /// Names of PVCs that were deleted while the cluster is hibernated.
+    pub lost_pvcs: BTreeSet<String>,
     pub disk_usage: DiskUsage,
     pub consumer_lag: ConsumerLag,
     /// When the first certificate expires.
@@ -115,8 +117,8 @@ pub struct StatusCache {
     pub problem: Option<Problem>,
     /// Number of consecutive reconciliations with such an error.
     pub failures: u32,
-    /// There's no memory for the newest version of the resource, so an older one is in force.
-    pub outgrown: Option<Problem>,
+    /// What is wrong with annotations that are ignored for that reason.
+    pub invalid_requests: Option<String>,
     /// The finalizer for deletion protection couldn't be added or removed.
     pub finalizer_failed: bool,
     /// Why the cluster doesn't hibernate although it should.

@@ -12,6 +12,7 @@ use crate::api::{EncryptionRequirement, NodePool, ProductionKafka};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::age::is_recent;
+use crate::k8s::resource_cache::over_limit;
 use crate::model::encryption_at_rest::{self, VolumeEncryption};
 use crate::model::names::ClusterKey;
 use crate::model::{Cluster, Findings, ObservedListeners, ValidationFacts, Zones, validate};
@@ -95,9 +96,8 @@ impl SpecReview<'_> {
         }
         let since = cache.refused.as_ref().filter(|known| known.generation == generation);
         let since = since.map_or(now, |known| known.since);
-        let facts = Box::pin(self.observed(cache, state)).await?;
-        let findings = match validate(self.resource, &facts) {
-            Ok(cluster) => {
+        let findings = match Box::pin(self.validated(cache, state)).await? {
+            Ok((cluster, facts)) => {
                 let zones = places(self.resource, &facts);
                 let findings = self.tried(&cluster, &zones, &facts, cache).await?;
                 if findings.0.is_empty() {
@@ -121,6 +121,21 @@ impl SpecReview<'_> {
             instead: instead.clone(),
         });
         Ok(instead)
+    }
+
+    /// A stub isn't validated, because it has only a part of the spec.
+    async fn validated(
+        &self,
+        cache: &mut SpecCache,
+        state: &mut StateCache,
+    ) -> Result<Result<(Cluster, ValidationFacts), Findings>, ReconcileError> {
+        if let Some(message) = over_limit(self.resource) {
+            let mut findings = Findings::default();
+            findings.add("spec", message);
+            return Ok(Err(findings));
+        }
+        let facts = Box::pin(self.observed(cache, state)).await?;
+        Ok(validate(self.resource, &facts).map(|cluster| (cluster, facts)))
     }
 
     fn generation(&self) -> i64 {

@@ -6,14 +6,12 @@ use super::certificates::bundle::ClusterCertificates;
 use super::snapshot::kafka::KafkaSnapshot;
 use crate::kafka::admin::KafkaAdmin;
 use crate::model::names::ClusterKey;
+use crate::model::version::METADATA;
 use crate::model::{ClientAuth, ClientListener, Cluster, ClusterState, ObservedListeners};
 use crate::pki::CertificateAuthority;
 use crate::render;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
-
-/// The feature whose level decides whether the host of an ACL can be a network.
-const METADATA: &str = "metadata.version";
 
 pub struct ClusterHandle {
     pub key: ClusterKey,
@@ -39,13 +37,14 @@ impl ClusterHandle {
         let features = kafka.features.as_ref();
         let level = features.and_then(|features| features.finalized.get(METADATA).copied());
         let (cluster, certs) = (cache.cluster.clone()?, cache.certificates.known.clone()?);
+        let identity = cache.state.state()?.clone();
         Some(Self {
             key: key.clone(),
-            identity: cache.state.state()?.clone(),
             admin: Arc::clone(&cache.observed.client.as_ref()?.admin),
             metadata_version: level.map(i32::from),
-            mark: mark(&cluster, &certs, &cache.listeners.assigned),
+            mark: mark(&cluster, &identity, &certs, &cache.listeners.assigned),
             found: cache.listeners.assigned.clone(),
+            identity,
             kafka,
             serves,
             cluster,
@@ -63,21 +62,27 @@ impl ClusterHandle {
         })
     }
 
-    /// The first listener with this authentication.
-    pub fn listener(&self, wanted: &ClientAuth) -> Option<&ClientListener> {
-        let mut listeners = self.cluster.listeners.iter();
-        listeners.find(|listener| listener.authentication == *wanted)
+    /// Whether the resource has a listener with this authentication.
+    pub fn has_listener(&self, wanted: &ClientAuth) -> bool {
+        self.cluster
+            .listeners
+            .iter()
+            .any(|listener| listener.authentication == *wanted)
+    }
+
+    /// The listener for users with this authentication, and its address. `None` until every broker has one.
+    pub fn address(&self, wanted: &ClientAuth) -> Option<(&ClientListener, String)> {
+        render::client_address(&self.cluster, &self.identity.observed.listeners, &self.found, wanted)
     }
 }
 
-fn mark(cluster: &Cluster, certs: &ClusterCertificates, found: &ObservedListeners) -> u64 {
+fn mark(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates, found: &ObservedListeners) -> u64 {
     let mut hasher = DefaultHasher::new();
     for listener in &cluster.listeners {
-        (matches!(listener.authentication, ClientAuth::Mtls)).hash(&mut hasher);
-        (matches!(listener.authentication, ClientAuth::ScramSha512)).hash(&mut hasher);
-        render::bootstrap_servers(cluster, listener, found).hash(&mut hasher);
+        std::mem::discriminant(&listener.authentication).hash(&mut hasher);
         found.authorities.get(&listener.name).hash(&mut hasher);
     }
+    render::client_addresses(cluster, &state.observed.listeners, found).hash(&mut hasher);
     certs.cluster_ca.public().hash(&mut hasher);
     certs
         .clients_ca

@@ -3,12 +3,14 @@
 //! requests.
 
 use super::cache::ClusterCache;
+use super::execute::feature_levels;
 use super::notices::{last_status, with_notices, write};
 use super::problems::{Problem, Problems};
 use super::reconcile_kafka::{CALM, KafkaReconcile, SOON, ended};
 use super::snapshot::Snapshot;
 use super::snapshot::consumer_lag::ConsumerLag;
 use super::status::{self, metrics};
+use crate::api::ProductionKafka;
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
 use crate::controller::requeue::Requeue;
@@ -43,6 +45,7 @@ pub fn stage_of(
         leaving,
         voting: voting.is_some_and(|at| is_recent(at, SETTLES_AFTER, now)),
         recovering: state.recovery.is_some(),
+        removing: state.drained.first().copied(),
     })
 }
 
@@ -62,6 +65,16 @@ pub fn held_back(cluster: &Cluster, state: &ClusterState, reached: &Stage) -> BT
     let controllers = nodes.filter(|node| *reached == Stage::StoppingBrokers && node.roles.controller);
     let why = || "it stops once all brokers have stopped".to_owned();
     controllers.map(|node| (node.names.stateful_set, why())).collect()
+}
+
+/// Takes the time without pods out of the soak of an upgrade, when the cluster starts again.
+pub fn resume_soak(resource: &ProductionKafka, cache: &mut ClusterCache, now: Timestamp) {
+    let Some(last) = last_status(cache, resource) else {
+        return;
+    };
+    if let (Some(upgrade), Some(stopped)) = (&last.upgrade, status::stopped_since(last)) {
+        cache.feature_levels.status = Some(feature_levels::after_hibernation(upgrade, stopped, now));
+    }
 }
 
 impl KafkaReconcile<'_> {
@@ -88,6 +101,8 @@ impl KafkaReconcile<'_> {
             last_status(cache, self.resource),
             self.context.now(),
         );
+        let last = last_status(cache, self.resource);
+        let status = status::with_lost_volumes(status, &cache.observed.lost_pvcs, last, self.context.now());
         cache.status.problem = problems.first().map(Problem::of);
         let status = with_notices(status, self.resource, cache, self.context.now());
         write(self.context, self.resource, cache, status).await?;

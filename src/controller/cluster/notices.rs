@@ -22,7 +22,7 @@ pub(crate) fn with_notices(
     cache: &ClusterCache,
     now: jiff::Timestamp,
 ) -> ProductionKafkaStatus {
-    let status = match cache.status.problem.as_ref().or(cache.status.outgrown.as_ref()) {
+    let status = match &cache.status.problem {
         Some(problem) => status::failing(
             problem,
             resource.metadata.generation,

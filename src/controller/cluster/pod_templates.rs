@@ -11,9 +11,11 @@
 //! | has no StatefulSet otherwise                                         | immediately                                    |
 //! | its pod and its StatefulSet have different revisions                 | immediately: neither is known to work          |
 //! | has no pod, because Kubernetes can't create one                      | immediately, unless another node fails with it |
+//! | is hibernated                                                        | the same, and unless another node is trying it |
 //! | a controller whose volume was abandoned to recover the quorum        | immediately                                    |
 //! | any other, and any whose next pod would be missing a volume          | when the rolling update restarts it            |
 
+use super::halt;
 use crate::api::{ProductionKafkaStatus, RolloutPhase, RolloutStatus};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
@@ -56,6 +58,8 @@ enum Takes {
     /// There is no pod: immediately if Kubernetes can't create one and no other node fails with the new revision.
     Missing {
         fails_elsewhere: bool,
+        /// Another node is the first to try the new revision.
+        is_untried: bool,
     },
 }
 
@@ -88,6 +92,7 @@ impl Templates<'_> {
             Some(runs) if Some(&runs) == self.revisions.get(&desired.name) => Takes::AtOnce,
             Some(runs) => Takes::InTurn { runs },
             None => Takes::Missing {
+                is_untried: self.on_trial(node.id, |rollout| rollout.canary).is_some(),
                 fails_elsewhere: self.unstartable(node.id).is_some()
                     || self
                         .on_trial(node.id, |rollout| rollout.phase == RolloutPhase::Halted)
@@ -112,7 +117,7 @@ impl Templates<'_> {
 
     /// Another node that the rolling update is replacing, if the rolling update meets the condition.
     fn on_trial(&self, id: i32, is_meant: impl Fn(&RolloutStatus) -> bool) -> Option<i32> {
-        let rollout = self.status?.rollout.as_ref().filter(|rollout| is_meant(rollout))?;
+        let rollout = halt::last_rollout(self.cluster, self.identity, self.status).filter(is_meant)?;
         let current: Vec<i32> = rollout.current.iter().map(|pod| pod.node).collect();
         let first = current.first().copied();
         first.filter(|_| !current.contains(&id))
@@ -153,9 +158,20 @@ impl Takes {
                 Self::AtOnce => false,
                 _ if loses_disk(&live.data, &wanted.body) => true,
                 Self::InTurn { runs } => revision_of_live == Some(runs),
-                Self::Missing { fails_elsewhere } => *fails_elsewhere || created.is_some_and(|created| created > 0),
+                Self::Missing {
+                    fails_elsewhere,
+                    is_untried,
+                } => {
+                    *fails_elsewhere || created.is_some_and(|created| created > 0) || (*is_untried && is_stopped(live))
+                }
             }
     }
+}
+
+/// Whether the StatefulSet has no replicas, or Kubernetes hasn't seen yet that it has one again.
+fn is_stopped(set: &DynamicObject) -> bool {
+    let number = |field: &str| set.data.pointer(field).and_then(Value::as_i64);
+    number("/spec/replicas") == Some(0) || number("/status/observedGeneration") < set.metadata.generation
 }
 
 /// Whether the next pod would start without a volume that the last one had. Only the rolling update may do that.
@@ -203,7 +219,7 @@ fn with_template_of(live: &DynamicObject, wanted: &DesiredObject) -> DesiredObje
     child
 }
 
-/// Whether every StatefulSet has its pod. If so, what a former template names is in use by a running pod, or not needed.
+/// Whether every StatefulSet has its pod, so that none is about to be created from a former template.
 pub fn all_have_pods(children: &[(ObjectKey, CachedMeta)], pods: &[KafkaPod]) -> bool {
     let mut sets = children
         .iter()
@@ -230,6 +246,8 @@ pub struct Turn<'a> {
     pub pod: &'a str,
     pub uid: &'a str,
     pub evict: bool,
+    /// The pod's Kafka process doesn't run, so Kubernetes replaces the pod at once.
+    pub is_repair: bool,
 }
 
 impl Turn<'_> {
@@ -243,6 +261,15 @@ impl Turn<'_> {
         let Some(change) = change else {
             return Ok(self.remove(how).await?.refusal());
         };
+        if !self.is_repair && loses_disk(&change.live.data, &change.desired.object().body) {
+            // The template gets an empty volume only once the pod is stopping, which takes seconds. If the operator fails
+            // in between, the next pod has the previous volume and restarts again.
+            let removal = self.remove(how).await?;
+            if matches!(removal, Removal::Done) {
+                change.make().await?;
+            }
+            return Ok(removal.refusal());
+        }
         if self.evict {
             // A webhook may not support dry runs. In that case only the eviction itself shows the answer.
             match self.remove(How::DryRun).await {

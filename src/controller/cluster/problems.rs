@@ -1,7 +1,6 @@
 //! Errors that don't end a reconciliation: one rejected object doesn't stop the other steps.
 
 use crate::controller::error::ReconcileError;
-use crate::controller::resource::IGNORED;
 
 /// The reconciliation ends after this many calls to the API server have timed out. Each takes 10 s, and a reconciliation
 /// has 2 minutes.
@@ -19,18 +18,6 @@ impl Problem {
         Self {
             reason: error.reason(),
             text: error.chain(),
-        }
-    }
-
-    /// The operator keeps reconciling the last version of the resource that it had memory for.
-    pub fn outgrown() -> Self {
-        Self {
-            reason: IGNORED,
-            text:
-                "the newest version of this resource needs more memory than the operator has for this namespace, so an \
-                   older one is in force; ask for fewer nodes, delete other resources of this namespace, or raise the \
-                   operator's memory limit"
-                    .to_owned(),
         }
     }
 }

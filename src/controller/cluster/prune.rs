@@ -2,15 +2,18 @@
 //! resource. It must not delete StatefulSets, Secrets or volumes.
 
 use super::pod_templates;
+use super::render_cache::config_maps_of;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::owned_objects::CachedMeta;
+use crate::k8s::request;
 use crate::model::ClusterNames;
 use crate::model::names::ClusterKey;
-use crate::render::ObjectKind;
+use crate::render::{ObjectKind, labels};
+use kube::api::ListParams;
 use std::collections::BTreeSet;
 
 /// Deletes the objects that `leftovers` returns.
@@ -24,12 +27,30 @@ pub async fn run(
     let children = context.objects.children_of(key);
     // A node without a pod may get one from the template of an earlier revision, which mounts earlier ConfigMaps.
     let all_run = pod_templates::all_have_pods(&children, pods);
-    let leftovers = leftovers(&children, &key.name, owner_uid, wanted, pods).into_iter();
-    for (child, meta) in leftovers.filter(|(child, _)| all_run || child.kind != ObjectKind::ConfigMap) {
+    let mut leftovers = leftovers(&children, &key.name, owner_uid, wanted, pods);
+    leftovers.retain(|(child, _)| all_run || child.kind != ObjectKind::ConfigMap);
+    if leftovers.iter().any(|(child, _)| child.kind == ObjectKind::ConfigMap) {
+        let named = named_by_templates(context, key).await?;
+        leftovers.retain(|(child, _)| child.kind != ObjectKind::ConfigMap || !named.contains(&child.name));
+    }
+    for (child, meta) in leftovers {
         tracing::info!(kind = child.kind.as_str(), name = %child.name, "deleting an object that is no longer needed");
         apply::delete(context, child, &meta.uid).await?;
     }
     Ok(())
+}
+
+/// ConfigMaps that the next pods would mount. A template that waits for its restart may name another one than its pod does.
+async fn named_by_templates(context: &Context, key: &ClusterKey) -> Result<BTreeSet<String>, ReconcileError> {
+    let api = request::api(context, ObjectKind::StatefulSet, &key.namespace);
+    let parameters = ListParams::default().labels(&format!("{}={}", labels::CLUSTER, key.name));
+    let sets = request::bounded("list", "StatefulSet", &key.namespace, "", api.list(&parameters)).await?;
+    Ok(sets
+        .items
+        .iter()
+        .flat_map(|set| config_maps_of(&set.data))
+        .map(str::to_owned)
+        .collect())
 }
 
 /// Returns the objects to delete. ConfigMaps of ACL Jobs are never among them. The reconciliation of users, which runs at

@@ -10,6 +10,7 @@ use super::pod_templates::Templates;
 use super::problems::{Problem, Problems};
 use super::reconcile_kafka::{CALM, KafkaReconcile};
 use super::render_cache::RenderedCluster;
+use super::snapshot::volumes_in_use;
 use super::state::{self, StateCache};
 use super::users_report::UsersReport;
 use super::{argo_cd, deletion_protection, hibernation, listeners, notices, prune, status};
@@ -20,13 +21,13 @@ use crate::controller::kafka_pods::KafkaPod;
 use crate::controller::requeue::Requeue;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
-use crate::model::ObservedListeners;
 use crate::model::names::{self, ClusterKey};
+use crate::model::{ObservedListeners, validate};
 use crate::render::input::Input;
 use crate::render::{self, DisruptionsAllowed, ObjectKind};
 use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -62,8 +63,9 @@ pub async fn reconcile(
             ..ClusterCache::default()
         };
     }
-    let is_outgrown = context.stores.clusters.is_too_large(&key.namespace, &key.name);
-    cache.status.outgrown = is_outgrown.then(Problem::outgrown);
+    let corrected = validate::without_invalid_requests(resource);
+    cache.status.invalid_requests = corrected.as_ref().map(|(_, problems)| problems.clone());
+    let resource = corrected.as_ref().map_or(resource, |(corrected, _)| corrected);
     if !ensure_protection(context, resource, cache).await? {
         return Ok(Requeue {
             outcome: Outcome::Completed,
@@ -134,11 +136,7 @@ async fn reconcile_objects(
     cache.status.problem = None;
     let effective = Box::pin(effective_spec(context, resource, key, cache)).await?;
     let Some(EffectiveSpec { cluster, zones }) = effective else {
-        write_last_status(context, resource, cache).await?;
-        return Ok(Requeue {
-            outcome: Outcome::Rejected,
-            again: STALLED,
-        });
+        return without_spec(context, resource, cache).await;
     };
     let mut problems = Problems::default();
     let claims = cache.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
@@ -147,7 +145,13 @@ async fn reconcile_objects(
     let identity = problems.or_before(identity, before)?;
     let pods = context.stores.pods_of(key);
     let stage = hibernation::stage_of(&cluster, &identity, &pods, &cache.observed.deleted_pvcs, context.now());
-    let cluster = hibernation::rendered_as(cluster, &stage);
+    let cluster = listeners::as_served(hibernation::rendered_as(cluster, &stage), &identity, &pods);
+    // While no pod needs them, deleted PVCs aren't created again, so that a person can restore them under their names.
+    cache.observed.lost_pvcs = if stage.is_resting() {
+        volumes_in_use::lost(context, &cluster, &identity).await?
+    } else {
+        BTreeSet::new()
+    };
     cache.status.hibernation_blocked = stage.blocked();
     let found = listeners::ensure(context, &cluster, &identity, &pods, &mut cache.listeners).await;
     let before = cache.rendered.is_some().then(|| cache.listeners.assigned.clone());
@@ -190,8 +194,7 @@ async fn reconcile_objects(
     };
     let mut postponed = not_created(&templates, &found);
     postponed.extend(hibernation::held_back(&cluster, &identity, &stage));
-    let accepted = cache.spec.accepted.as_ref();
-    apply_objects(&templates, &rendered, &postponed, accepted, &mut problems).await?;
+    apply_objects(&templates, &rendered, &postponed, cache, &mut problems).await?;
     cache.cluster = Some(cluster.clone());
     let steps = KafkaReconcile {
         context,
@@ -208,7 +211,23 @@ async fn reconcile_objects(
     if stage.is_resting() {
         return steps.rest(&stage, &identity, problems, cache).await;
     }
+    hibernation::resume_soak(resource, cache, context.now());
     Box::pin(steps.reconcile(identity, problems, cache)).await
+}
+
+/// Ends the reconciliation of a resource that is rejected and has no earlier spec to work with.
+async fn without_spec(
+    context: &Context,
+    resource: &ProductionKafka,
+    cache: &mut ClusterCache,
+) -> Result<Requeue, ReconcileError> {
+    let last = notices::last_status(cache, resource).cloned().unwrap_or_default();
+    let status = notices::with_notices(status::unobserved(last, context.now()), resource, cache, context.now());
+    notices::write(context, resource, cache, status).await?;
+    Ok(Requeue {
+        outcome: Outcome::Rejected,
+        again: STALLED,
+    })
 }
 
 /// Ends the reconciliation. The next ones create the missing certificates. That may take minutes, so the objects through
@@ -288,19 +307,20 @@ async fn apply_objects(
     templates: &Templates<'_>,
     rendered: &RenderedCluster,
     postponed: &BTreeMap<String, String>,
-    accepted: Option<&AcceptedSpec>,
+    cache: &ClusterCache,
     problems: &mut Problems,
 ) -> Result<(), ReconcileError> {
     let (context, cluster, pods) = (templates.context, templates.cluster, templates.pods);
     let key = names::cluster_key(&cluster.names);
-    problems.or(apply::all(context, &key.namespace, &rendered.before).await, ())?;
+    let before = rendered.before_without(&cache.observed.lost_pvcs);
+    problems.or(apply::all(context, &key.namespace, &before).await, ())?;
     let sets = rendered.mountable(|desired| apply::is_written(context, &key.namespace, desired));
     let sets: Vec<&HashedObject> = sets.filter(|desired| !postponed.contains_key(&desired.name)).collect();
     problems.or(templates.apply(&sets).await, ())?;
     if problems.first().is_some() {
         return Ok(());
     }
-    let accepted = accepted.map(AcceptedSpec::child);
+    let accepted = cache.spec.accepted.as_ref().map(AcceptedSpec::child);
     // Only the names of the budgets matter here. Their content is decided once Kafka was observed.
     let spare = DisruptionsAllowed {
         brokers: true,

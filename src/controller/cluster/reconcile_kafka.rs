@@ -8,16 +8,17 @@ use super::execute::rolling_update::{PlannedRestart, RollingUpdate};
 use super::notices::{last_status, with_notices};
 use super::problems::{Problem, Problems};
 use super::snapshot::{Snapshot, unreachable_listeners};
-use super::status;
 use super::status::input::{NOTHING_TO_DO, StatusInput};
 use super::users_report::UsersReport;
+use super::{halt, status};
 use crate::api::{ConditionType, ProductionKafka, ProductionKafkaStatus, conditions};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
 use crate::controller::requeue::{Requeue, retry};
 use crate::k8s::apply::{self, HashedObject};
-use crate::model::{Cluster, ClusterState};
+use crate::model::observed_state::ObservedState;
+use crate::model::{Cluster, ClusterState, Node};
 use crate::planner::security_controls;
 use crate::render::{self, DisruptionsAllowed};
 use crate::runtime::metrics::Outcome;
@@ -64,9 +65,15 @@ impl KafkaReconcile<'_> {
                 &mut cache.observed,
             )
             .await;
-        let mut progress = self.act(state, &snapshot, &mut problems, cache).await?;
-        let restart = problems.or(self.plan_restart(&progress.state, &snapshot, cache).await, None)?;
-        let mut status = self.build_status(&progress.state, &snapshot, restart.as_ref(), cache);
+        let mut progress = Progress::new(state);
+        let found = &cache.listeners.assigned;
+        let observed = self.observed_state(&progress.state, &snapshot, found, problems.first().is_none());
+        progress.open |= observed.listeners != progress.state.observed.listeners && observed.listeners.is_changing();
+        problems.or(self.record(observed, &mut progress, cache).await, ())?;
+        self.act(&mut progress, &snapshot, &mut problems, cache).await?;
+        let (restart, mut status) = self
+            .plan_with_status(&mut progress, &snapshot, &mut problems, cache)
+            .await?;
         let restarts = restart.as_ref().is_some_and(PlannedRestart::is_disruptive);
         let action = progress.choose(restart);
         self.set_next_action(&mut status, &progress.state, action.as_ref(), cache);
@@ -103,17 +110,43 @@ impl KafkaReconcile<'_> {
         Ok(ended(&problems, ready, again, cache))
     }
 
-    /// Plans one action after the other, and carries out those that disturb nobody. If one fails, the others continue.
-    async fn act(
+    /// Plans the rolling update, records whether it has halted, and builds the status. If planning fails, the status keeps
+    /// what it said about the rolling update.
+    async fn plan_with_status(
         &self,
-        state: ClusterState,
+        progress: &mut Progress,
         snapshot: &Snapshot,
         problems: &mut Problems,
         cache: &mut ClusterCache,
-    ) -> Result<Progress, ReconcileError> {
-        let mut progress = Progress::new(state);
+    ) -> Result<(Option<PlannedRestart>, ProductionKafkaStatus), ReconcileError> {
+        let planned = self.plan_restart(&progress.state, snapshot, cache).await;
+        let has_failed = planned.is_err();
+        let restart = problems.or(planned, None)?;
+        if let Some(planned) = &restart {
+            let halt = halt::after(self.cluster, &progress.state, &planned.decision, &planned.current());
+            let observed = ObservedState {
+                halt,
+                ..progress.state.observed.clone()
+            };
+            problems.or(self.record(observed, progress, cache).await, ())?;
+        }
+        let mut status = self.build_status(&progress.state, snapshot, restart.as_ref(), cache);
+        if let Some(last) = last_status(cache, self.resource).filter(|_| has_failed) {
+            status::keep_rollout(&mut status, last);
+        }
+        Ok((restart, status))
+    }
+
+    /// Plans one action after the other, and carries out those that disturb nobody. If one fails, the others continue.
+    async fn act(
+        &self,
+        progress: &mut Progress,
+        snapshot: &Snapshot,
+        problems: &mut Problems,
+        cache: &mut ClusterCache,
+    ) -> Result<(), ReconcileError> {
         for subject in Subject::ORDER {
-            let step = Box::pin(self.step(subject, &mut progress, snapshot, cache)).await;
+            let step = Box::pin(self.step(subject, progress, snapshot, cache)).await;
             if step.is_err() && subject == Subject::Quorum {
                 // A change of voters may have begun before the error.
                 progress.voters_changed = true;
@@ -121,7 +154,7 @@ impl KafkaReconcile<'_> {
             }
             problems.or(step, ())?;
         }
-        Ok(progress)
+        Ok(())
     }
 
     async fn step(
@@ -156,6 +189,18 @@ impl KafkaReconcile<'_> {
             let next = status.next_action.take().filter(|next| next != NOTHING_TO_DO);
             status.next_action = Some(next.unwrap_or_else(|| format!("retry: ACLs: {trouble}")));
         }
+        if status.next_action.as_deref() == Some(NOTHING_TO_DO) {
+            let outdated = self
+                .users
+                .secrets
+                .as_ref()
+                .and_then(|secrets| secrets.outdated.as_deref());
+            let waits = state
+                .observed
+                .listeners
+                .waits_for(self.cluster.maintenance.listener_overlap, outdated);
+            status.next_action = waits.map(|why| format!("wait: {why}")).or(status.next_action.take());
+        }
         let missing = cache.listeners.assigned.missing(self.cluster, state);
         let waits = missing.into_values().next();
         if let Some(why) = cache.scaling.adoption_blocked.clone().or(waits) {
@@ -173,11 +218,13 @@ impl KafkaReconcile<'_> {
 
     /// Whether the pod of each node is ready and up to date.
     pub(super) fn settled(&self, identity: &ClusterState) -> bool {
-        self.cluster.nodes(identity).iter().all(|node| {
-            let pod = self.pods.iter().find(|pod| pod.name == node.names.pod);
-            let wanted = self.revisions.get(&node.names.stateful_set);
-            pod.is_some_and(|pod| pod.runs(wanted))
-        })
+        self.cluster.nodes(identity).iter().all(|node| self.is_current(node))
+    }
+
+    /// Whether the pod of this node is ready and up to date.
+    pub(super) fn is_current(&self, node: &Node<'_>) -> bool {
+        let pod = self.pods.iter().find(|pod| pod.name == node.names.pod);
+        pod.is_some_and(|pod| pod.runs(self.revisions.get(&node.names.stateful_set)))
     }
 
     /// Applies the disruption budgets: they allow evictions only while Kafka can spare a node. They also apply to the
@@ -220,6 +267,7 @@ impl KafkaReconcile<'_> {
     ) -> ProductionKafkaStatus {
         let unreadable = self.rolling_update(identity, snapshot).unreadable_request();
         let unreadable = unreadable.or_else(|| RotationRequests::unreadable(self.resource));
+        let unreadable = unreadable.or_else(|| cache.status.invalid_requests.clone());
         let losses = self.certs.losses();
         let certificates: Vec<String> = snapshot
             .reloading
@@ -233,6 +281,7 @@ impl KafkaReconcile<'_> {
         let observed = StatusInput {
             impostors: &impostors,
             losses: &losses,
+            stacked_cas: self.certs.are_stacked,
             unreachable: &unreachable,
             at_rest: cache.spec.at_rest.as_deref(),
             rollout: planned,

@@ -7,6 +7,7 @@ use crate::planner::security_controls;
 use crate::render::input::Input;
 use crate::render::{self, DesiredObject, ObjectKind};
 use serde_json::Value;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -70,6 +71,20 @@ impl RenderedCluster {
             && self.cluster == *input.cluster
     }
 
+    /// The objects that come before the StatefulSets, without these PVCs.
+    pub fn before_without(&self, claims: &BTreeSet<String>) -> Cow<'_, [HashedObject]> {
+        if claims.is_empty() {
+            return Cow::Borrowed(&self.before);
+        }
+        let is_left_out =
+            |object: &HashedObject| object.kind == ObjectKind::PersistentVolumeClaim && claims.contains(&object.name);
+        self.before
+            .iter()
+            .filter(|object| !is_left_out(object))
+            .cloned()
+            .collect()
+    }
+
     /// Every object, in the order in which they're applied.
     pub fn children(&self) -> impl Iterator<Item = &HashedObject> {
         self.before.iter().chain(&self.stateful_sets)
@@ -86,15 +101,15 @@ impl RenderedCluster {
             .map(|desired| desired.name.as_str())
             .collect();
         let sets = self.stateful_sets.iter();
-        sets.filter(move |desired| missing.is_empty() || !mounted(&desired.object()).any(|name| missing.contains(name)))
+        sets.filter(move |desired| {
+            missing.is_empty() || !config_maps_of(&desired.object().body).any(|name| missing.contains(name))
+        })
     }
 }
 
-fn mounted(set: &DesiredObject) -> impl Iterator<Item = &str> {
-    let volumes = set
-        .body
-        .pointer("/spec/template/spec/volumes")
-        .and_then(Value::as_array);
+/// The ConfigMaps that the pod template of a StatefulSet mounts.
+pub fn config_maps_of(set: &Value) -> impl Iterator<Item = &str> {
+    let volumes = set.pointer("/spec/template/spec/volumes").and_then(Value::as_array);
     let volumes = volumes.into_iter().flatten();
     volumes.filter_map(|volume| volume.pointer("/configMap/name")?.as_str())
 }

@@ -2,13 +2,16 @@
 //! change carries the resourceVersion that was read, so that a concurrent change is never overwritten.
 
 use super::snapshot::unbound_volumes;
+use super::snapshot::volumes_in_use;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::{apply, request};
 use crate::model::cluster_state::KEY;
+use crate::model::listener_changes::ListenerRecords;
 use crate::model::names::cluster_key;
 use crate::model::next_state::StateInput;
+use crate::model::observed_state;
 use crate::model::validate::facts::Claim;
 use crate::model::{Cluster, ClusterNames, ClusterState, Zones};
 use crate::render::{self, ObjectKind};
@@ -74,7 +77,18 @@ fn read(key: &ObjectKey, object: &DynamicObject) -> Result<ClusterState, Reconci
         .pointer(&format!("/data/{KEY}"))
         .and_then(serde_json::Value::as_str);
     let text = text.ok_or_else(|| content(format!("the key {KEY} is missing; restore the ConfigMap from a backup")))?;
-    serde_json::from_str(text).map_err(|error| content(unreadable(&error.to_string())))
+    let mut state: ClusterState =
+        serde_json::from_str(text).map_err(|error| content(unreadable(&error.to_string())))?;
+    let key = observed_state::KEY;
+    if let Some(text) = object.data.get("data").and_then(|data| data.get(key)?.as_str()) {
+        let invalid = |error| {
+            content(format!(
+                "{key}: {error}; remove this key, and the operator observes its content again"
+            ))
+        };
+        state.observed = serde_json::from_str(text).map_err(invalid)?;
+    }
+    Ok(state)
 }
 
 /// Explains what to do about an identity that can't be read. If a newer operator wrote it, the message doesn't suggest a
@@ -106,6 +120,7 @@ pub async fn ensure(
     if let Some(claims) = claims {
         wanted = unbound_volumes::replaced(context, cluster, wanted, claims).await?;
     }
+    volumes_in_use::follow(context, cluster, &mut wanted).await?;
     if old.as_ref() == Some(&wanted) && !lacks_annotations(context, cluster, cache) {
         return Ok(wanted);
     }
@@ -141,7 +156,16 @@ pub fn wanted(
     };
     let mut wanted = plan.complete(old, &mut draw);
     zones.assign(&mut wanted, &cluster.pools);
-    wanted.part(&cluster.pools, existing(context, cluster));
+    let existing = existing(context, cluster);
+    if !wanted.bootstrapped || existing.is_empty() {
+        // No broker runs that clients could be connected to.
+        wanted.observed.listeners = ListenerRecords::default();
+    }
+    wanted
+        .observed
+        .listeners
+        .follow(&cluster.listeners, cluster.maintenance.listener_overlap, context.now());
+    wanted.part(&cluster.pools, existing);
     if failed {
         return Err(ReconcileError::Randomness);
     }

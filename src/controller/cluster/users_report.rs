@@ -7,4 +7,14 @@ pub struct UsersReport {
     /// Users with a password in Kafka whose name is reserved for the operator or for nodes. `None`: not checked since this
     /// process started.
     pub impostors: Option<Vec<String>>,
+    /// Only while a listener changes.
+    pub secrets: Option<SecretsReport>,
+}
+
+/// Which addresses the Secrets of the users have.
+#[derive(Clone, Debug)]
+pub struct SecretsReport {
+    pub addresses: Vec<String>,
+    /// A user whose Secret may still have a former address.
+    pub outdated: Option<String>,
 }

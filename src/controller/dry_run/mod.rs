@@ -73,10 +73,28 @@ pub async fn draft(
     plan.notes.extend(validate::empty_zones(&resource.spec, &facts));
     let before = before.and_then(|before| validate(&before, &facts).ok());
     plan.capacity = capacity::change(before.as_ref(), &cluster);
+    let state = state::wanted(
+        context,
+        &cluster,
+        &effective_spec::places(&resource, &facts),
+        facts.identity.clone(),
+    )?;
+    let pods = context.stores.pods_of(&names::cluster_key(&cluster.names));
+    let cluster = listeners::as_served(Arc::new(cluster), &state, &pods);
+    plan.notes.extend(
+        state
+            .observed
+            .listeners
+            .is_changing()
+            .then(|| LISTENERS_CHANGE.to_owned()),
+    );
     let draft = Box::pin(Draft::new(context, &resource, &cluster, &facts, operator_image)).await?;
     draft.fill(&mut plan).await?;
     Ok(plan)
 }
+
+const LISTENERS_CHANGE: &str = "a listener changes: users' Secrets get its address once every broker has it, and a former address \
+    stays for spec.maintenance.listenerOverlap; if a former listener has to stay in the brokers, they restart again after that";
 
 fn problem(finding: Finding) -> Problem {
     Problem {

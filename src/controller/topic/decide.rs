@@ -2,7 +2,9 @@
 //! state is reported. Pure.
 
 use super::snapshot::ExistingTopic;
+use crate::api::{ConditionType, conditions};
 use crate::api::{DeletionPolicy, KafkaTopic};
+use crate::controller::over_limit;
 use crate::controller::resource::ReadyState;
 use crate::k8s::finalizers;
 use crate::kafka::configs::ConfigChange;
@@ -39,6 +41,14 @@ pub fn name_of(topic: &KafkaTopic) -> String {
 
 pub fn has_finalizer(topic: &KafkaTopic) -> bool {
     finalizers::has(topic, FINALIZER)
+}
+
+/// Whether the status records that the resource has a topic.
+pub fn was_applied(topic: &KafkaTopic) -> bool {
+    let status = topic.status.as_ref();
+    status.is_some_and(|status| {
+        status.topic_id.is_some() || conditions::is_true(&status.conditions, ConditionType::Ready)
+    })
 }
 
 pub fn is_deleted(topic: &KafkaTopic) -> bool {
@@ -82,6 +92,9 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
             other.name_any()
         );
         return Some(ReadyState::refused("NameTaken", &message));
+    }
+    if let Some(ready_state) = over_limit::state_of(topic) {
+        return Some(ready_state);
     }
     (wanted > cluster.brokers()).then(|| {
         let message = format!(

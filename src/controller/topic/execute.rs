@@ -9,7 +9,9 @@ use super::{AT_MOST, PENDING, Reconciliation};
 use crate::api::KafkaTopic;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::error::ReconcileError;
+use crate::controller::resource;
 use crate::controller::resource::ReadyState;
+use crate::k8s::resource_cache::Completeness;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::configs::{ConfigChange, ConfigOp, ConfigResource};
 use crate::kafka::errors::{BrokerError, ErrorCode};
@@ -115,6 +117,19 @@ impl Steps {
 }
 
 impl Reconciliation<'_> {
+    /// Whether the resource is new, its topic isn't, and a resource that can't be read may manage that topic.
+    fn may_belong_to_another(&self, topic: &KafkaTopic) -> bool {
+        let has_created = self
+            .known
+            .resources
+            .get(&topic.name_any())
+            .is_some_and(|known| known.created.is_some() || known.applied.is_some());
+        self.completeness == Completeness::Unknown
+            && !decide::was_applied(topic)
+            && !has_created
+            && self.known.snapshot.topics.contains_key(&decide::name_of(topic))
+    }
+
     /// Collects the next step of each topic. The states of topics that need nothing are added to `verdicts`. Returns an
     /// error if this process isn't the leader any more.
     pub(crate) fn steps(
@@ -126,6 +141,10 @@ impl Reconciliation<'_> {
     ) -> Result<Steps, ReconcileError> {
         let mut steps = Steps::default();
         for topic in self.staying.clone() {
+            if self.may_belong_to_another(&topic) {
+                ready_states.insert(topic.name_any(), resource::owner_unknown());
+                continue;
+            }
             match self.next(&topic, handle, owners, learnt) {
                 None => continue,
                 // Before the finalizer is in place, nothing is reported except why it can't be written.

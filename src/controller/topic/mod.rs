@@ -12,6 +12,7 @@ pub(crate) mod status;
 use super::cluster::handle::ClusterHandle;
 use super::context::Context;
 use crate::api::KafkaTopic;
+use crate::k8s::resource_cache::Completeness;
 use crate::model::names::ClusterKey;
 use cache::TopicsCache;
 use std::sync::Arc;
@@ -45,6 +46,8 @@ pub(crate) struct Reconciliation<'a> {
     pub(crate) staying: Vec<Arc<KafkaTopic>>,
     /// Topics whose resource is being deleted.
     pub(crate) leaving: Vec<Arc<KafkaTopic>>,
+    /// Whether these are all topics.
+    pub(crate) completeness: Completeness,
     /// Wait before the next reconciliation.
     pub(crate) again: Duration,
     /// Something isn't in place yet.

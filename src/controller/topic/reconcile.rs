@@ -16,6 +16,7 @@ use crate::controller::requeue::Requeue;
 use crate::controller::resource;
 pub(crate) use crate::controller::resource::ReadyState;
 use crate::k8s::finalizers::{self, Finalizer};
+use crate::k8s::resource_cache::Selection;
 use crate::model::names::ClusterKey;
 use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
@@ -33,7 +34,10 @@ pub async fn reconcile(
     cluster: Option<&ClusterHandle>,
     known: &mut TopicsCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
-    let topics = context.stores.topics_of(key);
+    let Selection {
+        objects: topics,
+        completeness,
+    } = context.stores.select_topics(key);
     if topics.is_empty() {
         return None;
     }
@@ -45,6 +49,7 @@ pub async fn reconcile(
         known,
         staying,
         leaving,
+        completeness,
         again: CALM,
         is_waiting: false,
     };

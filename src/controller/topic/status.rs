@@ -7,6 +7,7 @@ use super::{CHUNK, Reconciliation, SOON};
 use crate::api::{KafkaTopic, KafkaTopicStatus};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
+use crate::controller::over_limit;
 use crate::controller::resource::{self, ReadyState};
 use crate::k8s::{bulk, resource_status};
 use crate::planner::broker_config;
@@ -55,6 +56,7 @@ impl Reconciliation<'_> {
             let Some(ready_state) = ready_states.remove(&topic.name_any()) else {
                 continue;
             };
+            let ready_state = over_limit::state_of(topic.as_ref()).unwrap_or(ready_state);
             self.settle(&topic, &ready_state);
             let found = self.known.snapshot.topics.get(&name_of(&topic));
             let status = status(self.context, &topic, &ready_state, found, &self.known.applied(&topic));

@@ -112,6 +112,10 @@ pub struct UserCache {
     /// The name that this user asks for in Kafka is in a certificate of a deleted user. The certificate may be valid
     /// until then.
     pub barred: Option<Timestamp>,
+    /// A deleted user with the same name in Kafka that this one can't take over from.
+    pub waits_for: Option<String>,
+    /// Why the last reconciliation has rejected the resource.
+    pub rejection: Option<&'static str>,
     /// When the finalizer last couldn't be set.
     pub finalizer_failed_at: Option<Timestamp>,
     /// Failures in a row that concern only this user, and when the next attempt is due.
@@ -196,6 +200,18 @@ pub struct Record {
     /// `resourceVersion` of the ConfigMap; `None` if it doesn't exist.
     pub(crate) version: Option<String>,
     pub(crate) is_read: bool,
+}
+
+impl Record {
+    /// What the ConfigMap has, or had before it was deleted.
+    pub(crate) fn known(&self) -> Former {
+        if self.version.is_some() {
+            &self.stored
+        } else {
+            &self.wanted
+        }
+        .clone()
+    }
 }
 
 /// Whether the user's credentials are being rotated.

@@ -8,16 +8,16 @@ use super::cache::{NEXT, PASSWORD, SecretTexts, StoredCredentials, UserCache};
 use super::ownership::Before;
 use super::password_from::{self, Source};
 use super::principals::name_of;
-use super::revoked_certificates;
-use crate::api::{DurationText, KafkaUser, UserAuthenticationType};
+use crate::api::{DurationText, KafkaUser, RotationPhase, UserAuthenticationType};
 use crate::controller::cluster::certificates;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::resource::ReadyState;
 use crate::k8s::secrets::{self, SecretData};
+use crate::kafka::ScramCredential;
 use crate::kafka::ScramMechanism;
-use crate::model::{ClientAuth, ClientListener, quantities};
+use crate::model::{ClientAuth, quantities};
 use crate::planner::credential_rotation::{Facts, Phase, Rotation, principal_name};
 use crate::planner::scram_password;
 use crate::render::{self, ClientCredentials, UserOwner};
@@ -35,10 +35,13 @@ pub struct ClusterUser<'a> {
 
 /// Key of the Secret: the state of the rotation.
 const ROTATION: &str = "rotation.json";
-const CERTIFICATE: &str = "user.crt";
+pub const CERTIFICATE: &str = "user.crt";
 const KEY: &str = "user.key";
 /// Keys with values that can't be created again from other objects.
 const OWN: [&str; 4] = [PASSWORD, NEXT, CERTIFICATE, KEY];
+
+/// A longer password, certificate or key is unusable, in bytes. The operator keeps them in memory for every user.
+const LONGEST_TEXT: usize = 16 << 10;
 
 /// How long old credentials stay valid during a rotation; a day unless the spec says otherwise.
 pub fn overlap(user: &KafkaUser) -> Duration {
@@ -47,6 +50,15 @@ pub fn overlap(user: &KafkaUser) -> Duration {
     given
         .map_or(Some(day), |rotation| quantities::duration(&rotation.overlap))
         .unwrap_or(day)
+}
+
+/// How the user logs in with the credentials in its Secret. `None`: it has no Secret.
+pub fn method(user: &KafkaUser) -> Option<ClientAuth> {
+    match user.spec.authentication.kind {
+        UserAuthenticationType::External => None,
+        UserAuthenticationType::ScramSha512 => Some(ClientAuth::ScramSha512),
+        UserAuthenticationType::Mtls => Some(ClientAuth::Mtls),
+    }
 }
 
 /// The user's credentials that exist already.
@@ -79,14 +91,26 @@ pub struct Seen {
     pub in_place_since: Option<Timestamp>,
     /// What Kafka had before the operator managed the user; `None` if the operator manages it already.
     pub before: Option<Before>,
-    /// Iteration counts of the user's credentials in Kafka, which show the password that each of them holds.
-    pub iterations: Vec<u32>,
+    /// The user's credentials in Kafka. Their iteration counts show the password that each of them holds.
+    pub credentials: Vec<ScramCredential>,
 }
 
 impl Seen {
-    /// What Kafka had before, if that includes a password that the operator didn't create.
-    fn foreign(&self, user: &KafkaUser) -> Option<&Before> {
-        self.before.as_ref().filter(|before| before.has_password(user))
+    /// Whether the user logs in with a password, and Kafka has one.
+    fn has_password(&self, user: &KafkaUser) -> bool {
+        user.spec.authentication.kind == UserAuthenticationType::ScramSha512 && !self.credentials.is_empty()
+    }
+
+    /// Whether Kafka had that password before the operator managed the user.
+    fn is_adopted(&self, user: &KafkaUser) -> bool {
+        self.before.is_some() && self.has_password(user)
+    }
+
+    fn iterations(&self) -> Vec<u32> {
+        self.credentials
+            .iter()
+            .filter_map(|one| u32::try_from(one.iterations).ok())
+            .collect()
     }
 }
 
@@ -99,24 +123,29 @@ pub async fn decide(
     gathered: Gathered,
     seen: &Seen,
 ) -> Result<Result<Texts, ReadyState>, ReconcileError> {
-    let wanted = match user.spec.authentication.kind {
-        UserAuthenticationType::External => return Ok(Ok(None)),
-        UserAuthenticationType::ScramSha512 => ClientAuth::ScramSha512,
-        UserAuthenticationType::Mtls => ClientAuth::Mtls,
+    let Some(wanted) = method(user) else {
+        return Ok(Ok(None));
     };
-    let Some(listener) = handle.listener(&wanted) else {
+    if !handle.has_listener(&wanted) {
         let message = format!(
             "cluster {} has no listener with authentication {:?}: add one or choose another authentication",
             user.spec.cluster, user.spec.authentication.kind
         );
         return Ok(Err(ReadyState::refused("NoListener", &message)));
+    }
+    let Some((listener, bootstrap)) = handle.address(&wanted) else {
+        let message = format!(
+            "not every broker of cluster {} has the listener for this user yet; see its status",
+            user.spec.cluster
+        );
+        return Ok(Err(ReadyState::waiting("ListenerNotReady", &message)));
     };
-    let known = seen.foreign(user);
+    let is_in_use = seen.has_password(user);
     let source = match gathered.source {
         Source::Generated => None,
         Source::Text { text, of } => {
             let own = gathered.own.as_ref();
-            let is_old = known.is_some() || own.is_some_and(|own| own.has(&text));
+            let is_old = (is_in_use && own.is_none()) || seen.is_adopted(user) || own.is_some_and(|own| own.has(&text));
             if let Some(problem) = scram_password::problem(&text, is_old) {
                 let problem = format!("{of} {problem}");
                 return Ok(Err(ReadyState::refused("PasswordUnusable", &problem)));
@@ -125,7 +154,7 @@ pub async fn decide(
         }
         Source::Missing(problem) => return Ok(Err(ReadyState::refused("PasswordUnusable", &problem))),
     };
-    if known.is_some() && gathered.own.is_none() && source.is_none() && !asks_anew(user) {
+    if is_in_use && gathered.own.is_none() && source.is_none() && !asks_anew(user) {
         return Ok(Err(unknown_password(user)));
     }
     let own = match wanted {
@@ -145,7 +174,7 @@ pub async fn decide(
         let ready_state = ReadyState::waiting("AuthorityLost", &handle.certs.losses().join("; "));
         return Ok(Err(ready_state));
     };
-    let texts = texts(handle, user, &own, listener, &authority);
+    let texts = texts(handle, user, &own, bootstrap, &authority);
     cached.own = Some(own);
     Ok(Ok(Some(texts)))
 }
@@ -154,7 +183,7 @@ pub async fn decide(
 /// asks for it.
 fn unknown_password(user: &KafkaUser) -> ReadyState {
     let message = format!(
-        "Kafka already has a password for user {}, and this resource doesn't know it: name the Secret that holds it in \
+        "Kafka has a password for user {}, and this resource doesn't know it: restore its Secret if that is lost, name the Secret that holds it in \
          spec.authentication.passwordFrom, or ask for a new password with a new text in spec.authentication.rotation.request",
         name_of(user)
     );
@@ -198,7 +227,7 @@ pub async fn stored(context: &Context, user: &KafkaUser) -> Result<Option<Option
         return Ok(None);
     };
     let state = data.get(ROTATION).and_then(|text| serde_json::from_str(text).ok());
-    data.retain(|_, text| !text.is_empty());
+    data.retain(|_, text| (1..=LONGEST_TEXT).contains(&text.len()));
     let is_usable = data.contains_key(PASSWORD) || (data.contains_key(CERTIFICATE) && data.contains_key(KEY));
     Ok(Some(is_usable.then(|| StoredCredentials {
         texts: SecretTexts::of(OWN.into_iter().filter_map(|key| Some((key, data.remove(key)?)))),
@@ -232,15 +261,15 @@ fn with_password(
     let is_generated = source.is_none();
     let Some(mut own) = own.filter(|own| own.text(PASSWORD).is_some()) else {
         let mut rotation = Rotation::first(request(user), context.now());
-        if let Some(before) = seen.foreign(user) {
-            let has = |mechanism| before.mechanisms.contains(&mechanism);
+        if seen.has_password(user) {
+            let has = |mechanism| seen.credentials.iter().any(|one| one.mechanism == mechanism);
             rotation = rotation.over(
                 source.is_some(),
                 has(ScramMechanism::Sha512),
                 has(ScramMechanism::Sha256),
             );
         }
-        rotation.iterations = Some(draw(context, is_generated, &seen.iterations)?);
+        rotation.iterations = Some(draw(context, is_generated, &seen.iterations())?);
         let text = source.map_or_else(|| context.random_text(), Ok)?;
         return Ok(StoredCredentials {
             texts: SecretTexts::of([(PASSWORD, text)]),
@@ -252,29 +281,38 @@ fn with_password(
         other_password: source.is_some() && source.as_deref() != own.text(PASSWORD),
         ..facts(context, user, seen.in_place_since)
     };
-    let Some(mut next) = own.rotation.next(&facts) else {
+    let keeps_mechanism = user
+        .spec
+        .authentication
+        .rotation
+        .as_ref()
+        .is_some_and(|rotation| rotation.keep_mechanism);
+    let Some(mut next) = own.rotation.next_for_password(&facts, is_generated && keeps_mechanism) else {
         return Ok(own);
     };
-    let mut taken = seen.iterations.clone();
+    let mut taken = seen.iterations();
     taken.extend(own.iterations(PASSWORD, user.spec.authentication.password_from.is_none()));
+    if own.rotation.phase == Phase::Preparing {
+        if let Some(text) = own.texts.remove(NEXT) {
+            own.texts.insert(PASSWORD, text);
+        }
+        next.iterations = next.next_iterations.take();
+    }
     match next.phase {
         Phase::Preparing => {
-            let text = source.map_or_else(|| context.random_text(), Ok)?;
-            own.texts.insert(NEXT, text);
+            // The second mechanism gets the present password, for applications to use while the first one changes.
+            let is_moved = (keeps_mechanism || !is_generated) && !next.uses_second_mechanism();
+            let present = own.text(PASSWORD).filter(|_| is_moved).map(str::to_owned);
+            own.texts
+                .insert(NEXT, present.or(source).map_or_else(|| context.random_text(), Ok)?);
             next.next_iterations = Some(draw(context, is_generated, &taken)?);
-        }
-        Phase::Overlapping => {
-            if let Some(text) = own.texts.remove(NEXT) {
-                own.texts.insert(PASSWORD, text);
-            }
-            next.iterations = next.next_iterations.take();
         }
         // Version 0.1.0 began this rotation, and derived iteration counts from passwords. The old password may have the
         // same count as the new one. It would then stay in Kafka.
         Phase::Ending if next.iterations.is_none() => {
             next.iterations = Some(draw(context, is_generated, &taken)?);
         }
-        Phase::Steady | Phase::Ending => {}
+        Phase::Steady | Phase::Overlapping | Phase::Ending => {}
     }
     tracing::info!(user = user.name_any(), phase = ?next.phase, "continuing to rotate credentials");
     own.rotation = next;
@@ -307,7 +345,7 @@ async fn certificate(
         Some(own) => own.rotation.clone(),
         // The Secret is lost. The user keeps the number of its last certificate, because earlier names have no ACLs.
         None => Rotation {
-            generation: revoked_certificates::reported(user),
+            generation: reported_generation(user),
             ..Rotation::first(request(user), context.now())
         },
     };
@@ -336,12 +374,11 @@ fn texts(
     handle: &ClusterHandle,
     user: &KafkaUser,
     own: &StoredCredentials,
-    listener: &ClientListener,
+    bootstrap: String,
     authority: &str,
 ) -> BTreeMap<String, String> {
     let name = name_of(user);
     let text = |key: &str| own.text(key).unwrap_or_default();
-    let bootstrap = render::bootstrap_servers(&handle.cluster, listener, &handle.found);
     let credentials = match user.spec.authentication.kind {
         UserAuthenticationType::Mtls => ClientCredentials::Mtls {
             certificate: text(CERTIFICATE),
@@ -377,3 +414,14 @@ pub fn finding(user: &KafkaUser) -> Option<String> {
 
 /// Reason of a user that has a password in Kafka which the resource doesn't know.
 pub const PASSWORD_UNKNOWN: &str = "PasswordUnknown";
+
+/// Number of the last certificate, according to the status. The status is written after the Secret, so while the next
+/// certificate is being prepared, it counts as issued.
+pub fn reported_generation(user: &KafkaUser) -> u32 {
+    let status = user.status.as_ref();
+    let name = status.and_then(|status| status.principal.as_ref());
+    let number = name.and_then(|name| name.rsplit_once('~')?.1.parse::<u32>().ok());
+    let rotation = status.and_then(|status| status.rotation.as_ref());
+    let is_near = rotation.is_some_and(|rotation| rotation.phase == RotationPhase::Preparing);
+    number.unwrap_or(1).saturating_add(u32::from(is_near))
+}

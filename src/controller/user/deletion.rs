@@ -2,11 +2,13 @@
 //! finalizer is removed. What doesn't belong to the resource stays: if the resource was never applied, that is
 //! everything. If the cluster doesn't exist, there's nothing to delete.
 
+use super::cache::RunningJob;
 use super::cache::UsersCache;
 use super::change::Change;
 use super::foreign_access::Others;
 use super::ownership::is_renamed;
 use super::principals::{FINALIZER, has_finalizer, mtls_names, name_of};
+use super::revoked_certificates;
 use super::revoked_certificates::is_recorded;
 use super::scram;
 use super::snapshot::UsersSnapshot;
@@ -34,6 +36,8 @@ pub async fn release_without_cluster(
     if all.is_empty() || deletion_protection::cluster_exists(context, key).await? {
         return Ok(());
     }
+    let users: Vec<&KafkaUser> = all.iter().map(|(user, _)| user.as_ref()).collect();
+    revoked_certificates::record_without_cluster(context, key, &users).await?;
     first_problem(finalizers::of_each(context, FINALIZER, all).await?)
 }
 
@@ -89,12 +93,26 @@ pub fn is_gone(user: &KafkaUser, cache: &UsersCache) -> bool {
         return true;
     };
     let Some(snapshot) = &cache.snapshot else { return false };
+    if !cache.is_alone || cache.jobs.iter().any(|job| may_change(job, user)) {
+        return false;
+    }
     let is_open = |name: &String| {
         let left = PrincipalAcls::of(&format!("User:{name}"), &kept(user, others, name));
         !cache.known.has(&left)
     };
     let change = change(user, others, snapshot);
     change.scram.is_empty() && change.quotas.is_empty() && !names(user, snapshot).iter().any(is_open)
+}
+
+/// Whether the Job may still write ACLs for a name of the user, also one that Kafka doesn't know yet.
+fn may_change(job: &RunningJob, user: &KafkaUser) -> bool {
+    let own = name_of(user);
+    let is_own = |principal: &String| {
+        principal
+            .strip_prefix("User:")
+            .is_some_and(|name| name == own || mtls_names(name, &own))
+    };
+    job.grants.as_ref().is_none_or(|grants| grants.keys().any(is_own))
 }
 
 /// Removes the finalizers of users that have nothing left in Kafka, and of those whose name in Kafka belongs to another

@@ -20,12 +20,16 @@ pub mod scram;
 pub(crate) mod secret_updates;
 pub(crate) mod snapshot;
 pub(crate) mod status;
-pub(crate) mod validation;
+pub(crate) mod succession;
+mod validation;
 
 use super::cluster::handle::ClusterHandle;
 use super::context::Context;
 use crate::api::KafkaUser;
+use crate::k8s::resource_cache::Completeness;
 use cache::UsersCache;
+pub(crate) use foreign_access::was_applied;
+pub(crate) use principals::has_finalizer;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -50,6 +54,8 @@ pub(crate) struct Reconciliation<'a> {
     pub(crate) staying: Vec<Arc<KafkaUser>>,
     /// Users that are being deleted.
     pub(crate) leaving: Vec<Arc<KafkaUser>>,
+    /// Whether these are all users, as far as that was known when they were taken from the cache.
+    pub(crate) completeness: Completeness,
     /// Wait before the next reconciliation.
     pub(crate) again: Duration,
     /// Something isn't in place yet.

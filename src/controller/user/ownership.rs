@@ -7,19 +7,19 @@ use super::foreign_access::{Others, principal};
 use super::principals::{has_finalizer, name_of};
 use super::snapshot::UsersSnapshot;
 use super::{Reconciliation, password_from};
-use crate::api::{KafkaUser, UserAuthenticationType};
-use crate::kafka::ScramMechanism;
+use crate::api::KafkaUser;
+use crate::controller::resource::{self, ReadyState};
+use crate::k8s::resource_cache::Completeness;
 use crate::planner::quotas;
 use jiff::Timestamp;
 use kube::ResourceExt;
 use std::collections::BTreeSet;
+use std::collections::HashMap;
 
 /// What Kafka has of a user before a resource is applied to it.
 #[derive(Clone, Debug, Default)]
 pub struct Before {
     pub others: Others,
-    /// SCRAM mechanisms for which the user has a password.
-    pub mechanisms: Vec<ScramMechanism>,
 }
 
 /// Whether certificates with another name have replaced the first one.
@@ -45,16 +45,9 @@ impl Before {
             others.acls.extend(kept.acls.iter().cloned());
             others.quotas.retain(|key| kept.quotas.contains(key));
         }
-        let known = snapshot.scram.get(&name).into_iter().flatten();
         Self {
             others: others.without_own(user),
-            mechanisms: known.map(|one| one.mechanism).collect(),
         }
-    }
-
-    /// Whether the user logs in with a password, and Kafka already has one.
-    pub fn has_password(&self, user: &KafkaUser) -> bool {
-        user.spec.authentication.kind == UserAuthenticationType::ScramSha512 && !self.mechanisms.is_empty()
     }
 }
 
@@ -121,6 +114,30 @@ impl Reconciliation<'_> {
             if now != others {
                 cached.others = Some(now);
                 cached.settled = false;
+            }
+        }
+    }
+
+    /// While a resource of the namespace can't be read, no new one gets a user that exists in Kafka: it may belong to that
+    /// resource.
+    pub(crate) fn postpone_adoptions(&self, refused: &mut HashMap<String, ReadyState>) {
+        let Some(snapshot) = self
+            .cache
+            .snapshot
+            .as_ref()
+            .filter(|_| self.completeness == Completeness::Unknown)
+        else {
+            return;
+        };
+        for user in &self.staying {
+            let is_new = self
+                .cache
+                .users
+                .get(&user.name_any())
+                .is_none_or(|cached| cached.others.is_none());
+            if is_new && (snapshot.scram.contains_key(&name_of(user)) || snapshot.principals.contains(&principal(user)))
+            {
+                refused.entry(user.name_any()).or_insert_with(resource::owner_unknown);
             }
         }
     }

@@ -13,6 +13,7 @@ use crate::controller::error::ReconcileError;
 use crate::controller::requeue::Requeue;
 use crate::controller::resource::{self, ReadyState};
 use crate::k8s::finalizers::{self, Finalizer};
+use crate::k8s::resource_cache::{Completeness, Selection};
 use crate::model::names::ClusterKey;
 use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
@@ -32,7 +33,10 @@ pub async fn reconcile(
     cluster: Option<&ClusterHandle>,
     cache: &mut UsersCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
-    let users = context.stores.users_of(key);
+    let Selection {
+        objects: users,
+        completeness,
+    } = context.stores.select_users(key);
     let is_there = context.stores.clusters.get(&key.namespace, &key.name).is_some();
     if users.is_empty() && !is_there {
         cache.report.trouble = None;
@@ -47,6 +51,7 @@ pub async fn reconcile(
         cache,
         staying,
         leaving,
+        completeness,
         again: CALM,
         is_waiting: false,
     };
@@ -94,16 +99,24 @@ impl Reconciliation<'_> {
         }
         self.note_foreign_access(is_full, self.prunes(handle));
         self.follow_certificates(handle).await?;
-        let validation::Judged { refused, mut tolerated } = validation::of(&self.staying, handle, &self.cache.users);
+        self.note_predecessors();
+        let validation::Judged {
+            mut refused,
+            mut tolerated,
+        } = validation::of(&self.staying, handle, &self.cache.users);
+        self.postpone_adoptions(&mut refused);
         for (name, cached) in &mut self.cache.users {
             cached.tolerated = tolerated.remove(name);
         }
         self.revoke(handle).await?;
         let mut ready_states = self.prepare(handle, &refused, is_full).await?;
+        self.note_rejections(&ready_states);
+        self.cache.report.secrets = self.secrets_report(handle);
         self.compute_grants(&refused);
         self.change_kafka(handle, &refused, is_full, &mut ready_states).await?;
         self.write_acls(handle, &refused, is_full).await?;
-        if !deletion::remove_finalizers(self.context, self.cache, &self.leaving, &self.names()).await? {
+        let in_use = self.names_in_use();
+        if !deletion::remove_finalizers(self.context, self.cache, &self.leaving, &in_use).await? {
             self.sooner(SOON);
         }
         Ok((ready_states, is_full))
@@ -207,7 +220,7 @@ impl Reconciliation<'_> {
     /// Whether ACLs of principals without a `KafkaUser` are deleted. That's only so if the cluster asks for it, and
     /// never while a `KafkaUser` can't be read: the ACLs may belong to that user.
     pub(super) fn prunes(&self, handle: &ClusterHandle) -> bool {
-        handle.cluster.security.prune && self.context.stores.users.is_complete(&handle.cluster.names.namespace)
+        handle.cluster.security.prune && self.completeness == Completeness::Complete
     }
 }
 

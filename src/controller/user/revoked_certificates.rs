@@ -5,13 +5,18 @@
 
 use super::Reconciliation;
 use super::cache::{Record, UserCache, UsersCache};
+use super::credentials;
+use super::foreign_access::was_applied;
 use super::principals::name_of;
-use crate::api::{KafkaUser, RotationPhase, UserAuthenticationType};
+use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::{apply, request};
+use crate::model::ClusterNames;
+use crate::model::names::ClusterKey;
+use crate::pki;
 use crate::planner::revoked_certificates::{Certificates, Former};
 use crate::render::labels::{MANAGED_BY, OPERATOR};
 use crate::render::{self, ObjectKind};
@@ -23,13 +28,16 @@ use std::time::Duration;
 /// Added to the lifetime of certificates: one may have been issued while its user was being deleted, and clocks differ.
 const LATE: Duration = Duration::from_hours(1);
 
+/// How long a certificate counts as valid if neither it nor the cluster's spec can be read.
+const UNKNOWN_LIFETIME: Duration = Duration::from_hours(366 * 24);
+
 impl Reconciliation<'_> {
     /// Records the certificates of users that are being deleted. For the other users, notes whether a deleted user's
     /// certificate has their name.
     pub(crate) async fn follow_certificates(&mut self, handle: &ClusterHandle) -> Result<(), ReconcileError> {
         let (context, now) = (self.context, self.context.now());
-        load(context, handle, &mut self.cache.former).await?;
-        let mut wanted = self.cache.former.stored.clone();
+        load(context, &handle.cluster.names, &mut self.cache.former).await?;
+        let mut wanted = self.cache.former.known();
         for user in &self.leaving {
             let cached = self.cache.users.get(&user.name_any());
             if let Some(certificates) = cached.and_then(|cached| certificates(user, cached, handle)) {
@@ -51,7 +59,7 @@ impl Reconciliation<'_> {
         }
         self.cache.former.wanted = wanted;
         // A failure blocks only the deletion of the users that the record is about.
-        if let Err(error) = write(context, handle, &mut self.cache.former).await {
+        if let Err(error) = write(context, &handle.cluster.names, &mut self.cache.former).await {
             tracing::warn!(error = %error.chain(), "can't record the certificates of deleted users; these users stay until it \
              works");
         }
@@ -66,20 +74,9 @@ fn certificates(user: &KafkaUser, cached: &UserCache, handle: &ClusterHandle) ->
     let lifetime = handle.cluster.security.leaf_lifetime.saturating_add(LATE);
     let own = cached.own.as_ref().map(|own| own.rotation.generation);
     Some(Certificates {
-        generation: own.unwrap_or_else(|| reported(user)),
+        generation: own.unwrap_or_else(|| credentials::reported_generation(user)),
         until: deleted.checked_add(lifetime).unwrap_or(deleted),
     })
-}
-
-/// Number of the last certificate, according to the status. The status is written after the Secret, so while the next
-/// certificate is being prepared, it counts as issued.
-pub fn reported(user: &KafkaUser) -> u32 {
-    let status = user.status.as_ref();
-    let name = status.and_then(|status| status.principal.as_ref());
-    let number = name.and_then(|name| name.rsplit_once('~')?.1.parse::<u32>().ok());
-    let rotation = status.and_then(|status| status.rotation.as_ref());
-    let is_near = rotation.is_some_and(|rotation| rotation.phase == RotationPhase::Preparing);
-    number.unwrap_or(1).saturating_add(u32::from(is_near))
 }
 
 /// Whether the record is up to date for this user, so that the user may be released.
@@ -88,18 +85,54 @@ pub fn is_recorded(user: &KafkaUser, cache: &UsersCache) -> bool {
     cache.former.wanted.of(&name) == cache.former.stored.of(&name)
 }
 
-fn key_of(handle: &ClusterHandle) -> ObjectKey {
-    ObjectKey::new(
-        ObjectKind::ConfigMap,
-        &handle.key.namespace,
-        &handle.cluster.names.former_users(),
-    )
+/// Records the certificates of users that are deleted while their cluster has no resource. A later resource adopts the
+/// cluster state, and with it the CA that has signed them.
+pub async fn record_without_cluster(
+    context: &Context,
+    key: &ClusterKey,
+    users: &[&KafkaUser],
+) -> Result<(), ReconcileError> {
+    let names = ClusterNames {
+        cluster: key.name.clone(),
+        namespace: key.namespace.clone(),
+        domain: context.settings.cluster_domain.clone(),
+    };
+    let is_holder =
+        |user: &&&KafkaUser| user.spec.authentication.kind == UserAuthenticationType::Mtls && was_applied(user);
+    let mut holders = users.iter().filter(is_holder).peekable();
+    let state = ObjectKey::new(ObjectKind::ConfigMap, &key.namespace, &names.identity());
+    if holders.peek().is_none() || request::get(context, &state).await?.is_none() {
+        return Ok(());
+    }
+    let mut record = Record::default();
+    load(context, &names, &mut record).await?;
+    record.wanted = record.stored.clone();
+    for user in holders {
+        let own = credentials::stored(context, user).await?.flatten();
+        let facts = own
+            .as_ref()
+            .and_then(|own| pki::inspect(own.text(credentials::CERTIFICATE)?).ok());
+        let until = facts.map_or(context.now().checked_add(UNKNOWN_LIFETIME), |facts| {
+            facts.not_after.checked_add(LATE)
+        });
+        let generation = own
+            .map_or(0, |own| own.rotation.generation)
+            .max(credentials::reported_generation(user));
+        record.wanted.add(
+            &user.name_any(),
+            Certificates {
+                generation,
+                until: until.unwrap_or(jiff::Timestamp::MAX),
+            },
+        );
+    }
+    write(context, &names, &mut record).await
 }
 
 /// Reads the record if its ConfigMap has changed. People may remove a user from it if they know that nobody else has
-/// that user's key.
-async fn load(context: &Context, handle: &ClusterHandle, record: &mut Record) -> Result<(), ReconcileError> {
-    let key = key_of(handle);
+/// that user's key. If the whole ConfigMap is deleted, it is written again.
+async fn load(context: &Context, names: &ClusterNames, record: &mut Record) -> Result<(), ReconcileError> {
+    let key = ObjectKey::new(ObjectKind::ConfigMap, &names.namespace, &names.former_users());
     let seen = context.objects.child(&key).map(|meta| meta.resource_version);
     if record.is_read && record.version == seen {
         return Ok(());
@@ -119,12 +152,12 @@ fn read(live: &DynamicObject) -> Former {
 }
 
 /// Creates the ConfigMap, or replaces exactly the version that was read.
-async fn write(context: &Context, handle: &ClusterHandle, record: &mut Record) -> Result<(), ReconcileError> {
+async fn write(context: &Context, names: &ClusterNames, record: &mut Record) -> Result<(), ReconcileError> {
     if record.wanted == record.stored {
         return Ok(());
     }
-    let child = render::former_users_config_map(&handle.cluster.names, record.wanted.texts());
-    let namespace = &handle.key.namespace;
+    let child = render::former_users_config_map(names, record.wanted.texts());
+    let namespace = &names.namespace;
     record.is_read = false;
     let written = match &record.version {
         Some(version) => Some(apply::replace(context, namespace, &child, version).await?),

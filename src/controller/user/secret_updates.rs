@@ -9,12 +9,14 @@ use super::snapshot::UsersSnapshot;
 use super::{CHUNK, Reconciliation, SOON, scram, status};
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::cluster::users_report::SecretsReport;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::requeue::LONGEST_RETRY;
 use crate::controller::resource::ReadyState;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::bulk;
+use crate::kafka::ScramCredential;
 use crate::model::backoff::{backoff, is_waiting};
 use crate::model::names;
 use crate::planner::credential_rotation::Phase;
@@ -88,12 +90,12 @@ impl Reconciliation<'_> {
         let taken: Vec<_> = due
             .into_iter()
             .filter_map(|user| {
-                let (before, iterations) = (self.before(handle, &user, &former), self.iterations(&user));
+                let (before, credentials) = (self.before(handle, &user, &former), self.credentials(&user));
                 let cached = self.cache.users.remove(&user.name_any())?;
                 let seen = Seen {
                     in_place_since: cached.in_place_since,
                     before,
-                    iterations,
+                    credentials,
                 };
                 Some((user, cached, seen))
             })
@@ -194,12 +196,30 @@ impl Reconciliation<'_> {
         }
     }
 
-    /// Iteration counts of the user's credentials in Kafka.
-    fn iterations(&self, user: &KafkaUser) -> Vec<u32> {
+    /// The user's credentials in Kafka.
+    fn credentials(&self, user: &KafkaUser) -> Vec<ScramCredential> {
         let snapshot = self.cache.snapshot.as_ref();
-        let known = snapshot.and_then(|snapshot| snapshot.scram.get(&name_of(user)));
-        let numbers = known.into_iter().flatten().map(|one| one.iterations);
-        numbers.filter_map(|number| u32::try_from(number).ok()).collect()
+        snapshot
+            .and_then(|snapshot| snapshot.scram.get(&name_of(user)))
+            .cloned()
+            .unwrap_or_default()
+    }
+
+    /// While a listener changes: whether every Secret has the address that users get now.
+    pub(super) fn secrets_report(&self, handle: &ClusterHandle) -> Option<SecretsReport> {
+        let records = Some(&handle.identity.observed.listeners).filter(|records| records.is_changing())?;
+        let is_outdated = |user: &&Arc<KafkaUser>| {
+            let has_listener = credentials::method(user).is_some_and(|method| handle.has_listener(&method));
+            let cached = self.cache.users.get(&user.name_any());
+            has_listener
+                && cached.is_some_and(|cached| {
+                    cached.others.is_some() && !cached.is_absent && cached.mark != Some(mark(user, handle))
+                })
+        };
+        Some(SecretsReport {
+            addresses: render::client_addresses(&handle.cluster, records, &handle.found),
+            outdated: self.staying.iter().find(is_outdated).map(|user| user.name_any()),
+        })
     }
 
     /// Users that are being deleted and were applied, by their name in Kafka. Of several with the same name, the first.

@@ -8,6 +8,7 @@ use super::{CHUNK, Reconciliation, SOON, password_from};
 use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
+use crate::controller::over_limit;
 use crate::controller::resource::{self, ReadyState};
 use crate::k8s::{bulk, resource_status};
 use crate::model::names;
@@ -143,7 +144,8 @@ pub async fn report(
     ready_state: &ReadyState,
 ) -> Result<bool, ReconcileError> {
     let old = user.status.clone().unwrap_or_default();
-    let wanted = status(context, user, cached, &old, ready_state);
+    let over_limit = over_limit::state_of(user);
+    let wanted = status(context, user, cached, &old, over_limit.as_ref().unwrap_or(ready_state));
     let hash = resource_status::hash_of(&wanted);
     if wanted == old || cached.said == Some(hash) {
         cached.said = Some(hash);
@@ -169,10 +171,10 @@ fn status(
             ..old.clone()
         };
     }
-    let name = cached
-        .own
-        .as_ref()
-        .map_or_else(|| name_of(user), |own| principal(user, own.rotation.generation));
+    // Without the Secret, the status is all that knows the name of the user's last certificate.
+    let reported = || old.principal.as_deref()?.strip_prefix("User:").map(str::to_owned);
+    let name = cached.own.as_ref().map(|own| principal(user, own.rotation.generation));
+    let name = name.or_else(reported).unwrap_or_else(|| name_of(user));
     let others = cached.others.as_ref();
     let (acls, acl_count) = if was_applied(user) && (cached.mark.is_none() || ready_state.is_refused()) {
         // The spec wasn't applied, so the user still has its previous ACLs.
@@ -192,7 +194,11 @@ fn status(
         },
         acls,
         acl_count,
-        rotation: rotation(user, cached),
+        rotation: if cached.own.is_some() {
+            rotation(user, cached)
+        } else {
+            old.rotation.clone()
+        },
         applied: others.is_some(),
         other_acls: others
             .into_iter()
@@ -201,18 +207,18 @@ fn status(
             .collect(),
         other_quotas: others.into_iter().flat_map(|others| others.quotas.clone()).collect(),
         password_from: cached.unnamed.clone(),
-        known_request: known_request(user, others.is_some(), ready_state),
+        known_request: known_request(user, others.is_some() && cached.own.is_some(), ready_state),
         conditions,
     }
 }
 
 /// The rotation request that the user had when its password turned out to be unknown. A different request asks for a
 /// new password.
-fn known_request(user: &KafkaUser, is_applied: bool, ready_state: &ReadyState) -> Option<String> {
+fn known_request(user: &KafkaUser, has_password: bool, ready_state: &ReadyState) -> Option<String> {
     let known = user.status.as_ref().and_then(|status| status.known_request.clone());
     let present = || credentials::request(user).unwrap_or_default().to_owned();
     let is_unknown = ready_state.reason() == PASSWORD_UNKNOWN;
-    known.or_else(|| is_unknown.then(present)).filter(|_| !is_applied)
+    known.or_else(|| is_unknown.then(present)).filter(|_| !has_password)
 }
 
 fn rotation(user: &KafkaUser, cached: &UserCache) -> Option<RotationStatus> {

@@ -5,9 +5,10 @@
 use super::cache::UserCache;
 use super::principals::{has_finalizer, mtls_names, name_of};
 use super::snapshot::UsersSnapshot;
-use super::{credentials, revoked_certificates, scram};
+use super::{credentials, scram};
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::over_limit;
 use crate::controller::resource::ReadyState;
 use crate::model::Findings;
 use crate::model::principals::{self, ACL_JOB, MIRROR, Principals};
@@ -58,9 +59,16 @@ fn blocked_until(user: &KafkaUser, users: &HashMap<String, UserCache>) -> Option
     users.get(&user.name_any())?.barred
 }
 
+/// The deleted user whose access has to be revoked before this one gets its name.
+fn predecessor<'a>(user: &KafkaUser, users: &'a HashMap<String, UserCache>) -> Option<&'a str> {
+    users.get(&user.name_any())?.waits_for.as_deref()
+}
+
 /// Names in Kafka of all users that may have them.
 pub fn names(staying: &[Arc<KafkaUser>], users: &HashMap<String, UserCache>) -> HashSet<String> {
-    let free = staying.iter().filter(|user| blocked_until(user, users).is_none());
+    let free = staying
+        .iter()
+        .filter(|user| blocked_until(user, users).is_none() && predecessor(user, users).is_none());
     free.map(|user| name_of(user)).collect()
 }
 
@@ -99,6 +107,16 @@ fn judge(
     handle: &ClusterHandle,
     users: &HashMap<String, UserCache>,
 ) -> Option<Finding> {
+    if let Some(ready_state) = over_limit::state_of(user) {
+        return Some(Finding::Refused(ready_state));
+    }
+    if let Some(deleted) = predecessor(user, users) {
+        let message = format!(
+            "the access of the deleted KafkaUser {deleted} is being revoked; then this resource manages {}",
+            name_of(user)
+        );
+        return Some(Finding::Refused(ReadyState::waiting("NameTaken", &message)));
+    }
     let newer = newer(user, staying, users);
     if matches!(newer, Some(Finding::Refused(_))) {
         return newer;
@@ -189,7 +207,7 @@ fn holder<'a>(name: &str, staying: &'a [Arc<KafkaUser>]) -> Option<&'a Arc<Kafka
 /// Whether another user's certificate with this name exists or is being created.
 fn is_certificate(name: &str, staying: &[Arc<KafkaUser>]) -> bool {
     let number = name.split_once('~').and_then(|(_, number)| number.parse::<u32>().ok());
-    let last = holder(name, staying).map(|user| revoked_certificates::reported(user));
+    let last = holder(name, staying).map(|user| credentials::reported_generation(user));
     number.zip(last).is_some_and(|(number, last)| number <= last)
 }
 
@@ -227,6 +245,16 @@ pub fn orphaned_acls(
         .map(|grant| grant.principal.as_str());
     let wanted: HashSet<&str> = cached.collect();
     let stays = names(staying, users);
+    // Only its Secret says which of its names a user has now.
+    let is_read = |user: &KafkaUser| {
+        users
+            .get(&user.name_any())
+            .is_some_and(|cached| cached.mark.is_some() && cached.own.is_some())
+    };
+    let unread = staying
+        .iter()
+        .filter(|user| user.spec.authentication.kind == UserAuthenticationType::Mtls && !is_read(user));
+    let unread: HashSet<String> = unread.map(|user| name_of(user)).collect();
     let leaves: HashSet<String> = leaving
         .iter()
         .filter(|user| {
@@ -256,8 +284,8 @@ pub fn orphaned_acls(
             // The ACLs are its own, or its spec was rejected and it keeps what it has.
             return false;
         }
-        if base.is_some_and(|base| stays.contains(base)) {
-            return !wanted.contains(principal.as_str());
+        if let Some(base) = base.filter(|base| stays.contains(*base)) {
+            return !unread.contains(base) && !wanted.contains(principal.as_str());
         }
         is_known(&leaves) || prunes
     };

@@ -1,4 +1,5 @@
-//! Requests that users make by annotation. One that can't be parsed is rejected, never ignored.
+//! Requests that users make by annotation. Validation rejects one that can't be parsed. The operator reports it, and looks
+//! after the cluster as if it weren't there.
 
 use super::findings::Findings;
 use crate::api::{ProductionKafka, Quantity, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS};
@@ -12,23 +13,44 @@ pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
     let given = |key: &str| resource.annotations().get(key);
     if let Some(text) = given(REBALANCE).filter(|text| text.parse::<jiff::Timestamp>().is_err()) {
         findings.add(
-            format!("metadata.annotations[{REBALANCE}]"),
+            path(REBALANCE),
             format!("{text:?} isn't a time: write the time of the request, for example 2026-11-23T12:00:00Z"),
         );
     }
     let too_slow = |text: &&String| throttle(text).is_none_or(|rate| rate < SLOWEST);
     if let Some(text) = given(REBALANCE_THROTTLE).filter(too_slow) {
         findings.add(
-            format!("metadata.annotations[{REBALANCE_THROTTLE}]"),
+            path(REBALANCE_THROTTLE),
             format!("{text:?} isn't a rate of at least 1Mi: write bytes per second and broker, for example 50Mi"),
         );
     }
     if let Some(text) = given(RESERVE_PRINCIPALS).filter(|text| !["true", "false"].contains(&text.as_str())) {
         findings.add(
-            format!("metadata.annotations[{RESERVE_PRINCIPALS}]"),
+            path(RESERVE_PRINCIPALS),
             format!("{text:?} is neither \"true\" nor \"false\""),
         );
     }
+}
+
+/// The resource without the annotations that `check` rejects, and what is wrong with them. `None` if there are none.
+pub fn without_invalid_requests(resource: &ProductionKafka) -> Option<(ProductionKafka, String)> {
+    let mut findings = Findings::default();
+    check(resource, &mut findings);
+    if findings.0.is_empty() {
+        return None;
+    }
+    let mut corrected = resource.clone();
+    corrected
+        .annotations_mut()
+        .retain(|name, _| findings.0.iter().all(|finding| finding.path != path(name)));
+    Some((
+        corrected,
+        format!("{}; until then the annotation is ignored", findings.summary(800)),
+    ))
+}
+
+fn path(name: &str) -> String {
+    format!("metadata.annotations[{name}]")
 }
 
 /// Parses a throttle, in bytes per second.

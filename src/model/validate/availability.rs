@@ -44,6 +44,10 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
     if zones.len() != rack.zones.len() {
         findings.add("spec.highAvailability.rack.zones", "names a zone twice: remove one");
     }
+    if has_racks(spec, facts) {
+        // An autoscaler may have removed all Kubernetes nodes with the label. Only pods bring them back.
+        return;
+    }
     let Some(there) = &facts.zones else {
         unknown_zones(rack.zones.is_empty(), findings);
         return;
@@ -57,6 +61,31 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
             ),
         );
     }
+}
+
+/// Whether the cluster state has a rack for every node of the spec, under the label that was accepted last.
+fn has_racks(spec: &ProductionKafkaSpec, facts: &ValidationFacts) -> bool {
+    let label = |spec: &ProductionKafkaSpec| {
+        spec.high_availability
+            .rack
+            .as_ref()
+            .map(|rack| rack.topology_key.clone())
+    };
+    let is_same = facts
+        .accepted
+        .as_ref()
+        .is_none_or(|accepted| label(&accepted.spec) == label(spec));
+    let Some(state) = facts.identity.as_ref().filter(|state| is_same && state.bootstrapped) else {
+        return false;
+    };
+    spec.node_pools.iter().all(|pool| {
+        let recorded = state
+            .racks
+            .keys()
+            .filter(|id| state.pool_of(**id) == Some(&pool.name))
+            .count();
+        usize::try_from(pool.replicas).is_ok_and(|replicas| replicas <= recorded)
+    })
 }
 
 /// Warns about zones in the spec without a Kubernetes node. It's only a warning, because an autoscaler may add a node

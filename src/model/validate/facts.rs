@@ -35,7 +35,7 @@ pub struct Claim {
     pub size: String,
     /// StorageClass of the PVC.
     pub class: Option<String>,
-    /// Name of the PersistentVolume that the PVC is bound to. An unbound PVC has no data.
+    /// Name of the PersistentVolume that the PVC is bound to.
     pub volume: Option<String>,
     /// Actual size of the volume. It's smaller than the requested size while the volume grows, or if it can't.
     pub capacity: Option<String>,

@@ -4,6 +4,7 @@ use super::facts::ValidationFacts;
 use super::findings::Findings;
 use super::kubernetes_names::{is_dns_label, is_label_key};
 use crate::api::{Authentication, AuthenticationType, ExposureType, Listener, NetworkPeer, NodeAddressType, NodePort};
+use crate::model::ListenerTransition;
 use crate::model::{ClientAuth, ClientListener, ports};
 use ipnet::IpNet;
 use std::collections::BTreeSet;
@@ -59,6 +60,7 @@ pub fn check(listeners: &[Listener], facts: &ValidationFacts, findings: &mut Fin
             exposure: listener.exposure.clone(),
             certificate: listener.certificate.as_ref().map(|own| own.secret_name.clone()),
             allowed_peers: listener.allowed_peers.clone(),
+            transition: ListenerTransition::default(),
         });
     }
     kerberos(listeners, findings);

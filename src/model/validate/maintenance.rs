@@ -4,7 +4,11 @@
 use super::facts::ValidationFacts;
 use super::findings::Findings;
 use crate::api::{ProductionKafkaSpec, Role};
+use crate::model::quantities;
 use crate::model::{MaintenancePolicy, Schedule};
+use std::time::Duration;
+
+const LISTENER_OVERLAP: Duration = Duration::from_hours(1);
 
 pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) -> MaintenancePolicy {
     let maintenance = &spec.maintenance;
@@ -20,7 +24,18 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
         }
     }
     together(spec, findings);
+    let listener_overlap = maintenance
+        .listener_overlap
+        .as_ref()
+        .map_or(Some(LISTENER_OVERLAP), quantities::duration);
+    if listener_overlap.is_none() {
+        findings.add(
+            "spec.maintenance.listenerOverlap",
+            "isn't a duration: write for example 1h",
+        );
+    }
     MaintenancePolicy {
+        listener_overlap: listener_overlap.unwrap_or(LISTENER_OVERLAP),
         paused: maintenance.paused,
         hibernated: maintenance.hibernated,
         windows: maintenance.windows.clone(),

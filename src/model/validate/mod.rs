@@ -38,7 +38,7 @@ pub mod tests;
 use super::workload::{BrokerLimits, Workload};
 use super::{ClientListener, Cluster, ClusterNames, KafkaVersion, MaintenancePolicy, Pool, UpgradePolicy};
 use crate::api::ProductionKafka;
-pub use annotations::throttle;
+pub use annotations::{throttle, without_invalid_requests};
 pub use availability::empty_zones;
 use facts::ValidationFacts;
 use findings::Findings;

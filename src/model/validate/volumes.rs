@@ -22,7 +22,7 @@ pub fn check(
             let name = names.node(&pool.name, node.id).claim(index, disk.generation);
             let claim = facts.claims.iter().find(|claim| claim.name == name);
             if claim.is_some_and(|claim| claim.volume.is_none()) {
-                // An unbound PVC has no data and is replaced.
+                // An empty PVC is replaced, and a restored one is used as it is.
                 continue;
             }
             let problem = match pool.volumes.get(index) {

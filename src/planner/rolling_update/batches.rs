@@ -4,23 +4,35 @@
 use super::blocked::{BlockedReason, BlockedReasons};
 use super::guards::{self, Proposal};
 use super::index::Index;
+use super::input::Node;
 use super::input::Phase;
 use super::restart_reasons::{OutdatedPod, is_stuck};
 use super::state::State;
 
-/// All running nodes, if their certificates have all expired and Kafka can't be reached. Such nodes only communicate
-/// over connections from before the expiry, and a broken connection can't be replaced. A node that restarted alone
-/// could connect to no other node, so all restart together, with valid certificates.
-pub(crate) fn ended<'p, 'a>(index: &Index<'_>, due: &'p [OutdatedPod<'a>]) -> Vec<&'p OutdatedPod<'a>> {
-    let runs = |phase: &Phase| matches!(phase, Phase::Ready { .. } | Phase::Starting { .. });
+/// Nodes that have to restart together because their certificates have expired. Such nodes only communicate over connections
+/// from before the expiry, so one that restarted alone could connect to none of the others.
+pub(crate) fn ended<'p, 'a>(index: &Index<'_>, state: &State, due: &'p [OutdatedPod<'a>]) -> Vec<&'p OutdatedPod<'a>> {
     let input = index.input;
-    let mut running = input
-        .nodes
-        .iter()
-        .filter(|node| node.phase().is_some_and(runs))
-        .peekable();
-    let cut_off = input.kafka.is_none() && running.peek().is_some() && running.all(|node| node.ended);
-    let goes = |due: &&OutdatedPod<'_>| cut_off && due.node.ended && runs(&due.pod.phase) && due.node.refused.is_none();
+    let runs = |phase: &Phase| matches!(phase, Phase::Ready { .. } | Phase::Starting { .. });
+    let have_ended = |has_role: fn(&Node) -> bool| {
+        let mut running = input
+            .nodes
+            .iter()
+            .filter(|node| has_role(node) && node.phase().is_some_and(runs))
+            .peekable();
+        running.peek().is_some() && running.all(|node| node.ended)
+    };
+    // As long as Kafka answers completely, the guards decide.
+    let brokers = input.kafka.is_none_or(|kafka| !kafka.complete) && have_ended(|node| node.roles.broker);
+    // If no node answers although some broker has a valid certificate, the cause is another one.
+    let controllers = input.kafka.map_or(brokers, |kafka| !kafka.complete) && have_ended(|node| node.roles.controller);
+    // The operator may have been interrupted after the first pod of such a batch.
+    let begun = state.batch.as_ref().filter(|batch| batch.members.len() > 1);
+    let goes = |due: &&OutdatedPod<'_>| {
+        let is_begun = begun.is_some_and(|batch| batch.members.iter().any(|member| member.uid == due.pod.uid));
+        let is_due = (brokers && due.node.roles.broker) || (controllers && due.node.roles.controller) || is_begun;
+        is_due && due.node.ended && runs(&due.pod.phase) && due.node.refused.is_none()
+    };
     due.iter().filter(goes).collect()
 }
 

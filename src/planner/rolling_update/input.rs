@@ -117,7 +117,7 @@ pub struct Node {
     /// `broker.rack`.
     pub rack: Option<String>,
     pub roles: Roles,
-    /// The node is being decommissioned. Another planner removes it, and this one never restarts it.
+    /// The node is being decommissioned. Another planner removes it, and this one replaces its pod only if that fails.
     pub leaving: bool,
     /// `None` if it doesn't exist.
     pub pod: Option<Pod>,

@@ -41,10 +41,12 @@ pub fn plan(input: &PlannerInput<'_>) -> (Decision, State) {
 
 fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Decision {
     let input = index.input;
-    if let Some(dead) = repair::repair(index, state, due) {
+    // A node that is being decommissioned has no turn, but it can't hand over its replicas while it fails.
+    let leaving = restart_reasons::outdated_leaving_pods(input, state);
+    if let Some(dead) = repair::repair(index, state, due).or_else(|| repair::repair(index, state, &leaving)) {
         return restart(input, state, &[dead], true, Vec::new());
     }
-    let ended = batches::ended(index, due);
+    let ended = batches::ended(index, state, due);
     if !ended.is_empty() {
         let decision = restart(input, state, &ended, true, Vec::new());
         return as_before(decision);

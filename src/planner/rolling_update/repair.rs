@@ -35,8 +35,8 @@ fn is_member(state: &State, id: i32) -> bool {
     members.any(|member| member.node == id)
 }
 
-/// Whether the new revision is still unproven: a restarted node hasn't started with it, or a node of the same pool
-/// fails with it. The second check is needed because the status that names restarted nodes can be lost. Always false
+/// Whether the new revision is still unproven: a restarted node hasn't started with it, or another node fails
+/// with it: one of the same pool, or one with the image that this node would get. Always false
 /// in a cluster that was never bootstrapped, because no other revision is any better there.
 fn is_on_trial(input: &PlannerInput<'_>, state: &State, node: &Node) -> bool {
     let starts = |node: &Node| match node.phase() {
@@ -48,7 +48,8 @@ fn is_on_trial(input: &PlannerInput<'_>, state: &State, node: &Node) -> bool {
     };
     let has_it = |other: &Node| {
         let runs = other.pod.as_ref().map(|pod| &pod.runs.revision);
-        other.pool == node.pool && runs == Some(&other.wants.revision)
+        let is_new_image = node.pod.as_ref().is_some_and(|pod| pod.runs.image != other.wants.image);
+        (other.pool == node.pool || is_new_image) && runs == Some(&other.wants.revision)
     };
     let mut restarted = state.batch.iter().flat_map(|batch| &batch.members);
     let waits = restarted.any(|member| input.node(member.node).is_some_and(|node| !starts(node)));

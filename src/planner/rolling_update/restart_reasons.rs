@@ -38,20 +38,25 @@ impl OutdatedPod<'_> {
 /// All pods that are due, in restart order: pods that aren't ready, unhealthy brokers, controllers (the active one
 /// last), other brokers.
 pub(crate) fn outdated_pods<'a>(index: &Index<'a>, state: &State) -> Vec<OutdatedPod<'a>> {
-    let input = index.input;
-    let mut found: Vec<OutdatedPod<'a>> = input
-        .nodes
-        .iter()
-        .filter(|node| !node.leaving)
-        .filter_map(|node| {
-            let pod = node.pod.as_ref()?;
-            let why = reasons(input.now, node, pod, state);
-            let replaceable = !why.is_empty() && !matches!(pod.phase, Phase::Terminating { .. });
-            replaceable.then_some(OutdatedPod { node, pod, why })
-        })
+    let staying = index.input.nodes.iter().filter(|node| !node.leaving);
+    let mut found: Vec<OutdatedPod<'a>> = staying
+        .filter_map(|node| outdated(index.input.now, node, state))
         .collect();
     found.sort_by_key(|due| (rank(index, due), due.node.id));
     found
+}
+
+/// Outdated pods of nodes that are being decommissioned. They are replaced only if they fail.
+pub(crate) fn outdated_leaving_pods<'a>(input: &PlannerInput<'a>, state: &State) -> Vec<OutdatedPod<'a>> {
+    let leaving = input.nodes.iter().filter(|node| node.leaving);
+    leaving.filter_map(|node| outdated(input.now, node, state)).collect()
+}
+
+fn outdated<'a>(now: Timestamp, node: &'a Node, state: &State) -> Option<OutdatedPod<'a>> {
+    let pod = node.pod.as_ref()?;
+    let why = reasons(now, node, pod, state);
+    let replaceable = !why.is_empty() && !matches!(pod.phase, Phase::Terminating { .. });
+    replaceable.then_some(OutdatedPod { node, pod, why })
 }
 
 fn rank(index: &Index<'_>, due: &OutdatedPod<'_>) -> u8 {

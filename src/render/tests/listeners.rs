@@ -17,6 +17,7 @@ fn listener(name: &str, port: i32, authentication: ClientAuth, kind: ExposureTyp
         },
         certificate: None,
         allowed_peers: Vec::new(),
+        transition: crate::model::ListenerTransition::default(),
     }
 }
 

@@ -201,11 +201,12 @@ fn a_listener_with_allowed_peers_is_open_to_them_only() {
 }
 
 #[test]
-fn metrics_are_open_to_the_allowed_peers_of_monitoring_only() {
+fn metrics_are_open_to_the_allowed_peers_of_monitoring_and_the_operator_only() {
     let mut world = World::of(valid_cluster());
     let peers = json!([{"podSelector": {"matchLabels": {"app": "prometheus"}}}]);
     world.cluster.metrics_peers = serde_json::from_value(peers).unwrap();
-    let mut needed: Vec<_> = INTERNAL.iter().copied().filter(|edge| edge.2 != 9404).collect();
+    let is_needed = |edge: &(&str, &str, i64)| edge.2 != 9404 || edge.0 == "operator";
+    let mut needed: Vec<_> = INTERNAL.iter().copied().filter(is_needed).collect();
     for port in client_ports(&world) {
         needed.extend([
             ("neighbour", "broker", port),

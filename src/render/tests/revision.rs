@@ -44,6 +44,7 @@ const RESTARTS: [Edit; 26] = [
             exposure: crate::api::Exposure::default(),
             certificate: None,
             allowed_peers: Vec::new(),
+            transition: crate::model::ListenerTransition::default(),
         });
     }),
     ("heap", |w| w.cluster.pools[1].heap_mib += 1),

@@ -1,10 +1,11 @@
-//! Compares the interface with that of the last release in `interface.json`: fields, chart values, flags, metrics, alerts,
+//! Compares the interface with that of each release in `interfaces/`: fields, chart values, flags, metrics, alerts,
 //! annotations and labels. None of them may be removed or accept less.
 //!
 //! To record the interface for a release, run `RECORD_INTERFACE=1 cargo test --lib released`.
 
 use super::root;
 use super::schema::narrowed;
+use crate::api::KafkaMirror;
 use crate::api::{KafkaTopic, KafkaUser, ProductionKafka};
 use crate::cli::yaml;
 use crate::runtime::metrics::{ClusterLabels, ClusterReport, Metrics, Outcome, Thresholds, Verb};
@@ -51,7 +52,12 @@ fn without_prose(value: &Value) -> Value {
 /// Schemas of the custom resources and of the charts' values, by name.
 fn schemas() -> Map<String, Value> {
     let mut all = Map::new();
-    for crd in [ProductionKafka::crd(), KafkaTopic::crd(), KafkaUser::crd()] {
+    for crd in [
+        ProductionKafka::crd(),
+        KafkaTopic::crd(),
+        KafkaUser::crd(),
+        KafkaMirror::crd(),
+    ] {
         let crd = serde_json::to_value(crd).unwrap();
         let kind = crd["spec"]["names"]["kind"].as_str().unwrap();
         for version in crd["spec"]["versions"].as_array().unwrap() {
@@ -68,7 +74,12 @@ fn schemas() -> Map<String, Value> {
 
 /// Short names of the custom resources, and their columns in `kubectl get`.
 fn columns() -> BTreeSet<String> {
-    let crds = [ProductionKafka::crd(), KafkaTopic::crd(), KafkaUser::crd()];
+    let crds = [
+        ProductionKafka::crd(),
+        KafkaTopic::crd(),
+        KafkaUser::crd(),
+        KafkaMirror::crd(),
+    ];
     let mut all = BTreeSet::new();
     for crd in crds.map(|crd| serde_json::to_value(crd).unwrap()) {
         let names = &crd["spec"]["names"];
@@ -235,12 +246,22 @@ fn lists() -> BTreeMap<&'static str, BTreeSet<String>> {
 
 #[test]
 fn the_released_interface_is_kept() {
-    let file = root().join("src/tests/released/interface.json");
+    let folder = root().join("src/tests/released/interfaces");
     if std::env::var_os("RECORD_INTERFACE").is_some() {
         let text = serde_json::to_string_pretty(&json!({"lists": lists(), "schemas": schemas()})).unwrap();
-        std::fs::write(&file, text + "\n").unwrap();
+        std::fs::write(folder.join(concat!(env!("CARGO_PKG_VERSION"), ".json")), text + "\n").unwrap();
     }
-    let released: Value = serde_json::from_str(&std::fs::read_to_string(&file).unwrap()).unwrap();
+    let files: Vec<_> = std::fs::read_dir(folder)
+        .unwrap()
+        .map(|file| file.unwrap().path())
+        .collect();
+    assert!(files.len() >= 2, "a release is missing: {files:?}");
+    for file in files {
+        is_kept(&serde_json::from_str(&std::fs::read_to_string(file).unwrap()).unwrap());
+    }
+}
+
+fn is_kept(released: &Value) {
     let mut problems = Vec::new();
     let new = schemas();
     for (name, before) in released["schemas"].as_object().unwrap() {

@@ -9,7 +9,7 @@ use super::operator::Operator;
 use super::request::Key;
 use super::{clock, end_state, kube_controllers, secrets};
 use crate::cli::yaml;
-use crate::k8s::memory_budget::MemoryBudget;
+use crate::k8s::limits::MemoryLimit;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ pub struct Simulation {
     pub is_deaf: bool,
     is_kubernetes_late: bool,
     pub deaths: usize,
-    /// Memory for resources, in bytes, from the next process on.
+    /// The operator's memory limit, in bytes, from the next process on.
     pub memory: Option<usize>,
 }
 
@@ -146,11 +146,15 @@ impl Simulation {
 
     /// Replaces the PVC of a pod's first volume by a new one with the same name and an empty volume.
     pub fn replace_disk(&self, pod: &str) {
-        let name = format!("data-0-{pod}");
-        let mut claim = self.get("persistentvolumeclaims", &name).unwrap();
-        self.delete("persistentvolumeclaims", &name);
+        self.replace_claim(&format!("data-0-{pod}"));
+    }
+
+    /// Replaces a PVC by a new one with the same name and an empty volume.
+    pub fn replace_claim(&self, name: &str) {
+        let mut claim = self.get("persistentvolumeclaims", name).unwrap();
+        self.delete("persistentvolumeclaims", name);
         claim["metadata"].as_object_mut().unwrap().remove("uid");
-        self.put("persistentvolumeclaims", &name, claim);
+        self.put("persistentvolumeclaims", name, claim);
     }
 
     /// Plural and name of every ConfigMap, Secret, Service, NetworkPolicy and PodDisruptionBudget.
@@ -182,6 +186,16 @@ impl Simulation {
             status["conditions"][0]["status"] = json!("False");
             status["containerStatuses"][0]["ready"] = json!(false);
             status["containerStatuses"][0]["state"] = json!({"terminated": {"exitCode": 137, "reason": "OOMKilled"}});
+        });
+    }
+
+    /// A pod's Kafka process has ended again and again, and the kubelet waits before the next start.
+    pub fn crash_loop(&self, pod: &str) {
+        self.end_process(pod);
+        self.edit("pods", pod, |pod| {
+            let container = &mut pod["status"]["containerStatuses"][0];
+            container["lastState"] = container["state"].take();
+            container["state"] = json!({"waiting": {"reason": "CrashLoopBackOff"}});
         });
     }
 
@@ -242,8 +256,7 @@ impl Simulation {
 
     /// Kills the operator, and returns the memory that it used and the memory that it had counted.
     pub fn weigh(&mut self) -> (usize, usize) {
-        let stores = &self.operator.as_ref().unwrap().reconcilers.context.stores;
-        let counted = stores.memory.in_use();
+        let counted = self.operator.as_ref().unwrap().reconcilers.memory_in_use();
         let freed = allocation_counter::measure(|| self.kill()).bytes_current;
         (usize::try_from(-freed).unwrap(), counted)
     }
@@ -256,7 +269,7 @@ impl Simulation {
         clock::advance(seconds);
         let operator = self
             .operator
-            .get_or_insert_with(|| Operator::start(&self.api, &self.kafka, self.memory.map(MemoryBudget::of)));
+            .get_or_insert_with(|| Operator::start(&self.api, &self.kafka, MemoryLimit(self.memory)));
         if !self.is_deaf {
             operator.feed();
         }
@@ -347,7 +360,8 @@ impl Simulation {
             .unwrap_or_default()
     }
 
-    fn is_ready(&self) -> bool {
+    /// Whether all resources of the example are ready.
+    pub fn is_ready(&self) -> bool {
         let is = |(plural, name): &(&str, &str)| self.condition(plural, name, "Ready")["status"] == "True";
         [
             ("productionkafkas", "orders"),

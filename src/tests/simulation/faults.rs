@@ -1,6 +1,6 @@
 //! Numbers every write of the operator, to the API server or to Kafka, and injects a fault at one of them.
 
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, OnceLock};
 use tokio::sync::Notify;
 
 /// What happens at the chosen write.
@@ -30,6 +30,8 @@ pub enum Passage {
 #[derive(Default)]
 struct State {
     plan: Option<(usize, Fault)>,
+    /// A fault for the next write whose description contains this text.
+    awaited: Option<(&'static str, Fault)>,
     trace: Vec<String>,
     dead: bool,
 }
@@ -39,6 +41,8 @@ struct State {
 pub struct Gate {
     state: Mutex<State>,
     death: Notify,
+    /// Called before each write, when all earlier ones have taken effect.
+    observer: OnceLock<Box<dyn Fn() + Send + Sync>>,
 }
 
 impl Gate {
@@ -48,13 +52,22 @@ impl Gate {
                 plan,
                 ..State::default()
             }),
-            death: Notify::new(),
+            ..Self::default()
         }
     }
 
     /// Injects the fault at the write with that number.
     pub fn arm(&self, fault: (usize, Fault)) {
         self.lock().plan = Some(fault);
+    }
+
+    /// Injects the fault at the next write whose description contains the text.
+    pub fn arm_at(&self, text: &'static str, fault: Fault) {
+        self.lock().awaited = Some((text, fault));
+    }
+
+    pub fn observe(&self, observer: impl Fn() + Send + Sync + 'static) {
+        assert!(self.observer.set(Box::new(observer)).is_ok());
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -68,10 +81,17 @@ impl Gate {
 
     /// Called for a request that changes something.
     pub fn write(&self, what: String) -> Passage {
+        self.observer.get().inspect(|observer| observer());
         let mut state = self.lock();
         if state.dead {
             drop(state);
             return self.die();
+        }
+        if let Some((_, fault)) = state
+            .awaited
+            .take_if(|(text, _)| what.contains(*text) && !what.contains("dryRun"))
+        {
+            state.plan = Some((state.trace.len() + 1, fault));
         }
         state.trace.push(what);
         let Some((_, fault)) = state.plan.filter(|(number, _)| *number == state.trace.len()) else {

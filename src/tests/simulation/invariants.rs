@@ -42,6 +42,8 @@ pub struct Invariants {
     /// How often the operator created each object.
     created: BTreeMap<Key, usize>,
     deleted: BTreeSet<Key>,
+    /// ConfigMaps that others have changed. The operator restores an immutable one by creating it again.
+    tampered: BTreeSet<Key>,
     disrupted: BTreeMap<String, usize>,
     /// Images that failed to start, and the first pod that did.
     failed: BTreeMap<String, String>,
@@ -88,6 +90,9 @@ impl Invariants {
         if actor == Actor::Operator && before.is_none() {
             *self.created.entry(key.clone()).or_default() += 1;
         }
+        if actor == Actor::Other && key.plural == "configmaps" {
+            self.tampered.insert(key.clone());
+        }
         match key.plural.as_str() {
             "configmaps" if key.name == IDENTITY => self.identity(after, all),
             "secrets" if AUTHORITIES.contains(&key.name.as_str()) => self.authority(&key.name, after),
@@ -104,6 +109,23 @@ impl Invariants {
         self.deleted.insert(key.clone());
         if self.is_drained(key) {
             return;
+        }
+        let names_it = |set: &Value| {
+            let mut volumes = set["spec"]["template"]["spec"]["volumes"]
+                .as_array()
+                .into_iter()
+                .flatten();
+            volumes.any(|volume| key.plural == "configmaps" && volume["configMap"]["name"] == key.name.as_str())
+        };
+        let sets = all.iter().filter(|(set, _)| set.plural == "statefulsets");
+        let named_by: Vec<&Key> = sets
+            .filter(|(set, object)| names_it(object) && !self.is_drained(set) && !self.tampered.contains(key))
+            .map(|(set, _)| set)
+            .collect();
+        for set in named_by {
+            self.report_violation(format!(
+                "missing object: the operator deleted {key}, which the template of {set} names"
+            ));
         }
         if key.plural == "persistentvolumeclaims" && is_left_over(key, object, all) {
             return;

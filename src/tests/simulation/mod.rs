@@ -22,9 +22,11 @@ mod server_side_apply;
 pub mod settings;
 mod stored;
 
+pub use apiserver::{Apiserver, State};
 pub use driver::{CLUSTER, Simulation};
 pub use faults::Fault;
 pub use invariants::Actor;
+pub use kafka::{Kafka, KafkaState, metadata_claim, node_id};
 pub use request::Key;
 pub use rights::Rights;
 

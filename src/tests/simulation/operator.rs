@@ -12,7 +12,7 @@ use crate::controller::work_item::WorkItem;
 use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::Kubernetes;
 use crate::k8s::applied_cache::AppliedCache;
-use crate::k8s::memory_budget::MemoryBudget;
+use crate::k8s::limits::MemoryLimit;
 use crate::model::names::ClusterKey;
 use crate::render::ObjectKind;
 use crate::runtime::metrics::Metrics;
@@ -52,13 +52,13 @@ const WATCHED: [&str; 12] = [
 
 impl Operator {
     /// Starts a process. It knows what its first lists return.
-    pub fn start(api: &Arc<Apiserver>, kafka: &Arc<Kafka>, memory: Option<MemoryBudget>) -> Self {
+    pub fn start(api: &Arc<Apiserver>, kafka: &Arc<Kafka>, memory: MemoryLimit) -> Self {
         let client = api.client();
         let reporter = Reporter {
             controller: "productionkafka".into(),
             instance: None,
         };
-        let stores = Arc::new(WatchCache::new(&Arc::new(memory.unwrap_or_default())));
+        let stores = Arc::new(WatchCache::new(memory));
         let context = Context {
             settings: Settings {
                 operator_image: "docker.io/productionkafka/operator:0.1.0".into(),
@@ -90,19 +90,23 @@ impl Operator {
             due: Vec::new(),
         };
         for plural in WATCHED {
-            let listed = api.state().list(plural);
-            operator.event(plural, Event::Init);
-            for (_, object) in listed {
-                operator.event(plural, Event::InitApply(object));
-            }
-            operator.event(plural, Event::InitDone);
+            operator.list(plural);
         }
         operator
     }
 
+    fn list(&mut self, plural: &str) {
+        let listed = self.api.state().list(plural);
+        self.event(plural, Event::Init);
+        for (_, object) in listed {
+            self.event(plural, Event::InitApply(object));
+        }
+        self.event(plural, Event::InitDone);
+    }
+
     /// Delivers the changes since the last call.
     pub fn feed(&mut self) {
-        let news: Vec<Change> = self.api.state().log[self.seen..].to_vec();
+        let news: Vec<Change> = self.api.state().log[self.seen..].iter().map(watched).collect();
         self.seen += news.len();
         for change in news {
             let event = if change.deleted {
@@ -111,6 +115,15 @@ impl Operator {
                 Event::Apply(change.object)
             };
             self.event(&change.key.plural, event);
+        }
+        let stores = Arc::clone(&self.reconcilers.context.stores);
+        let kinds = [
+            ("productionkafkas", stores.clusters.needs_list()),
+            ("kafkausers", stores.users.needs_list()),
+            ("kafkatopics", stores.topics.needs_list()),
+        ];
+        for (plural, _) in kinds.into_iter().filter(|(_, needs_list)| *needs_list) {
+            self.list(plural);
         }
     }
 
@@ -163,7 +176,6 @@ impl Operator {
             }
             _ => Vec::new(),
         };
-        stores.make_room();
         for key in keys {
             self.schedule(key, 0);
         }
@@ -199,6 +211,21 @@ impl Operator {
                 None => drop(self.due.remove(index)),
             }
         }
+    }
+}
+
+/// What a watch delivers of a change: of most kinds only the metadata.
+fn watched(change: &Change) -> Change {
+    let is_whole = !["configmaps", "secrets", "services", "statefulsets", "jobs"].contains(&change.key.plural.as_str());
+    let object = if is_whole {
+        change.object.clone()
+    } else {
+        serde_json::json!({"metadata": change.object["metadata"]})
+    };
+    Change {
+        key: change.key.clone(),
+        object,
+        deleted: change.deleted,
     }
 }
 

@@ -59,6 +59,8 @@ fn key_of(field: &str, items: &[Value]) -> Option<&'static str> {
     let all_have = |key: &str| !items.is_empty() && items.iter().all(|item| item.get(key).is_some());
     match field {
         "ownerReferences" => all_have("uid").then_some("uid"),
+        // The definitions replace this list as a whole.
+        "listeners" => None,
         _ => all_have("name").then_some("name"),
     }
 }

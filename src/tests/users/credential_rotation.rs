@@ -185,7 +185,11 @@ fn a_password_from_a_secret_is_applied_and_so_are_its_changes() {
         }
         let second = Application::start(&simulation, "app").unwrap();
         assert_ne!(first, second);
-        assert!(first.works(&simulation, &rights) && second.works(&simulation, &rights));
+        assert!(second.works(&simulation, &rights) && second.opens_by(&simulation, ScramMechanism::Sha512));
+        assert!(
+            first.opens_by(&simulation, ScramMechanism::Sha256),
+            "the old one works with the other mechanism"
+        );
         for _ in 0..100 {
             simulation.tick().await;
         }

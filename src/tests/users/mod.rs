@@ -6,6 +6,7 @@ mod acls;
 mod application;
 mod credential_rotation;
 mod deleted_users;
+mod incidents;
 mod many_users;
 mod ownership;
 mod password_from;

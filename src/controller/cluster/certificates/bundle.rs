@@ -63,6 +63,8 @@ pub struct ClusterCertificates {
     pub replacing: Vec<String>,
     /// Problems with CAs that come from external Secrets. What was read from them before stays in use.
     pub external_ca_problems: Vec<String>,
+    /// One CA has signed the other, or they share a key.
+    pub are_stacked: bool,
     /// When the next certificate must be checked.
     pub(crate) next: Option<Timestamp>,
     /// Number of certificates that later reconciliations create.
@@ -114,6 +116,7 @@ impl ClusterCertificates {
             servers: BTreeMap::new(),
             replacing: Vec::new(),
             external_ca_problems: Vec::new(),
+            are_stacked: false,
             next: None,
             missing: 0,
             made_for,

@@ -17,6 +17,7 @@ use crate::k8s::exact_fields::{FORMER, SINCE};
 use crate::k8s::secrets::{self, SecretData};
 use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterNames, ClusterState};
+use crate::pki::are_stacked;
 use crate::pki::{AuthorityRequest, CaRotation, CertificateAuthority, OtherCa, trusts};
 use crate::render::{self, DesiredObject, ObjectKind};
 use std::collections::BTreeMap;
@@ -92,6 +93,9 @@ pub async fn both(
             .map(|(_, pem)| pem.clone())
     };
     let started = has_started(context, cluster, identity);
+    if !started && known.is_none() {
+        reject_stacked(context, cluster).await?;
+    }
     let names = &cluster.names;
     let of = async |known: Option<&StoredCa>, wanted: Wanted| match known {
         Some(known) if known.rotation.is_some() => Ok(known.clone()),
@@ -112,6 +116,25 @@ pub async fn both(
     let cluster_ca = of(known.map(|(cluster, _)| cluster), cluster_ca);
     let clients_ca = of(known.map(|(_, clients)| clients), clients_ca);
     futures::future::try_join(cluster_ca, clients_ca).await
+}
+
+/// Checks the external CAs of a new cluster before they're copied.
+async fn reject_stacked(context: &Context, cluster: &Cluster) -> Result<(), ReconcileError> {
+    let (Some(of_cluster), Some(of_clients)) = (
+        &cluster.security.authorities.cluster,
+        &cluster.security.authorities.clients,
+    ) else {
+        return Ok(());
+    };
+    let namespace = &cluster.names.namespace;
+    let one = external_ca::read(context, namespace, of_cluster).await?;
+    let one = one.map_err(|problem| content(cluster, of_cluster, problem))?;
+    let other = external_ca::read(context, namespace, of_clients).await?;
+    let other = other.map_err(|problem| content(cluster, of_clients, problem))?;
+    if are_stacked(&CaRotation::alone(one), &CaRotation::alone(other)) {
+        return Err(content(cluster, of_clients, external_ca::STACKED.to_owned()));
+    }
+    Ok(())
 }
 
 struct Wanted {
@@ -209,7 +232,7 @@ pub(crate) async fn generate(
     off_thread(what, move || CertificateAuthority::generate(&request, now)).await
 }
 
-fn content(cluster: &Cluster, name: &str, problem: String) -> ReconcileError {
+pub(super) fn content(cluster: &Cluster, name: &str, problem: String) -> ReconcileError {
     ReconcileError::Content {
         kind: "Secret",
         namespace: cluster.names.namespace.clone(),

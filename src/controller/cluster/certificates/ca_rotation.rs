@@ -10,6 +10,7 @@ use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
 use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterState};
+use crate::pki::are_stacked;
 use crate::pki::{CaRotation, CertificateAuthority, OtherCa, RotationInput, Step};
 use jiff::Timestamp;
 use std::time::Duration;
@@ -83,7 +84,10 @@ pub(crate) async fn rotate(
         before: overlap,
         after: Duration::ZERO,
         shown: shown.between_nodes && shown.to_clients,
+        other: clients_ca.rotation().cloned(),
     };
+    let mut external_ca_problems = Vec::new();
+    let (cluster_ca, one) = moved(context, cluster, cluster_ca, &of_cluster, &mut external_ca_problems).await?;
     let of_clients = Asked {
         secret: cluster.names.clients_ca(),
         at: requests.clients_ca,
@@ -91,9 +95,8 @@ pub(crate) async fn rotate(
         before: Duration::ZERO,
         after: overlap,
         shown: shown.to_clients,
+        other: cluster_ca.rotation().cloned(),
     };
-    let mut external_ca_problems = Vec::new();
-    let (cluster_ca, one) = moved(context, cluster, cluster_ca, &of_cluster, &mut external_ca_problems).await?;
     let (clients_ca, other) = moved(context, cluster, clients_ca, &of_clients, &mut external_ca_problems).await?;
     let replaced = [
         (&cluster_ca, "cluster", &of_cluster),
@@ -101,7 +104,9 @@ pub(crate) async fn rotate(
     ];
     let waiting = replaced.map(|(authority, what, asked)| waits_for(authority, what, asked, context.now()));
     let replacing = waiting.into_iter().flatten().collect();
+    let both = cluster_ca.rotation().zip(clients_ca.rotation());
     let mut certs = ClusterCertificates {
+        are_stacked: both.is_some_and(|(one, other)| are_stacked(one, other)),
         replacing,
         external_ca_problems,
         ..ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for)
@@ -125,6 +130,17 @@ struct Asked {
     pub before: Duration,
     pub after: Duration,
     pub shown: bool,
+    /// The cluster's other CA.
+    pub other: Option<CaRotation>,
+}
+
+impl Asked {
+    /// Whether `ca` must not become this CA, because it isn't independent of the other one.
+    fn rejects(&self, ca: &CertificateAuthority) -> bool {
+        self.other
+            .as_ref()
+            .is_some_and(|other| are_stacked(&CaRotation::alone(ca.clone()), other))
+    }
 }
 
 /// Returns the CA as its external Secret has it, otherwise after its next step, and when to check it again. There is one
@@ -141,7 +157,16 @@ async fn moved(
         return step(context, cluster, authority, asked).await;
     };
     let namespace = &cluster.names.namespace;
-    match external_ca::read(context, namespace, secret).await? {
+    // A CA that is in use already may be renewed. The condition `Secure` reports it.
+    let is_rejected = |ca: &CertificateAuthority| !rotation.has_key_of(ca) && asked.rejects(ca);
+    let given = external_ca::read(context, namespace, secret).await?;
+    match given.and_then(|ca| {
+        if is_rejected(&ca) {
+            Err(external_ca::STACKED.to_owned())
+        } else {
+            Ok(ca)
+        }
+    }) {
         Ok(ca) => {
             if let Some(next) = rotation.followed(&ca, context.now()) {
                 tracing::info!(secret = %secret, "an external CA has changed");
@@ -199,6 +224,13 @@ async fn carried_out(
         Step::Begin => {
             let given = ca::next_of_others(context, cluster, &asked.secret).await?;
             let next = if let Some(given) = given {
+                if asked.rejects(&given) {
+                    return Err(ca::content(
+                        cluster,
+                        &asked.secret,
+                        format!("next.crt {}", external_ca::STACKED),
+                    ));
+                }
                 given
             } else {
                 // A name of its own, so that a search for an issuer by name finds only one CA.

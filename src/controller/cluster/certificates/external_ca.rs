@@ -10,6 +10,10 @@ use std::time::Duration;
 /// How often an external Secret is read. The operator may not watch Secrets.
 pub(crate) const AGAIN: Duration = Duration::from_mins(5);
 
+/// What is wrong with a CA that isn't independent of the cluster's other CA.
+pub(crate) const STACKED: &str = "has a CA that isn't independent of the cluster's other CA: they share a key, or one has signed the \
+    other, so a user's certificate could pass for a node's; use two CAs of which neither has signed the other";
+
 /// Returns the CA in an external Secret, or a message about the Secret if it has no usable CA.
 pub async fn read(
     context: &Context,

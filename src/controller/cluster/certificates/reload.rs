@@ -92,7 +92,7 @@ impl ServedCertificates {
                 .listeners
                 .iter()
                 .filter(|listener| listener.certificate.is_none());
-            pod.is_some_and(|pod| ours.all(|listener| shows(pod, listener.port) || !pod.ports.contains(&listener.port)))
+            pod.is_some_and(|pod| ours.all(|listener| pod.port_of(&listener.name).is_none_or(|port| shows(pod, port))))
         })
     }
 }
@@ -161,14 +161,17 @@ impl CertificateReload<'_> {
                 } else {
                     self.certs.shown_by(node)
                 };
-                let shown = shown.filter(|_| pod.ports.contains(&listener.port));
-                all.extend(shown.map(|(serial, made)| Listener {
-                    node: node.id,
-                    pod,
-                    port: listener.port,
-                    serial,
-                    made,
-                }));
+                all.extend(
+                    shown
+                        .zip(pod.port_of(&listener.name))
+                        .map(|((serial, made), port)| Listener {
+                            node: node.id,
+                            pod,
+                            port,
+                            serial,
+                            made,
+                        }),
+                );
             }
         }
         all

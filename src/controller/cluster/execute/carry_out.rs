@@ -10,6 +10,7 @@ use super::voters::VoterCaches;
 use super::{controller_registrations, decommission, kraft_version, volume_reclaim};
 use crate::api::ProductionKafkaStatus;
 use crate::controller::cluster::cache::ClusterCache;
+use crate::controller::cluster::halt;
 use crate::controller::cluster::notices::{self, last_status};
 use crate::controller::cluster::reconcile_kafka::{KafkaReconcile, SOON};
 use crate::controller::cluster::snapshot::Snapshot;
@@ -18,6 +19,8 @@ use crate::controller::cluster::status::{metrics, writer};
 use crate::controller::error::ReconcileError;
 use crate::k8s::eviction_backoff::EvictionRefusal;
 use crate::model::ClusterState;
+use crate::model::observed_state::ObservedState;
+use crate::model::version::METADATA;
 use std::time::Duration;
 
 impl KafkaReconcile<'_> {
@@ -33,11 +36,11 @@ impl KafkaReconcile<'_> {
             settings: Some(known.unwrap_or_default()),
             ..self.rolling_update(state, snapshot)
         };
-        let before = last_status(cache, self.resource).and_then(|status| status.rollout.as_ref());
-        if !update.is_needed(self.pods, before) {
+        let before = halt::last_rollout(self.cluster, state, last_status(cache, self.resource));
+        if !update.is_needed(self.pods, before.as_ref()) {
             return Ok(None);
         }
-        update.plan(snapshot.admin.as_deref(), before).await.map(Some)
+        update.plan(snapshot.admin.as_deref(), before.as_ref()).await.map(Some)
     }
 
     /// Carries out an action that disturbs nobody. The status reports its result.
@@ -67,6 +70,20 @@ impl KafkaReconcile<'_> {
                 cache.broker_config = Some(settings);
             }
             (Action::RaiseFeatureLevel(level), Some((admin, facts))) => {
+                let refusal = level.refusal(admin).await?;
+                if refusal.is_none() && level.raise.feature == METADATA {
+                    // Recorded first, because the answer may get lost.
+                    let metadata_version = Some(i32::from(level.raise.to));
+                    self.record(
+                        ObservedState {
+                            metadata_version,
+                            ..progress.state.observed.clone()
+                        },
+                        progress,
+                        cache,
+                    )
+                    .await?;
+                }
                 let input = RaiseInput {
                     cluster: self.cluster,
                     admin,
@@ -74,7 +91,9 @@ impl KafkaReconcile<'_> {
                     controllers: &progress.state.controllers,
                     now: self.context.now(),
                 };
-                let outcome = level.carry_out(&input, &mut cache.feature_levels.renewed).await?;
+                let outcome = level
+                    .carry_out(&input, refusal, &mut cache.feature_levels.renewed)
+                    .await?;
                 progress.open |= outcome.is_progress();
                 cache.feature_levels.status = Some(level.status(&outcome));
             }
@@ -103,6 +122,27 @@ impl KafkaReconcile<'_> {
             // Other actions are only planned if Kafka answers.
             (_, _) => {}
         }
+        Ok(())
+    }
+
+    /// Saves what was observed, if it differs from the cluster state.
+    pub(crate) async fn record(
+        &self,
+        observed: ObservedState,
+        progress: &mut Progress,
+        cache: &mut ClusterCache,
+    ) -> Result<(), ReconcileError> {
+        if observed == progress.state.observed {
+            return Ok(());
+        }
+        if !self.context.leads() {
+            return Err(ReconcileError::NotLeading);
+        }
+        let next = ClusterState {
+            observed,
+            ..progress.state.clone()
+        };
+        progress.state = state::commit(self.context, self.cluster, &mut cache.state, next).await?;
         Ok(())
     }
 

@@ -125,14 +125,25 @@ pub fn plan(
 }
 
 impl LevelToRaise {
-    /// Raises the level. `controllers`: nodes with the role `Controller`. `renewed`: for which level removed controllers
-    /// were last registered again, and when.
+    /// Asks Kafka whether it would raise the level. Returns its error message if not.
+    pub async fn refusal(&self, admin: &dyn KafkaAdmin) -> Result<Option<String>, ReconcileError> {
+        update(admin, &self.raise, true).await
+    }
+
+    /// Raises the level, unless there is a `refusal`. `renewed`: for which level removed controllers were last registered
+    /// again, and when.
     pub async fn carry_out(
         &self,
         input: &RaiseInput<'_>,
+        refusal: Option<String>,
         renewed: &mut Option<(String, Timestamp)>,
     ) -> Result<RaiseOutcome, ReconcileError> {
-        let Some(words) = raise(input.cluster, input.admin, &self.raise).await? else {
+        let refusal = match refusal {
+            None => update(input.admin, &self.raise, false).await?,
+            refusal => refusal,
+        };
+        let Some(words) = refusal else {
+            tracing::info!(cluster = %input.cluster.names.cluster, raise = %self.raise, "a feature level was raised");
             return Ok(RaiseOutcome::Raised);
         };
         let is_renewed = renew(input, &self.raise, renewed).await?;
@@ -171,7 +182,7 @@ async fn renew(
 }
 
 /// Raises one level. Returns Kafka's error message if it rejects that.
-async fn raise(cluster: &Cluster, admin: &dyn KafkaAdmin, raise: &Raise) -> Result<Option<String>, ReconcileError> {
+async fn update(admin: &dyn KafkaAdmin, raise: &Raise, validate_only: bool) -> Result<Option<String>, ReconcileError> {
     let failed = |source: KafkaError| ReconcileError::Kafka {
         what: "raise a feature level",
         source: Box::new(source),
@@ -181,17 +192,24 @@ async fn raise(cluster: &Cluster, admin: &dyn KafkaAdmin, raise: &Raise) -> Resu
         level: raise.to,
         upgrade: FeatureUpgrade::Upgrade,
     };
-    for validate_only in [true, false] {
-        let outcomes = admin
-            .update_features(vec![change.clone()], validate_only)
-            .await
-            .map_err(failed)?;
-        if let Some(error) = outcomes.into_values().find_map(Result::err) {
-            return Ok(Some(error.to_string()));
-        }
+    let outcomes = admin
+        .update_features(vec![change], validate_only)
+        .await
+        .map_err(failed)?;
+    Ok(outcomes
+        .into_values()
+        .find_map(Result::err)
+        .map(|error| error.to_string()))
+}
+
+/// The upgrade of a cluster that has hibernated since `stopped`. That time doesn't count as soak.
+pub fn after_hibernation(upgrade: &UpgradeStatus, stopped: Timestamp, now: Timestamp) -> UpgradeStatus {
+    let since = upgrade.since.parse::<Timestamp>().ok();
+    let since = since.and_then(|since| since.checked_add(now.duration_since(stopped)).ok());
+    UpgradeStatus {
+        since: text(since.map_or(now, |since| since.min(now))),
+        ..upgrade.clone()
     }
-    tracing::info!(cluster = %cluster.names.cluster, %raise, "a feature level was raised");
-    Ok(None)
 }
 
 fn text(time: Timestamp) -> String {

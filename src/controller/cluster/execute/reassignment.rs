@@ -55,6 +55,8 @@ pub struct ReassignmentRun<'a> {
     pub metadata_version: Option<i16>,
     /// Topics whose replication factor has to change, with the wanted factor.
     pub resized: BTreeMap<String, usize>,
+    /// One of them has more replicas than there will be brokers, so no broker can be drained before it is changed.
+    pub blocks_drain: bool,
 }
 
 /// The next step.
@@ -104,9 +106,12 @@ impl ReassignmentRun<'_> {
         let given = self.resource.annotations().get(REBALANCE);
         let request = given.and_then(|text| text.parse().ok());
         let now = self.context.now();
-        let Some(asked) = goal::requested_goal(request, !self.resized.is_empty(), self.identity, last, now) else {
+        let Some(mut asked) = goal::requested_goal(request, !self.resized.is_empty(), self.identity, last, now) else {
             return ReassignmentPlan::Nothing;
         };
+        if self.blocks_drain {
+            asked.goal = Some(RebalanceGoal::ReplicationFactor);
+        }
         if !asked.is_begun(last) {
             return ReassignmentPlan::Wait(status::begun(&asked, last, now));
         }

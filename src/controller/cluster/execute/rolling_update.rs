@@ -137,8 +137,8 @@ impl RollingUpdate<'_> {
             }
             _ => first,
         };
-        // If Kafka can't be reached, no broker is known to be in sync, and the budgets don't allow evictions.
-        let lagging = kafka.as_ref().map(lagging);
+        // Without a complete answer, no broker is known to be in sync, and the budgets don't allow evictions.
+        let lagging = kafka.as_ref().filter(|kafka| kafka.complete).map(lagging);
         let serves = |node: &&rolling_update::Node| lagging.as_ref().is_some_and(|lagging| !lagging.contains(&node.id));
         let ready = nodes.iter().filter(serves).filter_map(|node| node.pod.as_ref());
         let ready = ready.filter(|pod| matches!(pod.phase, Phase::Ready { .. }));
@@ -256,6 +256,7 @@ impl RollingUpdate<'_> {
                 pod,
                 uid: &chosen.uid,
                 evict,
+                is_repair: restart.repair,
             };
             let refusal = turn.take().await?;
             if refusal.is_some() {

@@ -6,6 +6,7 @@ use super::decommission::{Decommission, DecommissionPlan};
 use super::reassignment::{ReassignmentPlan, ReassignmentRun};
 use crate::api::KafkaTopic;
 use crate::api::RebalanceStatus;
+use crate::api::{RebalanceGoal, RebalancePhase};
 use crate::controller::cluster::adoption;
 use crate::controller::cluster::cache::ScalingCache;
 use crate::controller::cluster::reconcile_kafka::KafkaReconcile;
@@ -14,6 +15,9 @@ use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::controller::error::ReconcileError;
 use crate::controller::topic::decide;
 use crate::controller::topic::snapshot::TopicsSnapshot;
+use crate::k8s::resource_cache::Completeness;
+use crate::kafka::internal::is_internal;
+use crate::model::Cluster;
 use crate::model::version::METADATA;
 use crate::model::{ClusterState, names};
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,12 +71,25 @@ impl KafkaReconcile<'_> {
             return Ok(Some(Action::SaveState(change)));
         }
 
+        let mut resized = changed_replication_factors(self, facts);
+        let is_shrinking = !progress.state.leaving.is_empty();
+        resized.extend(internal_factors(self.cluster, facts, is_shrinking));
+        // A partition also has more replicas while it is moved, so this counts only once the moves can't go on.
+        let is_held = last
+            .as_ref()
+            .is_some_and(|last| last.phase == RebalancePhase::Waiting || last.goal == RebalanceGoal::ReplicationFactor);
+        let brokers = usize::try_from(self.cluster.brokers()).unwrap_or_default();
+        let mut partitions = facts.partitions.iter().flat_map(|view| &view.partitions);
+        let blocks_drain = is_shrinking
+            && is_held
+            && partitions.any(|one| one.replicas.len() > brokers && resized.contains_key(&one.topic));
         let run = ReassignmentRun {
             context: self.context,
             resource: self.resource,
             cluster: self.cluster,
             identity: &progress.state,
-            resized: changed_replication_factors(self, facts),
+            resized,
+            blocks_drain,
             metadata_version: metadata_version(facts),
         };
         let (status, action) = match run.plan(admin, last.as_ref()).await {
@@ -99,14 +116,33 @@ fn metadata_version(facts: &KafkaSnapshot) -> Option<i16> {
     facts.features.as_ref()?.finalized.get(METADATA).copied()
 }
 
+/// Kafka's own topics that need the cluster's replication factor. They keep more replicas than that as long as the resource has
+/// the brokers for them.
+fn internal_factors(cluster: &Cluster, facts: &KafkaSnapshot, is_shrinking: bool) -> BTreeMap<String, usize> {
+    let (Ok(wanted), Ok(brokers)) = (
+        usize::try_from(cluster.replication_factor),
+        usize::try_from(cluster.brokers()),
+    ) else {
+        return BTreeMap::new();
+    };
+    let partitions = facts.partitions.iter().flat_map(|view| &view.partitions);
+    let differing = partitions.filter(|one| {
+        is_internal(&one.topic) && (one.replicas.len() < wanted || (is_shrinking && one.replicas.len() > brokers))
+    });
+    differing.map(|one| (one.topic.clone(), wanted)).collect()
+}
+
 /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor. KafkaTopics that are invalid
 /// or being deleted are left out.
 fn changed_replication_factors(reconcile: &KafkaReconcile<'_>, facts: &KafkaSnapshot) -> BTreeMap<String, usize> {
-    let topics = reconcile
-        .context
-        .stores
-        .topics_of(&names::cluster_key(&reconcile.cluster.names));
-    let named = |topic: &Arc<KafkaTopic>| topic.spec.replication_factor.is_some() && !decide::is_deleted(topic);
+    let key = names::cluster_key(&reconcile.cluster.names);
+    let selection = reconcile.context.stores.select_topics(&key);
+    let topics = selection.objects;
+    let named = |topic: &Arc<KafkaTopic>| {
+        topic.spec.replication_factor.is_some()
+            && !decide::is_deleted(topic)
+            && (selection.completeness != Completeness::Unknown || decide::was_applied(topic))
+    };
     if !topics.iter().any(named) {
         return BTreeMap::new();
     }

@@ -23,6 +23,7 @@ use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::request::bounded;
 use crate::model::cluster_state::RecoveryDecision;
 use crate::model::{Cluster, ClusterState, Node};
+use crate::render::SOLE_VOTER;
 use crate::render::labels;
 use crate::unsafe_recovery::checks::{LogEnd, LostQuorum, objections};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -220,7 +221,19 @@ impl UnsafeRecovery<'_> {
         for node in self.controllers(identity) {
             let name = node.names.stateful_set.as_str();
             let set = bounded("get", "StatefulSet", namespace, name, api.get_opt(name)).await?;
-            if set.is_some_and(|set| !is_observed(&set, self.revisions.get(name))) {
+            // The survivor keeps its revision until its turn in a rolling update.
+            let is_survivor = identity
+                .recovery
+                .as_ref()
+                .is_some_and(|recovery| recovery.survivor == node.id);
+            let is_new = |set: &StatefulSet| {
+                if is_survivor {
+                    is_sole_voter(set)
+                } else {
+                    revision(set) == self.revisions.get(name)
+                }
+            };
+            if set.is_some_and(|set| !is_observed(&set) || !is_new(&set)) {
                 return Ok(Some(name.to_owned()));
             }
         }
@@ -235,13 +248,28 @@ impl UnsafeRecovery<'_> {
     }
 }
 
-/// Whether new pods of this StatefulSet get this revision.
-fn is_observed(set: &StatefulSet, revision: Option<&String>) -> bool {
-    let observed = set.status.as_ref().and_then(|status| status.observed_generation);
-    let template = set.spec.as_ref().and_then(|spec| spec.template.metadata.as_ref());
-    let annotations = template.and_then(|template| template.annotations.as_ref());
-    let has = annotations.and_then(|annotations| annotations.get(labels::REVISION));
-    has == revision && observed >= set.metadata.generation
+/// Whether Kubernetes creates pods from the StatefulSet's present template.
+fn is_observed(set: &StatefulSet) -> bool {
+    set.status.as_ref().and_then(|status| status.observed_generation) >= set.metadata.generation
+}
+
+fn revision(set: &StatefulSet) -> Option<&String> {
+    set.spec
+        .as_ref()?
+        .template
+        .metadata
+        .as_ref()?
+        .annotations
+        .as_ref()?
+        .get(labels::REVISION)
+}
+
+fn is_sole_voter(set: &StatefulSet) -> bool {
+    let pod = set.spec.iter().filter_map(|spec| spec.template.spec.as_ref());
+    let containers = pod.flat_map(|pod| pod.init_containers.iter().flatten());
+    containers
+        .flat_map(|container| container.env.iter().flatten())
+        .any(|variable| variable.name == SOLE_VOTER)
 }
 
 /// Deletes those of the pods that aren't being deleted already.

@@ -191,8 +191,8 @@ async fn node_with_lost_volumes<'s>(
     Ok(None)
 }
 
-/// Handles volumes whose storage class wasn't in the resource before, but is the one that they already have. Only the
-/// name of the class is saved in this case.
+/// Handles volumes that already have the storage class that the resource names now: it was the default class, or they were
+/// restored into it. Only the name of the class is saved in this case.
 async fn named(
     context: &Context,
     input: &VolumeInput<'_>,
@@ -222,11 +222,11 @@ async fn named(
     Ok((next != *input.identity).then_some(StateChange::new(next, why)))
 }
 
-/// Positions of volumes that were created without a storage class and have one in the resource, with that class.
+/// Positions of volumes for which the resource names another storage class than the cluster state, with that class.
 fn unnamed(known: &NodeVolumes, wanted: &[VolumeClaim]) -> Vec<(usize, Option<String>)> {
     let pairs = known.disks.iter().zip(wanted).enumerate();
     pairs
-        .filter(|(_, (disk, volume))| disk.class.is_none() && volume.storage_class.is_some())
+        .filter(|(_, (disk, volume))| disk.class != volume.storage_class && volume.storage_class.is_some())
         .map(|(index, (_, volume))| (index, volume.storage_class.clone()))
         .collect()
 }

@@ -18,6 +18,7 @@ use crate::model::{
 use crate::render::ObjectKind;
 use serde_json::Value;
 use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
 
 /// Number of brokers in the bootstrap address of a Kerberos listener.
 const FIRST_BROKERS: usize = 5;
@@ -33,6 +34,19 @@ pub struct ListenerCache {
     routes: tls_routes::Known,
     advertised: advertised::Known,
     delegation: delegation_key::Known,
+}
+
+/// The cluster to render: while listeners change, it has what clients need of the former ones.
+pub fn as_served(cluster: Arc<Cluster>, state: &ClusterState, pods: &[KafkaPod]) -> Arc<Cluster> {
+    let pod_ports = |name: &str| pods.iter().filter_map(|pod| pod.port_of(name)).collect();
+    let listeners = state.observed.listeners.served(&cluster.listeners, pod_ports);
+    if listeners == cluster.listeners {
+        return cluster;
+    }
+    Arc::new(Cluster {
+        listeners,
+        ..Cluster::clone(&cluster)
+    })
 }
 
 /// Reads the addresses, and creates or updates the routes, files and keys that the listeners need.
@@ -178,7 +192,9 @@ fn by_routes(
 /// broker would reject one for the name of a Service.
 fn by_own_names(found: &mut ObservedListeners, listener: &ClientListener, brokers: &[&Node<'_>]) {
     let first = brokers.iter().take(FIRST_BROKERS);
-    let servers: Vec<String> = first.map(|node| with_port(&node.names.host, listener.port)).collect();
+    let servers: Vec<String> = first
+        .map(|node| with_port(&node.names.host, listener.pod_port()))
+        .collect();
     found.bootstrap.insert(listener.name.clone(), servers.join(","));
 }
 
@@ -207,7 +223,9 @@ fn address(listener: &ClientListener, service: &Value, worker_node: Option<Strin
     match listener.exposure.kind {
         ExposureType::ClusterIP => of(Some(text("/spec/clusterIP")?), listener.port),
         ExposureType::NodePort => {
-            let port = service.pointer("/spec/ports/0/nodePort").and_then(Value::as_i64)?;
+            let mut ports = service.pointer("/spec/ports")?.as_array()?.iter();
+            let own = ports.find(|port| port.get("port").is_none_or(|number| *number == listener.port))?;
+            let port = own.get("nodePort")?.as_i64()?;
             of(worker_node, i32::try_from(port).ok()?)
         }
         ExposureType::LoadBalancer => {

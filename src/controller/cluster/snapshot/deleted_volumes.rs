@@ -46,7 +46,7 @@ pub async fn are_lost(context: &Context, namespace: &str, node: &Node<'_>, pod: 
         let key = ObjectKey::new(ObjectKind::PersistentVolumeClaim, namespace, claim);
         if request::get(context, &key)
             .await?
-            .is_some_and(|live| unbound_volumes::is_bound(&live))
+            .is_some_and(|live| unbound_volumes::may_have_data(&live))
         {
             return Ok(false);
         }

@@ -15,6 +15,7 @@ pub(crate) mod unbound_volumes;
 pub(crate) mod unreachable_listeners;
 pub(crate) mod validation_facts;
 pub(crate) mod volume_claims;
+pub(crate) mod volumes_in_use;
 pub(crate) mod zones;
 
 use crate::kafka::admin::KafkaAdmin;

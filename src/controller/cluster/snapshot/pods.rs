@@ -20,7 +20,7 @@ pub fn pod(pod: &Pod, lost: Option<String>, recovery: Recovery, now: Timestamp) 
         uid: pod.uid().unwrap_or_default(),
         created,
         runs: software(pod),
-        phase: phase(pod, lost, recovery, created),
+        phase: phase(pod, lost, recovery, created, now),
     }
 }
 
@@ -45,7 +45,7 @@ fn software(pod: &Pod) -> Software {
     }
 }
 
-fn phase(pod: &Pod, lost: Option<String>, recovery: Recovery, created: Timestamp) -> Phase {
+fn phase(pod: &Pod, lost: Option<String>, recovery: Recovery, created: Timestamp, now: Timestamp) -> Phase {
     if let Some(since) = &pod.metadata.deletion_timestamp {
         return Phase::Terminating { since: since.0 };
     }
@@ -72,6 +72,8 @@ fn phase(pod: &Pod, lost: Option<String>, recovery: Recovery, created: Timestamp
                 recovery,
             },
         },
+        // The kubelet restarts the process at once, with the revision that it had.
+        None if kafka.is_some_and(container_status::has_ended_once) => Phase::Starting { since: now, recovery },
         None => not_running(status, created),
     }
 }

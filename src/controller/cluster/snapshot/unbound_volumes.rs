@@ -1,6 +1,8 @@
-//! Replaces PVCs that were never bound. They have no data, and Kubernetes doesn't allow a change of their StorageClass or
-//! size. So a node whose unbound PVC has the wrong size or StorageClass gets a new PVC. The old one is left for a person to
-//! delete.
+//! Replaces PVCs that are known to be empty, because Kubernetes doesn't allow a change of an unbound PVC's StorageClass or
+//! size. The old PVC is left for a person to delete.
+//!
+//! An unbound PVC isn't always empty: one that is restored from a snapshot gets its volume only when a pod uses it. This module
+//! must replace only PVCs that the operator has created itself.
 
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
@@ -8,8 +10,12 @@ use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::model::validate::facts::Claim;
 use crate::model::{Cluster, ClusterState};
-use crate::render::ObjectKind;
+use crate::render::{ObjectKind, labels};
+use kube::ResourceExt;
 use kube::core::DynamicObject;
+
+/// Fields by which a PVC asks for existing data. The operator sets none of them.
+const SOURCES: [&str; 3] = ["/spec/dataSource", "/spec/dataSourceRef", "/spec/selector"];
 
 /// A volume that needs a new PVC.
 struct Outdated {
@@ -31,7 +37,7 @@ pub async fn replaced(
     for one in outdated(cluster, &next, claims) {
         let key = ObjectKey::new(ObjectKind::PersistentVolumeClaim, &cluster.names.namespace, &one.claim);
         let live = request::get(context, &key).await?;
-        if live.is_some_and(|live| is_bound(&live)) {
+        if live.is_some_and(|live| may_have_data(&live)) {
             continue;
         }
         tracing::info!(claim = %one.claim, node = one.node, "the PVC was never bound; creating another one");
@@ -42,8 +48,14 @@ pub async fn replaced(
     Ok(next)
 }
 
+/// Whether the PVC has a volume, says where its data comes from, or was created by somebody else.
+pub fn may_have_data(claim: &DynamicObject) -> bool {
+    let is_set = |field: &str| claim.data.pointer(field).is_some_and(|value| !value.is_null());
+    is_bound(claim) || SOURCES.into_iter().any(is_set) || !claim.annotations().contains_key(labels::SIZE)
+}
+
 /// Whether the PVC has a volume.
-pub fn is_bound(claim: &DynamicObject) -> bool {
+fn is_bound(claim: &DynamicObject) -> bool {
     let volume = claim.data.pointer("/spec/volumeName").and_then(|name| name.as_str());
     volume.is_some_and(|name| !name.is_empty())
 }

@@ -11,6 +11,7 @@ use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::request::{self, allowed, bounded};
 use crate::k8s::secrets::{self, SecretData};
+use crate::model::ClusterState;
 use crate::model::names::ClusterKey;
 use crate::model::names::cluster_key;
 use crate::model::validate::facts::{AcceptedSpec, ExistingNode, StorageClassFact};
@@ -112,8 +113,8 @@ pub async fn gather(
         secrets: secrets.keys,
         unusable: secrets.unusable,
         own_secrets: secrets.own,
+        metadata_version: metadata_version(resource, remembered.kafka, identity.as_ref()),
         identity,
-        metadata_version: metadata_version(resource, remembered.kafka),
         cluster_domain: context.settings.cluster_domain.clone(),
         may_delete_volumes: context.settings.may_delete_volumes,
         protects: context.settings.protects,
@@ -181,12 +182,17 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
     })
 }
 
-/// The level that Kafka reported last, otherwise the one in the status.
-fn metadata_version(resource: &ProductionKafka, kafka: Option<&KafkaSnapshot>) -> Option<i32> {
+/// The level that Kafka reported last or that the status has, unless the cluster state has a higher one.
+fn metadata_version(
+    resource: &ProductionKafka,
+    kafka: Option<&KafkaSnapshot>,
+    state: Option<&ClusterState>,
+) -> Option<i32> {
     let features = kafka.and_then(|facts| facts.features.as_ref());
     let seen = features.and_then(|features| features.finalized.get(METADATA));
     let written = resource.status.as_ref().and_then(|status| status.metadata_version);
-    seen.map(|level| i32::from(*level)).or(written)
+    let recorded = state.and_then(|state| state.observed.metadata_version);
+    seen.map(|level| i32::from(*level)).or(written).max(recorded)
 }
 
 /// Returns `None` if the operator may not list StorageClasses.

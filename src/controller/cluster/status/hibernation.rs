@@ -4,6 +4,7 @@
 use crate::api::conditions::{condition, merge};
 use crate::api::{Condition, ConditionStatus, ConditionType, NodeStatus, ProductionKafkaStatus};
 use crate::planner::hibernation::Stage;
+use std::collections::BTreeSet;
 
 /// Reason of the conditions while pods stop.
 pub const HIBERNATING: &str = "Hibernating";
@@ -62,8 +63,54 @@ pub fn hibernated(
         next_action: Some(next),
         quorum: None,
         replication: None,
-        rollout: None,
+        // The other nodes keep their revision while one of them tries a new one.
+        rollout: old.rollout.filter(|rollout| rollout.canary),
         ..old
+    }
+}
+
+/// When the pods began to stop, if that is the status of a cluster that hibernates.
+pub fn stopped_since(status: &ProductionKafkaStatus) -> Option<jiff::Timestamp> {
+    let quorum = status
+        .conditions
+        .iter()
+        .find(|one| one.is(ConditionType::QuorumHealthy))?;
+    let is_resting = [HIBERNATING, HIBERNATED].contains(&quorum.reason.as_str());
+    quorum.last_transition_time.parse().ok().filter(|_| is_resting)
+}
+
+/// Adds to the status of a hibernated cluster that these PVCs were deleted.
+pub fn with_lost_volumes(
+    mut status: ProductionKafkaStatus,
+    lost: &BTreeSet<String>,
+    old: Option<&ProductionKafkaStatus>,
+    at: jiff::Timestamp,
+) -> ProductionKafkaStatus {
+    if lost.is_empty() {
+        return status;
+    }
+    let names: Vec<&str> = lost.iter().take(5).map(String::as_str).collect();
+    let message = format!(
+        "PVCs were deleted while the cluster is hibernated ({} in all): {}; restore them under these names before you start \
+         the cluster, or their nodes start with empty volumes",
+        lost.len(),
+        names.join(", ")
+    );
+    let of = |kind, value| condition(kind, value, "VolumesLost", &message, status.observed_generation);
+    let new = vec![
+        of(ConditionType::Ready, ConditionStatus::False),
+        of(ConditionType::Reconciling, ConditionStatus::False),
+        of(ConditionType::Stalled, ConditionStatus::True),
+    ];
+    let mut conditions = merge(old.map(|old| old.conditions.as_slice()), new, at);
+    status
+        .conditions
+        .retain(|one| conditions.iter().all(|new| new.kind != one.kind));
+    conditions.append(&mut status.conditions);
+    ProductionKafkaStatus {
+        conditions,
+        next_action: Some(format!("fix: {message}")),
+        ..status
     }
 }
 

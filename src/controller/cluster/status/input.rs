@@ -41,6 +41,8 @@ pub struct StatusInput<'a> {
     pub certificates: &'a [String],
     /// Problems with CAs that come from external Secrets.
     pub external_ca_problems: &'a [String],
+    /// One of the cluster's CAs has signed the other, or they share a key.
+    pub stacked_cas: bool,
     pub certificates_until: Option<jiff::Timestamp>,
     pub upgrade: Option<&'a UpgradeStatus>,
     /// Progress of the partition reassignment, as far as this process knows it.

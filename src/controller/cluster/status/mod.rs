@@ -15,14 +15,16 @@ mod security_controls;
 mod upgradeable;
 pub(crate) mod writer;
 
+use crate::api::RolloutPhase;
 use crate::api::conditions::{condition, merge};
 use crate::api::{ConditionStatus, ConditionType, ListenerStatus, ProductionKafkaStatus};
 use crate::controller::cluster::problems::Problem;
 use crate::controller::error::IDENTITY_LOST;
+use crate::model::listener_changes::ListenerRecords;
 use crate::model::{ClientListener, Cluster, ObservedListeners};
 use crate::render;
 pub use deletion::held;
-pub use hibernation::{HIBERNATED, hibernated};
+pub use hibernation::{HIBERNATED, hibernated, stopped_since, with_lost_volumes};
 use input::{Judged, Rejected, StatusInput};
 pub use nodes::nodes;
 pub use replication::replication;
@@ -75,7 +77,7 @@ pub fn status(observed: &StatusInput<'_>, old: Option<&ProductionKafkaStatus>) -
         quorum,
         replication,
         nodes: nodes::listed(nodes),
-        listeners: listeners(cluster, observed.assigned),
+        listeners: listeners(cluster, &observed.identity.observed.listeners, observed.assigned),
         rollout: observed.rollout.and_then(|planned| planned.status.clone()),
         upgrade: observed.upgrade.cloned(),
         capacity: capacity::status(observed, old.and_then(|old| old.capacity.as_ref())),
@@ -91,6 +93,44 @@ pub fn status(observed: &StatusInput<'_>, old: Option<&ProductionKafkaStatus>) -
             .unwrap_or_default(),
         next_action: Some(next_action),
     }
+}
+
+/// Copies from the `last` status what it says about the rolling update.
+pub fn keep_rollout(status: &mut ProductionKafkaStatus, last: &ProductionKafkaStatus) {
+    status.rollout.clone_from(&last.rollout);
+    let is_halted = last
+        .rollout
+        .as_ref()
+        .is_some_and(|rollout| rollout.phase == RolloutPhase::Halted);
+    let before = last.conditions.iter().find(|one| one.is(ConditionType::Stalled));
+    let now = status.conditions.iter_mut().find(|one| one.is(ConditionType::Stalled));
+    if let (true, Some(before), Some(now)) = (is_halted, before, now) {
+        now.clone_from(before);
+    }
+}
+
+/// Sets the conditions about Kafka to `Unknown`, because the operator has no spec with which it could observe it.
+pub fn unobserved(mut status: ProductionKafkaStatus, now: jiff::Timestamp) -> ProductionKafkaStatus {
+    let message = "the operator doesn't observe Kafka until the resource is corrected";
+    for kind in [
+        ConditionType::QuorumHealthy,
+        ConditionType::FullyReplicated,
+        ConditionType::CapacitySufficient,
+    ] {
+        if let Some(old) = status.conditions.iter_mut().find(|one| one.is(kind)) {
+            let new = condition(
+                kind,
+                ConditionStatus::Unknown,
+                "NotObserved",
+                message,
+                old.observed_generation,
+            );
+            if let Some(new) = merge(Some(std::slice::from_ref(old)), vec![new], now).pop() {
+                *old = new;
+            }
+        }
+    }
+    status
 }
 
 /// Adds to `status` that the spec was rejected and must be corrected, whatever state the cluster is in. Conditions about
@@ -203,13 +243,15 @@ pub fn failing(
     status
 }
 
-fn listeners(cluster: &Cluster, found: &ObservedListeners) -> Vec<ListenerStatus> {
+fn listeners(cluster: &Cluster, records: &ListenerRecords, found: &ObservedListeners) -> Vec<ListenerStatus> {
     cluster
         .listeners
         .iter()
         .map(|listener| ListenerStatus {
             name: listener.name.clone(),
-            bootstrap_servers: render::bootstrap_servers(cluster, listener, found),
+            bootstrap_servers: records
+                .address_before(listener)
+                .unwrap_or_else(|| render::bootstrap_servers(cluster, listener, found)),
             certificate_authority: authority(cluster, listener, found),
         })
         .collect()

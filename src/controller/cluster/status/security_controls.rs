@@ -54,6 +54,16 @@ pub fn secure(observed: &StatusInput<'_>, nodes: &[NodeStatus], conditions: &[Co
         );
         return (ConditionStatus::False, RESERVED_USERS, bounded(&message));
     }
+    if observed.stacked_cas {
+        let message = "the cluster CA and the clients CA share a key, or one has signed the other, so a user's certificate can pass \
+            for a node's, which may do everything; replace the clients CA by one that the cluster CA hasn't signed \
+            (docs/certificates.md)";
+        return (
+            ConditionStatus::False,
+            "StackedCertificateAuthorities",
+            message.to_owned(),
+        );
+    }
     let finalizers: &[&str] = if observed.held { &[DELETION_PROTECTION] } else { &[] };
     let resource = json!({
         "metadata": {"finalizers": finalizers},

@@ -1,15 +1,16 @@
-//! Writes into the status of each ignored resource that the operator has no memory for it, and what to do. Only the
-//! conditions change: what the status has recorded before is needed once there's memory again.
+//! Reports resources that are over the limit of their namespace. A stub is rejected by its own reconciliation. For a resource
+//! of which nothing is kept, only the conditions are written.
 
 use super::context::Context;
 use super::error::ReconcileError;
-use super::resource;
+use super::resource::{OVER_LIMIT, ReadyState};
 use super::work_item::WorkItem;
 use crate::k8s::bulk;
-use crate::k8s::object_cache::{Counted, ResourceCache};
 use crate::k8s::request::bounded;
+use crate::k8s::resource_cache::{Limited, ResourceCache, over_limit};
 use crate::k8s::resource_status::Written;
 use crate::runtime::metrics::Verb;
+use kube::ResourceExt;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::json;
 
@@ -19,7 +20,12 @@ const MANAGER: &str = "productionkafka-memory";
 /// Statuses that one reconciliation writes at most. The others follow in the next ones.
 const CHUNK: usize = 50;
 
-/// Reports the ignored resources in the namespace of a work item, of the item's kind.
+/// The state of a stub.
+pub fn state_of(resource: &impl ResourceExt) -> Option<ReadyState> {
+    over_limit(resource).map(|message| ReadyState::refused(OVER_LIMIT, message))
+}
+
+/// Reports the resources of which nothing is kept in the namespace of a work item, of the item's kind.
 pub async fn report(context: &Context, item: &WorkItem) {
     let (stores, namespace) = (&context.stores, &item.cluster().namespace);
     match item {
@@ -30,22 +36,29 @@ pub async fn report(context: &Context, item: &WorkItem) {
     }
 }
 
-async fn report_each<K: Counted + Written>(context: &Context, objects: &ResourceCache<K>, namespace: &str) {
+async fn report_each<K: Limited + Written>(context: &Context, objects: &ResourceCache<K>, namespace: &str) {
     let names = objects.take_unreported(namespace, CHUNK).into_iter();
-    let writes: Vec<_> = names.map(|name| write::<K>(context, namespace, name)).collect();
+    let writes: Vec<_> = names
+        .map(|name| write::<K>(context, namespace, name, objects))
+        .collect();
     for result in bulk::send(writes).await {
         if let Err(error) = result {
-            tracing::warn!(error = %error.chain(), "can't report that a resource is ignored");
+            tracing::warn!(error = %error.chain(), "can't report that a resource is over the limit");
         }
     }
 }
 
-async fn write<K: Written>(context: &Context, namespace: &str, name: String) -> Result<(), ReconcileError> {
+async fn write<K: Limited + Written>(
+    context: &Context,
+    namespace: &str,
+    name: String,
+    objects: &ResourceCache<K>,
+) -> Result<(), ReconcileError> {
     if !context.leads() {
         return Err(ReconcileError::NotLeading);
     }
     let api: Api<K> = Api::namespaced(context.client.clone(), namespace);
-    let conditions = resource::ignored().conditions(&[], None, context.now());
+    let conditions = ReadyState::refused(OVER_LIMIT, &objects.limit_message()).conditions(&[], None, context.now());
     let body = json!({
         "apiVersion": K::api_version(&()),
         "kind": K::kind(&()),

@@ -1,0 +1,192 @@
+//! The limit of each kind of resource in one namespace, and what is kept of a resource that exceeds it. A test measures how
+//! much memory resources take (`tests::operator_memory`).
+
+use super::resource::OVER_LIMIT;
+use super::{topic, user};
+use crate::api::{
+    self, Condition, ConditionType, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka, ProductionKafkaSpec,
+    ProductionKafkaStatus,
+};
+use crate::k8s::limits::{Amount, estimate};
+use crate::k8s::resource_cache::{Limited, Standing};
+
+/// Bytes for each cluster: its validated spec, status and metrics.
+const CLUSTER: usize = 300 << 10;
+
+/// Bytes for each Kafka node: metadata of its objects, and its connection.
+const NODE: usize = 30 << 10;
+
+/// Up to this size in bytes, an edit of a running cluster that adds no nodes is never over the limit.
+const USUAL_CLUSTER: usize = 256 << 10;
+
+/// Metadata can grow without a new generation. With more bytes than this, a user or topic is checked like an edited one.
+const USUAL_METADATA: usize = 4 << 10;
+
+/// A stub keeps all finalizers, so a resource with more than these gets none.
+const FINALIZERS: usize = 32;
+
+impl Limited for ProductionKafka {
+    const LIMIT: Amount = Amount {
+        count: 100,
+        bytes: 56 << 20,
+    };
+
+    fn standing(&self) -> Standing {
+        let Some(status) = self.status.as_ref().filter(|status| status.cluster_id.is_some()) else {
+            return Standing::New;
+        };
+        if nodes(self) <= reported_nodes(status) && estimate(self) <= USUAL_CLUSTER {
+            Standing::Accepted
+        } else {
+            Standing::Applied
+        }
+    }
+
+    fn says_over_limit(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|status| says_over_limit(&status.conditions))
+    }
+
+    /// The last accepted spec is in force, and `maintenance` counts also if the rest is rejected.
+    fn shrink(&mut self) {
+        let spec = &mut self.spec;
+        *spec = ProductionKafkaSpec {
+            version: std::mem::take(&mut spec.version),
+            maintenance: std::mem::take(&mut spec.maintenance),
+            high_availability: spec.high_availability.clone(),
+            upgrade: spec.upgrade.clone(),
+            image: None,
+            node_pools: Vec::new(),
+            listeners: Vec::new(),
+            default_user_quotas: None,
+            security: api::Security::default(),
+            services: api::ExtraMetadata::default(),
+            tuning: api::Tuning::default(),
+            logging: api::Logging::default(),
+            capacity: api::Capacity::default(),
+            monitoring: api::Monitoring::default(),
+        };
+    }
+
+    fn remembered(&self) -> usize {
+        let nodes = nodes(self).max(self.status.as_ref().map_or(0, reported_nodes));
+        nodes.saturating_mul(NODE).saturating_add(CLUSTER)
+    }
+}
+
+fn reported_nodes(status: &ProductionKafkaStatus) -> usize {
+    let Some([_, brokers]) = status.broker_counts() else {
+        return status.nodes.len();
+    };
+    let controllers = status
+        .nodes
+        .iter()
+        .filter(|node| !node.roles.contains("Broker"))
+        .count();
+    controllers.saturating_add(usize::try_from(brokers).unwrap_or_default())
+}
+
+fn nodes(cluster: &ProductionKafka) -> usize {
+    let pools = cluster.spec.node_pools.iter();
+    pools.fold(0, |all, pool| {
+        all.saturating_add(usize::try_from(pool.replicas).unwrap_or_default())
+    })
+}
+
+impl Limited for KafkaUser {
+    const LIMIT: Amount = Amount {
+        count: 10_000,
+        bytes: 68 << 20,
+    };
+
+    fn standing(&self) -> Standing {
+        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
+        standing(self, user::was_applied(self), observed, user::has_finalizer(self))
+    }
+
+    fn says_over_limit(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|status| says_over_limit(&status.conditions))
+    }
+
+    fn shrink(&mut self) {
+        (self.spec.acls, self.spec.roles, self.spec.secret) = Default::default();
+        self.metadata.annotations = None;
+    }
+}
+
+impl Limited for KafkaTopic {
+    const LIMIT: Amount = Amount {
+        count: 7_500,
+        bytes: 48 << 20,
+    };
+
+    fn standing(&self) -> Standing {
+        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
+        standing(
+            self,
+            topic::decide::was_applied(self),
+            observed,
+            topic::decide::has_finalizer(self),
+        )
+    }
+
+    fn says_over_limit(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|status| says_over_limit(&status.conditions))
+    }
+
+    fn shrink(&mut self) {
+        self.spec.config.clear();
+        self.metadata.annotations = None;
+    }
+}
+
+impl Limited for KafkaMirror {
+    const LIMIT: Amount = Amount {
+        count: 100,
+        bytes: 4 << 20,
+    };
+
+    /// A mirror decides who may write, so one that has started is always kept whole.
+    fn standing(&self) -> Standing {
+        let has_started = self
+            .status
+            .as_ref()
+            .is_some_and(|status| status.observed_generation.is_some());
+        if has_started { Standing::Accepted } else { Standing::New }
+    }
+
+    fn says_over_limit(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|status| says_over_limit(&status.conditions))
+    }
+
+    fn shrink(&mut self) {}
+}
+
+/// Of a user or a topic. `observed`: the generation in its status.
+fn standing(resource: &impl Limited, is_applied: bool, observed: Option<i64>, has_finalizer: bool) -> Standing {
+    let metadata = resource.meta();
+    let is_accepted =
+        observed == metadata.generation && !resource.says_over_limit() && estimate(metadata) <= USUAL_METADATA;
+    if is_applied && is_accepted {
+        Standing::Accepted
+    } else if (is_applied && resource.finalizers().len() <= FINALIZERS)
+        || (has_finalizer && metadata.deletion_timestamp.is_some())
+    {
+        Standing::Applied
+    } else {
+        Standing::New
+    }
+}
+
+fn says_over_limit(conditions: &[Condition]) -> bool {
+    conditions
+        .iter()
+        .any(|condition| condition.is(ConditionType::Ready) && condition.reason == OVER_LIMIT)
+}

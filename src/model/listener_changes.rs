@@ -1,0 +1,266 @@
+//! Changes listeners while clients use them. The cluster state has a record for each address that clients may have, and the
+//! cluster is rendered from these records:
+//!
+//! 1. The brokers restart with the new listener. Services, routes and policies serve the former address beside the new one.
+//! 2. Once every broker has it, the users' Secrets and the status get the new address.
+//! 3. Once the Secrets have had it for `maintenance.listenerOverlap`, the former address is removed.
+//!
+//! A broker tells a client only about brokers that have a listener of the same name. So a listener that is renamed, or whose
+//! authentication moves to another one, stays in the brokers until step 3. Nothing stays of a listener without a successor.
+
+use super::{ClientAuth, ClientListener, FormerAddress};
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// The ports that a resource may name end at 9399, and metrics have 9404.
+const FIRST_SPARE_PORT: i32 = 9500;
+
+/// The methods for which users' Secrets have an address.
+pub const IN_SECRETS: [ClientAuth; 2] = [ClientAuth::ScramSha512, ClientAuth::Mtls];
+
+/// The oldest record first.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ListenerRecords(Vec<ListenerRecord>);
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ListenerRecord {
+    pub listener: ClientListener,
+    /// The spec has this listener.
+    is_wanted: bool,
+    /// It has to stay in the brokers, because its clients move to a listener with another name.
+    is_kept: bool,
+    stage: Stage,
+    /// Its bootstrap servers.
+    pub address: String,
+    /// Its host names and IP addresses outside the pod network, by broker.
+    pub hosts: BTreeMap<i32, Vec<String>>,
+    /// Since when clients have the address that replaces this one.
+    replaced: Option<Timestamp>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Stage {
+    /// Some brokers don't have the listener yet.
+    Starting,
+    Served,
+    /// The Secrets of users get its address.
+    InSecrets,
+    WasInSecrets,
+}
+
+impl ListenerRecords {
+    /// Adds the listeners of the spec, and drops former ones that no client needs any more.
+    pub fn follow(&mut self, spec: &[ClientListener], overlap: Duration, now: Timestamp) {
+        let stage = if self.0.is_empty() {
+            Stage::Served
+        } else {
+            Stage::Starting
+        };
+        self.0.iter_mut().for_each(|record| record.is_wanted = false);
+        for listener in spec {
+            if let Some(record) = self.of_mut(listener) {
+                (record.listener, record.is_wanted, record.replaced) = (listener.clone(), true, None);
+            } else {
+                let (address, hosts) = (String::new(), BTreeMap::new());
+                self.0.push(ListenerRecord {
+                    listener: listener.clone(),
+                    is_wanted: true,
+                    is_kept: false,
+                    stage,
+                    address,
+                    hosts,
+                    replaced: None,
+                });
+            }
+        }
+        let is_over = |record: &ListenerRecord| record.end(overlap).is_some_and(|end| end <= now);
+        self.0.retain(|record| !is_over(record));
+        let kept: Vec<bool> = self.0.iter().map(|record| self.has_to_stay(record)).collect();
+        self.0
+            .iter_mut()
+            .zip(kept)
+            .for_each(|(record, is_kept)| record.is_kept = is_kept);
+        let in_brokers = self.0.iter().filter(|record| record.is_wanted || record.is_kept);
+        let names: BTreeSet<String> = in_brokers.map(|record| record.listener.name.clone()).collect();
+        self.0.retain(|record| names.contains(&record.listener.name));
+        self.choose_for_secrets(spec);
+    }
+
+    /// Notes that every broker has the listeners of `served`, and no former address.
+    pub fn note_served(&mut self, served: &[ClientListener]) {
+        for listener in served {
+            if let Some(record) = self.of_mut(listener).filter(|record| record.stage == Stage::Starting) {
+                record.stage = Stage::Served;
+            }
+        }
+        self.0
+            .retain(|record| record.is_wanted || record.stage != Stage::Starting);
+        self.choose_for_secrets(served);
+    }
+
+    /// Starts the overlap of former addresses. One that users' Secrets had waits until these `are_written`.
+    pub fn begin_overlap(&mut self, are_written: bool, now: Timestamp) {
+        for record in self.0.iter_mut().filter(|record| !record.is_wanted) {
+            if are_written || record.stage == Stage::Served {
+                record.replaced.get_or_insert(now);
+            }
+        }
+    }
+
+    /// Whether a listener isn't on every broker yet, or has a former address.
+    pub fn is_changing(&self) -> bool {
+        self.0
+            .iter()
+            .any(|record| !record.is_wanted || record.stage == Stage::Starting)
+    }
+
+    /// The listeners to render. `pod_ports`: the ports on which pods have the listener of this name.
+    pub fn served(&self, spec: &[ClientListener], pod_ports: impl Fn(&str) -> BTreeSet<i32>) -> Vec<ClientListener> {
+        let mut all = spec.to_vec();
+        for record in self.0.iter().filter(|record| record.is_kept) {
+            match all.iter_mut().find(|listener| listener.name == record.listener.name) {
+                Some(listener) => listener.clone_from(&record.listener),
+                None => all.push(record.listener.clone()),
+            }
+        }
+        let mut taken = BTreeSet::new();
+        for record in &self.0 {
+            let Some(listener) = all.iter_mut().find(|listener| listener.name == record.listener.name) else {
+                continue;
+            };
+            if listener.is_same_for_clients(&record.listener) {
+                let mut ports = std::iter::once(listener.port).chain(FIRST_SPARE_PORT..);
+                listener.transition.pod_port = ports
+                    .find(|port| taken.insert(*port))
+                    .filter(|port| *port != listener.port);
+            } else if !record.is_wanted {
+                let (port, exposure) = (record.listener.port, record.listener.exposure.clone());
+                listener.transition.former.push(FormerAddress {
+                    port,
+                    exposure,
+                    hosts: record.hosts.clone(),
+                });
+                listener
+                    .transition
+                    .other_pod_ports
+                    .extend(record.replaced.is_none().then_some(port));
+            }
+        }
+        for listener in &mut all {
+            let own = listener.pod_port();
+            listener.transition.other_pod_ports.extend(pod_ports(&listener.name));
+            listener.transition.other_pod_ports.remove(&own);
+        }
+        all
+    }
+
+    /// The record whose address the Secrets of users with this authentication get.
+    pub fn in_secrets(&self, authentication: &ClientAuth) -> Option<&ListenerRecord> {
+        self.0
+            .iter()
+            .find(|record| record.stage == Stage::InSecrets && record.listener.authentication == *authentication)
+    }
+
+    /// The address that clients have to use as long as some brokers don't have the listener in this form.
+    pub fn address_before(&self, listener: &ClientListener) -> Option<String> {
+        let mut of_name = self
+            .0
+            .iter()
+            .rev()
+            .filter(|record| record.listener.name == listener.name);
+        let is_starting = of_name
+            .clone()
+            .any(|record| record.stage == Stage::Starting && record.listener.is_same_for_clients(listener));
+        let former =
+            of_name.find(|record| is_starting && record.stage != Stage::Starting && !record.address.is_empty());
+        former.map(|record| record.address.clone())
+    }
+
+    pub fn of_mut(&mut self, listener: &ClientListener) -> Option<&mut ListenerRecord> {
+        self.0
+            .iter_mut()
+            .find(|record| record.listener.is_same_for_clients(listener))
+    }
+
+    /// What a change waits for once the brokers have restarted. `outdated`: a user whose Secret may have a former address.
+    pub fn waits_for(&self, overlap: Duration, outdated: Option<&str>) -> Option<String> {
+        let Some(former) = self.0.iter().find(|record| !record.is_wanted) else {
+            let new = self.0.iter().find(|record| record.stage == Stage::Starting)?;
+            return Some(format!(
+                "clients get the address of listener {} once every broker has it",
+                new.listener.name
+            ));
+        };
+        let until = match (former.end(overlap), outdated) {
+            (Some(end), _) => end.strftime("%Y-%m-%dT%H:%M:%SZ").to_string(),
+            (None, Some(user)) => {
+                format!("the Secret of KafkaUser {user} has the new one; see the status of that user")
+            }
+            (None, None) => "clients have the new one".to_owned(),
+        };
+        Some(format!(
+            "the former address {} of listener {} stays until {until}",
+            former.address, former.listener.name
+        ))
+    }
+
+    fn wanted(&self) -> impl Iterator<Item = &ListenerRecord> {
+        self.0.iter().filter(|record| record.is_wanted)
+    }
+
+    /// Whether a former listener stays in the brokers, because its clients have to move to one with another name.
+    fn has_to_stay(&self, former: &ListenerRecord) -> bool {
+        let method = &former.listener.authentication;
+        let alike = || self.wanted().filter(|one| one.listener.authentication.is_like(method));
+        if former.stage == Stage::Starting || alike().any(|one| one.listener.name == former.listener.name) {
+            return false;
+        }
+        // A successor that takes its name from a listener with another authentication may have to wait for that in turn.
+        let is_free = |one: &&ListenerRecord| {
+            let mut of_name = self.0.iter().filter(|other| other.listener.name == one.listener.name);
+            of_name.all(|other| other.listener.authentication.is_like(method))
+        };
+        alike()
+            .filter(is_free)
+            .any(|one| one.stage == Stage::Starting || former.stage != Stage::Served || former.is_kept)
+    }
+
+    /// Secrets get the first listener with their authentication, once every broker has it. Until then they keep what they
+    /// have, or get another one that is served.
+    fn choose_for_secrets(&mut self, listeners: &[ClientListener]) {
+        for method in &IN_SECRETS {
+            let of_method = listeners.iter().filter(|listener| listener.authentication == *method);
+            let served = |listener: &ClientListener| {
+                let mut records = self.0.iter();
+                records.position(|one| {
+                    one.is_wanted && one.stage != Stage::Starting && one.listener.is_same_for_clients(listener)
+                })
+            };
+            let candidates = if self.in_secrets(method).is_some() {
+                1
+            } else {
+                usize::MAX
+            };
+            let Some(chosen) = of_method.take(candidates).find_map(served) else {
+                continue;
+            };
+            for (index, record) in self.0.iter_mut().enumerate() {
+                if index == chosen {
+                    record.stage = Stage::InSecrets;
+                } else if record.stage == Stage::InSecrets && record.listener.authentication == *method {
+                    record.stage = Stage::WasInSecrets;
+                }
+            }
+        }
+    }
+}
+
+impl ListenerRecord {
+    /// When the overlap of a former address ends.
+    fn end(&self, overlap: Duration) -> Option<Timestamp> {
+        Some(self.replaced?.checked_add(overlap).unwrap_or(Timestamp::MAX))
+    }
+}

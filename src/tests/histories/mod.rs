@@ -1,0 +1,107 @@
+//! Random histories of a cluster: edits, annotations, users, topics, hibernation, restores, expiring certificates and
+//! faults, in any order. The invariants are checked after every write, and the cluster must settle once the faults end.
+//!
+//! The number of a history determines its events. `HISTORY=17` plays one and prints its writes; `HISTORIES=5000` plays that
+//! many. A history that fails is shrunk to the fewest events that break the same invariant.
+
+mod access;
+pub mod addresses;
+mod ending;
+mod events;
+mod invariants;
+mod themes;
+mod world;
+
+use super::simulation::on_one_thread;
+use events::Step;
+use proptest::strategy::{Strategy, ValueTree};
+use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
+use themes::{History, Start};
+use world::World;
+
+/// Histories in every run of the tests.
+const SAMPLE: u64 = 100;
+/// Failures that are shrunk for each invariant, because shrinking plays a history many times.
+const SHRUNK: usize = 3;
+
+fn number(variable: &str) -> Option<u64> {
+    std::env::var(variable).ok()?.parse().ok()
+}
+
+/// Returns the first violation.
+fn play(start: Start, steps: &[Step]) -> Result<(), String> {
+    on_one_thread(async {
+        let mut world = World::new(start).await;
+        let played = Box::pin(world.play(steps)).await;
+        if number("HISTORY").is_some() {
+            println!("{}", world.simulation.trace().join("\n"));
+        }
+        played
+    })
+}
+
+/// A violation begins with the name of its invariant.
+fn invariant(violation: &str) -> &str {
+    violation.split_once(": ").map_or(violation, |(name, _)| name)
+}
+
+/// `failures`: how often each invariant was broken so far.
+fn failure(history: u64, failures: &Mutex<BTreeMap<String, usize>>) -> Option<String> {
+    let seed = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, &history.to_be_bytes());
+    let config = Config {
+        max_shrink_iters: 60,
+        failure_persistence: None,
+        ..Config::default()
+    };
+    let mut runner = TestRunner::new_with_rng(config, TestRng::from_seed(RngAlgorithm::ChaCha, seed.as_ref()));
+    let History { start, steps } = themes::history(history);
+    let start = start.new_tree(&mut runner).unwrap().current();
+    let tree = steps.new_tree(&mut runner).unwrap();
+    let mut steps = tree.current();
+    let mut violation = play(start, &steps).err()?;
+    let broken = invariant(&violation).to_owned();
+    let count = *failures
+        .lock()
+        .unwrap()
+        .entry(broken.clone())
+        .and_modify(|count| *count += 1)
+        .or_insert(1);
+    if count <= SHRUNK && number("HISTORY").is_none() {
+        let shrunk = runner.run_one(tree, |steps| match play(start, &steps) {
+            Err(violation) if invariant(&violation) == broken => Err(TestCaseError::fail(violation)),
+            _ => Ok(()),
+        });
+        if let Err(TestError::Fail(reason, shortest)) = shrunk {
+            (violation, steps) = (reason.to_string(), shortest);
+        }
+    }
+    let steps: String = steps.iter().map(|step| format!("\n  {step}")).collect();
+    Some(format!("HISTORY={history} {start:?}{steps}\n  => {violation}"))
+}
+
+#[test]
+fn random_histories_harm_nothing_and_end_in_a_quiet_cluster() {
+    let all = number("HISTORY").map_or(0..number("HISTORIES").unwrap_or(SAMPLE), |one| one..one + 1);
+    let (next, failures) = (AtomicU64::new(all.start), Mutex::default());
+    let threads = std::thread::available_parallelism().map_or(1, usize::from);
+    std::thread::scope(|scope| {
+        for _ in 0..threads {
+            scope.spawn(|| {
+                let own = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
+                for history in own.take_while(|history| all.contains(history)) {
+                    failure(history, &failures).inspect(|failure| println!("{failure}\n"));
+                }
+            });
+        }
+    });
+    let failures = failures.into_inner().unwrap();
+    println!(
+        "{} histories, {} failed",
+        all.end - all.start,
+        failures.values().sum::<usize>()
+    );
+    assert!(failures.is_empty(), "{failures:#?}");
+}
