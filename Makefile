@@ -1,15 +1,18 @@
 # Each target only calls cargo, which does the work and prints what it does.
 
-.PHONY: help demo test lint e2e bench crds
+.PHONY: help demo test test-all lint e2e bench crds
 .DEFAULT_GOAL := help
 
 help:
-	@sed -n 's/^\([a-z0-9]*\):.*## /make \1\t/p' $(MAKEFILE_LIST)
+	@sed -n 's/^\([a-z0-9-]*\):.*## /make \1\t/p' $(MAKEFILE_LIST)
 
 demo: ## start a local Kubernetes cluster with the operator, a Kafka cluster, and a client that writes and reads records
 	cargo e2e demo
 
-test: ## run all checks (format, lints, unit tests, charts), then all end-to-end suites on a new local cluster
+test: ## run all checks (format, lints, unit tests, charts), and a tour of the features on real Kafka
+	cargo e2e test tour --check
+
+test-all: ## run the same checks, and all end-to-end suites on a new local cluster
 	cargo e2e test --check
 
 lint: ## check the format, the lints, and the terms in documentation and messages

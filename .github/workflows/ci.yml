@@ -1,17 +1,19 @@
-# Runs the same checks and suites as `make test` on a developer's computer.
+# Runs `make test` for every change, and `make test-all` every night.
 name: ci
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
   workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -33,6 +35,8 @@ jobs:
         run: |
           "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge micromamba
           echo "$RUNNER_TEMP/conda/bin" >> "$GITHUB_PATH"
-      - name: Run all checks and suites
+      - name: Run the checks and suites
+        env:
+          TARGET: ${{ github.event_name == 'schedule' && 'test-all' || 'test' }}
         # The local cluster needs root.
-        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run "$TARGET"

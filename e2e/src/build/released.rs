@@ -67,8 +67,8 @@ fn make(entry: &Path, commit: &str, purpose: Purpose) -> Result<()> {
     operator::fill_shared(&layer, &source, purpose)?;
     let image = operator::image_named(&format!("{}:{TAG}", operator::REPOSITORY));
     docker_archive(&image, std::slice::from_ref(&layer), &entry.join("operator.tar"))?;
-    // One chart links to the CRDs in the folder beside it.
-    for folder in ["charts", "crds"] {
+    // The charts link to files in the folders beside them.
+    for folder in ["charts", "crds", "examples"] {
         fs::rename(source.join(folder), entry.join(folder)).with_context(|| format!("keep {folder} of the release"))?;
     }
     [archive, source, layer].iter().try_for_each(|path| remove(path))

@@ -14,7 +14,7 @@ use crate::paths;
 const IDLE: &str = r#"echo 19 2>/dev/null > /proc/self/autogroup; exec chrt --idle 0 nice -n 19 "$0" "$@""#;
 
 /// Environment variables that make the simulation's unit tests run many more cases.
-const THOROUGH: [(&str, &str); 2] = [("EVERY_WRITE", "1"), ("FAULT_PLANS", "5000")];
+const THOROUGH: [(&str, &str); 2] = [("EVERY_WRITE", "1"), ("HISTORIES", "5000")];
 
 /// Another process of this program. Its output is printed when it has ended.
 pub struct Beside {
@@ -24,8 +24,8 @@ pub struct Beside {
 }
 
 impl Beside {
-    /// Starts the checks. With `full`, the simulation is interrupted at every write and runs thousands of random fault
-    /// plans, which takes more than an hour.
+    /// Starts the checks. With `full`, the simulation is interrupted at every write and runs thousands of random
+    /// histories, which takes more than an hour.
     pub fn slow_checks(full: bool) -> Result<Self> {
         // The checks get their own session, because the kernel may share CPU time between sessions whatever their
         // priorities are.

@@ -13,6 +13,7 @@ pub(crate) mod readme;
 mod rolling_updates;
 mod scale;
 mod smoke;
+mod tour;
 
 use anyhow::Result;
 
@@ -60,6 +61,7 @@ pub fn find(name: &str) -> Option<&'static Suite> {
 pub const ALL: &[Suite] = &[
     local_cluster::SUITE,
     readme::SUITE,
+    tour::SUITE,
     ledger::SUITE,
     smoke::SUITE,
     access::SUITE,

@@ -48,6 +48,20 @@ pub fn manifests() -> Result<Vec<String>> {
     Ok(objects.map(|object| object.to_string()).to_vec())
 }
 
+/// Secrets in `namespace` with two CAs of which the first has signed the second.
+pub fn stacked(namespace: &str, upper: &str, lower: &str) -> Result<Value> {
+    let first = authority(upper, None)?;
+    let second = authority(lower, Some(&issuer(&first)?))?;
+    let mut secrets = [secret(upper, &first, &first.0), secret(lower, &second, &first.0)];
+    for place in secrets
+        .iter_mut()
+        .filter_map(|secret| secret.pointer_mut("/metadata/namespace"))
+    {
+        *place = json!(namespace);
+    }
+    Ok(json!({"apiVersion": "v1", "kind": "List", "items": secrets}))
+}
+
 fn root(context: &Context) -> Result<(String, String)> {
     let mut texts = texts(context, ROOT)?;
     let mut text = |key: &str| texts.remove(key).with_context(|| key.to_owned());

@@ -7,7 +7,7 @@ mod bench;
 mod ca_rotation;
 mod cert_manager;
 mod deletion_protection;
-mod external_ca;
+pub(super) mod external_ca;
 mod failing_controls;
 mod foreign_certificates;
 mod former_leader;

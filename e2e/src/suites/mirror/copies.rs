@@ -33,7 +33,7 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
     });
 }
 
-fn new_topic(sites: &Sites<'_>) -> Result<()> {
+pub fn new_topic(sites: &Sites<'_>) -> Result<()> {
     let create = format!(
         "{BIN}/kafka-topics.sh {} --create --topic pay-new --partitions 3 --config retention.ms=86400000",
         connect()

@@ -54,6 +54,18 @@ fn run(context: &Context) -> Result<Report> {
     Ok(report)
 }
 
+/// The part of this suite that the suite `tour` runs.
+pub(super) fn copy_one_topic(context: &Context) -> Result<()> {
+    for namespace in [EAST, WEST] {
+        resources::clean(context, namespace)?;
+    }
+    sites::start(context, &rolling_updates::JVM)?;
+    copies::new_topic(&Sites::clients(context)?)?;
+    [EAST, WEST]
+        .into_iter()
+        .try_for_each(|namespace| resources::discard(context, namespace))
+}
+
 /// Prints a line of details below the test that it belongs to.
 fn evidence(line: impl AsRef<str>) {
     println!("          {}", line.as_ref());

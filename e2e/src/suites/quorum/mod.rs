@@ -324,7 +324,7 @@ fn given_up(context: &Context) -> Result<()> {
 }
 
 /// Deletes the PVC of a pod. It exists until the pod is deleted.
-fn lose_claim(context: &Context, pod: &str) -> Result<()> {
+pub(super) fn lose_claim(context: &Context, pod: &str) -> Result<()> {
     let claim = claim_of(context, pod)?;
     context
         .kubectl(&["-n", NAMESPACE, "delete", "pvc", &claim, "--wait=false"])

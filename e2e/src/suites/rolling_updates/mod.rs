@@ -8,11 +8,12 @@ mod failing_changes;
 mod lost_kubernetes_node;
 pub(crate) mod operator_faults;
 pub(crate) mod pod_history;
-mod released_operator;
+pub(crate) mod released_operator;
 pub(crate) mod restarts;
 mod scaling;
 pub(crate) mod volumes;
 
+use crate::versions::FIRST_RELEASE;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
@@ -41,7 +42,7 @@ pub(crate) const NAMESPACE: &str = "safe-change";
 pub(crate) const CLUSTER: &str = "orders";
 const READY: Duration = Duration::from_mins(5);
 /// Time limit for restarting six nodes, one after the other, on a loaded machine.
-const ROLLED: Duration = Duration::from_mins(10);
+pub(crate) const ROLLED: Duration = Duration::from_mins(10);
 
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
@@ -56,7 +57,7 @@ fn run(context: &Context) -> Result<Report> {
     let from_release = released_operator::is_selected(&report);
     let mut follows = false;
     let up = report.setup("Kafka 4.2.1: three controllers and three brokers are Ready", || {
-        follows = from_release && released_operator::start(context)?;
+        follows = from_release && released_operator::start(context, FIRST_RELEASE, &resource_to_apply())?;
         if follows { Ok(()) } else { start(context) }
     });
     if up {
@@ -143,7 +144,7 @@ fn all_new(context: &Context, before: &pod_history::Pods, generation: i64) -> Re
 }
 
 /// Waits until `is` accepts the resource. On timeout, the error includes its conditions.
-fn wait(context: &Context, what: &str, timeout: Duration, is: impl Fn(&Value) -> bool) -> Result<Value> {
+pub(crate) fn wait(context: &Context, what: &str, timeout: Duration, is: impl Fn(&Value) -> bool) -> Result<Value> {
     context.wait_until(what, timeout, || {
         let resource = resource(context)?;
         if is(&resource) {
@@ -158,7 +159,7 @@ fn wait(context: &Context, what: &str, timeout: Duration, is: impl Fn(&Value) ->
 }
 
 /// Merges fields into the brokers' pool. Returns the new generation.
-fn brokers(context: &Context, fields: &Value) -> Result<i64> {
+pub(crate) fn brokers(context: &Context, fields: &Value) -> Result<i64> {
     let mut pools = pools(context)?;
     let pool = pools.get_mut(1).and_then(Value::as_object_mut);
     let fields = fields.as_object().cloned().unwrap_or_default();

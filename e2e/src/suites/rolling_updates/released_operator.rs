@@ -1,7 +1,6 @@
 //! Upgrades the released operator to this version with `helm upgrade`, with a cluster in use. All data must be
 //! kept, and no pod may restart without a reported reason.
 
-use crate::versions;
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
@@ -9,8 +8,8 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{
-    CLUSTER, NAMESPACE, READY, ROLLED, change, generation, is_settled, pod_history, resource, resource_to_apply, say,
-    settled, under_load, wait,
+    CLUSTER, NAMESPACE, READY, ROLLED, change, generation, is_settled, pod_history, resource, say, settled, under_load,
+    wait,
 };
 use crate::build::operator::Purpose;
 use crate::build::released;
@@ -26,15 +25,15 @@ pub(crate) fn is_selected(report: &Report) -> bool {
     report.selects(UPGRADE) || report.selects(PRINCIPALS)
 }
 
-/// Starts the suite's cluster with the released operator. Returns false if the repository has no history to compile
+/// Starts a cluster with the operator of a released commit. Returns false if the repository has no history to compile
 /// it from.
-pub(crate) fn start(context: &Context) -> Result<bool> {
-    let Some(released) = released::operator(versions::FIRST_RELEASE, Purpose::Suites)? else {
+pub(crate) fn start(context: &Context, commit: &str, resource: &Value) -> Result<bool> {
+    let Some(released) = released::operator(commit, Purpose::Suites)? else {
         return Ok(false);
     };
     install::released(context, &released)?;
     context.restricted_namespace(NAMESPACE)?;
-    context.apply(&resource_to_apply().to_string())?;
+    context.apply(&resource.to_string())?;
     resources::wait_ready(context, NAMESPACE, &format!("pk/{CLUSTER}"), READY)?;
     Ok(true)
 }
@@ -108,7 +107,7 @@ fn name(object: &Value) -> &str {
         .unwrap_or_default()
 }
 
-fn upgrade(context: &Context) -> Result<()> {
+pub(crate) fn upgrade(context: &Context) -> Result<()> {
     let (before, pods) = (kept(context)?, pod_history::pods(context)?);
     ensure!(before.len() > 12, "too little to keep: {:?}", before.keys());
     under_load(context, "released", |_| {

@@ -60,7 +60,7 @@ fn of_claims(context: &Context, pointer: &str) -> Result<Vec<String>> {
 }
 
 /// Changes the volumes of all brokers under load. Each broker must restart exactly once.
-fn rolled(context: &Context, name: &str, storage: &Value) -> Result<()> {
+pub(crate) fn rolled(context: &Context, name: &str, storage: &Value) -> Result<()> {
     let before = pod_history::pods(context)?;
     let since = jiff::Timestamp::now();
     under_load(context, name, |_| {
