@@ -7,6 +7,7 @@ use crate::api::{
     self, Condition, ConditionType, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka, ProductionKafkaSpec,
     ProductionKafkaStatus,
 };
+use crate::k8s::finalizers;
 use crate::k8s::limits::{Amount, estimate};
 use crate::k8s::resource_cache::{Limited, Standing};
 
@@ -33,7 +34,9 @@ impl Limited for ProductionKafka {
 
     fn standing(&self) -> Standing {
         let Some(status) = self.status.as_ref().filter(|status| status.cluster_id.is_some()) else {
-            return Standing::New;
+            // Only a reconciliation removes the finalizer.
+            let is_protected = finalizers::has(self, api::DELETION_PROTECTION);
+            return if is_protected { Standing::Applied } else { Standing::New };
         };
         if nodes(self) <= reported_nodes(status) && estimate(self) <= USUAL_CLUSTER {
             Standing::Accepted

@@ -259,13 +259,15 @@ fn with_password(
     seen: &Seen,
 ) -> Result<StoredCredentials, ReconcileError> {
     let is_generated = source.is_none();
+    let settings = user.spec.authentication.rotation.as_ref();
+    let keeps_mechanism = settings.is_some_and(|rotation| rotation.keep_mechanism);
     let Some(mut own) = own.filter(|own| own.text(PASSWORD).is_some()) else {
         let mut rotation = Rotation::first(request(user), context.now());
         if seen.has_password(user) {
             let has = |mechanism| seen.credentials.iter().any(|one| one.mechanism == mechanism);
             rotation = rotation.over(
                 source.is_some(),
-                has(ScramMechanism::Sha512),
+                has(ScramMechanism::Sha512) && !keeps_mechanism,
                 has(ScramMechanism::Sha256),
             );
         }
@@ -281,12 +283,6 @@ fn with_password(
         other_password: source.is_some() && source.as_deref() != own.text(PASSWORD),
         ..facts(context, user, seen.in_place_since)
     };
-    let keeps_mechanism = user
-        .spec
-        .authentication
-        .rotation
-        .as_ref()
-        .is_some_and(|rotation| rotation.keep_mechanism);
     let Some(mut next) = own.rotation.next_for_password(&facts, is_generated && keeps_mechanism) else {
         return Ok(own);
     };

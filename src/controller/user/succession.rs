@@ -15,6 +15,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 /// Failures in a row after which a revocation doesn't wait for a successor any longer.
 const ATTEMPTS: u32 = 3;
 
+/// Reasons of `Ready` with which a user may wait for any time.
+const LONG_WAITS: [&str; 3] = ["OwnerUnknown", "ListenerNotReady", "AuthorityLost"];
+
 impl Reconciliation<'_> {
     /// Notes which users have to wait until the access of a deleted one is revoked.
     pub(super) fn note_predecessors(&mut self) {
@@ -23,21 +26,34 @@ impl Reconciliation<'_> {
             .iter()
             .filter(|user| has_finalizer(user) && self.is_applied(user));
         let deleted: HashMap<String, &KafkaUser> = deleted.map(|user| (name_of(user), user.as_ref())).collect();
+        let mut heirs: Vec<_> = self.staying.iter().collect();
+        heirs.retain(|user| deleted.contains_key(&name_of(user)) && !self.is_applied(user));
+        heirs.sort_by_cached_key(|user| (user.creation_timestamp(), user.name_any()));
+        // The oldest resource gets a name, so it decides for all that ask for that name.
+        let mut must_wait = HashMap::new();
+        for user in heirs {
+            let (name, cached) = (name_of(user), self.cache.users.get(&user.name_any()));
+            if let (Some(former), Some(cached)) = (deleted.get(&name), cached.filter(|cached| cached.barred.is_none()))
+            {
+                must_wait
+                    .entry(name)
+                    .or_insert_with(|| cached.waits_for.is_some() || !can_take_over(user, cached, former));
+            }
+        }
         for user in &self.staying {
-            let Some(cached) = self.cache.users.get_mut(&user.name_any()) else {
-                continue;
-            };
-            let former = deleted.get(&name_of(user)).filter(|_| cached.others.is_none());
-            let former = former.filter(|former| cached.waits_for.is_some() || !can_take_over(user, cached, former));
-            cached.waits_for = former.map(|former| former.name_any());
+            if let Some(cached) = self.cache.users.get_mut(&user.name_any()) {
+                let name = name_of(user);
+                let waits = cached.others.is_none() && must_wait.get(&name) == Some(&true);
+                cached.waits_for = deleted.get(&name).filter(|_| waits).map(|former| former.name_any());
+            }
         }
     }
 
-    /// Notes which users are rejected.
+    /// Notes which users are rejected, or wait for something that may take any time.
     pub(super) fn note_rejections(&mut self, ready_states: &BTreeMap<String, ReadyState>) {
         for (name, cached) in &mut self.cache.users {
-            let ready_state = ready_states.get(name);
-            cached.rejection = ready_state.filter(|state| state.is_refused()).map(ReadyState::reason);
+            let is_blocked = |state: &&ReadyState| state.is_refused() || LONG_WAITS.contains(&state.reason());
+            cached.rejection = ready_states.get(name).filter(is_blocked).map(ReadyState::reason);
         }
     }
 
@@ -58,10 +74,11 @@ impl Reconciliation<'_> {
 fn can_take_over(user: &KafkaUser, cached: &UserCache, former: &KafkaUser) -> bool {
     let authentication = &user.spec.authentication;
     let has_password = authentication.password_from.is_some() || cached.own.is_some();
+    // One that has only waited for its name is checked once it gets that.
+    let is_valid = cached.rejection.is_none_or(|reason| reason == "NameTaken");
     authentication.kind == former.spec.authentication.kind
         && (has_password || authentication.kind != UserAuthenticationType::ScramSha512)
-        && // One that has only waited for its name is checked once it gets that.
-cached.rejection.is_none_or(|reason| reason == "NameTaken")
+        && is_valid
         && cached.failures < ATTEMPTS
         && cached.finalizer_failed_at.is_none()
 }

@@ -165,6 +165,32 @@ fn a_rejected_twin_does_not_keep_the_password_of_a_deleted_user() {
     assert!(found.is_empty(), "{found:#?}");
 }
 
+/// The older twin would get the name, and can't take over. The younger one could, but doesn't get the name.
+#[test]
+fn two_twins_do_not_keep_the_password_of_a_deleted_user() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        put(&simulation, "shop", &user("ScramSha512"));
+        until_ready(&mut simulation, "shop").await;
+        let leaked = Application::start(&simulation, "shop").unwrap();
+        let mut twin = user("ScramSha512");
+        twin["authentication"]["principalName"] = json!("shop");
+        put(&simulation, "first-twin", &twin);
+        until_rejected(&mut simulation, "first-twin", "NameTaken").await;
+        simulation.put(
+            "secrets",
+            "brought",
+            password_of("second-twin", "another-password-0123456789"),
+        );
+        twin["authentication"]["passwordFrom"] = json!({"secretName": "brought", "key": "password"});
+        put(&simulation, "second-twin", &twin);
+        until_rejected(&mut simulation, "second-twin", "NameTaken").await;
+        until_deleted(&mut simulation, "shop").await;
+        assert_eq!(leaked.principal(&simulation), None);
+        until_ready(&mut simulation, "first-twin").await;
+    });
+}
+
 /// A running operator puts a deleted Secret back with its password. One that has restarted can't, but it must not replace the
 /// password that applications use without a request.
 #[test]

@@ -39,7 +39,8 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let mut figures = Figures::default();
     let size = if context.full {
         Size {
-            users: 10_000,
+            // With the first user, this is the limit of a namespace.
+            users: 9_999,
             topics: 5_000,
         }
     } else {
