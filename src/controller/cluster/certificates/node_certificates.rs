@@ -9,8 +9,11 @@ use std::time::Duration;
 
 /// Key in a node's Secret. Only the operator reads it.
 pub const FORMER: &str = "former.json";
-/// Maximum number of former certificates that are stored. Nodes never run with more at a time.
+/// Maximum number of former certificates that are listed one by one.
 const KEPT: usize = 4;
+/// In place of a serial number: all certificates that are older than the listed ones, with the latest of their ends. A node
+/// still runs with one if its restart was blocked during several renewals.
+const OLDER: &str = "older";
 
 /// A certificate that was replaced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,13 +29,18 @@ pub struct PreviousCertificate {
 /// Adds `last` to the former certificates, the newest last.
 pub fn succeeded(before: &[PreviousCertificate], last: PreviousCertificate) -> Vec<PreviousCertificate> {
     let tolerated = last.tolerated;
-    let kept = before.iter().rev().take(KEPT - 1).rev().cloned();
-    let mut all: Vec<PreviousCertificate> = kept
-        .map(|former| PreviousCertificate {
-            tolerated: former.tolerated && tolerated,
-            ..former
-        })
-        .collect();
+    let (dropped, kept) = before.split_at(before.len().saturating_sub(KEPT - 1));
+    let end = dropped.iter().map(|former| former.not_after).max();
+    let older = end.map(|not_after| PreviousCertificate {
+        serial: OLDER.to_owned(),
+        not_after,
+        tolerated: false,
+    });
+    let kept = kept.iter().map(|former| PreviousCertificate {
+        tolerated: former.tolerated && tolerated,
+        ..former.clone()
+    });
+    let mut all: Vec<PreviousCertificate> = older.into_iter().chain(kept).collect();
     all.push(last);
     all
 }
@@ -100,7 +108,10 @@ impl NodeCertificates {
     }
 
     fn former(&self, id: i32, serial: &str) -> Option<&PreviousCertificate> {
-        self.formers.get(&id)?.iter().find(|former| former.serial == serial)
+        let formers = self.formers.get(&id)?;
+        let find = |serial: &str| formers.iter().find(|former| former.serial == serial);
+        let is_former = self.serials.get(&id).is_some_and(|newest| newest != serial);
+        find(serial).or_else(|| find(OLDER).filter(|_| is_former))
     }
 }
 
@@ -149,6 +160,17 @@ mod tests {
     }
 
     #[test]
+    fn a_certificate_that_is_no_longer_listed_expires_too() {
+        let renewed = (1..9).fold(Vec::new(), |all, end| {
+            succeeded(&all, former(&end.to_string(), end, true))
+        });
+        let certificates = running(renewed);
+        let has_ended = |serial, hour| certificates.has_ended(0, Some(serial), at(hour));
+        assert_eq!((has_ended("1", 3), has_ended("1", 4)), (false, true));
+        assert!(!has_ended("new", 100));
+    }
+
+    #[test]
     fn a_certificate_that_must_not_be_kept_ends_the_use_of_all_earlier_ones() {
         let first = succeeded(&[], former("a", 1, true));
         let second = succeeded(&first, former("b", 2, true));
@@ -156,7 +178,7 @@ mod tests {
         let third = succeeded(&second, former("c", 3, false));
         assert!(third.iter().all(|former| !former.tolerated));
         let many = (0..9).fold(third, |all, end| succeeded(&all, former("x", end, true)));
-        assert_eq!((many.len(), many[3].not_after), (KEPT, at(8)));
+        assert_eq!((many.len(), many[KEPT].not_after), (KEPT + 1, at(8)));
         assert_eq!(read(Some(&write(&many))), many);
         assert_eq!(read(Some(&"[{".to_owned())), []);
     }
