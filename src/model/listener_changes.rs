@@ -89,6 +89,17 @@ impl ListenerRecords {
         self.choose_for_secrets(spec);
     }
 
+    /// The former listeners that stay in the brokers.
+    pub fn kept(&self) -> Vec<ClientListener> {
+        let kept = self.0.iter().filter(|record| record.is_kept && !record.is_wanted);
+        kept.map(|record| record.listener.clone()).collect()
+    }
+
+    /// Ends a former listener at once.
+    pub fn remove(&mut self, listener: &ClientListener) {
+        self.0.retain(|record| !record.listener.is_same_for_clients(listener));
+    }
+
     /// Notes that every broker has the listeners of `served`, and no former address.
     pub fn note_served(&mut self, served: &[ClientListener]) {
         for listener in served {

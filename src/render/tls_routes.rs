@@ -3,44 +3,68 @@
 
 use super::listener_properties::by_name;
 use super::{DesiredObject, ObjectKind, labels};
-use crate::api::{ExposureType, Gateway};
+use crate::api::{Exposure, ExposureType, Gateway};
 use crate::model::{ClientListener, Cluster, ClusterState};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 /// All TLSRoutes of the cluster; empty if no listener is behind a Gateway.
 pub fn routes(cluster: &Cluster, identity: &ClusterState) -> Vec<DesiredObject> {
     let mut all = Vec::new();
     for listener in by_name(cluster) {
-        if gateways(listener).next().is_none() {
-            continue;
-        }
-        all.push(route(
-            cluster,
-            listener,
-            &cluster.names.bootstrap_service(&listener.name),
-            Gateway::bootstrap_host,
-        ));
+        let bootstrap = cluster.names.bootstrap_service(&listener.name);
+        all.extend(to_service(cluster, listener, &bootstrap, Gateway::bootstrap_host));
         for node in cluster.nodes(identity).iter().filter(|node| node.roles.broker) {
-            let name = cluster.names.broker_service(&listener.name, node.id);
-            all.push(route(cluster, listener, &name, |gateway| gateway.broker_host(node.id)));
+            let service = cluster.names.broker_service(&listener.name, node.id);
+            all.extend(to_service(cluster, listener, &service, |gateway| {
+                gateway.broker_host(node.id)
+            }));
         }
     }
     all
 }
 
-/// The listener's Gateway, and those of its former addresses.
-fn gateways(listener: &ClientListener) -> impl Iterator<Item = &Gateway> {
-    let behind = listener
-        .exposures()
-        .filter(|exposure| exposure.kind == ExposureType::Gateway);
-    behind.filter_map(|exposure| exposure.gateway.as_ref())
+fn gateway(exposure: &Exposure) -> Option<&Gateway> {
+    exposure
+        .gateway
+        .as_ref()
+        .filter(|_| exposure.kind == ExposureType::Gateway)
 }
 
-/// A TLSRoute has the same name as the Service that it leads to.
-fn route(cluster: &Cluster, listener: &ClientListener, name: &str, host: impl Fn(&Gateway) -> String) -> DesiredObject {
-    let hosts: BTreeSet<String> = gateways(listener).map(host).collect();
-    let parents: BTreeSet<_> = gateways(listener)
+/// A TLSRoute has the same name as the Service that it leads to. Former addresses have another one, so that the status of the
+/// first says whether the Gateway accepts the new address.
+fn to_service(
+    cluster: &Cluster,
+    listener: &ClientListener,
+    service: &str,
+    host: impl Fn(&Gateway) -> String,
+) -> Vec<DesiredObject> {
+    let present = gateway(&listener.exposure);
+    let former = listener
+        .exposures()
+        .filter_map(gateway)
+        .filter(|one| Some(*one) != present);
+    let backend = json!({"name": service, "port": listener.port});
+    let routes: [(String, Vec<&Gateway>); 2] = [
+        (format!("{service}.former"), former.collect()),
+        (service.to_owned(), present.into_iter().collect()),
+    ];
+    let needed = routes.iter().filter(|(_, gateways)| !gateways.is_empty());
+    needed
+        .map(|(name, gateways)| route(cluster, name, gateways, &host, &backend))
+        .collect()
+}
+
+fn route(
+    cluster: &Cluster,
+    name: &str,
+    gateways: &[&Gateway],
+    host: impl Fn(&Gateway) -> String,
+    backend: &Value,
+) -> DesiredObject {
+    let hosts: BTreeSet<String> = gateways.iter().copied().map(host).collect();
+    let parents: BTreeSet<_> = gateways
+        .iter()
         .map(|gateway| (&gateway.name, &gateway.section_name))
         .collect();
     let parents = parents.into_iter().map(|(name, section)| match section {
@@ -55,7 +79,7 @@ fn route(cluster: &Cluster, listener: &ClientListener, name: &str, host: impl Fn
         "spec": {
             "parentRefs": parents.collect::<Vec<_>>(),
             "hostnames": hosts,
-            "rules": [{"backendRefs": [{"name": name, "port": listener.port}]}],
+            "rules": [{"backendRefs": [backend]}],
         },
     });
     DesiredObject::new(kind, name, &object)

@@ -217,6 +217,9 @@ async fn another_domain(simulation: &mut Simulation, taken: &mut Taken) {
     for _ in 0..20 {
         simulation.tick().await;
     }
+    let hosts = |name| simulation.get("tlsroutes", name).unwrap()["spec"]["hostnames"].clone();
+    assert_eq!(hosts("orders-gate-101"), json!(["broker-101.kafka.example.org"]));
+    assert_eq!(hosts("orders-gate-101.former"), json!(["broker-101.kafka.example.com"]));
     assert!(next(simulation).contains("waits until Gateway"), "{}", next(simulation));
     assert_eq!(
         taken.since(simulation),
@@ -295,6 +298,27 @@ fn brokers_wait_for_their_gateway_and_routes_are_deleted_with_their_listener() {
         simulation.settle().await.unwrap();
         assert_eq!(routes(&simulation), [""; 0], "also after a new start");
         assert_eq!(taken.since(&simulation), BROKERS);
+        simulation.assert_no_violations();
+    });
+}
+
+/// One sync of Helm or Argo CD renames the listener, gives it another Secret, and prunes the former one.
+#[test]
+fn a_former_listener_ends_with_its_secret() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let plain = |name: &str| json!({"name": name, "port": 9098, "authentication": {"type": "Plain", "plain": {"secretName": name}}});
+        put(&simulation, "first", &[("app", b"secret")]);
+        add(&simulation, plain("first"));
+        simulation.settle().await.unwrap();
+        put(&simulation, "second", &[("app", b"secret")]);
+        simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
+            resource["spec"]["listeners"][2] = plain("second");
+        });
+        simulation.delete("secrets", "first");
+        later(&mut simulation).await;
+        assert!(next(&simulation).contains("nothing to do"), "{}", next(&simulation));
+        assert!(simulation.get("services", "orders-second-bootstrap").is_some());
         simulation.assert_no_violations();
     });
 }

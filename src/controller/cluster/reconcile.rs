@@ -141,8 +141,7 @@ async fn reconcile_objects(
     let mut problems = Problems::default();
     let claims = cache.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
     let identity = state::ensure(context, &cluster, &zones, claims, &mut cache.state).await;
-    let before = cache.state.state().cloned();
-    let identity = problems.or_before(identity, before)?;
+    let identity = problems.or_before(identity, state::last_stored(&cluster, &cache.state, context.now()))?;
     let pods = context.stores.pods_of(key);
     let stage = hibernation::stage_of(&cluster, &identity, &pods, &cache.observed.deleted_pvcs, context.now());
     let cluster = listeners::as_served(hibernation::rendered_as(cluster, &stage), &identity, &pods);

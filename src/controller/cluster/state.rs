@@ -1,6 +1,7 @@
 //! Loads and stores the identity of a cluster (`ClusterState`) in its ConfigMap. The identity is created once. Every later
 //! change carries the resourceVersion that was read, so that a concurrent change is never overwritten.
 
+use super::listeners::files;
 use super::snapshot::unbound_volumes;
 use super::snapshot::volumes_in_use;
 use crate::controller::context::Context;
@@ -15,6 +16,7 @@ use crate::model::observed_state;
 use crate::model::validate::facts::Claim;
 use crate::model::{Cluster, ClusterNames, ClusterState, Zones};
 use crate::render::{self, ObjectKind};
+use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 
@@ -121,10 +123,32 @@ pub async fn ensure(
         wanted = unbound_volumes::replaced(context, cluster, wanted, claims).await?;
     }
     volumes_in_use::follow(context, cluster, &mut wanted).await?;
+    for former in wanted.observed.listeners.kept() {
+        if !files::exist(context, &cluster.names.namespace, &former).await? {
+            tracing::warn!(
+                listener = former.name,
+                "a Secret of the former listener was deleted; removing that listener now"
+            );
+            wanted.observed.listeners.remove(&former);
+            follow_listeners(&mut wanted, cluster, context.now());
+        }
+    }
     if old.as_ref() == Some(&wanted) && !lacks_annotations(context, cluster, cache) {
         return Ok(wanted);
     }
     commit(context, cluster, cache, wanted).await
+}
+
+/// The state to continue with if Kubernetes rejects the next one. Former addresses of listeners stay open with it, too.
+pub fn last_stored(cluster: &Cluster, cache: &StateCache, now: Timestamp) -> Option<ClusterState> {
+    let mut state = cache.state()?.clone();
+    follow_listeners(&mut state, cluster, now);
+    Some(state)
+}
+
+fn follow_listeners(state: &mut ClusterState, cluster: &Cluster, now: Timestamp) {
+    let overlap = cluster.maintenance.listener_overlap;
+    state.observed.listeners.follow(&cluster.listeners, overlap, now);
 }
 
 /// Whether the ConfigMap is missing the annotations for Argo CD. Version 0.1.0 of the operator didn't write them.
@@ -161,10 +185,7 @@ pub fn wanted(
         // No broker runs that clients could be connected to.
         wanted.observed.listeners = ListenerRecords::default();
     }
-    wanted
-        .observed
-        .listeners
-        .follow(&cluster.listeners, cluster.maintenance.listener_overlap, context.now());
+    follow_listeners(&mut wanted, cluster, context.now());
     wanted.part(&cluster.pools, existing);
     if failed {
         return Err(ReconcileError::Randomness);

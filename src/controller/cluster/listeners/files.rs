@@ -12,7 +12,7 @@ use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::secrets::{self, SecretData};
 use crate::model::names::cluster_key;
-use crate::model::{ClientAuth, Cluster};
+use crate::model::{ClientAuth, ClientListener, Cluster};
 use crate::pki::inspect;
 use crate::render::{self, CERTIFICATE_KEYS, CERTIFICATE_SUFFIX, JAAS, KERBEROS_KEYS, OAUTH_KEYS, certificate_file};
 use jiff::Timestamp;
@@ -62,21 +62,34 @@ impl Source<'_> {
     }
 }
 
+fn sources_of(listener: &ClientListener) -> impl Iterator<Item = Source<'_>> {
+    let authentication = match &listener.authentication {
+        ClientAuth::Plain(plain) => Some(Source::PlainUsers(&plain.secret_name)),
+        ClientAuth::Kerberos(kerberos) => Some(Source::Mounted(&kerberos.secret_name, KERBEROS_KEYS)),
+        ClientAuth::OAuth(oauth) => {
+            let secret = oauth.ca_secret_name.as_ref();
+            secret.map(|name| Source::Mounted(name, OAUTH_KEYS))
+        }
+        ClientAuth::ScramSha512 | ClientAuth::Mtls => None,
+    };
+    let certificate = listener.certificate.as_deref().map(Source::Certificate);
+    authentication.into_iter().chain(certificate)
+}
+
+/// Whether all Secrets exist that the listener names.
+pub async fn exist(context: &Context, namespace: &str, listener: &ClientListener) -> Result<bool, ReconcileError> {
+    for source in sources_of(listener) {
+        if secrets::encoded(context, namespace, source.secret()).await?.is_none() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
 fn sources(cluster: &Cluster) -> Vec<(&str, Source<'_>)> {
     let mut all = Vec::new();
     for listener in &cluster.listeners {
-        let authentication = match &listener.authentication {
-            ClientAuth::Plain(plain) => Some(Source::PlainUsers(&plain.secret_name)),
-            ClientAuth::Kerberos(kerberos) => Some(Source::Mounted(&kerberos.secret_name, KERBEROS_KEYS)),
-            ClientAuth::OAuth(oauth) => {
-                let secret = oauth.ca_secret_name.as_ref();
-                secret.map(|name| Source::Mounted(name, OAUTH_KEYS))
-            }
-            ClientAuth::ScramSha512 | ClientAuth::Mtls => None,
-        };
-        let certificate = listener.certificate.as_deref().map(Source::Certificate);
-        let both = authentication.into_iter().chain(certificate);
-        all.extend(both.map(|source| (listener.name.as_str(), source)));
+        all.extend(sources_of(listener).map(|source| (listener.name.as_str(), source)));
     }
     // Sorted, because the order of the listeners in the resource has no meaning.
     all.sort_by_key(|(listener, _)| *listener);
