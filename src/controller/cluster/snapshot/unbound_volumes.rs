@@ -6,6 +6,7 @@
 
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
+use crate::k8s::access::MANAGER;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::model::validate::facts::Claim;
@@ -51,7 +52,18 @@ pub async fn replaced(
 /// Whether the PVC has a volume, says where its data comes from, or was created by somebody else.
 pub fn may_have_data(claim: &DynamicObject) -> bool {
     let is_set = |field: &str| claim.data.pointer(field).is_some_and(|value| !value.is_null());
-    is_bound(claim) || SOURCES.into_iter().any(is_set) || !claim.annotations().contains_key(labels::SIZE)
+    is_bound(claim) || SOURCES.into_iter().any(is_set) || is_foreign(claim)
+}
+
+/// The operator adds its annotation to every PVC that it uses. But whoever created the PVC stays a manager of its spec.
+fn is_foreign(claim: &DynamicObject) -> bool {
+    let others = claim
+        .managed_fields()
+        .iter()
+        .filter(|entry| entry.manager.as_deref() != Some(MANAGER));
+    let mut fields = others.filter_map(|entry| entry.fields_v1.as_ref());
+    !claim.annotations().contains_key(labels::SIZE)
+        || fields.any(|fields| fields.0.pointer("/f:spec/f:accessModes").is_some())
 }
 
 /// Whether the PVC has a volume.
@@ -78,4 +90,24 @@ fn outdated(cluster: &Cluster, identity: &ClusterState, claims: &[Claim]) -> Vec
         }
     }
     found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_pvc_that_somebody_else_created_may_have_data_also_after_the_operator_applied_it() {
+        let claim = |manager: &str, field: &str| {
+            let managed = json!([
+                {"manager": MANAGER, "fieldsV1": {"f:spec": {"f:accessModes": {}}}},
+                {"manager": manager, "fieldsV1": {"f:spec": {field: {}}}},
+            ]);
+            let metadata = json!({"annotations": {labels::SIZE: "2Gi"}, "managedFields": managed});
+            serde_json::from_value(json!({"metadata": metadata, "spec": {}})).unwrap()
+        };
+        assert!(may_have_data(&claim("kubectl-create", "f:accessModes")));
+        assert!(!may_have_data(&claim("kubectl-patch", "f:resources")));
+    }
 }
