@@ -103,6 +103,8 @@ impl KafkaReconcile<'_> {
             .await?;
         let waits = [
             Some(again.unwrap_or(if is_calm { CALM } else { SOON })),
+            // Kafka is also observed while an action waits for a long time, for example for a maintenance window.
+            Some(CALM),
             progress.open.then_some(SOON),
             snapshot.reloading.is_some().then_some(reload::AGAIN),
         ];
