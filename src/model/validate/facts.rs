@@ -39,6 +39,8 @@ pub struct Claim {
     pub volume: Option<String>,
     /// Actual size of the volume. It's smaller than the requested size while the volume grows, or if it can't.
     pub capacity: Option<String>,
+    /// Size that the PVC itself requests.
+    pub request: Option<String>,
 }
 
 /// Facts that were observed before validation, which does no I/O itself.

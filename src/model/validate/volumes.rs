@@ -95,5 +95,7 @@ fn resized(claim: &Claim, wanted: &VolumeClaim, node: i32, facts: &ValidationFac
         "StorageClass {} of node {node} doesn't have allowVolumeExpansion: set it there, or restore {}",
         class.name, claim.size
     );
-    (asked > is && !class.expands).then_some((".size", message))
+    // A restored PVC may be large enough already.
+    let requested = claim.request.as_deref().and_then(bytes).unwrap_or(is);
+    (asked > is.max(requested) && !class.expands).then_some((".size", message))
 }

@@ -65,6 +65,7 @@ fn existing() -> ValidationFacts {
         class: Some("standard".into()),
         volume: Some("pv".into()),
         capacity: None,
+        request: None,
     };
     ValidationFacts {
         claims: cluster.nodes(&identity).into_iter().map(claim).collect(),

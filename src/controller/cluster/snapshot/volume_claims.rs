@@ -31,6 +31,7 @@ pub(crate) async fn claims_of(context: &Context, key: &ClusterKey) -> Result<Vec
             class: claim.spec.as_ref()?.storage_class_name.clone(),
             volume: claim.spec.as_ref()?.volume_name.clone().filter(|name| !name.is_empty()),
             capacity: capacity(claim),
+            request: request(claim),
         })
     };
     let stays = |claim: &&PersistentVolumeClaim| claim.metadata.deletion_timestamp.is_none();
