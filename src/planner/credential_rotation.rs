@@ -109,9 +109,14 @@ impl Rotation {
         })
     }
 
+    /// Whether no rotation has begun for this request yet.
+    pub fn is_open(&self, request: Option<&str>) -> bool {
+        request.is_some() && request != self.request.as_deref()
+    }
+
     /// The next phase, if the current one is over.
     pub fn next(&self, facts: &Facts<'_>) -> Option<Self> {
-        let asked = facts.request.is_some() && facts.request != self.request.as_deref();
+        let asked = self.is_open(facts.request);
         let later = |phase| {
             Some(Self {
                 phase,

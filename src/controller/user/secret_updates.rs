@@ -300,7 +300,9 @@ impl Reconciliation<'_> {
         let rotates = changes(cached) && wait.is_zero() && (since.is_some() || by_time);
         let has_source = is_full && user.spec.authentication.password_from.is_some();
         let ends = own.until.is_some_and(|until| until <= now);
-        rotates || has_source || ends || (cached.settled && !self.has_sentinel(user))
+        // A request that came during the last rotation.
+        let is_requested = own.rotation.phase == Phase::Steady && own.rotation.is_open(credentials::request(user));
+        rotates || is_requested || has_source || ends || (cached.settled && !self.has_sentinel(user))
     }
 
     /// Whether the ConfigMap exists that Kubernetes deletes together with the user's Secret.

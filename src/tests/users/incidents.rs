@@ -191,6 +191,21 @@ fn two_twins_do_not_keep_the_password_of_a_deleted_user() {
     });
 }
 
+#[test]
+fn a_rotation_that_is_requested_during_another_one_follows_it() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        for (request, count) in [("1", 2), ("2", 90)] {
+            simulation.edit("kafkausers", "payments-mtls", |user| {
+                user["spec"]["authentication"]["rotation"] = json!({"request": request, "overlap": "10s"});
+            });
+            ticks(&mut simulation, count).await;
+        }
+        let user = simulation.get("kafkausers", "payments-mtls").unwrap();
+        assert_eq!(user["status"]["principal"], "User:payments-mtls~3");
+    });
+}
+
 /// A running operator puts a deleted Secret back with its password. One that has restarted can't, but it must not replace the
 /// password that applications use without a request.
 #[test]
