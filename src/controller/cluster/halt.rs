@@ -6,7 +6,8 @@ use crate::model::observed_state::Halt;
 use crate::model::{Cluster, ClusterState};
 use crate::planner::rolling_update::Decision;
 
-fn halted_node(cluster: &Cluster, state: &ClusterState) -> Option<i32> {
+/// The node at which the rolling update has halted.
+pub fn halted_node(cluster: &Cluster, state: &ClusterState) -> Option<i32> {
     let halt = state.observed.halt.as_ref();
     halt.filter(|halt| halt.resource == cluster.uid).map(|halt| halt.node)
 }

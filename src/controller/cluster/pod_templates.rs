@@ -123,8 +123,8 @@ impl Templates<'_> {
         first.filter(|_| !current.contains(&id))
     }
 
-    /// Another node whose pod can't start with the newest revision, while others still run an older one. A missing node
-    /// can't be the cause of such a failure.
+    /// Another node whose pod can't start with the newest revision, while others still run an older one or the rolling
+    /// update has halted there. A missing node can't be the cause of such a failure.
     fn unstartable(&self, id: i32) -> Option<i32> {
         let is_newest = |pod: &&KafkaPod| {
             let set = pod.name.strip_suffix("-0").unwrap_or_default();
@@ -133,7 +133,8 @@ impl Templates<'_> {
         let mut others = self.pods.iter().filter(|pod| pod.node_id != Some(id));
         let failing = others.clone().filter(is_newest).find(|pod| pod.unstartable)?;
         let is_older = others.any(|pod| pod.running && !is_newest(&pod));
-        failing.node_id.filter(|_| is_older)
+        let halted = halt::halted_node(self.cluster, self.identity);
+        failing.node_id.filter(|failing| is_older || halted == Some(*failing))
     }
 }
 

@@ -21,11 +21,21 @@ pub(crate) fn repair<'p, 'a>(
     due: &'p [OutdatedPod<'a>],
 ) -> Option<&'p OutdatedPod<'a>> {
     let may_go = |due: &&OutdatedPod<'_>| {
-        let is_member = is_member(state, due.node.id);
+        let (input, is_member) = (index.input, is_member(state, due.node.id));
+        // A larger batch is one of nodes whose certificates had expired. They are meant to start with their previous revision.
+        let is_usual = state
+            .batch
+            .as_ref()
+            .is_some_and(|batch| batch.members.len() <= input.policy.max_unavailable);
+        let waits = if is_member {
+            !is_usual && due.pod.runs.revision != due.node.wants.revision && fails_elsewhere(input, due.node)
+        } else {
+            is_on_trial(input, state, due.node)
+        };
         due.node.refused.is_none()
             && due.node.disks != Disks::Replaced
-            && serves_nobody(index, due, is_member)
-            && (is_member || !is_on_trial(index.input, state, due.node))
+            && serves_nobody(index, due, is_member && is_usual)
+            && !waits
     };
     due.iter().find(may_go)
 }
@@ -35,9 +45,8 @@ fn is_member(state: &State, id: i32) -> bool {
     members.any(|member| member.node == id)
 }
 
-/// Whether the new revision is still unproven: a restarted node hasn't started with it, or another node fails
-/// with it: one of the same pool, or one with the image that this node would get. Always false
-/// in a cluster that was never bootstrapped, because no other revision is any better there.
+/// Whether the new revision is still unproven: a restarted node hasn't started with it, or another node fails with it. Always
+/// false in a cluster that was never bootstrapped, because no other revision is any better there.
 fn is_on_trial(input: &PlannerInput<'_>, state: &State, node: &Node) -> bool {
     let starts = |node: &Node| match node.phase() {
         Some(Phase::Ready { .. }) => true,
@@ -46,14 +55,19 @@ fn is_on_trial(input: &PlannerInput<'_>, state: &State, node: &Node) -> bool {
         }
         _ => false,
     };
+    let mut restarted = state.batch.iter().flat_map(|batch| &batch.members);
+    let waits = restarted.any(|member| input.node(member.node).is_some_and(|node| !starts(node)));
+    (waits && !node.is_new) || fails_elsewhere(input, node)
+}
+
+/// Whether another node fails with its new revision: one of the same pool, or one with the image that this node would get.
+fn fails_elsewhere(input: &PlannerInput<'_>, node: &Node) -> bool {
     let has_it = |other: &Node| {
         let runs = other.pod.as_ref().map(|pod| &pod.runs.revision);
         let is_new_image = node.pod.as_ref().is_some_and(|pod| pod.runs.image != other.wants.image);
         (other.pool == node.pool || is_new_image) && runs == Some(&other.wants.revision)
     };
-    let mut restarted = state.batch.iter().flat_map(|batch| &batch.members);
-    let waits = restarted.any(|member| input.node(member.node).is_some_and(|node| !starts(node)));
-    !node.is_new && (waits || input.nodes.iter().any(|other| has_it(other) && fails(input, other)))
+    !node.is_new && input.nodes.iter().any(|other| has_it(other) && fails(input, other))
 }
 
 fn fails(input: &PlannerInput<'_>, node: &Node) -> bool {

@@ -136,6 +136,21 @@ fn brokers_with_expired_certificates_restart_after_a_freeze() {
 }
 
 #[test]
+fn nodes_whose_certificates_expire_during_a_halt_restart_with_their_previous_revision() {
+    on_one_thread(async {
+        let mut simulation = halted().await;
+        for days in [190, 190] {
+            Simulation::pass_time(days * DAY);
+            ticks(&mut simulation, 60).await;
+        }
+        let pods = CONTROLLERS.into_iter().chain(BROKERS);
+        assert_eq!(pods.filter(|pod| image(&simulation, pod) == BAD_IMAGE).count(), 1);
+        assert_eq!(simulation.disruptions().len(), 6, "{}", told(&simulation));
+        assert_eq!(says(&simulation, "Stalled")["reason"], "RolloutHalted");
+    });
+}
+
+#[test]
 fn a_halt_survives_the_loss_of_the_status() {
     on_one_thread(async {
         let mut simulation = halted().await;
