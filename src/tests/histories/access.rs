@@ -18,6 +18,7 @@ enum Login {
 #[derive(Default)]
 struct User {
     uid: Value,
+    is_being_deleted: bool,
     /// Uid and resourceVersion of its Secret, and the rotation that was requested when that was read.
     secret: Value,
     version: Value,
@@ -39,7 +40,10 @@ pub struct Access {
 
 impl Access {
     pub fn forget_certificates(&mut self) {
-        self.revoked.retain(|login| matches!(login, Login::Password(..)));
+        let leaving = self.users.values_mut().filter(|user| user.is_being_deleted);
+        for logins in leaving.map(|user| &mut user.logins).chain([&mut self.revoked]) {
+            logins.retain(|login| matches!(login, Login::Password(..)));
+        }
     }
 
     pub fn check(&mut self, api: &State, kafka: &KafkaState) -> Result<(), String> {
@@ -58,10 +62,8 @@ impl Access {
                 resource,
                 api.get(&Key::new("secrets", &format!("{name}-kafka-credentials"))),
             );
-            let in_use = user
-                .in_use
-                .clone()
-                .filter(|_| resource["metadata"]["deletionTimestamp"].is_null());
+            user.is_being_deleted = !resource["metadata"]["deletionTimestamp"].is_null();
+            let in_use = user.in_use.clone().filter(|_| !user.is_being_deleted);
             if let Some(login) = in_use.filter(|login| !self.works(kafka, login)) {
                 return Err(format!("locked out {name}: {login:?}"));
             }

@@ -274,11 +274,14 @@ impl Checker {
         let fails = api
             .of_kind("pods")
             .any(|(_, pod)| pod["status"]["containerStatuses"][0]["state"]["waiting"].is_object());
-        if !fails {
+        // Pods are also replaced during a halt: if their certificates have expired, or a person asks for another attempt.
+        let action = cluster["status"]["nextAction"].as_str().unwrap_or_default();
+        let replaces = action.contains("replace node");
+        if !fails || (replaces && action.contains("ManualRestart")) {
             self.halted = Value::Null;
         } else if stalled["reason"] == "RolloutHalted" {
             self.halted = stalled["observedGeneration"].clone();
-        } else if self.halted == *generation && calm >= REPAIRED && stalled["status"] == "False" {
+        } else if self.halted == *generation && !replaces && calm >= REPAIRED && stalled["status"] == "False" {
             return Err(format!("forgotten halt: {}", cluster["status"]["nextAction"]));
         }
         Ok(())

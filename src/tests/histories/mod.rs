@@ -2,7 +2,8 @@
 //! faults, in any order. The invariants are checked after every write, and the cluster must settle once the faults end.
 //!
 //! The number of a history determines its events. `HISTORY=17` plays one and prints its writes; `HISTORIES=5000` plays that
-//! many. A history that fails is shrunk to the fewest events that break the same invariant.
+//! many. A history that fails is shrunk to the fewest events that break the same invariant. With both variables, the histories
+//! begin at that number and aren't shrunk.
 
 mod access;
 pub mod addresses;
@@ -36,7 +37,7 @@ fn play(start: Start, steps: &[Step]) -> Result<(), String> {
     on_one_thread(async {
         let mut world = World::new(start).await;
         let played = Box::pin(world.play(steps)).await;
-        if number("HISTORY").is_some() {
+        if number("HISTORY").is_some() && number("HISTORIES").is_none() {
             println!("{}", world.simulation.trace().join("\n"));
         }
         played
@@ -84,7 +85,9 @@ fn failure(history: u64, failures: &Mutex<BTreeMap<String, usize>>) -> Option<St
 
 #[test]
 fn random_histories_harm_nothing_and_end_in_a_quiet_cluster() {
-    let all = number("HISTORY").map_or(0..number("HISTORIES").unwrap_or(SAMPLE), |one| one..one + 1);
+    let first = number("HISTORY");
+    let count = number("HISTORIES").unwrap_or(if first.is_some() { 1 } else { SAMPLE });
+    let all = first.unwrap_or(0)..first.unwrap_or(0) + count;
     let (next, failures) = (AtomicU64::new(all.start), Mutex::default());
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| {

@@ -137,7 +137,7 @@ impl Invariants {
     }
 
     /// True for objects of a broker that is being decommissioned and was found empty.
-    fn is_drained(&self, key: &Key) -> bool {
+    pub fn is_drained(&self, key: &Key) -> bool {
         let drained = self.identity.iter().flat_map(|identity| &identity.drained);
         let names = |id: &i32| match key.plural.as_str() {
             "statefulsets" => key.name.ends_with(&format!("-{id}")),
@@ -231,7 +231,10 @@ impl Invariants {
             self.strayed.insert(format!("{}-0", key.name));
         }
         let pod = &after["spec"]["template"]["spec"];
-        for volume in pod["volumes"].as_array().into_iter().flatten() {
+        // Somebody may have just deleted an object that the StatefulSet had already.
+        let had = before.and_then(|before| before["spec"]["template"]["spec"]["volumes"].as_array());
+        let volumes = pod["volumes"].as_array().into_iter().flatten();
+        for volume in volumes.filter(|volume| had.is_none_or(|had| !had.contains(volume))) {
             let mounted = [
                 ("configmaps", &volume["configMap"]["name"]),
                 ("secrets", &volume["secret"]["secretName"]),

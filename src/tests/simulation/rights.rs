@@ -52,8 +52,10 @@ impl Rights {
             Method::DELETE => "delete",
             _ => "patch",
         };
-        // A server-side apply that creates an object needs both verbs.
-        let creates = verb == "patch" && !exists && call.subresource.is_none();
+        // A server-side apply that creates an object needs both verbs. A patch of a custom resource names its uid, so it
+        // fails if the resource was deleted meanwhile.
+        let is_custom = call.key.plural.contains("kafka");
+        let creates = verb == "patch" && !exists && call.subresource.is_none() && !is_custom;
         let allowed = self.0.get(&resource).map(String::as_str).unwrap_or_default();
         let mut needed = [Some(verb), creates.then_some("create")].into_iter().flatten();
         let missing = needed.find(|verb| !allowed.split(' ').any(|one| one == *verb))?;
