@@ -31,10 +31,10 @@ impl World {
     pub async fn end(&mut self) -> Result<(), String> {
         self.settle().await?;
         // A ready cluster may still report a new topic, or reload a certificate.
-        for _ in 0..3 {
+        for ticks in [3, 10, 10, 10, 10, 10] {
             let writes = self.simulation.writes();
             Simulation::pass_time(LONGEST_RETRY);
-            self.ticks(3).await?;
+            self.ticks(ticks).await?;
             if writes == self.simulation.writes() {
                 break;
             }

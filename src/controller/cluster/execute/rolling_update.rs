@@ -130,13 +130,16 @@ impl RollingUpdate<'_> {
         let mut nodes = self.nodes(&live);
         self.find_lost_disks(&live, &mut nodes).await?;
         let state = State::read(last);
-        let first = self.decide(&nodes, pods_at, kafka.as_ref(), &state);
-        let (decision, next) = match &first.0 {
-            Decision::Restart(restart) if self.refused(restart, &live, &mut nodes).await? => {
-                self.decide(&nodes, pods_at, kafka.as_ref(), &state)
+        let (mut decision, mut next) = self.decide(&nodes, pods_at, kafka.as_ref(), &state);
+        // A refused node isn't chosen again, but another one may be, and has to be checked in turn.
+        for _ in 0..nodes.len() {
+            match &decision {
+                Decision::Restart(restart) if self.refused(restart, &live, &mut nodes).await? => {
+                    (decision, next) = self.decide(&nodes, pods_at, kafka.as_ref(), &state);
+                }
+                _ => break,
             }
-            _ => first,
-        };
+        }
         // Without a complete answer, no broker is known to be in sync, and the budgets don't allow evictions.
         let lagging = kafka.as_ref().filter(|kafka| kafka.complete).map(lagging);
         let serves = |node: &&rolling_update::Node| lagging.as_ref().is_some_and(|lagging| !lagging.contains(&node.id));
