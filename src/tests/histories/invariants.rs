@@ -274,10 +274,10 @@ impl Checker {
         let fails = api
             .of_kind("pods")
             .any(|(_, pod)| pod["status"]["containerStatuses"][0]["state"]["waiting"].is_object());
-        // Pods are also replaced during a halt: if their certificates have expired, or a person asks for another attempt.
+        // A repair is another attempt, which ends the halt. A restart for expired certificates is none.
         let action = cluster["status"]["nextAction"].as_str().unwrap_or_default();
         let replaces = action.contains("replace node");
-        if !fails || (replaces && action.contains("ManualRestart")) {
+        if !fails || (replaces && !action.contains("CertificateEnded")) {
             self.halted = Value::Null;
         } else if stalled["reason"] == "RolloutHalted" {
             self.halted = stalled["observedGeneration"].clone();
