@@ -54,6 +54,12 @@ pub struct Kafka {
 /// Kafka version of new clusters and of pods with client tools.
 pub const DEFAULT_KAFKA: &str = "4.4.0";
 
+/// Older releases from which the suite `mirror-faults` copies. Both run with `ZooKeeper`.
+pub const OLD_SOURCES: [&str; 2] = ["2.8.2", "3.9.1"];
+
+/// Release of Kafka's `MirrorMaker` 2, with which the benchmark compares the mirror.
+pub const MIRROR_MAKER: &str = "4.3.2";
+
 const LOG4J: &str = "2.25.4";
 
 pub const KAFKA: [Kafka; 4] = [

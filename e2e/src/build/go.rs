@@ -94,6 +94,14 @@ const PEERS: Family = Family {
     packages: &[],
 };
 
+/// A slow link, which the benchmark of the mirror needs.
+const DELAY: Family = Family {
+    folder: "programs",
+    version: "1",
+    programs: &[("./delay", "delay")],
+    packages: &[],
+};
+
 /// cert-manager, which one suite needs.
 const CERT_MANAGER: Family = Family {
     folder: "programs",
@@ -143,7 +151,7 @@ pub fn all() -> Result<Programs> {
 /// Builds only the family that contains `program`.
 pub fn one(program: &str) -> Result<PathBuf> {
     let holds = |family: &&Family| family.programs.iter().any(|(_, name)| *name == program);
-    let others = [&KUBECONFORM, &PEERS, &CERT_MANAGER, &PROMETHEUS, &ACTIONLINT];
+    let others = [&KUBECONFORM, &PEERS, &DELAY, &CERT_MANAGER, &PROMETHEUS, &ACTIONLINT];
     let Some(family) = FAMILIES.iter().chain(others).find(holds) else {
         bail!("{program} is not one of the programs that this command builds");
     };

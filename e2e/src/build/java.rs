@@ -1,6 +1,6 @@
 //! Compiles small Java programs.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
@@ -14,17 +14,24 @@ use crate::{digest, exec};
 pub fn jar(sources: &Path, jar: &Path) -> Result<()> {
     packages::for_images()?;
     let work = tempfile::tempdir()?;
-    let (libraries, classes) = (work.path().join("libs"), work.path().join("classes"));
+    let libraries = work.path().join("libs");
     let release = versions::kafka(DEFAULT_KAFKA).context("the default release is known")?;
     kafka::libraries(release, &libraries).context("fetch the libraries of Kafka")?;
+    // The other jars refer to missing classes, and javac would warn about them.
+    let clients = ["kafka-clients", "connect-api"].map(|name| libraries.join(format!("{name}-{DEFAULT_KAFKA}.jar")));
+    jar_against(sources, &clients, jar)
+}
+
+/// Like [`jar`], with the given libraries.
+pub fn jar_against(sources: &Path, libraries: &[PathBuf], jar: &Path) -> Result<()> {
+    let work = tempfile::tempdir()?;
+    let classes = work.path().join("classes");
     let files = digest::files(sources)?;
     let files = files.iter().filter(|path| path.extension() == Some("java".as_ref()));
     let home = jdk::home()?;
     let mut compile = Command::new(home.join("bin/javac"));
     compile.args(["--release", "17", "-Xlint:all", "-Werror", "-cp"]);
-    // The other jars refer to missing classes, and javac would warn about them.
-    let clients = ["kafka-clients", "connect-api"].map(|name| libraries.join(format!("{name}-{DEFAULT_KAFKA}.jar")));
-    compile.arg(std::env::join_paths(clients)?);
+    compile.arg(std::env::join_paths(libraries)?);
     compile.arg("-d").arg(&classes).args(files);
     exec::quietly(&mut compile).context("compile Java")?;
     remove(jar)?;

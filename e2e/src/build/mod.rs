@@ -14,6 +14,7 @@ pub mod jdk;
 pub mod kafka;
 pub mod kafka_variants;
 pub mod ledger;
+pub mod mirror;
 pub mod oci;
 pub mod operator;
 pub mod pack;

@@ -1,10 +1,11 @@
 //! Builds a released version of the operator from the repository's history, for upgrade tests and benchmarks.
 
-use std::fs;
+use std::fs::{self, File};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
 
 use super::operator::Purpose;
 use super::pack::docker_archive;
@@ -35,6 +36,28 @@ pub fn operator(commit: &str, purpose: Purpose) -> Result<Option<Released>> {
         archive: entry.join("operator.tar"),
         charts: entry.join("charts"),
     }))
+}
+
+impl Released {
+    /// Unpacks the operator's binary from the image into a folder.
+    pub fn unpack_binary(&self, folder: &Path) -> Result<PathBuf> {
+        const NAME: &str = "productionkafka";
+        let mut image = tar::Archive::new(File::open(&self.archive)?);
+        let mut layer = tar::Archive::new(entry_named(&mut image, "layer.tar")?);
+        let binary = folder.join(NAME);
+        entry_named(&mut layer, NAME)?.unpack(&binary)?;
+        Ok(binary)
+    }
+}
+
+fn entry_named<'a, R: Read>(archive: &'a mut tar::Archive<R>, name: &str) -> Result<tar::Entry<'a, R>> {
+    for entry in archive.entries()? {
+        let entry = entry?;
+        if entry.path()?.ends_with(name) {
+            return Ok(entry);
+        }
+    }
+    bail!("the image of the release has no {name}")
 }
 
 fn git(words: &[&str]) -> Command {

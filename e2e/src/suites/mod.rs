@@ -6,6 +6,7 @@ mod connect;
 mod ledger;
 mod local_cluster;
 mod mirror;
+mod mirror_faults;
 mod observability;
 mod operator_rbac;
 mod quorum;
@@ -70,6 +71,7 @@ pub const ALL: &[Suite] = &[
     rolling_updates::SUITE,
     quorum::SUITE,
     mirror::SUITE,
+    mirror_faults::SUITE,
     connect::SUITE,
     scale::SUITE,
     operator_rbac::SUITE,

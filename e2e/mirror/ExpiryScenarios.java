@@ -1,0 +1,43 @@
+package mirror;
+
+import static mirror.Scenario.shared;
+import static mirror.Scene.first;
+
+import java.util.List;
+
+/** The target deletes positions that nobody has stored for a minute. */
+final class ExpiryScenarios {
+    static final List<Scenario> ALL = List.of(
+            shared(
+                    "expiry: a former primary that returns after positions have expired continues",
+                    ExpiryScenarios::lateReturn),
+            shared("expiry: positions of a quiet group and of the mirror don't expire", ExpiryScenarios::quietGroup));
+
+    private ExpiryScenarios() {}
+
+    private static void lateReturn(Scene scene) throws Exception {
+        Cluster west = scene.world.forgetful();
+        String topic = scene.topic("orders", 100);
+        Pair pair = new Pair(scene.mirror("east", west, scene.east), scene.mirror("west", scene.east, west)).start();
+        pair.west().copies.awaitExact(topic);
+        pair.east().stop();
+        pair.failOver();
+        west.records.write(topic, 10);
+        west.groups.awaitExpiry("unused-" + scene.id, first(topic));
+        pair.east().role("Standby").start().copies.awaitExact(topic);
+    }
+
+    private static void quietGroup(Scene scene) throws Exception {
+        Cluster west = scene.world.forgetful();
+        String topic = scene.topic("orders", 100);
+        String group = scene.name("billing");
+        scene.east.groups.commit(group, first(topic), 50);
+        Mirror mirror = scene.mirror("west", scene.east, west).start();
+        mirror.copies.awaitExact(topic);
+        mirror.copies.awaitGroup(group, topic);
+        west.groups.awaitExpiry("unused-" + scene.id, first(topic));
+        mirror.copies.expectGroup(group, topic);
+        scene.east.records.write(topic, 10);
+        mirror.start().copies.awaitExact(topic);
+    }
+}

@@ -1,0 +1,43 @@
+package mirror;
+
+import java.nio.file.Files;
+import java.util.List;
+
+/**
+ * The mirror on real Kafka, without Kubernetes: `test OPTIONS` runs the scenarios, `bench OPTIONS` measures. Brokers and mirrors
+ * are child processes. It changes the firewall, so it needs a network namespace of its own.
+ */
+public final class Main {
+    private Main() {}
+
+    public static void main(String[] arguments) {
+        int status = 2;
+        try {
+            status = run(arguments[0], new Options(List.of(arguments).subList(1, arguments.length))) ? 0 : 1;
+        } catch (Exception | AssertionError error) {
+            error.printStackTrace(System.out);
+        } finally {
+            ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
+            Runtime.getRuntime().halt(status);
+        }
+    }
+
+    private static boolean run(String command, Options options) throws Exception {
+        Files.createDirectories(options.work);
+        System.setProperty(
+                "org.slf4j.simpleLogger.logFile",
+                options.work.resolve("clients.log").toString());
+        System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", "warn");
+        Wait.patience = options.patience;
+        Network.prepare();
+        World world = new World(options);
+        switch (command) {
+            case "test" -> {
+                return new Runner(world).run();
+            }
+            case "bench" -> new Benchmark(world).run();
+            default -> throw new IllegalArgumentException("test or bench, not " + command);
+        }
+        return true;
+    }
+}

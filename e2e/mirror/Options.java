@@ -1,0 +1,55 @@
+package mirror;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The command line, after the name of the command. */
+final class Options {
+    /** The operator's binary that is tested. */
+    Path binary;
+    /** The binary of the last release. Without it, upgrades aren't tested. */
+    Path released;
+    /** Has the folders `kafka`, `2.8`, `3.9` and `mirror-maker`, each with jars. */
+    Path libraries;
+    /** An empty folder for logs, certificates and the brokers' data. */
+    Path work;
+    /** The program that delays packets. */
+    Path delay;
+
+    boolean full;
+    long seed = System.currentTimeMillis() % 1_000_000;
+    /** Number of scenarios that run at the same time. */
+    int parallel = 8;
+    /** Time after which a condition counts as never met. */
+    Duration patience = Duration.ofSeconds(120);
+
+    private final List<String> only = new ArrayList<>();
+
+    Options(List<String> arguments) {
+        for (var words = arguments.iterator(); words.hasNext(); ) {
+            String word = words.next();
+            switch (word) {
+                case "--binary" -> binary = Path.of(words.next());
+                case "--released" -> released = Path.of(words.next());
+                case "--libraries" -> libraries = Path.of(words.next());
+                case "--work" -> work = Path.of(words.next());
+                case "--delay" -> delay = Path.of(words.next());
+                case "--full" -> full = true;
+                case "--seed" -> seed = Long.parseLong(words.next());
+                case "--parallel" -> parallel = Integer.parseInt(words.next());
+                case "--patience" -> patience = Duration.ofSeconds(Long.parseLong(words.next()));
+                case "--only" -> only.add(words.next());
+                default -> throw new IllegalArgumentException("unknown option " + word);
+            }
+        }
+        if (binary == null || libraries == null || work == null) {
+            throw new IllegalArgumentException("--binary, --libraries and --work are required");
+        }
+    }
+
+    boolean selects(String name) {
+        return only.isEmpty() || only.stream().anyMatch(name::contains);
+    }
+}

@@ -1,0 +1,58 @@
+package mirror;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** A record of the topic in which a mirror reports. */
+record Report(JsonNode json) {
+    /** Older versions don't say whether they have checked everything. */
+    boolean isGreen() {
+        return json.path("checked").asBoolean(true) && problems().isEmpty() && lost().isEmpty();
+    }
+
+    boolean isOpen() {
+        return json.path("open").asBoolean();
+    }
+
+    String state() {
+        return json.path("mark").path("state").asText();
+    }
+
+    String phase() {
+        return json.path("phase").asText();
+    }
+
+    List<String> problems() {
+        return texts("problems");
+    }
+
+    List<String> lost() {
+        return texts("lost");
+    }
+
+    /** A missing time is before all others. */
+    Instant time(String field) {
+        return json.hasNonNull(field) ? Instant.parse(json.get(field).asText()) : Instant.MIN;
+    }
+
+    private List<String> texts(String field) {
+        List<String> texts = new ArrayList<>();
+        json.path(field).forEach(text -> texts.add(text.asText()));
+        return texts;
+    }
+
+    /** The texts that contain all fragments. */
+    static List<String> matching(List<String> texts, String... fragments) {
+        return texts.stream()
+                .filter(text -> Arrays.stream(fragments).allMatch(text::contains))
+                .toList();
+    }
+
+    /** The part that says whether it is green. */
+    String summary() {
+        return "phase %s, checked %s, problems %s, lost %s".formatted(phase(), json.get("checked"), problems(), lost());
+    }
+}

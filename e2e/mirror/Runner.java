@@ -1,0 +1,107 @@
+package mirror;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+
+/** Runs the scenarios. Each gets a line of `ok`, `FAILED` or `skipped`, seconds, name and reason, with tabs between. */
+final class Runner {
+    /** Those that mostly wait come first. */
+    private static final List<Scenario> ALL = Stream.of(
+                    ExpiryScenarios.ALL,
+                    SettingScenarios.ALL,
+                    RoleScenarios.ALL,
+                    StatusScenarios.ALL,
+                    GroupScenarios.ALL,
+                    UpgradeScenarios.ALL,
+                    LoginScenarios.ALL,
+                    RecordScenarios.ALL,
+                    BlockedScenarios.ALL,
+                    FaultScenarios.ALL,
+                    OldSourceScenarios.ALL,
+                    SizeScenarios.ALL,
+                    Differential.ALL)
+            .flatMap(List::stream)
+            .toList();
+
+    private final World world;
+    private volatile boolean hasFailed;
+
+    Runner(World world) {
+        this.world = world;
+    }
+
+    /** Returns whether all have passed. */
+    boolean run() throws Exception {
+        if (ALL.stream().noneMatch(scenario -> world.options.selects(scenario.name()))) {
+            return true;
+        }
+        world.startClusters();
+        var shared = chosen(Scenario.Kind.SHARED).stream().map(scenario -> (Callable<Boolean>) () -> play(scenario));
+        for (var result : Executors.newFixedThreadPool(world.options.parallel).invokeAll(shared.toList())) {
+            result.get();
+        }
+        world.stopForgetful();
+        for (Scenario scenario : chosen(Scenario.Kind.ALONE, Scenario.Kind.LONG)) {
+            if (scenario.kind() == Scenario.Kind.LONG && !world.options.full) {
+                print("skipped", 0, scenario, "minutes: --full", List.of());
+            } else if (!play(scenario)) {
+                world.east.heal();
+                world.west.heal();
+            }
+        }
+        return !hasFailed;
+    }
+
+    private List<Scenario> chosen(Scenario.Kind... kinds) {
+        return ALL.stream()
+                .filter(one -> List.of(kinds).contains(one.kind()) && world.options.selects(one.name()))
+                .toList();
+    }
+
+    private boolean play(Scenario scenario) throws Exception {
+        long begun = System.nanoTime();
+        Scene scene = new Scene(world, ALL.indexOf(scenario));
+        try {
+            scenario.body().run(scene);
+            scene.expectNoPanic();
+            print("ok", System.nanoTime() - begun, scenario, "", scene.notes);
+            return true;
+        } catch (UpgradeScenarios.NoRelease missing) {
+            print("skipped", 0, scenario, missing.getMessage(), List.of());
+            return true;
+        } catch (Exception | AssertionError error) {
+            hasFailed = true;
+            scene.notes.add("at " + place(error));
+            scene.diagnose();
+            String reason = error instanceof AssertionError ? error.getMessage() : error.toString();
+            print("FAILED", System.nanoTime() - begun, scenario, reason, scene.notes);
+            return false;
+        } finally {
+            scene.close();
+        }
+    }
+
+    private static List<String> place(Throwable error) {
+        var own = Arrays.stream(error.getStackTrace())
+                .filter(frame -> frame.getClassName().startsWith("mirror."));
+        return own.map(frame -> frame.getFileName() + ":" + frame.getLineNumber())
+                .filter(one -> !one.matches("(Wait|Runner).*"))
+                .toList();
+    }
+
+    private static synchronized void print(
+            String result, long nanos, Scenario scenario, String reason, List<String> notes) {
+        System.out.printf(
+                Locale.ROOT,
+                "%s\t%.1f\t%s\t%s%n",
+                result,
+                nanos / 1e9,
+                scenario.name(),
+                reason.replaceAll("\\s+", " "));
+        notes.forEach(note -> System.out.println("          " + note));
+    }
+}
