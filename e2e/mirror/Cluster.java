@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeLogDirsOptions;
 import org.apache.kafka.common.Uuid;
 
 /** The processes of a Kafka cluster, and clients for it. */
@@ -84,9 +85,9 @@ final class Cluster {
                     .nodes();
             expectEqual("the number of brokers", brokers.size(), nodes.get().size());
             // A broker that was killed stays registered for a while, so each one must answer itself.
-            admin.describeLogDirs(brokers.stream().map(broker -> broker.id).toList())
-                    .allDescriptions()
-                    .get();
+            var ids = brokers.stream().map(broker -> broker.id).toList();
+            var soon = new DescribeLogDirsOptions().timeoutMs(3000);
+            admin.describeLogDirs(ids, soon).allDescriptions().get();
         });
         return this;
     }
