@@ -144,6 +144,8 @@ impl Cluster {
                 continue;
             };
             let stays = pool.ids(first).filter(|id| !identity.drained.contains(id));
+            // While the state can't be written, a new node would start without volumes.
+            let stays = stays.filter(|id| identity.disks.contains_key(id));
             let stays: BTreeSet<i32> = stays.collect();
             let leaves = identity.leaving.union(&identity.retiring).copied();
             let leaves = leaves.filter(|id| (first..first.saturating_add(BLOCK)).contains(id));

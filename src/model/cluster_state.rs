@@ -151,6 +151,17 @@ impl ClusterState {
         self.retiring = surplus.filter(|id| !self.drained.contains(id)).copied().collect();
         self.controllers = wanted.union(&self.retiring).copied().collect();
         self.departed.retain(|id| !self.controllers.contains(id));
+        self.complete_volumes(pools);
+    }
+
+    /// A node that was found running, and that the state doesn't know, would otherwise restart without volumes.
+    fn complete_volumes(&mut self, pools: &[Pool]) {
+        for id in self.leaving.union(&self.retiring).copied().collect::<Vec<_>>() {
+            let pool = pools.iter().find(|pool| self.pool_of(id) == Some(&pool.name));
+            if let Some(pool) = pool.filter(|_| self.disks.get(&id).is_none_or(|known| known.disks.is_empty())) {
+                self.disks.entry(id).or_default().extend(&pool.volumes);
+            }
+        }
     }
 
     /// Controllers in the spec, without ids whose previous node is still being removed.
@@ -256,6 +267,35 @@ mod tests {
         assert_eq!(identity.racks[&101], "b");
         assert_eq!(identity.racks[&102], "a");
         assert!(!identity.bootstrapped);
+    }
+
+    #[test]
+    fn a_broker_that_the_state_did_not_know_is_decommissioned_with_a_volume() {
+        let cluster = valid_cluster();
+        let plan = StateInput {
+            names: &cluster.names,
+            pools: &cluster.pools,
+            zones: &[],
+        };
+        let mut state = plan.complete(None, &mut counter());
+        state.part(&cluster.pools, [100, 101, 102, 103]);
+        let nodes = cluster.nodes(&state);
+        assert!(nodes.iter().any(|node| node.id == 103 && node.leaving));
+        assert!(nodes.iter().all(|node| !node.disks.is_empty()));
+    }
+
+    #[test]
+    fn a_new_broker_waits_until_the_state_has_its_volumes() {
+        let mut cluster = valid_cluster();
+        let plan = StateInput {
+            names: &cluster.names,
+            pools: &cluster.pools,
+            zones: &[],
+        };
+        let state = plan.complete(None, &mut counter());
+        let before = cluster.nodes(&state).len();
+        cluster.pools[1].replicas += 1;
+        assert_eq!(cluster.nodes(&state).len(), before);
     }
 
     #[test]

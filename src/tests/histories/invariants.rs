@@ -210,7 +210,10 @@ impl Checker {
 
     /// A broker gets an empty volume only in a restart that the operator has checked, or while another one has its records.
     fn volume(&mut self, api: &State, kafka: &KafkaState, name: &str, pod: &Value) -> Result<(), String> {
-        let (id, claim) = (node_id(pod), metadata_claim(pod).unwrap().name);
+        let id = node_id(pod);
+        let claim = metadata_claim(pod)
+            .ok_or(format!("lost records: broker {id} has no volume"))?
+            .name;
         let removals = api.oracles.disruptions().get(name).copied().unwrap_or_default();
         let node = self.nodes.entry(id).or_default();
         let is_new = std::mem::replace(&mut node.pod, pod["metadata"]["uid"].clone()) != node.pod;

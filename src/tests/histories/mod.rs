@@ -32,8 +32,13 @@ fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
 }
 
-/// Returns the first violation.
+/// Returns the first violation. A panic is one, too, so that its history is named and the others are still played.
 fn play(start: Start, steps: &[Step]) -> Result<(), String> {
+    let played = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| play_to_its_end(start, steps)));
+    played.unwrap_or_else(|_| Err("panic: see above".to_owned()))
+}
+
+fn play_to_its_end(start: Start, steps: &[Step]) -> Result<(), String> {
     on_one_thread(async {
         let mut world = World::new(start).await;
         let played = Box::pin(world.play(steps)).await;
