@@ -19,6 +19,7 @@ pub enum ConditionType {
     DeletionHeld,
     CaughtUp,
     Complete,
+    SwitchReady,
 }
 
 impl ConditionType {
@@ -37,6 +38,7 @@ impl ConditionType {
             Self::DeletionHeld => "DeletionHeld",
             Self::CaughtUp => "CaughtUp",
             Self::Complete => "Complete",
+            Self::SwitchReady => "SwitchReady",
         }
     }
 }

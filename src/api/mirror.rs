@@ -1,9 +1,10 @@
 //! `KafkaMirror`: a copy of topics of another Kafka cluster, ready to take over.
 
-use super::{Condition, DurationText, Pattern, Resources};
+use super::{Condition, DurationText, Pattern, PatternType, Resources};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// A copy of topics of another Kafka cluster.
 #[derive(Clone, Debug, PartialEq, Eq, CustomResource, Serialize, Deserialize, KubeSchema)]
@@ -28,21 +29,31 @@ use serde::{Deserialize, Serialize};
     validation = ("size(self.metadata.name) <= 20", "metadata.name can have at most 20 characters: it's part of the names of the mirror's pod and topic")
 )]
 #[x_kube(
-    validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaMirror for the other cluster")
+    validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaMirror for the other cluster"),
+    validation = ("(has(self.topicPrefix) ? self.topicPrefix : '') == (has(oldSelf.topicPrefix) ? oldSelf.topicPrefix : '')", "topicPrefix can't be changed: create another KafkaMirror")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaMirrorSpec {
     /// Name of the ProductionKafka in the same namespace that gets the copies.
     #[schemars(length(min = 1, max = 30), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))]
     pub cluster: String,
-    /// The other cluster. Any Kafka from version 2.8 on, whoever runs it.
+    /// The other cluster: Apache Kafka 2.8 or newer.
     pub source: MirrorSource,
     /// What this cluster does with the topics.
     #[serde(default)]
     pub role: MirrorRole,
-    /// Topics to copy. They keep their names. `{name: "*"}` means all except those whose names begin with `__`.
+    /// Topics to copy, by their names on the other cluster. `{name: "*"}` means all except those whose names begin with `__`.
     #[schemars(length(min = 1, max = 50))]
     pub topics: Vec<Pattern>,
+    /// Text before the name of each copy, for example `east.`. Left out, copies keep their names. A mirror with a prefix has
+    /// no way back to the other cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 40), regex(pattern = r"^[a-zA-Z0-9][a-zA-Z0-9._-]*$"))]
+    pub topic_prefix: Option<String>,
+    /// Where a new mirror begins in the partitions that the other cluster has already. Left out: `Oldest`. Later partitions
+    /// are copied whole.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub start_at: Option<MirrorStart>,
     /// Consumer groups whose positions follow, so that their applications can continue here. `{name: "*"}` means all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 50))]
@@ -53,9 +64,84 @@ pub struct KafkaMirrorSpec {
     /// The copy may be this old. The condition `CaughtUp` and an alert say when it's older.
     #[serde(default = "half_a_minute")]
     pub tolerated_delay: DurationText,
-    /// CPU and memory of the pod that copies. Left out: 1 CPU and 256Mi at most.
+    /// Records to leave out, because their partition stops at them. `status.problems` has the values. They count as lost.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100))]
+    pub skip: Vec<SkippedRecords>,
+    /// Any text. Change it to accept what `status.problems` reports at that time: lost records are no longer listed, and
+    /// copying continues after records that only this cluster has, or from a source with another cluster id.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schemars(length(max = 63))]
+    pub acknowledge: String,
+    /// CPU and memory of the pod that copies. Left out: 1 CPU and 256Mi at most. The largest record batch that it copies is an
+    /// eighth of its memory limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
+}
+
+impl KafkaMirrorSpec {
+    /// The topics that get the copies: `topics`, with `topicPrefix` before each name.
+    pub fn copies(&self) -> Vec<Pattern> {
+        let Some(prefix) = &self.topic_prefix else {
+            return self.topics.clone();
+        };
+        let prefixed = |pattern: &Pattern| match pattern.prefix() {
+            Some(start) => Pattern {
+                name: format!("{prefix}{start}"),
+                pattern_type: PatternType::Prefixed,
+            },
+            None => Pattern {
+                name: format!("{prefix}{}", pattern.name),
+                pattern_type: PatternType::Literal,
+            },
+        };
+        self.topics.iter().map(prefixed).collect()
+    }
+}
+
+impl Pattern {
+    /// The beginning of all names that match; `None` if only one name matches.
+    pub fn prefix(&self) -> Option<&str> {
+        match self.pattern_type {
+            PatternType::Prefixed => Some(&self.name),
+            PatternType::Literal => (self.name == "*").then_some(""),
+        }
+    }
+
+    pub fn matches(&self, name: &str) -> bool {
+        self.prefix().map_or(self.name == name, |start| name.starts_with(start))
+    }
+
+    /// Whether there can be a name that both match.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.matches(other.prefix().unwrap_or(&other.name)) || other.matches(self.prefix().unwrap_or(&self.name))
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum MirrorStart {
+    /// All records are copied.
+    Oldest,
+    /// Only records that are written from now on are copied.
+    Newest,
+}
+
+/// Consecutive offsets of a partition of the other cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SkippedRecords {
+    /// Name of the topic on the other cluster.
+    #[schemars(length(min = 1, max = 249))]
+    pub topic: String,
+    /// Number of the partition.
+    #[schemars(range(min = 0))]
+    pub partition: i32,
+    /// The first offset to leave out.
+    #[schemars(range(min = 0))]
+    pub from: i64,
+    /// The last offset to leave out.
+    #[schemars(range(min = 0))]
+    pub to: i64,
 }
 
 fn half_a_minute() -> DurationText {
@@ -63,10 +149,14 @@ fn half_a_minute() -> DurationText {
 }
 
 /// The cluster from which records are copied.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
+#[x_kube(
+    validation = ("has(self.authentication.secretName) || (self.authentication.type == 'None' && has(self.tls) && self.tls != 'SecretCa')", "authentication.secretName is required, except for type: None with tls: PublicCa or tls: Disabled"),
+    validation = ("self.authentication.type != 'Mtls' || !has(self.tls) || self.tls != 'Disabled'", "authentication.type: Mtls needs TLS: remove tls: Disabled")
+)]
 #[serde(rename_all = "camelCase")]
 pub struct MirrorSource {
-    /// Addresses `host:port` of some brokers. All connections use TLS.
+    /// Addresses `host:port` of some brokers.
     #[schemars(
         length(min = 1, max = 10),
         inner(length(min = 3, max = 260), regex(pattern = r"^[^\s,]+:[0-9]{1,5}$"))
@@ -76,13 +166,29 @@ pub struct MirrorSource {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(range(min = 1, max = 65_535)))]
     pub more_ports: Vec<i32>,
+    /// Whether connections use TLS, and whom they trust. Left out: `SecretCa`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tls: Option<MirrorTls>,
     pub authentication: MirrorAuthentication,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum MirrorTls {
+    /// Only the CAs in `ca.crt` of the Secret are trusted.
+    #[default]
+    SecretCa,
+    /// The public CAs that Mozilla trusts, and those in `ca.crt` if the Secret has that key.
+    PublicCa,
+    /// Records and credentials cross the network unencrypted. The condition `Secure` is false.
+    Disabled,
 }
 
 /// How the mirror logs in to the other cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(
-    validation = ("has(self.tokenEndpoint) == (self.type == 'OAuth')", "tokenEndpoint is required for type: OAuth and not allowed for other types")
+    validation = ("has(self.tokenEndpoint) == (self.type == 'OAuth')", "tokenEndpoint is required for type: OAuth and not allowed for other types"),
+    validation = ("self.type == 'OAuth' || !(has(self.scope) || has(self.extensions))", "scope and extensions are only allowed for type: OAuth"),
+    validation = ("!has(self.extensions) || self.extensions.all(name, name != 'auth' && name.matches('^[A-Za-z]+$'))", "the name of an extension has only letters, and isn't auth")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct MirrorAuthentication {
@@ -91,12 +197,21 @@ pub struct MirrorAuthentication {
     pub kind: MirrorAuthenticationType,
     /// Secret in the same namespace with the credentials, and with the certificates to trust in `ca.crt`. The Secret of a
     /// KafkaUser of the other cluster has all keys. It needs the annotation `productionkafka.dev/credentials-of: <metadata.name>`.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
-    pub secret_name: String,
+    pub secret_name: Option<String>,
     /// Address of the OAuth provider that issues tokens, `https://…`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 9, max = 1024), regex(pattern = r"^https://[^\s]+$"))]
     pub token_endpoint: Option<String>,
+    /// Scope of the tokens, for example `api://kafka/.default`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 1024))]
+    pub scope: Option<String>,
+    /// SASL extensions that the brokers get with each token, for example `logicalCluster`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 10, "additionalProperties" = {"type": "string", "maxLength": 1024, "pattern": "^[ -~]+$"}))]
+    pub extensions: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -105,10 +220,14 @@ pub enum MirrorAuthenticationType {
     Mtls,
     /// `username` and `password`.
     ScramSha512,
+    /// `username` and `password`, with SCRAM-SHA-256.
+    ScramSha256,
     /// `username` and `password`, sent as they are.
     Plain,
     /// Tokens of an OAuth provider, for `client-id` and `client-secret`.
     OAuth,
+    /// No login. The condition `Secure` is false.
+    None,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -165,10 +284,19 @@ pub struct KafkaMirrorStatus {
     /// What would happen if this cluster took over now. Updated when it changes by much; see the metrics for live numbers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_promoted_now: Option<PromotionEffect>,
+    /// When the records of the other cluster were last counted. A failover also loses everything that was written later.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub counted_at: Option<String>,
+    /// How many topics, partitions and consumer groups are copied.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub copied: Option<CopiedCounts>,
+    /// The topics here that no other KafkaMirror may copy into. If a change of `spec.topics` is rejected, the earlier ones stay.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub owned_topics: Option<Vec<Pattern>>,
     /// Topics with the most records that aren't copied yet, at most ten.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub behind: Vec<TopicBehind>,
-    /// What isn't copied, and what to do; at most ten. Everything else is copied.
+    /// What isn't copied or differs, and what to do; at most ten. The last entry says if there are more.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
     /// Id of the other cluster.
@@ -177,7 +305,7 @@ pub struct KafkaMirrorStatus {
     /// Counts the changes of the primary cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<i64>,
-    /// Conditions: `Ready`, `CaughtUp` and others.
+    /// Conditions: `Ready`, `CaughtUp`, `Complete`, `SwitchReady`, `Secure` and others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<Condition>,
     /// What happens next, or what you have to do.
@@ -215,9 +343,10 @@ pub enum MirrorWrites {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PromotionEffect {
-    /// Records that exist only on the other cluster.
+    /// At least this many records exist only on the other cluster. Everything that was written after `countedAt` comes on top.
     pub lost_records: i64,
-    /// Records that consumer groups would read a second time.
+    /// Consumer groups would read at most this many records a second time, besides those that they have read since their last
+    /// commit was copied.
     pub reread_records: i64,
 }
 
@@ -227,4 +356,15 @@ pub struct TopicBehind {
     pub topic: String,
     /// Records that aren't copied yet.
     pub records: i64,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CopiedCounts {
+    /// Topics that have a copy.
+    pub topics: i64,
+    /// Their partitions.
+    pub partitions: i64,
+    /// Consumer groups with a position in these partitions.
+    pub groups: i64,
 }

@@ -40,8 +40,9 @@ pub use maintenance::{
 };
 pub use metadata::ExtraMetadata;
 pub use mirror::{
-    KafkaMirror, KafkaMirrorSpec, KafkaMirrorStatus, MirrorAuthentication, MirrorAuthenticationType, MirrorPhase,
-    MirrorRole, MirrorSource, MirrorWrites, Promotion, PromotionEffect, PromotionLoss, TopicBehind,
+    CopiedCounts, KafkaMirror, KafkaMirrorSpec, KafkaMirrorStatus, MirrorAuthentication, MirrorAuthenticationType,
+    MirrorPhase, MirrorRole, MirrorSource, MirrorStart, MirrorTls, MirrorWrites, Promotion, PromotionEffect,
+    PromotionLoss, SkippedRecords, TopicBehind,
 };
 pub use pod_template::{
     ConfigMapFiles, CsiFiles, DnsConfig, EmptyDirectory, ExtraMount, ExtraVariable, ExtraVolume, PodTemplate,

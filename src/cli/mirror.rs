@@ -1,18 +1,21 @@
 //! `mirror`: shows a `KafkaMirror`, and changes which of two clusters accepts writes. It only edits resources. The mirrors
 //! of both clusters do the rest, and refuse what would lose records.
 
+mod summary;
+mod switch_checks;
+
+use self::summary::summary;
 use super::{output, yaml};
 use crate::api::{
-    AclOperation, AclPermission, AclResource, AclResourceType, AclRule, ExtraMetadata, KafkaMirror, KafkaMirrorStatus,
-    KafkaUser, KafkaUserSpec, MirrorWrites, Pattern, PatternType, ProductionKafka, UserAuthentication,
-    UserAuthenticationType,
+    AclOperation, AclPermission, AclResource, AclResourceType, AclRule, ExtraMetadata, KafkaMirror, KafkaUser,
+    KafkaUserSpec, MirrorWrites, Pattern, PatternType, ProductionKafka, UserAuthentication, UserAuthenticationType,
 };
+use crate::api::{ConditionStatus, ConditionType};
 use crate::mirror::settings::PREFIX;
 use kube::api::{Api, ListParams, Patch, PatchParams};
 use kube::config::KubeConfigOptions;
 use kube::{Client, Config, ResourceExt};
 use serde_json::json;
-use std::fmt::Write as _;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -49,6 +52,8 @@ enum Command {
         #[arg(long, value_name = "CONTEXT")]
         to_context: Option<String>,
     },
+    /// Print the problems, and accept them: lost records are no longer listed, and copying continues if it waits for a decision.
+    Acknowledge(Place),
     /// Print the KafkaUser that the mirror needs on the other cluster.
     Permissions(Place),
 }
@@ -73,9 +78,13 @@ enum MirrorError {
     #[error("change KafkaMirror {0}")]
     Write(String, #[source] kube::Error),
     #[error(
-        "there's no KafkaMirror in context {0} that copies from this cluster: create one, so that the cluster can follow"
+        "there's no KafkaMirror in context {0} that copies these topics from this cluster, with the same names: create one, so that the cluster can follow"
     )]
     NoWayBack(String),
+    #[error("several KafkaMirrors copy these topics from this cluster ({0}): set spec.role of both sides by hand")]
+    SeveralWaysBack(String),
+    #[error("KafkaMirror {name} isn't ready for a switch, so nothing was changed: {why}")]
+    NotReady { name: String, why: String },
     #[error("not done after {} s: {next}", after.as_secs())]
     Overdue { after: Duration, next: String },
     #[error(transparent)]
@@ -106,6 +115,7 @@ async fn carry_out(command: Command) -> Result<(), MirrorError> {
             from_context,
             to_context,
         } => switch(&place, &from_context, to_context).await,
+        Command::Acknowledge(place) => acknowledge(&place).await,
         Command::Permissions(place) => {
             let mirror = read(&mirrors(None, &place).await?, &place.name).await?;
             output::print(yaml::to_string(&permissions(&mirror))?);
@@ -148,51 +158,23 @@ async fn edit(api: &Api<KafkaMirror>, name: &str, spec: serde_json::Value) -> Re
         .map_err(|source| MirrorError::Write(name.to_owned(), source))
 }
 
-/// What the status says, as sentences.
-fn summary(mirror: &KafkaMirror) -> String {
-    let status = mirror.status.clone().unwrap_or_default();
-    let KafkaMirrorStatus {
-        phase,
-        writes,
-        complete_until,
-        if_promoted_now,
-        problems,
-        next_action,
-        ..
-    } = status;
-    let phase = phase.map_or_else(|| "not started".to_owned(), |phase| format!("{phase:?}"));
-    let mut text = format!("{}: {phase}; {}\n", mirror.name_any(), next_action.unwrap_or_default());
-    let writes = match writes {
-        Some(MirrorWrites::Allowed) => "can write to",
-        Some(MirrorWrites::Closing) => "may still be able to write to",
-        _ => "can only read",
-    };
-    let _ = writeln!(text, "  applications {writes} the mirrored topics here");
-    if let Some(until) = complete_until {
-        let _ = writeln!(
-            text,
-            "  everything that was written to the other cluster before {until} is here"
-        );
-    }
-    if let Some(effect) = if_promoted_now {
-        let _ = writeln!(
-            text,
-            "  a failover now would lose {} records, and groups would read {} records again",
-            effect.lost_records, effect.reread_records
-        );
-    }
-    for problem in problems {
-        let _ = writeln!(text, "  fix: {problem}");
-    }
-    text
+/// A text that differs each time, for a field of the spec whose value counts only once.
+fn new_text() -> String {
+    jiff::Timestamp::now().strftime("%Y-%m-%dT%H-%M-%SZ").to_string()
+}
+
+async fn acknowledge(place: &Place) -> Result<(), MirrorError> {
+    let api = mirrors(None, place).await?;
+    output::print(summary::problems(&read(&api, &place.name).await?));
+    edit(&api, &place.name, json!({"acknowledge": new_text()})).await?;
+    output::print("acknowledged: losses leave the status in a moment; what you can fix stays until it's fixed\n");
+    Ok(())
 }
 
 async fn promote(api: &Api<KafkaMirror>, mirror: &KafkaMirror, accept_loss: bool) -> Result<(), MirrorError> {
     let name = mirror.name_any();
     let loss = if accept_loss { "Accept" } else { "Refuse" };
-    // Each accepted loss counts only once, so a later one needs another text.
-    let request = jiff::Timestamp::now().strftime("%Y-%m-%dT%H-%M-%SZ").to_string();
-    let spec = json!({"role": "Primary", "promotion": {"loss": loss, "request": request}});
+    let spec = json!({"role": "Primary", "promotion": {"loss": loss, "request": new_text()}});
     edit(api, &name, spec).await?;
     follow(api, &name, Instant::now()).await
 }
@@ -204,7 +186,11 @@ async fn follow(api: &Api<KafkaMirror>, name: &str, begun: Instant) -> Result<()
         let mirror = read(api, name).await?;
         let generation = mirror.metadata.generation;
         let status = mirror.status.unwrap_or_default();
-        let is_open = status.writes == Some(MirrorWrites::Allowed) && status.observed_generation == generation;
+        // After a drill, writes are allowed until the new pod has started.
+        let mut conditions = status.conditions.iter();
+        let is_ready = conditions.any(|it| it.is(ConditionType::Ready) && it.status == ConditionStatus::True);
+        let is_open =
+            is_ready && status.writes == Some(MirrorWrites::Allowed) && status.observed_generation == generation;
         let next = status.next_action.unwrap_or_default();
         if next != said {
             output::print(format_args!("{:>4} s  {next}\n", begun.elapsed().as_secs()));
@@ -226,6 +212,10 @@ async fn follow(api: &Api<KafkaMirror>, name: &str, begun: Instant) -> Result<()
 async fn switch(place: &Place, from: &str, to: Option<String>) -> Result<(), MirrorError> {
     let here = mirrors(to.clone(), place).await?;
     let mirror = read(&here, &place.name).await?;
+    if let Some(why) = switch_checks::obstacle(&mirror) {
+        let (name, why) = (mirror.name_any(), why.to_owned());
+        return Err(MirrorError::NotReady { name, why });
+    }
     let clusters: Api<ProductionKafka> = match mirror.namespace() {
         Some(namespace) => Api::namespaced(client(to).await?, &namespace),
         None => Api::default_namespaced(client(to).await?),
@@ -237,12 +227,12 @@ async fn switch(place: &Place, from: &str, to: Option<String>) -> Result<(), Mir
     let there: Api<KafkaMirror> = Api::all(client(Some(from.to_owned())).await?);
     let all = there.list(&ListParams::default()).await;
     let all = all.map_err(|source| MirrorError::Read(from.to_owned(), source))?;
-    let copies_from_here = |other: &KafkaMirror| {
-        let status = other.status.as_ref();
-        own_id.is_some() && status.and_then(|status| status.source_cluster_id.clone()) == own_id
+    let ways = switch_checks::ways_back(&mirror, own_id.as_deref(), all.items);
+    let back = match ways.as_slice() {
+        [] => return Err(MirrorError::NoWayBack(from.to_owned())),
+        [back] => back,
+        several => return Err(MirrorError::SeveralWaysBack(switch_checks::names(several))),
     };
-    let back = all.items.into_iter().find(copies_from_here);
-    let back = back.ok_or_else(|| MirrorError::NoWayBack(from.to_owned()))?;
     let namespace = back.namespace().unwrap_or_default();
     let there: Api<KafkaMirror> = Api::namespaced(client(Some(from.to_owned())).await?, &namespace);
     let begun = Instant::now();
@@ -323,6 +313,8 @@ status:
   writes: Denied
   completeUntil: '2026-11-03T14:03:20Z'
   ifPromotedNow: {lostRecords: 12, rereadRecords: 3}
+  countedAt: '2026-11-03T14:03:21Z'
+  copied: {topics: 2, partitions: 9, groups: 3}
   nextAction: 'wait: the other cluster does not answer'
 ";
         yaml::from_str(text).unwrap()
@@ -331,6 +323,23 @@ status:
     #[test]
     fn the_summary_says_what_a_failover_would_lose() {
         insta::assert_snapshot!(summary(&mirror()));
+    }
+
+    #[test]
+    fn a_loss_that_nobody_has_counted_is_unknown() {
+        let mut mirror = mirror();
+        mirror.status.as_mut().unwrap().counted_at = None;
+        assert!(summary(&mirror).contains("at least 12 records; how many more is unknown"));
+        mirror.status.as_mut().unwrap().if_promoted_now = None;
+        assert!(summary(&mirror).contains("would lose is unknown"));
+    }
+
+    #[test]
+    fn problems_are_printed_before_they_are_acknowledged() {
+        let mut mirror = mirror();
+        assert_eq!(summary::problems(&mirror), "east reports no problems\n");
+        mirror.status.as_mut().unwrap().problems = vec!["pay: 3 records are lost".into()];
+        assert_eq!(summary::problems(&mirror), "east reports:\n  pay: 3 records are lost\n");
     }
 
     #[test]

@@ -50,7 +50,7 @@ enum Command {
     Mirror(mirror::Args),
     /// Explain the state of the controller quorum, and what to do if there is no active controller.
     Quorum(quorum::Args),
-    /// Check 46 security controls on a running cluster, and show what was found.
+    /// Check 47 security controls on a running cluster, and show what was found.
     Verify(verify::Args),
     /// Change the ACLs in Kafka to those in the ACL documents (run by ACL Jobs).
     AclSync(acl_sync::Args),

@@ -9,7 +9,7 @@ mod readers;
 use self::account::{Account, Clients, deployment};
 use self::ask::{AT_ONCE, ask};
 use super::output;
-use crate::api::{KafkaTopic, KafkaUser, ProductionKafka};
+use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::planner::security_controls::live_objects::LiveObjects;
 use crate::planner::security_controls::verdict::Verdict;
 use crate::planner::security_controls::{Certificates, Outcome, judge, public_part, secrets};
@@ -97,7 +97,7 @@ async fn look(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjec
     let objects = objects(client, namespace, args).await?;
     let names = secrets(&args.name, &objects.pods);
     let account = Account::parse(&args.operator);
-    let (definitions, attempts, certificates, readers, users) = tokio::join!(
+    let (definitions, attempts, certificates, readers, users, mirrors) = tokio::join!(
         ask("read the definitions", definitions(client)),
         ask("try dangerous settings", attempts::of(client, namespace, &args.name)),
         ask("read Secrets", certificates(client, namespace, names)),
@@ -106,6 +106,7 @@ async fn look(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjec
             readers::of_keys(client, namespace, &args.name, account.as_ref())
         ),
         ask("list KafkaUsers", users(client, namespace)),
+        ask("list KafkaMirrors", mirrors(client, namespace)),
     );
     let seen = LiveObjects {
         definitions,
@@ -113,6 +114,7 @@ async fn look(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjec
         certificates,
         readers,
         users,
+        mirrors,
         ..objects
     };
     match account {
@@ -254,6 +256,15 @@ async fn users(client: &Client, namespace: &str) -> Result<Vec<Value>, kube::Err
     let api: Api<KafkaUser> = Api::namespaced(client.clone(), namespace);
     let found = api.list(&ListParams::default()).await?;
     Ok(found.items.iter().map(value).collect())
+}
+
+/// There are none if their definition isn't installed.
+async fn mirrors(client: &Client, namespace: &str) -> Result<Vec<Value>, kube::Error> {
+    let api: Api<KafkaMirror> = Api::namespaced(client.clone(), namespace);
+    match api.list(&ListParams::default()).await {
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(Vec::new()),
+        found => Ok(found?.items.iter().map(value).collect()),
+    }
 }
 
 fn table(outcomes: &[Outcome], except: &[u8]) -> String {

@@ -2,8 +2,11 @@
 
 use super::error::ReconcileError;
 use crate::kafka::admin::KafkaAdmin;
-use crate::kafka::{AclBinding, AclFilter, KafkaError};
+use crate::kafka::{AclBinding, AclFilter, AclPermission, KafkaError};
 use std::collections::BTreeSet;
+
+/// ACLs in one request. Kafka rejects a request that changes more than 10,000.
+const AT_ONCE: usize = 1_000;
 
 fn failed(source: KafkaError) -> ReconcileError {
     ReconcileError::Kafka {
@@ -12,17 +15,28 @@ fn failed(source: KafkaError) -> ReconcileError {
     }
 }
 
+async fn of(admin: &dyn KafkaAdmin, principal: String) -> Result<Vec<AclBinding>, ReconcileError> {
+    let filter = AclFilter {
+        principal: Some(principal),
+        ..AclFilter::default()
+    };
+    admin.describe_acls(filter).await.map_err(failed)
+}
+
+/// The names of the resources for which a principal has a Deny.
+pub async fn denied_names(admin: &dyn KafkaAdmin, principal: String) -> Result<Vec<String>, ReconcileError> {
+    let acls = of(admin, principal).await?.into_iter();
+    let denied = acls.filter(|acl| acl.permission == AclPermission::Deny);
+    Ok(denied.map(|acl| acl.resource_name).collect())
+}
+
 /// Deletes all ACLs of a principal except `wanted`, whoever created them, and creates those that are missing.
 pub async fn only(
     admin: &dyn KafkaAdmin,
     principal: String,
     wanted: BTreeSet<AclBinding>,
 ) -> Result<(), ReconcileError> {
-    let filter = AclFilter {
-        principal: Some(principal.clone()),
-        ..AclFilter::default()
-    };
-    let known: BTreeSet<AclBinding> = admin.describe_acls(filter).await.map_err(failed)?.into_iter().collect();
+    let known: BTreeSet<AclBinding> = of(admin, principal.clone()).await?.into_iter().collect();
     let others: Vec<AclBinding> = known.difference(&wanted).cloned().collect();
     if !others.is_empty() {
         tracing::warn!(
@@ -30,17 +44,25 @@ pub async fn only(
             count = others.len(),
             "removing ACLs that a helper of the operator doesn't need"
         );
-        admin.delete_acls(others).await.map_err(failed)?;
+        for some in others.chunks(AT_ONCE) {
+            admin.delete_acls(some.to_vec()).await.map_err(failed)?;
+        }
     }
-    let missing: Vec<AclBinding> = wanted.difference(&known).cloned().collect();
-    if missing.is_empty() {
-        return Ok(());
+    // An Allow must never be in force without the Denies that limit it.
+    let missing = wanted.difference(&known).cloned();
+    let (denied, allowed): (Vec<_>, Vec<_>) = missing.partition(|acl| acl.permission == AclPermission::Deny);
+    for some in denied.chunks(AT_ONCE).chain(allowed.chunks(AT_ONCE)) {
+        create(admin, &principal, some.to_vec()).await?;
     }
-    for (_, outcome) in admin.create_acls(missing).await.map_err(failed)? {
+    Ok(())
+}
+
+async fn create(admin: &dyn KafkaAdmin, principal: &str, acls: Vec<AclBinding>) -> Result<(), ReconcileError> {
+    for (_, outcome) in admin.create_acls(acls).await.map_err(failed)? {
         outcome.map_err(|error| ReconcileError::Content {
             kind: "ACL",
             namespace: String::new(),
-            name: principal.clone(),
+            name: principal.to_owned(),
             problem: error.to_string(),
         })?;
     }

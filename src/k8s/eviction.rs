@@ -71,6 +71,8 @@ pub enum How {
     /// Only checks whether Kubernetes would evict the pod.
     DryRun,
     Delete,
+    /// Deletes the pod without waiting for its kubelet. Its processes may still run, so never do this to a Kafka node.
+    Force,
 }
 
 /// Result of an eviction or deletion.
@@ -104,8 +106,9 @@ pub async fn evict_or_delete(
         return Err(ReconcileError::NotLeading);
     }
     let pods: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
-    let result = if how == How::Delete {
+    let result = if matches!(how, How::Delete | How::Force) {
         let parameters = DeleteParams {
+            grace_period_seconds: (how == How::Force).then_some(0),
             preconditions: Some(kube::api::Preconditions {
                 uid: Some(uid.to_owned()),
                 resource_version: None,
@@ -122,7 +125,7 @@ pub async fn evict_or_delete(
         Ok(()) => {
             match how {
                 How::Evict => kubernetes.metrics.kube_write("Pod", Verb::Evict),
-                How::Delete => kubernetes.metrics.kube_write("Pod", Verb::Delete),
+                How::Delete | How::Force => kubernetes.metrics.kube_write("Pod", Verb::Delete),
                 How::DryRun => {}
             }
             Ok(Removal::Done)

@@ -183,6 +183,11 @@ pub trait KafkaAdmin: Send + Sync {
         async { Ok(None) }.boxed()
     }
 
+    /// Writes a record with this value to a topic with one partition.
+    fn append_value(&self, _topic: String, _value: Bytes) -> AdminFuture<'_, ()> {
+        async { Ok(()) }.boxed()
+    }
+
     /// The quotas of users and client ids that match `filter`.
     fn describe_client_quotas(&self, filter: QuotaFilter) -> AdminFuture<'_, BTreeMap<QuotaEntity, QuotaValues>>;
 

@@ -35,7 +35,7 @@ const FREE: usize = 64 * 1024;
 pub(super) fn read<R: Request>(body: Bytes, version: i16) -> Option<R::Response> {
     let mut answer = Answer::new(body, is_flexible::<R>(version));
     if R::KEY == FetchRequest::KEY {
-        answer.longest = LARGEST;
+        answer.longest = LARGEST.max(answer.body.len());
     }
     R::Response::decode(&mut answer, version).ok()
 }

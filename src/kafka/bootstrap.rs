@@ -21,19 +21,20 @@ pub enum ConnectionError {
 /// `tls.crt`, `tls.key` and `ca.crt`.
 pub async fn open(bootstrap: &[String], tls: &Path, client_id: &str) -> Result<KafkaClient, ConnectionError> {
     let config = tls_config(tls).await?;
-    let brokers = bootstrap
-        .iter()
-        .map(|address| endpoint(address))
-        .collect::<Result<_, _>>()?;
     let options = ClientOptions {
         client_id: client_id.to_owned(),
         ..ClientOptions::default()
     };
-    let endpoints = Endpoints {
-        brokers,
+    Ok(KafkaClient::new(Transport::Tls(config), endpoints(bootstrap)?, options))
+}
+
+/// The endpoints of bootstrap addresses.
+pub fn endpoints(bootstrap: &[String]) -> Result<Endpoints, ConnectionError> {
+    let brokers = bootstrap.iter().map(|address| endpoint(address));
+    Ok(Endpoints {
+        brokers: brokers.collect::<Result<_, _>>()?,
         controllers: Vec::new(),
-    };
-    Ok(KafkaClient::new(Transport::Tls(config), endpoints, options))
+    })
 }
 
 /// Mutual TLS with `ca.crt`, `tls.crt` and `tls.key` of a directory.

@@ -6,7 +6,7 @@
 
 use super::answer;
 use super::connection::Connection;
-use super::connection_pool::Pool;
+use super::connection_pool::{Pool, Transport};
 use super::endpoint::{Endpoint, Endpoints, Target};
 use super::errors::{BrokerError, KafkaError, ProtocolFault};
 use super::invalid_responses::Nonsense;
@@ -102,7 +102,7 @@ pub(crate) struct Limits {
 pub(crate) struct Caller {
     pool: Pool,
     limits: Limits,
-    endpoints: RwLock<Endpoints>,
+    endpoints: Arc<RwLock<Endpoints>>,
     observer: Option<Arc<dyn Observer>>,
     nonsense: Nonsense,
     /// Index of the endpoint that last answered, for each kind of node. The next call starts there.
@@ -115,7 +115,7 @@ impl Caller {
         Self {
             pool,
             limits,
-            endpoints: RwLock::new(endpoints),
+            endpoints: Arc::new(RwLock::new(endpoints)),
             observer: None,
             nonsense: Nonsense::default(),
             broker_cursor: AtomicUsize::new(0),
@@ -133,6 +133,24 @@ impl Caller {
     pub(crate) fn set_endpoints(&self, endpoints: Endpoints) {
         self.pool.retain(&endpoints);
         *self.endpoints.write().unwrap_or_else(PoisonError::into_inner) = endpoints;
+    }
+
+    /// Uses these brokers from now on, and the bootstrap addresses if none of them answers.
+    pub(crate) fn set_brokers(&self, mut brokers: Vec<Endpoint>) {
+        let mut endpoints = self.endpoints.read().unwrap_or_else(PoisonError::into_inner).clone();
+        brokers.sort_by_key(|broker| broker.node_id);
+        brokers.extend(endpoints.brokers.into_iter().filter(|known| known.node_id.is_none()));
+        endpoints.brokers = brokers;
+        self.set_endpoints(endpoints);
+    }
+
+    /// Uses the endpoints of another caller from now on.
+    pub(crate) fn follow(&mut self, other: &Self) {
+        self.endpoints = Arc::clone(&other.endpoints);
+    }
+
+    pub(crate) fn transport(&self) -> Transport {
+        self.pool.transport()
     }
 
     /// Sends a request to `target` and, where that is safe, repeats it until the deadline.

@@ -12,6 +12,7 @@ use super::connection_pool::{Pool, Transport};
 use super::endpoint::{Endpoints, Target};
 use super::errors::{Described, KafkaError, Outcomes};
 use super::features::FeatureChange;
+use super::log::Layout;
 use super::partition::{LogDir, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::response_memory::Room;
@@ -20,7 +21,6 @@ use super::views::{
     ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionsView,
     QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
 };
-use super::wire::groups::Edge;
 use super::{sizes, wire};
 use bytes::Bytes;
 use futures::FutureExt;
@@ -43,6 +43,8 @@ pub struct ClientOptions {
     pub retries: usize,
     /// Largest accepted response, in bytes. Most requests have a lower limit.
     pub max_frame: usize,
+    /// Largest accepted response with records, in bytes. With it, the client has memory of its own for two such responses.
+    pub max_fetch: Option<usize>,
 }
 
 impl Default for ClientOptions {
@@ -54,6 +56,7 @@ impl Default for ClientOptions {
             dial_timeout: Duration::from_secs(3),
             retries: 5,
             max_frame: sizes::LARGEST,
+            max_fetch: None,
         }
     }
 }
@@ -62,11 +65,23 @@ impl Default for ClientOptions {
 pub struct KafkaClient {
     pub(crate) caller: Caller,
     attempt_timeout: Duration,
+    room: Arc<Room>,
 }
 
 impl KafkaClient {
     pub fn new(transport: Transport, endpoints: Endpoints, options: ClientOptions) -> Self {
-        Self::within(Room::shared(), transport, endpoints, options)
+        let own = |largest: usize| Arc::new(Room::new(largest.max(sizes::LARGEST).saturating_mul(2)));
+        let room = options.max_fetch.map_or_else(Room::shared, own);
+        Self::within(room, transport, endpoints, options)
+    }
+
+    /// A client with connections of its own. It shares the endpoints, the credentials and the memory of this one.
+    #[must_use]
+    pub fn sibling(&self, options: ClientOptions) -> Self {
+        let room = Arc::clone(&self.room);
+        let mut sibling = Self::within(room, self.caller.transport(), Endpoints::default(), options);
+        sibling.caller.follow(&self.caller);
+        sibling
     }
 
     /// Like [`Self::new`], but takes the memory for large responses from `room`.
@@ -74,8 +89,9 @@ impl KafkaClient {
         let settings = ConnectionSettings {
             client_id: options.client_id,
             max_frame: options.max_frame,
+            max_fetch: options.max_fetch,
             patience: options.attempt_timeout,
-            room,
+            room: Arc::clone(&room),
         };
         let pool = Pool::new(transport, settings, options.dial_timeout);
         let limits = Limits {
@@ -86,6 +102,7 @@ impl KafkaClient {
         Self {
             caller: Caller::new(pool, limits, endpoints),
             attempt_timeout: options.attempt_timeout,
+            room,
         }
     }
 
@@ -101,6 +118,11 @@ impl KafkaClient {
     /// Replaces the endpoints, e.g. after pods moved. Connections to endpoints that stay are kept.
     pub fn set_endpoints(&self, endpoints: Endpoints) {
         self.caller.set_endpoints(endpoints);
+    }
+
+    /// Uses the brokers of this layout from now on, and the bootstrap addresses if none of them answers.
+    pub fn use_brokers(&self, layout: &Layout) {
+        self.caller.set_brokers(layout.brokers.clone());
     }
 
     /// The timeout that Kafka gets for a change. It is shorter than the client's own, so that Kafka reports the timeout.
@@ -265,7 +287,7 @@ impl KafkaAdmin for KafkaClient {
         &self,
         leaders: BTreeMap<i32, Vec<TopicPartition>>,
     ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>> {
-        self.log_offsets(Edge::End, leaders).map(Ok).boxed()
+        self.known_ends(leaders).map(Ok).boxed()
     }
 
     fn alter_replica_log_dirs(
@@ -280,7 +302,11 @@ impl KafkaAdmin for KafkaClient {
     }
 
     fn last_value(&self, topic: String) -> AdminFuture<'_, Option<Bytes>> {
-        self.last_value_of(topic).boxed()
+        async move { Ok(self.value_before(&topic, None).await?.map(|value| value.bytes)) }.boxed()
+    }
+
+    fn append_value(&self, topic: String, value: Bytes) -> AdminFuture<'_, ()> {
+        async move { self.append(&topic, &value, None).await.map(drop) }.boxed()
     }
 
     fn describe_client_quotas(&self, filter: QuotaFilter) -> AdminFuture<'_, BTreeMap<QuotaEntity, QuotaValues>> {

@@ -11,7 +11,7 @@ use super::node_versions::NodeVersions;
 use super::response_memory::Room;
 use super::{answer, sizes};
 use bytes::{BufMut, Bytes, BytesMut};
-use kafka_protocol::messages::RequestHeader;
+use kafka_protocol::messages::{FetchRequest, RequestHeader};
 use kafka_protocol::protocol::{Encodable, HeaderVersion, Request, StrBytes};
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
@@ -36,6 +36,8 @@ pub(crate) struct ConnectionSettings {
     pub client_id: String,
     /// Largest response to any request, in bytes.
     pub max_frame: usize,
+    /// Largest response to `Fetch`, if it differs from that.
+    pub max_fetch: Option<usize>,
     /// How long one response may take.
     pub patience: Duration,
     /// Memory for large responses.
@@ -52,6 +54,8 @@ pub(crate) struct Connection {
     waiting: Arc<Mutex<Waiting>>,
     quiet_until: Mutex<Option<Instant>>,
     retired: AtomicBool,
+    /// Shortly before the broker ends the login.
+    expires: Option<Instant>,
     driver: JoinHandle<()>,
 }
 
@@ -76,12 +80,18 @@ impl Connection {
             waiting,
             quiet_until: Mutex::new(None),
             retired: AtomicBool::new(false),
+            expires: None,
             driver,
         }
     }
 
     pub(crate) fn speak(&mut self, versions: NodeVersions) {
         self.versions = versions;
+    }
+
+    /// The broker closes the connection after this time, for example because a token expires. The pool replaces it earlier.
+    pub(crate) fn lasts(&mut self, lifetime: Duration) {
+        self.expires = Instant::now().checked_add(lifetime / 4 * 3);
     }
 
     pub(crate) fn address(&self) -> &str {
@@ -94,7 +104,8 @@ impl Connection {
 
     /// False after the socket broke or the connection was retired. The pool then opens a new one.
     pub(crate) fn is_usable(&self) -> bool {
-        !self.retired.load(Ordering::Relaxed) && lock(&self.waiting).broken.is_none()
+        let is_expired = self.expires.is_some_and(|expires| expires <= Instant::now());
+        !is_expired && !self.retired.load(Ordering::Relaxed) && lock(&self.waiting).broken.is_none()
     }
 
     /// Accepts no new callers, e.g. because a response was overdue. Requests in progress may still be answered.
@@ -133,9 +144,10 @@ impl Connection {
             .encode(request, version, id)
             .map_err(|_| self.fault(api, ProtocolFault::Unencodable { version }))?;
         let (sender, receiver) = oneshot::channel();
+        let fetch = self.settings.max_fetch.filter(|_| R::KEY == FetchRequest::KEY);
         let expected = Expected {
             reply: sender,
-            largest: sizes::largest::<R>().min(self.settings.max_frame),
+            largest: fetch.unwrap_or(sizes::largest::<R>().min(self.settings.max_frame)),
         };
         let _forget = self.enlist(id, expected).map_err(|fault| self.broken(api, fault))?;
         if self.frames.send(frame).await.is_err() {
@@ -153,14 +165,14 @@ impl Connection {
             .with_request_api_version(version)
             .with_correlation_id(id)
             .with_client_id(Some(StrBytes::from_string(self.settings.client_id.clone())));
-        let mut body = BytesMut::new();
+        let header_size = header.compute_size(R::header_version(version));
+        let size = header_size.map_err(|_| EncodeFailed)? + request.compute_size(version).map_err(|_| EncodeFailed)?;
+        let mut frame = BytesMut::with_capacity(size + 4);
+        frame.put_i32(i32::try_from(size).map_err(|_| EncodeFailed)?);
         header
-            .encode(&mut body, R::header_version(version))
+            .encode(&mut frame, R::header_version(version))
             .map_err(|_| EncodeFailed)?;
-        request.encode(&mut body, version).map_err(|_| EncodeFailed)?;
-        let mut frame = BytesMut::with_capacity(body.len() + 4);
-        frame.put_i32(i32::try_from(body.len()).map_err(|_| EncodeFailed)?);
-        frame.put_slice(&body);
+        request.encode(&mut frame, version).map_err(|_| EncodeFailed)?;
         Ok(frame.freeze())
     }
 

@@ -8,6 +8,7 @@ use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use rustls::ClientConfig;
 use rustls_pki_types::ServerName;
 use tokio::net::TcpStream;
@@ -24,11 +25,24 @@ use super::sasl::{self, Login};
 #[derive(Clone)]
 pub enum Transport {
     Tls(Arc<ClientConfig>),
-    /// TLS, and a login after the handshake.
-    Sasl(Arc<ClientConfig>, Arc<Login>),
+    /// Each new connection gets the current credentials.
+    Provided(Arc<dyn Credentials>),
     /// For tests only: the product has no plaintext listener.
     #[cfg(test)]
     Plain,
+}
+
+/// How one connection is encrypted, and how it logs in.
+#[derive(Default)]
+pub struct Access {
+    pub tls: Option<Arc<ClientConfig>>,
+    pub login: Option<Login>,
+}
+
+/// Credentials that may change while a client runs.
+pub trait Credentials: Send + Sync {
+    /// An error says why there are none.
+    fn current(&self) -> BoxFuture<'_, Result<Access, String>>;
 }
 
 type Slot = Arc<tokio::sync::Mutex<Held>>;
@@ -85,6 +99,10 @@ impl Pool {
         }
     }
 
+    pub(crate) fn transport(&self) -> Transport {
+        self.transport.clone()
+    }
+
     /// Drops the connections to all other endpoints.
     pub(crate) fn retain(&self, endpoints: &Endpoints) {
         self.slots()
@@ -96,6 +114,15 @@ impl Pool {
     }
 
     async fn dial(&self, endpoint: &Endpoint) -> Result<Connection, KafkaError> {
+        let access = match &self.transport {
+            Transport::Tls(config) => Access {
+                tls: Some(Arc::clone(config)),
+                login: None,
+            },
+            Transport::Provided(credentials) => credentials.current().await.map_err(KafkaError::Credentials)?,
+            #[cfg(test)]
+            Transport::Plain => Access::default(),
+        };
         let connecting = bounded(self.dial_timeout, TcpStream::connect(&endpoint.address));
         let connect_error = |source| KafkaError::Connect {
             address: endpoint.address.clone(),
@@ -111,18 +138,17 @@ impl Pool {
                 source: Arc::new(error),
             })
         };
-        match &self.transport {
-            Transport::Tls(config) => self.open(secured(config, tcp).await?, endpoint).await,
-            Transport::Sasl(config, login) => {
-                let connection = self.open(secured(config, tcp).await?, endpoint).await?;
-                match timeout(self.dial_timeout, sasl::log_in(&connection, login)).await {
-                    Ok(done) => done.map(|()| connection),
-                    Err(_) => Err(self.overdue("SaslAuthenticate")),
-                }
+        let mut connection = match &access.tls {
+            Some(config) => self.open(secured(config, tcp).await?, endpoint).await?,
+            None => self.open(tcp, endpoint).await?,
+        };
+        if let Some(login) = &access.login {
+            let lifetime = timeout(self.dial_timeout, sasl::log_in(&connection, login)).await;
+            if let Some(lifetime) = lifetime.map_err(|_| self.overdue("SaslAuthenticate"))?? {
+                connection.lasts(lifetime);
             }
-            #[cfg(test)]
-            Transport::Plain => self.open(tcp, endpoint).await,
         }
+        Ok(connection)
     }
 
     async fn open<S: super::connection::Stream + 'static>(

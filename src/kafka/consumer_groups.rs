@@ -9,14 +9,12 @@ use super::endpoint::Target;
 use super::partition::TopicPartition;
 use super::sizes::Listed;
 use super::views::CommittedOffsets;
-use super::wire::groups::{Edge, FetchOffsets, ListGroups, LogOffsets};
+use super::wire::groups::{Edge, FetchOffsets, ListGroups};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Groups in one `OffsetFetch` request.
 const GROUPS: usize = 100;
-/// Partitions in one `ListOffsets` request.
-const PARTITIONS: usize = 2_000;
 
 impl KafkaClient {
     pub(crate) async fn committed(&self, brokers: Vec<i32>) -> CommittedOffsets {
@@ -32,6 +30,8 @@ impl KafkaClient {
         let Ok(groups) = self.caller.call(coordinator, ListGroups).await else {
             return all;
         };
+        let groups = groups.into_iter().filter(|group| !group.is_share);
+        let groups: Vec<String> = groups.map(|group| group.name).collect();
         for batch in groups.chunks(GROUPS) {
             let api = FetchOffsets {
                 groups: batch.to_vec(),
@@ -44,27 +44,13 @@ impl KafkaClient {
         all
     }
 
-    /// The start or end offsets of partitions, by their leaders. Offsets that a leader doesn't report are missing.
-    pub(crate) async fn log_offsets(
+    /// The end offsets of partitions, by their leaders. Offsets that a leader doesn't report are missing.
+    pub(crate) async fn known_ends(
         &self,
-        edge: Edge,
         leaders: BTreeMap<i32, Vec<TopicPartition>>,
     ) -> BTreeMap<TopicPartition, i64> {
-        let asked = leaders.into_iter().map(|(leader, partitions)| async move {
-            let mut all = BTreeMap::new();
-            for batch in partitions.chunks(PARTITIONS) {
-                let api = LogOffsets {
-                    edge,
-                    partitions: batch.to_vec(),
-                    timeout_ms: self.broker_timeout_ms(),
-                };
-                if let Ok(offsets) = self.caller.call(Target::Node(leader), api).await {
-                    all.extend(offsets);
-                }
-            }
-            all
-        });
-        let asked: Vec<_> = asked.collect();
-        futures::future::join_all(asked).await.into_iter().flatten().collect()
+        let ends = self.log_offsets(Edge::End, &leaders).await.into_iter();
+        ends.filter_map(|(id, end)| Some((id, end.ok().filter(|end| *end >= 0)?)))
+            .collect()
     }
 }

@@ -16,17 +16,24 @@ pub struct ErrorCode(pub i16);
 impl ErrorCode {
     pub const UNKNOWN_SERVER_ERROR: Self = Self(-1);
     pub const OFFSET_OUT_OF_RANGE: Self = Self(1);
+    pub const CORRUPT_MESSAGE: Self = Self(2);
     pub const UNKNOWN_TOPIC_OR_PARTITION: Self = Self(3);
     pub const LEADER_NOT_AVAILABLE: Self = Self(5);
     pub const NOT_LEADER_OR_FOLLOWER: Self = Self(6);
     pub const REQUEST_TIMED_OUT: Self = Self(7);
     pub const BROKER_NOT_AVAILABLE: Self = Self(8);
     pub const REPLICA_NOT_AVAILABLE: Self = Self(9);
+    pub const MESSAGE_TOO_LARGE: Self = Self(10);
     pub const NETWORK_EXCEPTION: Self = Self(13);
     pub const COORDINATOR_LOAD_IN_PROGRESS: Self = Self(14);
     pub const COORDINATOR_NOT_AVAILABLE: Self = Self(15);
     pub const NOT_COORDINATOR: Self = Self(16);
+    pub const RECORD_LIST_TOO_LARGE: Self = Self(18);
+    pub const NOT_ENOUGH_REPLICAS: Self = Self(19);
+    pub const UNKNOWN_MEMBER_ID: Self = Self(25);
+    pub const TOPIC_AUTHORIZATION_FAILED: Self = Self(29);
     pub const CLUSTER_AUTHORIZATION_FAILED: Self = Self(31);
+    pub const INVALID_TIMESTAMP: Self = Self(32);
     pub const UNSUPPORTED_VERSION: Self = Self(35);
     pub const TOPIC_ALREADY_EXISTS: Self = Self(36);
     pub const INVALID_PARTITIONS: Self = Self(37);
@@ -40,14 +47,19 @@ impl ErrorCode {
     pub const DUPLICATE_SEQUENCE_NUMBER: Self = Self(46);
     pub const INVALID_PRODUCER_EPOCH: Self = Self(47);
     pub const INVALID_TXN_STATE: Self = Self(48);
+    pub const INVALID_PRODUCER_ID_MAPPING: Self = Self(49);
     pub const CONCURRENT_TRANSACTIONS: Self = Self(51);
+    pub const TRANSACTIONAL_ID_AUTHORIZATION_FAILED: Self = Self(53);
     pub const SECURITY_DISABLED: Self = Self(54);
     pub const KAFKA_STORAGE_ERROR: Self = Self(56);
     pub const LOG_DIR_NOT_FOUND: Self = Self(57);
+    pub const SASL_AUTHENTICATION_FAILED: Self = Self(58);
     pub const UNKNOWN_PRODUCER_ID: Self = Self(59);
+    pub const UNKNOWN_LEADER_EPOCH: Self = Self(75);
     pub const PREFERRED_LEADER_NOT_AVAILABLE: Self = Self(80);
     pub const ELECTION_NOT_NEEDED: Self = Self(84);
     pub const NO_REASSIGNMENT_IN_PROGRESS: Self = Self(85);
+    pub const INVALID_RECORD: Self = Self(87);
     pub const UNSTABLE_OFFSET_COMMIT: Self = Self(88);
     pub const THROTTLING_QUOTA_EXCEEDED: Self = Self(89);
     pub const PRODUCER_FENCED: Self = Self(90);
@@ -58,6 +70,7 @@ impl ErrorCode {
     pub const BROKER_ID_NOT_REGISTERED: Self = Self(102);
     pub const INCONSISTENT_TOPIC_ID: Self = Self(103);
     pub const MISMATCHED_ENDPOINT_TYPE: Self = Self(114);
+    pub const TRANSACTION_ABORTABLE: Self = Self(120);
     pub const DUPLICATE_VOTER: Self = Self(126);
     pub const VOTER_NOT_FOUND: Self = Self(127);
     pub const CONTROLLER_ID_NOT_REGISTERED: Self = Self(136);
@@ -79,6 +92,11 @@ impl ErrorCode {
                 | Self::NOT_CONTROLLER
                 | Self::THROTTLING_QUOTA_EXCEEDED
         )
+    }
+
+    /// True if Kafka's own producers and consumers try again, perhaps with new metadata (`RetriableException`).
+    pub fn is_transient(self) -> bool {
+        self.is_retriable() || ResponseError::try_from_code(self.0).is_some_and(|error| error.is_retriable())
     }
 }
 
@@ -130,6 +148,8 @@ impl fmt::Display for BrokerError {
 pub enum KafkaError {
     #[error("no known endpoint for {target:?}")]
     NoEndpoint { target: Target },
+    #[error("{0}")]
+    Credentials(String),
     #[error("connect to {address}")]
     Connect { address: String, source: Arc<io::Error> },
     #[error("TLS handshake with {address} as {server_name}")]
@@ -195,10 +215,26 @@ pub enum ProtocolFault {
 }
 
 impl KafkaError {
+    /// A broker has returned an error for one item of a request.
+    pub fn rejected(api: &'static str, broker: i32, error: BrokerError) -> Self {
+        let address = format!("broker {broker}");
+        Self::Broker { api, address, error }
+    }
+
+    /// A response says nothing about an item of its request.
+    pub fn missing(api: &'static str, what: &dyn fmt::Display) -> Self {
+        Self::Protocol {
+            api,
+            address: "the cluster".to_owned(),
+            what: ProtocolFault::Missing(what.to_string()),
+        }
+    }
+
     /// A fixed word for metrics and status conditions.
     pub fn category(&self) -> &'static str {
         match self {
             Self::NoEndpoint { .. } => "no_endpoint",
+            Self::Credentials(_) => "credentials",
             Self::Connect { .. } => "connect",
             Self::Tls { .. } => "tls",
             Self::Disconnected { .. } => "disconnected",
@@ -241,20 +277,45 @@ impl KafkaError {
         }
     }
 
+    /// True if a producer or consumer may succeed later, perhaps with new metadata.
+    pub fn is_transient(&self) -> bool {
+        match self {
+            Self::NoEndpoint { .. } | Self::Timeout { .. } => true,
+            Self::Broker { error, .. } => error.code.is_transient(),
+            _ => self.is_retriable(),
+        }
+    }
+
+    /// The size of a response to `Fetch` that was rejected for it. A broker sends the first batch whole, however large it is.
+    pub fn oversized_fetch(&self) -> Option<i64> {
+        match self {
+            Self::Protocol {
+                api: "Fetch",
+                what: ProtocolFault::FrameLength { length, .. },
+                ..
+            } => Some(*length).filter(|length| *length > 4),
+            _ => None,
+        }
+    }
+
     /// True if Kafka never sends such a response, so that a retry is unlikely to help.
     pub(crate) fn is_nonsense(&self) -> bool {
         use ProtocolFault::{FrameLength, Page, TooMuch, Undecodable};
         let Self::Protocol { what, .. } = self else {
             return false;
         };
-        matches!(what, FrameLength { .. } | Undecodable | Page(_) | TooMuch { .. })
+        matches!(what, FrameLength { .. } | Undecodable | Page(_) | TooMuch { .. }) && self.oversized_fetch().is_none()
     }
 
     /// True if the request certainly reached no node.
     pub fn is_certainly_not_sent(&self) -> bool {
         matches!(
             self,
-            Self::NoEndpoint { .. } | Self::Connect { .. } | Self::Tls { .. } | Self::UnsupportedApi { .. }
+            Self::NoEndpoint { .. }
+                | Self::Credentials(_)
+                | Self::Connect { .. }
+                | Self::Tls { .. }
+                | Self::UnsupportedApi { .. }
         )
     }
 

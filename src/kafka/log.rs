@@ -1,8 +1,11 @@
 //! What clients read from and write to the logs of partitions. This module does no I/O.
 
+use super::endpoint::Endpoint;
+use super::errors::BrokerError;
 use super::partition::TopicPartition;
 use super::topic_id::TopicId;
 use bytes::Bytes;
+use std::collections::BTreeMap;
 
 /// What the leader of a partition returned from an offset on.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -11,7 +14,11 @@ pub struct LogPart {
     pub start: i64,
     /// All records before this offset are on all in-sync replicas (high watermark).
     pub end: i64,
-    /// Transactions in this part that were aborted, in the order of their first records.
+    /// No transaction is open before this offset. Only earlier records are returned.
+    pub stable: i64,
+    /// The log doesn't continue at the position that was read from: it was truncated, and has other records from here on.
+    pub diverges: Option<LogPosition>,
+    /// Transactions in this part that were aborted, in the order in which they ended.
     pub aborted: Vec<AbortedTransaction>,
     /// Record batches as the broker stores them. The last one may be incomplete.
     pub records: Bytes,
@@ -24,22 +31,78 @@ pub struct AbortedTransaction {
     pub first: i64,
 }
 
+/// A place in a log.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct LogPosition {
+    /// The next record to read.
+    pub offset: i64,
+    /// The leader epoch of the record before it. With that, the leader can tell whether it has the same record there.
+    pub epoch: Option<i32>,
+}
+
+impl LogPosition {
+    pub const fn at(offset: i64) -> Self {
+        Self { offset, epoch: None }
+    }
+}
+
+/// The broker that leads a partition.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Leader {
+    pub id: i32,
+    pub epoch: Option<i32>,
+}
+
 /// Where to begin reading a partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReadFrom {
     pub partition: TopicPartition,
     /// If the topic was created again under the same name, Kafka returns an error and not the new records.
     pub topic: TopicId,
-    pub offset: i64,
+    /// A broker that has another epoch returns an error.
+    pub leader_epoch: Option<i32>,
+    pub position: LogPosition,
 }
 
 /// A position of a consumer group in one partition.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Position {
-    /// The next record to read.
-    pub offset: i64,
+    pub next: LogPosition,
     /// Free text that Kafka stores with the offset, at most 4096 bytes (`offset.metadata.max.bytes`).
     pub note: String,
+}
+
+/// The positions of one group.
+pub type Positions = BTreeMap<TopicPartition, Position>;
+
+/// The brokers and topics of a cluster, as a client needs them.
+#[derive(Debug, Clone, Default)]
+pub struct Layout {
+    pub cluster_id: String,
+    pub brokers: Vec<Endpoint>,
+    pub topics: BTreeMap<String, TopicLayout>,
+    /// Why Kafka didn't describe the other topics that were named.
+    pub errors: BTreeMap<String, BrokerError>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct TopicLayout {
+    pub id: TopicId,
+    pub partitions: BTreeMap<i32, PartitionLayout>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PartitionLayout {
+    pub leader: Option<Leader>,
+    /// Numbers of all replicas, and of those that are in sync.
+    pub replicas: usize,
+    pub in_sync: usize,
+}
+
+impl TopicLayout {
+    pub fn leader(&self, partition: i32) -> Option<Leader> {
+        self.partitions.get(&partition)?.leader
+    }
 }
 
 /// Identifies the producer of a transaction. Kafka increases the epoch with each transaction, and rejects earlier ones.

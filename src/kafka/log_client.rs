@@ -1,31 +1,32 @@
-//! Reads and writes the logs of partitions. Only mirrors do that. Unlike administrative calls, most of these have to
-//! reach one particular broker.
+//! Reads and writes the logs of partitions. Unlike administrative calls, most of these have to reach one particular broker.
 
 use super::client::KafkaClient;
 use super::endpoint::Target;
-use super::errors::{BrokerError, ErrorCode, KafkaError, ProtocolFault};
-use super::log::{Position, Producer, ReadFrom};
+use super::errors::{BrokerError, ErrorCode, KafkaError};
+use super::log::{Layout, Leader, LogPart, LogPosition, ReadFrom};
 use super::partition::TopicPartition;
-use super::records::{Batch, committed};
-use super::views::PartitionsView;
-use super::wire::groups::{Edge, LogOffsets};
-use super::wire::logs::{Fetch, Parts, Produce};
+use super::records::{Batch, Committed, Origin};
+use super::sizes::LARGEST;
+use super::topic_id::TopicId;
+pub use super::wire::groups::Edge;
+use super::wire::groups::LogOffsets;
+use super::wire::layout::ReadLayout;
+use super::wire::logs::{DeleteRecords, Fetch, Parts, Produce};
 use super::wire::partitions::Partitions;
-use super::wire::positions::{ReadPositions, SetPositions};
-use super::wire::transactions::{CommitInTransaction, Coordinated, EndTransaction, FindCoordinators, StartProducer};
 use bytes::Bytes;
+use futures::future::join_all;
+use jiff::Timestamp;
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::time::Duration;
 
-/// Bytes of records in one response.
-const MOST: i32 = 2 * 1024 * 1024;
-/// Kafka aborts a transaction that takes longer.
-const TRANSACTION: Duration = Duration::from_mins(1);
-/// Names in one `FindCoordinator` request.
-const NAMES: usize = 500;
+/// Partitions in one `ListOffsets` request.
+const PARTITIONS: usize = 2_000;
 
-/// Outcome of a write for each partition: the offset of its first record.
-pub type Written = BTreeMap<TopicPartition, Result<i64, BrokerError>>;
+/// An offset or an error for each partition.
+pub type Offsets = BTreeMap<TopicPartition, Result<i64, BrokerError>>;
+/// Partitions by the id of their leader.
+pub type ByLeader = BTreeMap<i32, Vec<TopicPartition>>;
 
 /// The offsets that a log has: from `start` on, and before `end`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,195 +35,223 @@ pub struct LogRange {
     pub end: i64,
 }
 
-/// A producer that writes in transactions.
+/// A partition, and where it can be read.
 #[derive(Clone, Debug)]
-pub struct Transactional {
-    pub id: String,
-    pub producer: Producer,
-    /// The broker that coordinates its transactions.
-    coordinator: i32,
+pub struct Log {
+    pub partition: TopicPartition,
+    pub topic: TopicId,
+    pub leader: Leader,
+}
+
+impl Log {
+    pub fn from(&self, position: LogPosition) -> ReadFrom {
+        ReadFrom {
+            partition: self.partition.clone(),
+            topic: self.topic,
+            // Metadata may be older than the records that were read.
+            leader_epoch: self.leader.epoch.max(position.epoch),
+            position,
+        }
+    }
+}
+
+/// The value of a record, with its offset.
+pub struct Value {
+    pub offset: i64,
+    pub bytes: Bytes,
+}
+
+pub fn by_leader<'a>(logs: impl IntoIterator<Item = &'a Log>) -> ByLeader {
+    let mut leaders = ByLeader::new();
+    for log in logs {
+        leaders.entry(log.leader.id).or_default().push(log.partition.clone());
+    }
+    leaders
 }
 
 impl KafkaClient {
-    /// Reads partitions from these offsets on. Waits for new records if there are none.
-    pub async fn fetch(&self, leader: i32, from: Vec<ReadFrom>, wait: Duration) -> Result<Parts, KafkaError> {
-        let wait_ms = i32::try_from(wait.as_millis()).unwrap_or_default();
+    /// The brokers, and these topics. `None` for all topics that the client may describe.
+    pub async fn layout(&self, of: Option<Vec<String>>) -> Result<Layout, KafkaError> {
+        self.caller.call(Target::Brokers, ReadLayout(Partitions { of })).await
+    }
+
+    /// Reads partitions from these positions on, about `most` bytes in all. Waits for new records if there are none.
+    pub async fn fetch(
+        &self,
+        leader: i32,
+        from: Vec<ReadFrom>,
+        most: usize,
+        wait: Duration,
+    ) -> Result<Parts, KafkaError> {
         let api = Fetch {
             from,
-            wait_ms,
-            most: MOST,
+            wait_ms: i32::try_from(wait.as_millis()).unwrap_or_default(),
+            most: i32::try_from(most).unwrap_or(i32::MAX),
         };
         self.caller.call(Target::Node(leader), api).await
     }
 
-    /// Writes one batch to each partition.
+    /// Reads about `most` bytes of one partition.
+    pub async fn fetch_one(&self, log: &Log, offset: i64, most: usize) -> Result<LogPart, KafkaError> {
+        let from = vec![log.from(LogPosition::at(offset))];
+        let parts = self.fetch(log.leader.id, from, most, Duration::ZERO).await?;
+        let (_, part) = parts
+            .into_iter()
+            .next()
+            .ok_or_else(|| KafkaError::missing("Fetch", &log.partition))?;
+        part.map_err(|error| KafkaError::rejected("Fetch", log.leader.id, error))
+    }
+
+    /// Writes one batch to each partition. Returns the offset of the first record of each.
     pub async fn produce(
         &self,
         leader: i32,
         batches: Vec<(TopicPartition, Bytes)>,
-        transaction: Option<&Transactional>,
-    ) -> Result<Written, KafkaError> {
+        transactional_id: Option<&str>,
+    ) -> Result<Offsets, KafkaError> {
         let api = Produce {
             batches,
-            transactional_id: transaction.map(|transaction| transaction.id.clone()),
+            transactional_id: transactional_id.map(str::to_owned),
             timeout_ms: self.broker_timeout_ms(),
         };
         self.caller.call(Target::Node(leader), api).await
     }
 
-    /// Becomes the only producer with this transactional id. Its predecessor can't write any more.
-    pub async fn start_producer(&self, id: &str) -> Result<Transactional, KafkaError> {
-        let coordinator = self.coordinator(Coordinated::Transactions, id).await?;
-        let api = StartProducer {
-            transactional_id: id.to_owned(),
-            timeout_ms: i32::try_from(TRANSACTION.as_millis()).unwrap_or(i32::MAX),
-        };
-        Ok(Transactional {
-            id: id.to_owned(),
-            producer: self.caller.call(Target::Node(coordinator), api).await?,
-            coordinator,
-        })
-    }
-
-    /// Stores positions of a group, if the transaction is committed.
-    pub async fn commit_in_transaction(
+    /// Deletes the records before these offsets. Returns the first offset that each log still has.
+    pub async fn delete_records(
         &self,
-        transaction: &Transactional,
-        group: &str,
-        coordinator: i32,
-        positions: BTreeMap<TopicPartition, Position>,
-    ) -> Result<(), KafkaError> {
-        let api = CommitInTransaction {
-            transactional_id: transaction.id.clone(),
-            producer: transaction.producer,
-            group: group.to_owned(),
-            positions,
-        };
-        self.caller.call(Target::Node(coordinator), api).await
+        leader: i32,
+        before: BTreeMap<TopicPartition, i64>,
+    ) -> Result<Offsets, KafkaError> {
+        let timeout_ms = self.broker_timeout_ms();
+        self.caller
+            .call(Target::Node(leader), DeleteRecords { before, timeout_ms })
+            .await
     }
 
-    /// Commits a transaction and prepares the next one.
-    pub async fn commit(&self, transaction: &mut Transactional) -> Result<(), KafkaError> {
-        let api = EndTransaction {
-            transactional_id: transaction.id.clone(),
-            producer: transaction.producer,
-            commit: true,
-        };
-        transaction.producer = self.caller.call(Target::Node(transaction.coordinator), api).await?;
-        Ok(())
-    }
-
-    /// The broker that coordinates a group.
-    pub async fn group_coordinator(&self, group: &str) -> Result<i32, KafkaError> {
-        self.coordinator(Coordinated::Groups, group).await
-    }
-
-    /// The brokers that coordinate these groups.
-    pub async fn group_coordinators(&self, groups: Vec<String>) -> Result<BTreeMap<String, i32>, KafkaError> {
-        let mut found = BTreeMap::new();
-        for names in groups.chunks(NAMES) {
-            let api = FindCoordinators {
-                kind: Coordinated::Groups,
-                names: names.to_vec(),
-            };
-            found.extend(self.caller.call(Target::Brokers, api).await?);
+    /// An offset or an error for each of these partitions. All leaders get their requests at the same time.
+    pub async fn log_offsets(
+        &self,
+        edge: Edge,
+        leaders: &ByLeader,
+    ) -> BTreeMap<TopicPartition, Result<i64, KafkaError>> {
+        let mut requests = Vec::new();
+        for (leader, partitions) in leaders {
+            requests.push(self.log_offsets_at(edge, *leader, partitions));
         }
-        Ok(found)
+        join_all(requests).await.into_iter().flatten().collect()
     }
 
-    async fn coordinator(&self, kind: Coordinated, name: &str) -> Result<i32, KafkaError> {
-        let names = vec![name.to_owned()];
-        let found = self
-            .caller
-            .call(Target::Brokers, FindCoordinators { kind, names })
-            .await?;
-        found.get(name).copied().ok_or_else(|| missing("FindCoordinator", name))
-    }
-
-    /// The positions of a group, with their notes.
-    pub async fn positions(&self, group: &str) -> Result<BTreeMap<TopicPartition, Position>, KafkaError> {
-        let coordinator = self.group_coordinator(group).await?;
-        let group = group.to_owned();
-        self.caller
-            .call(Target::Node(coordinator), ReadPositions { group })
-            .await
-    }
-
-    /// Sets positions of a group. Kafka rejects them while the group has members.
-    pub async fn set_positions(
+    async fn log_offsets_at(
         &self,
-        group: &str,
-        coordinator: i32,
-        positions: BTreeMap<TopicPartition, Position>,
-    ) -> Result<Result<(), BrokerError>, KafkaError> {
-        let group = group.to_owned();
-        self.caller
-            .call(Target::Node(coordinator), SetPositions { group, positions })
-            .await
-    }
-
-    /// The first and the last offset that each partition still has, by the id of their leader. Offsets that a leader
-    /// doesn't report are missing.
-    pub async fn log_ranges(&self, leaders: BTreeMap<i32, Vec<TopicPartition>>) -> BTreeMap<TopicPartition, LogRange> {
-        let starts = self.log_offsets(Edge::Start, leaders.clone()).await;
-        let ends = self.log_offsets(Edge::End, leaders).await;
-        let range = |(partition, start): (TopicPartition, i64)| {
-            let end = *ends.get(&partition)?;
-            Some((partition, LogRange { start, end }))
-        };
-        starts.into_iter().filter_map(range).collect()
-    }
-
-    /// The partitions of one topic.
-    pub async fn partitions_of(&self, topic: &str) -> Result<PartitionsView, KafkaError> {
-        let of = Some(vec![topic.to_owned()]);
-        self.caller.call(Target::Brokers, Partitions { of }).await
-    }
-
-    pub(super) async fn last_value_of(&self, topic: String) -> Result<Option<Bytes>, KafkaError> {
-        let view = self.partitions_of(&topic).await?;
-        match view.errors.get(&topic) {
-            Some(error) if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Ok(None),
-            Some(error) => {
-                return Err(KafkaError::Broker {
-                    api: "Metadata",
-                    address: topic,
-                    error: error.clone(),
-                });
+        edge: Edge,
+        leader: i32,
+        partitions: &[TopicPartition],
+    ) -> Vec<(TopicPartition, Result<i64, KafkaError>)> {
+        let mut all = Vec::new();
+        for batch in partitions.chunks(PARTITIONS) {
+            let api = LogOffsets {
+                edge,
+                partitions: batch.to_vec(),
+                timeout_ms: self.broker_timeout_ms(),
+            };
+            let mut answer = self.caller.call(Target::Node(leader), api).await;
+            for id in batch {
+                let offset = match answer.as_mut().map(|offsets| offsets.remove(id)) {
+                    Ok(Some(offset)) => offset.map_err(|error| KafkaError::rejected("ListOffsets", leader, error)),
+                    Ok(None) => Err(KafkaError::missing("ListOffsets", id)),
+                    Err(error) => Err(error.clone()),
+                };
+                all.push((id.clone(), offset));
             }
+        }
+        all
+    }
+
+    /// One offset of one partition.
+    pub async fn log_offset(&self, edge: Edge, log: &Log) -> Result<i64, KafkaError> {
+        let offset = self.log_offsets(edge, &by_leader([log])).await.remove(&log.partition);
+        offset.ok_or_else(|| KafkaError::missing("ListOffsets", &log.partition))?
+    }
+
+    /// The offsets that each of these partitions has, or an error.
+    pub async fn log_ranges(&self, leaders: &ByLeader) -> BTreeMap<TopicPartition, Result<LogRange, KafkaError>> {
+        let both = (
+            self.log_offsets(Edge::Start, leaders),
+            self.log_offsets(Edge::End, leaders),
+        );
+        let (starts, ends) = futures::future::join(both.0, both.1).await;
+        let ranges = starts.into_iter().zip(ends.into_values()).map(|((id, start), end)| {
+            let range = |start: i64| {
+                end.map(|end| LogRange {
+                    start,
+                    end: end.max(start),
+                })
+            };
+            (id, start.and_then(range))
+        });
+        ranges.collect()
+    }
+
+    /// The first partition of a topic; `None` if there's no such topic.
+    async fn first_log(&self, topic: &str) -> Result<Option<Log>, KafkaError> {
+        let mut layout = self.layout(Some(vec![topic.to_owned()])).await?;
+        let failed = |error| KafkaError::Broker {
+            api: "Metadata",
+            address: format!("the cluster for topic {topic}"),
+            error,
+        };
+        match layout.errors.remove(topic) {
+            Some(error) if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Ok(None),
+            Some(error) => return Err(failed(error)),
             None => {}
         }
-        let found = view.partitions.first();
-        let found = found.and_then(|partition| Some((partition.leader?, partition.topic_id)));
-        let (leader, id) = found.ok_or_else(|| missing("Metadata", &topic))?;
-        let partition = TopicPartition::new(topic.clone(), 0);
-        let api = LogOffsets {
-            edge: Edge::End,
-            partitions: vec![partition.clone()],
-            timeout_ms: self.broker_timeout_ms(),
-        };
-        let ends = self.caller.call(Target::Node(leader), api).await?;
-        let end = ends.get(&partition).ok_or_else(|| missing("ListOffsets", &topic))?;
-        let Some(last) = end.checked_sub(1).filter(|last| *last >= 0) else {
+        let found = layout
+            .topics
+            .get(topic)
+            .ok_or_else(|| KafkaError::missing("Metadata", &topic))?;
+        let no_leader = || failed(BrokerError::new(ErrorCode::LEADER_NOT_AVAILABLE, None));
+        Ok(Some(Log {
+            partition: TopicPartition::new(topic, 0),
+            topic: found.id,
+            leader: found.leader(0).ok_or_else(no_leader)?,
+        }))
+    }
+
+    /// The last record of a topic with one partition, or the last one before an offset. `None` if there's no such topic or
+    /// record.
+    pub async fn value_before(&self, topic: &str, end: Option<i64>) -> Result<Option<Value>, KafkaError> {
+        let Some(log) = self.first_log(topic).await? else {
             return Ok(None);
         };
-        let from = ReadFrom {
-            partition,
-            topic: id,
-            offset: last,
+        let end = match end {
+            Some(end) => end,
+            None => self.log_offset(Edge::End, &log).await?,
         };
-        let parts = self.fetch(leader, vec![from], Duration::ZERO).await?;
-        let part = parts.into_iter().find_map(|(_, part)| part.ok());
-        let extract = part.and_then(|part| committed(&part, last).ok());
-        let extract = extract.ok_or_else(|| missing("Fetch", &topic))?;
-        Ok(extract.batches.last().and_then(Batch::last_value))
+        if end <= 0 {
+            return Ok(None);
+        }
+        let (offset, mut bytes) = (end - 1, None);
+        let part = self.fetch_one(&log, offset, 1).await?;
+        let read = Committed::of(&part).next().map(|batch| {
+            batch?.each_record(offset, LARGEST, |record| {
+                bytes = record.value().map(Bytes::copy_from_slice);
+                ControlFlow::Break(())
+            })
+        });
+        let bytes = bytes.filter(|_| read.is_some_and(|read| read.is_ok()));
+        let bytes = bytes.ok_or_else(|| KafkaError::missing("Fetch", &topic))?;
+        Ok(Some(Value { offset, bytes }))
     }
-}
 
-fn missing(api: &'static str, what: &str) -> KafkaError {
-    KafkaError::Protocol {
-        api,
-        address: "the cluster".to_owned(),
-        what: ProtocolFault::Missing(what.to_owned()),
+    /// Writes a record to a topic with one partition, and returns its offset.
+    pub async fn append(&self, topic: &str, value: &[u8], origin: Option<Origin>) -> Result<i64, KafkaError> {
+        let log = self.first_log(topic).await?;
+        let log = log.ok_or_else(|| KafkaError::missing("Metadata", &topic))?;
+        let batch = Batch::of_value(value, Timestamp::now().as_millisecond()).encode(origin);
+        let written = self.produce(log.leader.id, vec![(log.partition, batch)], None).await?;
+        let offset = written.into_values().next();
+        let offset = offset.ok_or_else(|| KafkaError::missing("Produce", &topic))?;
+        offset.map_err(|error| KafkaError::rejected("Produce", log.leader.id, error))
     }
 }

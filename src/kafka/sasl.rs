@@ -1,18 +1,19 @@
-//! Logs in with SASL after the TLS handshake: a password (PLAIN, SCRAM), or a token (OAUTHBEARER).
+//! Logs in with SASL: a password (PLAIN, SCRAM), or a token (OAUTHBEARER).
 
 use super::answer;
 use super::connection::Connection;
-use super::errors::{BrokerError, KafkaError, ProtocolFault};
+use super::errors::{BrokerError, ErrorCode, KafkaError, ProtocolFault};
 use super::scram;
 use super::views::ScramMechanism;
 use crate::secret::Secret;
 use aws_lc_rs::{constant_time, digest, hmac, rand};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use bytes::Bytes;
-use kafka_protocol::messages::{SaslAuthenticateRequest, SaslHandshakeRequest};
+use kafka_protocol::messages::{SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest};
 use kafka_protocol::protocol::StrBytes;
+use std::collections::BTreeMap;
 use std::num::NonZeroU32;
+use std::time::Duration;
 
 /// Versions of the two requests since Kafka 2.5. Later ones don't exist.
 const HANDSHAKE: i16 = 1;
@@ -20,7 +21,7 @@ const AUTHENTICATE: i16 = 2;
 /// More iterations than any server uses. A hostile server could ask for billions.
 const MOST_ITERATIONS: u32 = 1_000_000;
 
-/// What a client shows after the TLS handshake.
+/// What a client logs in with.
 #[derive(Clone, Debug)]
 pub enum Login {
     Plain {
@@ -32,7 +33,11 @@ pub enum Login {
         user: String,
         password: Secret,
     },
-    Token(Secret),
+    Token {
+        token: Secret,
+        /// Passed to the broker with the token (KIP-342).
+        extensions: BTreeMap<String, String>,
+    },
 }
 
 impl Login {
@@ -43,13 +48,14 @@ impl Login {
                 ScramMechanism::Sha256 => "SCRAM-SHA-256",
                 ScramMechanism::Sha512 => "SCRAM-SHA-512",
             },
-            Self::Token(_) => "OAUTHBEARER",
+            Self::Token { .. } => "OAUTHBEARER",
         }
     }
 }
 
-/// Logs in on a new connection. If the server rejects the credentials, the error contains its message.
-pub(super) async fn log_in(connection: &Connection, login: &Login) -> Result<(), KafkaError> {
+/// Logs in on a new connection, and returns how long the login lasts if the server limits that. If the server rejects the
+/// credentials, the error contains its message.
+pub(super) async fn log_in(connection: &Connection, login: &Login) -> Result<Option<Duration>, KafkaError> {
     let api = "SaslHandshake";
     let request = SaslHandshakeRequest::default().with_mechanism(StrBytes::from_static_str(login.mechanism()));
     let body = connection.exchange(api, &request, HANDSHAKE).await?;
@@ -58,24 +64,55 @@ pub(super) async fn log_in(connection: &Connection, login: &Login) -> Result<(),
     let offered: Vec<&str> = response.mechanisms.iter().map(StrBytes::as_str).collect();
     let message = format!("the server offers {}, not {}", offered.join(", "), login.mechanism());
     checked(connection, api, response.error_code, Some(&message))?;
-    match login {
+    let last = match login {
         Login::Plain { user, password } => {
             let words = [b"\0", user.as_bytes(), b"\0", password.expose()].concat();
-            send(connection, words).await.map(drop)
+            send(connection, words).await?
         }
-        Login::Token(token) => {
-            let words = [b"n,,\x01auth=Bearer ", token.expose(), b"\x01\x01"].concat();
-            send(connection, words).await.map(drop)
-        }
+        Login::Token { token, extensions } => with_token(connection, token, extensions).await?,
         Login::Scram {
             mechanism,
             user,
             password,
-        } => with_scram(connection, *mechanism, user, password).await,
-    }
+        } => with_scram(connection, *mechanism, user, password).await?,
+    };
+    let lifetime = u64::try_from(last.session_lifetime_ms).ok();
+    Ok(lifetime.filter(|millis| *millis > 0).map(Duration::from_millis))
 }
 
-async fn send(connection: &Connection, words: Vec<u8>) -> Result<Bytes, KafkaError> {
+/// The message of RFC 7628. A server that rejects the token says why in an ordinary response.
+async fn with_token(
+    connection: &Connection,
+    token: &Secret,
+    extensions: &BTreeMap<String, String>,
+) -> Result<SaslAuthenticateResponse, KafkaError> {
+    let extensions = extensions.iter().map(|(name, value)| format!("{name}={value}\x01"));
+    let extensions: String = extensions.collect();
+    let words = [
+        b"n,,\x01auth=Bearer ",
+        token.expose(),
+        b"\x01",
+        extensions.as_bytes(),
+        b"\x01",
+    ]
+    .concat();
+    let response = send(connection, words).await?;
+    if !response.auth_bytes.is_empty() {
+        let (code, why) = (
+            ErrorCode::SASL_AUTHENTICATION_FAILED,
+            String::from_utf8_lossy(&response.auth_bytes),
+        );
+        checked(
+            connection,
+            "SaslAuthenticate",
+            code.0,
+            Some(&format!("the token is rejected: {why:.300}")),
+        )?;
+    }
+    Ok(response)
+}
+
+async fn send(connection: &Connection, words: Vec<u8>) -> Result<SaslAuthenticateResponse, KafkaError> {
     let api = "SaslAuthenticate";
     let request = SaslAuthenticateRequest::default().with_auth_bytes(words.into());
     let body = connection.exchange(api, &request, AUTHENTICATE).await?;
@@ -83,7 +120,7 @@ async fn send(connection: &Connection, words: Vec<u8>) -> Result<Bytes, KafkaErr
         .ok_or_else(|| connection.fault(api, ProtocolFault::Undecodable))?;
     let message = response.error_message.as_ref().map(StrBytes::as_str);
     checked(connection, api, response.error_code, message)?;
-    Ok(response.auth_bytes)
+    Ok(response)
 }
 
 fn checked(connection: &Connection, api: &'static str, code: i16, message: Option<&str>) -> Result<(), KafkaError> {
@@ -100,18 +137,22 @@ async fn with_scram(
     mechanism: ScramMechanism,
     user: &str,
     password: &Secret,
-) -> Result<(), KafkaError> {
+) -> Result<SaslAuthenticateResponse, KafkaError> {
     let unreadable = || connection.fault("SaslAuthenticate", ProtocolFault::Undecodable);
     let mut random = [0_u8; 24];
     rand::fill(&mut random).map_err(|_| unreadable())?;
     let first = ScramExchange::begin(user, &STANDARD.encode(random));
     let challenge = send(connection, format!("n,,{}", first.bare).into_bytes()).await?;
-    let challenge = std::str::from_utf8(&challenge).map_err(|_| unreadable())?;
+    let challenge = std::str::from_utf8(&challenge.auth_bytes).map_err(|_| unreadable())?;
     let answer = first.answer(challenge, mechanism, password).ok_or_else(unreadable)?;
     let proof = send(connection, answer.text.into_bytes()).await?;
-    let given = proof.strip_prefix(b"v=").and_then(|text| STANDARD.decode(text).ok());
+    let given = proof
+        .auth_bytes
+        .strip_prefix(b"v=")
+        .and_then(|text| STANDARD.decode(text).ok());
     let given = given.ok_or_else(unreadable)?;
-    constant_time::verify_slices_are_equal(&given, &answer.expected).map_err(|_| unreadable())
+    constant_time::verify_slices_are_equal(&given, &answer.expected).map_err(|_| unreadable())?;
+    Ok(proof)
 }
 
 struct ScramExchange {

@@ -1,7 +1,7 @@
 //! Mutual TLS with Kafka: the client trusts one CA and presents one client certificate.
 //!
 //! The crypto provider is passed explicitly, so no process-wide default has to be installed. The system's trust store
-//! is never read: a broker whose certificate was signed only by a public CA is rejected.
+//! is never read: a broker whose certificate was signed only by a public CA is rejected, unless the caller trusts those.
 
 use std::sync::Arc;
 
@@ -25,6 +25,15 @@ pub struct ClientIdentity {
     pub key: Secret,
 }
 
+/// The CAs that a client trusts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Trust {
+    /// Only those that it is given.
+    Given,
+    /// Also the public CAs that Mozilla trusts. None has to be given.
+    AlsoPublic,
+}
+
 /// Why one of the PEM texts can't be used.
 #[derive(Debug, Clone, Error)]
 pub enum TlsError {
@@ -43,11 +52,15 @@ impl ClientIdentity {
     /// A configuration for TLS 1.2 and 1.3. Session resumption is disabled, so that certificates are presented on each
     /// connection.
     pub fn client_config(&self) -> Result<Arc<ClientConfig>, TlsError> {
+        self.client_config_with(Trust::Given)
+    }
+
+    pub fn client_config_with(&self, trust: Trust) -> Result<Arc<ClientConfig>, TlsError> {
         let key = PrivateKeyDer::from_pem_slice(self.key.expose()).map_err(|source| TlsError::Pem {
             what: "client key",
             source: Arc::new(source),
         })?;
-        let mut config = trusting(&self.ca)?
+        let mut config = trusting(&self.ca, trust)?
             .with_client_auth_cert(certificates(&self.chain, "client certificate")?, key)
             .map_err(|source| TlsError::Refused {
                 what: "client certificate and key",
@@ -60,11 +73,11 @@ impl ClientIdentity {
 
 /// A configuration for a server that doesn't ask for a certificate, because the client logs in with SASL. `ca`: PEM of
 /// the certificates that it trusts.
-pub fn anonymous(ca: &[u8]) -> Result<Arc<ClientConfig>, TlsError> {
-    Ok(Arc::new(trusting(ca)?.with_no_client_auth()))
+pub fn anonymous(ca: &[u8], trust: Trust) -> Result<Arc<ClientConfig>, TlsError> {
+    Ok(Arc::new(trusting(ca, trust)?.with_no_client_auth()))
 }
 
-fn trusting(ca: &[u8]) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, TlsError> {
+fn trusting(ca: &[u8], trust: Trust) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, TlsError> {
     let builder = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
     let builder = builder
         .with_safe_default_protocol_versions()
@@ -72,12 +85,18 @@ fn trusting(ca: &[u8]) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, T
             what: "protocol versions",
             source,
         })?;
-    Ok(builder.with_root_certificates(roots(ca)?))
+    Ok(builder.with_root_certificates(roots(ca, trust)?))
 }
 
-fn roots(ca: &[u8]) -> Result<RootCertStore, TlsError> {
+fn roots(ca: &[u8], trust: Trust) -> Result<RootCertStore, TlsError> {
     let what = "certificate authority";
     let mut store = RootCertStore::empty();
+    if trust == Trust::AlsoPublic {
+        store.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
+        if ca.is_empty() {
+            return Ok(store);
+        }
+    }
     for certificate in certificates(ca, what)? {
         store
             .add(certificate)

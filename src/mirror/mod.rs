@@ -4,24 +4,31 @@
 //! Records are copied in transactions. Each also stores how far the source was read, so every record is copied exactly
 //! once, whatever fails. After any error the mirror starts again from what Kafka has stored.
 
-mod copy;
+mod clients;
+mod credentials;
 mod divergence;
-mod groups;
 mod notices;
 mod offset_map;
-mod partition;
+mod overrides;
+mod peer;
+mod position;
 mod problems;
 mod progress;
 pub mod report;
 mod report_topic;
+mod reporter;
+mod resume;
 pub mod roles;
 mod run;
+mod scan;
 mod session;
 pub mod settings;
-mod source;
+mod task;
 #[cfg(test)]
 mod tests;
 mod token;
-mod topics;
+mod topic_config;
+mod work;
 
+pub use report_topic::ReportError;
 pub use run::{RunError, run};

@@ -3,29 +3,32 @@
 
 use crate::kafka::records::Run;
 
-/// Runs that are kept for each partition. Older ones are further apart, so a consumer group that is far behind reads some
-/// records again.
+/// Runs that are kept for each partition. Older ones are further apart. A position between two of them has to be searched.
 const MOST: usize = 16;
 
 /// A position in the copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Translated {
     pub offset: i64,
-    /// Records after it that were already read in the source, at most.
+    /// Records after it that come before the position in the source, at most. With 0, the offset is exact.
     pub reread: i64,
 }
 
-/// Runs of records that have consecutive offsets on both sides, in order.
+/// Runs of records that have consecutive offsets on both sides, in order. A run without records says where copying began
+/// or continued.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OffsetMap(Vec<Run>);
 
 impl OffsetMap {
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// Adds the records that were copied last.
+    /// Adds the records that were copied last. Runs after their beginning are cut off, because a log was truncated there.
     pub fn add(&mut self, run: Run) {
+        let before = |known: &Run| (run.from - known.from).min(run.to - known.to);
+        while self.0.pop_if(|last| before(last) < 0).is_some() {}
+        if let Some(last) = self.0.last_mut() {
+            last.count = last.count.min(before(last));
+        }
+        // An empty run is replaced by the one that begins at the same record.
+        self.0.pop_if(|last| last.count == 0 && last.from == run.from);
         match self.0.last_mut() {
             Some(last) if last.from + last.count == run.from && last.to + last.count == run.to => {
                 last.count += run.count;
@@ -56,28 +59,49 @@ impl OffsetMap {
         }
     }
 
-    /// The offsets after the last copied record: in the source, and in the copy.
-    pub fn end(&self) -> Option<(i64, i64)> {
-        let last = self.0.last()?;
-        Some((last.from + last.count, last.to + last.count))
+    /// Removes the runs before this offset of the copy, whose records are deleted. The last of them stays.
+    pub fn forget_before(&mut self, start: i64) {
+        let deleted = self.0.iter().take_while(|run| run.to <= start).count();
+        self.0.drain(..deleted.saturating_sub(1));
     }
 
-    /// The position in the copy for a position in the source. `copied`: the source was read up to this offset. A group
-    /// that would continue there never skips a record. Returns `None` if nothing was copied.
-    pub fn translate(&self, position: i64, copied: i64) -> Option<Translated> {
-        let run = self
-            .0
-            .iter()
-            .rev()
-            .find(|run| run.from <= position)
-            .or(self.0.first())?;
-        let inside = (position - run.from).clamp(0, run.count);
-        let is_at_end = position >= copied && self.0.last() == Some(run);
-        let reread = if is_at_end { 0 } else { position - run.from - inside };
-        Some(Translated {
-            offset: run.to + inside,
-            reread: reread.max(0),
+    /// The offset in the source at which the map begins.
+    pub fn start(&self) -> Option<i64> {
+        Some(self.0.first()?.from)
+    }
+
+    pub fn ends_with_records(&self) -> bool {
+        self.0.last().is_some_and(|last| last.count > 0)
+    }
+
+    /// The offsets after the last copied record, as a run without records.
+    pub fn end(&self) -> Option<Run> {
+        let last = self.0.last()?;
+        Some(Run {
+            from: last.from + last.count,
+            to: last.to + last.count,
+            count: 0,
         })
+    }
+
+    /// The position in the copy for a position in the source. A group that continues there never skips a record.
+    pub fn translate(&self, position: i64) -> Translated {
+        let earlier = self.0.iter().take_while(|run| run.from <= position).count();
+        let Some(run) = self.0.get(earlier.saturating_sub(1)) else {
+            return Translated { offset: 0, reread: 0 };
+        };
+        let inside = (position - run.from).clamp(0, run.count);
+        let offset = run.to + inside;
+        let unknown = |next: &Run| (position - run.from - inside).min(next.to - offset).max(0);
+        let reread = self.0.get(earlier).map_or(0, unknown);
+        Translated { offset, reread }
+    }
+
+    /// An offset of the copy before which the record at this offset of the source lies.
+    pub fn end_after(&self, offset: i64) -> i64 {
+        let later = self.0.iter().find(|run| run.from + run.count > offset);
+        let end = later.map(|run| run.to + (offset + 1 - run.from).max(0));
+        end.or(self.end().map(|end| end.to)).unwrap_or(0)
     }
 
     /// The map of the opposite direction.
@@ -87,7 +111,7 @@ impl OffsetMap {
             to: run.from,
             count: run.count,
         };
-        Self(self.0.iter().map(turn).collect())
+        self.0.iter().map(turn).collect()
     }
 
     /// The map as numbers with a space between them, each run relative to the end of the one before.
@@ -115,7 +139,15 @@ impl OffsetMap {
             (from, to) = (run.from.checked_add(run.count)?, run.to.checked_add(run.count)?);
             runs.push(run);
         }
-        Some(Self(runs))
+        Some(runs.into_iter().collect())
+    }
+}
+
+impl FromIterator<Run> for OffsetMap {
+    fn from_iter<T: IntoIterator<Item = Run>>(runs: T) -> Self {
+        let mut map = Self::default();
+        runs.into_iter().for_each(|run| map.add(run));
+        map
     }
 }
 
@@ -131,7 +163,6 @@ mod tests {
     #[test]
     fn positions_are_translated_within_before_between_and_after_runs() {
         let mut map = OffsetMap::default();
-        assert_eq!(map.translate(5, 5), None);
         map.add(run(100, 0, 10));
         map.add(run(110, 10, 5));
         map.add(run(120, 16, 10));
@@ -141,20 +172,28 @@ mod tests {
             (100, 0, 0),
             (107, 7, 0),
             (115, 15, 0),
-            (118, 15, 3),
+            (118, 15, 1),
             (125, 21, 0),
             (130, 26, 0),
             (131, 26, 0),
         ] {
             let expected = Translated { offset, reread };
-            assert_eq!(map.translate(position, 131), Some(expected), "{position}");
+            assert_eq!(map.translate(position), expected, "{position}");
         }
-        assert_eq!(
-            map.reversed().translate(21, 26),
-            Some(Translated { offset: 125, reread: 0 })
-        );
+        assert_eq!(map.reversed().translate(21), Translated { offset: 125, reread: 0 });
         assert_eq!(OffsetMap::parse(&map.to_text()), Some(map));
         assert_eq!(OffsetMap::parse("1 2"), None);
+    }
+
+    #[test]
+    fn runs_are_cut_where_a_log_was_truncated_and_forgotten_once_they_are_deleted() {
+        let mut map: OffsetMap = [run(0, 0, 10), run(10, 11, 10), run(20, 22, 10)].into_iter().collect();
+        map.add(run(15, 32, 0));
+        assert_eq!(map.0, [run(0, 0, 10), run(10, 11, 5), run(15, 32, 0)]);
+        map.add(run(15, 33, 4));
+        assert_eq!(map.translate(17), Translated { offset: 35, reread: 0 });
+        map.forget_before(12);
+        assert_eq!(map.0, [run(10, 11, 5), run(15, 33, 4)]);
     }
 
     proptest! {
@@ -175,11 +214,12 @@ mod tests {
                 copy += count + markers;
             }
             for (position, first) in truth.iter().enumerate() {
-                let got = map.translate(i64::try_from(position).unwrap(), source).unwrap();
+                let got = map.translate(i64::try_from(position).unwrap());
+                prop_assert!(got.reread > 0 || first - got.offset <= 2, "{position}: {got:?} isn't exact");
                 prop_assert!(got.offset <= *first, "{position}: {got:?} skips records before {first}");
             }
-            let (_, end) = map.end().unwrap();
-            prop_assert_eq!(map.translate(source, source), Some(Translated { offset: end, reread: 0 }));
+            let end = map.end().unwrap().to;
+            prop_assert_eq!(map.translate(source), Translated { offset: end, reread: 0 });
             prop_assert!(map.to_text().len() < 1_000);
             prop_assert_eq!(OffsetMap::parse(&map.to_text()), Some(map));
         }

@@ -1,67 +1,108 @@
 //! What isn't copied, and what somebody has to do about it.
 
-use super::report::LISTED;
 use crate::kafka::KafkaError;
-use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-#[derive(Default)]
-pub struct Problems(Mutex<Lists>);
+/// Losses that a report lists. The log has all of them.
+const MOST: usize = 100;
 
-#[derive(Default)]
-struct Lists {
-    /// Problems that may end, by what they are about.
-    present: BTreeMap<String, String>,
-    /// Records that are missing for good. The oldest come first.
-    lasting: VecDeque<String>,
+/// Something that may end.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Problem {
+    /// A topic, a group, or a part of the mirror. Only the first problem about the same thing is reported.
+    pub about: String,
+    pub text: String,
+    pub severity: Severity,
 }
 
-impl Problems {
-    /// Continues with the problems of an earlier process.
-    pub fn new(lasting: Vec<String>) -> Self {
-        let lists = Lists {
-            lasting: lasting.into(),
-            ..Lists::default()
-        };
-        Self(Mutex::new(lists))
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Severity {
+    /// Something is missing here, or may be. It blocks a planned switch.
+    Missing,
+    /// The same, for a reason that usually ends within seconds. It is reported if it doesn't.
+    Transient,
+    /// The clusters differ, but a switch would lose nothing.
+    Difference,
+}
+
+impl Problem {
+    pub fn new(severity: Severity, about: impl Into<String>, text: String) -> Self {
+        let about = about.into();
+        Self { about, text, severity }
     }
 
-    fn lists(&self) -> MutexGuard<'_, Lists> {
+    /// A request has failed. `what` says what didn't happen because of that.
+    pub fn failed(about: impl Into<String>, what: &str, error: &KafkaError) -> Self {
+        let severity = if error.is_transient() {
+            Severity::Transient
+        } else {
+            Severity::Missing
+        };
+        Self::new(severity, about, format!("{what}: {}", error.explain()))
+    }
+
+    pub fn blocks_switch(&self) -> bool {
+        self.severity != Severity::Difference
+    }
+}
+
+/// Records that are missing on one of the clusters for good. They are listed until somebody acknowledges them.
+#[derive(Default)]
+pub struct Losses(Mutex<LossList>);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LossList {
+    /// The oldest come first.
+    pub texts: Vec<String>,
+    /// Number of later ones.
+    pub more: usize,
+    /// Number of those that a stored report has.
+    pub saved: usize,
+}
+
+impl LossList {
+    pub const fn count(&self) -> usize {
+        self.texts.len() + self.more
+    }
+}
+
+impl Losses {
+    fn lock(&self) -> MutexGuard<'_, LossList> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reports a problem until it's solved. A second one about the same thing replaces the first.
-    pub fn report(&self, about: &str, text: &str) {
-        let before = self.lists().present.insert(about.to_owned(), text.to_owned());
-        if before.as_deref() != Some(text) {
-            tracing::warn!(about, "{text}");
+    /// Continues with the losses of an earlier process.
+    pub fn restore(&self, texts: Vec<String>, more: usize) {
+        let saved = texts.len() + more;
+        *self.lock() = LossList { texts, more, saved };
+    }
+
+    pub fn add(&self, text: String) {
+        let mut list = self.lock();
+        if list.texts.contains(&text) {
+            return;
         }
-    }
-
-    pub fn solve(&self, about: &str) {
-        self.lists().present.remove(about);
-    }
-
-    /// Reports records that are missing for good.
-    pub fn lose(&self, text: String) {
         tracing::warn!("{text}");
-        let lasting = &mut self.lists().lasting;
-        lasting.push_back(text);
-        if lasting.len() > LISTED {
-            lasting.pop_front();
+        if list.texts.len() < MOST {
+            list.texts.push(text);
+        } else {
+            list.more += 1;
         }
     }
 
-    pub fn forget_losses(&self) {
-        self.lists().lasting.clear();
+    pub fn list(&self) -> LossList {
+        self.lock().clone()
     }
 
-    pub fn losses(&self) -> Vec<String> {
-        self.lists().lasting.iter().cloned().collect()
+    /// A report with this many losses is stored.
+    pub fn note_saved(&self, count: usize) {
+        self.lock().saved = count;
     }
 
-    pub fn present(&self) -> Vec<String> {
-        self.lists().present.values().take(LISTED).cloned().collect()
+    /// Until then no position may move past a loss, or the next process would know nothing of it.
+    pub fn are_saved(&self) -> bool {
+        let list = self.lock();
+        list.saved >= list.count()
     }
 }
 

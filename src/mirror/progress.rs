@@ -15,6 +15,8 @@ pub struct Progress {
     complete: Option<Timestamp>,
     /// The last end that was observed.
     end: i64,
+    /// When that was.
+    observed: Option<Timestamp>,
     copied: i64,
 }
 
@@ -30,7 +32,12 @@ impl Progress {
 
     /// The log had this end at a time not before `asked`.
     pub fn observe(&mut self, asked: Timestamp, end: i64) {
-        self.end = end;
+        if self.observed > Some(asked) {
+            return;
+        }
+        (self.end, self.observed) = (end, Some(asked));
+        // An end that hasn't changed has a later time now. A larger one belongs to a log that was truncated since.
+        while self.pending.pop_back_if(|(_, earlier)| *earlier >= end).is_some() {}
         if self.pending.len() < MOST {
             self.pending.push_back((asked, end));
         }
@@ -58,6 +65,11 @@ impl Progress {
     /// The last end of the source's log that was observed.
     pub const fn end(&self) -> i64 {
         self.end
+    }
+
+    /// When the end was last observed.
+    pub const fn observed(&self) -> Option<Timestamp> {
+        self.observed
     }
 
     /// Records that aren't copied yet.

@@ -1,12 +1,13 @@
 //! What a mirror reports. It writes this into a topic of its own cluster, from which the operator and the mirror of the
-//! other cluster read it.
+//! other cluster read it. Either may be of another version, so fields are only ever added.
 
 use super::roles::Mark;
-use crate::api::{MirrorPhase, PromotionEffect, TopicBehind};
+use super::settings::Revision;
+use crate::api::{CopiedCounts, MirrorPhase, Pattern, PromotionEffect, TopicBehind};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Entries of each list.
+/// Entries of each list in the status.
 pub const LISTED: usize = 10;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -14,14 +15,27 @@ pub const LISTED: usize = 10;
 pub struct Report {
     /// Name of the `KafkaMirror`.
     pub mirror: String,
+    /// The settings of the pod that has written the report.
+    pub revision: Revision,
     pub cluster_id: String,
-    /// Id of the cluster from which it copies; empty until that has answered.
+    /// Id of the cluster from which it copies. Empty until that has answered, and after the `KafkaMirror` was deleted.
     pub source_id: String,
+    /// The topics that get the copies. Empty in a report of format 1.
+    pub topics: Vec<Pattern>,
+    pub topic_prefix: Option<String>,
     pub mark: Mark,
     /// The last epoch in which this cluster accepted writes.
     pub led: i64,
     /// The `promotion.request` for which a loss was accepted. It counts only once.
     pub accepted: Option<String>,
+    /// The last `spec.acknowledge`. It counts only once, too.
+    pub acknowledged: String,
+    /// What a new `spec.acknowledge` would accept, besides `lost`.
+    pub undecided: Option<Undecided>,
+    /// Copying may continue after records that only this cluster got in this epoch.
+    pub accepted_divergence: Option<i64>,
+    /// `startAt: Newest` still has to be applied.
+    pub is_new: bool,
     pub phase: MirrorPhase,
     /// Applications may write here.
     pub open: bool,
@@ -29,18 +43,48 @@ pub struct Report {
     /// When the source last answered.
     pub source_seen: Option<Timestamp>,
     pub complete_until: Option<Timestamp>,
+    /// `effect` knows nothing of records that were written later.
+    pub counted_at: Option<Timestamp>,
     pub effect: PromotionEffect,
     pub behind: Vec<TopicBehind>,
-    /// What isn't copied at the moment.
+    pub copied: Option<CopiedCounts>,
+    /// All topics, settings and groups were checked, or this cluster is the primary one and there is nothing to check. Without
+    /// it, the absence of problems proves nothing.
+    pub checked: bool,
+    /// What isn't copied at the moment, or differs. Those that block a switch come first.
     pub problems: Vec<String>,
+    /// The first problem that blocks a planned switch.
+    pub blocks_switch: Option<String>,
     /// Records that are missing on one of the clusters for good.
     pub lost: Vec<String>,
+    /// Numbers of entries that `problems` and `lost` had no room for.
+    pub more_problems: usize,
+    pub more_lost: usize,
     /// What the mirror waits for, or what somebody has to do.
     pub next: String,
+}
+
+/// Why the mirror doesn't copy until somebody decides.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Undecided {
+    /// The source has another cluster id than before.
+    OtherSource,
+    /// This cluster has records that the other one didn't get before it took over.
+    Divergence,
 }
 
 impl Report {
     pub fn parse(value: &[u8]) -> Option<Self> {
         serde_json::from_slice(value).ok()
+    }
+
+    /// The last report of a deleted `KafkaMirror`. No mirror of another cluster takes it for its peer's. A new `KafkaMirror` of
+    /// the same name continues with its role.
+    #[must_use]
+    pub fn retired(self) -> Self {
+        Self {
+            source_id: String::new(),
+            ..self
+        }
     }
 }

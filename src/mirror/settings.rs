@@ -1,10 +1,15 @@
-//! What the operator tells the mirror's pod.
+//! What the operator passes to the mirror's pod.
 
-use crate::api::{KafkaMirrorSpec, Pattern, PatternType};
+use crate::api::KafkaMirrorSpec;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
-/// Beginning of the names of the topic with the mirror's report, of its group and of its transactional id.
+/// Beginning of the names of the topic with the mirror's report, of its groups and of its transactional ids.
 pub const PREFIX: &str = "__productionkafka-mirror-";
+/// The pod's memory limit unless `spec.resources` has another one, in bytes.
+const MEMORY: u64 = 256 * 1024 * 1024;
+/// Kafka's default of `offsets.retention.minutes`.
+const OFFSETS_RETENTION: u32 = 7 * 24 * 60;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -15,11 +20,31 @@ pub struct Settings {
     pub bootstrap: Vec<String>,
     /// Its role is `Standby` only if Kafka rejects writes of applications to the topics.
     pub spec: KafkaMirrorSpec,
+    #[serde(default)]
+    pub revision: Revision,
+    /// The pod's memory limit in bytes, if `spec.resources` has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory: Option<u64>,
+    /// `offsets.retention.minutes` of the cluster that gets the copies, if it isn't Kafka's default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub offsets_retention_minutes: Option<u32>,
 }
 
-/// Name of the mirror's topic, group and transactional id.
+/// The version of the `KafkaMirror` that the settings come from.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Revision {
+    pub uid: String,
+    pub generation: i64,
+}
+
+/// Name of the mirror's topic, and of the group and the transactional id with which it copies.
 pub fn own_name(mirror: &str) -> String {
     format!("{PREFIX}{mirror}")
+}
+
+/// Beginning of the names of the mirror's other groups and transactional ids. No name of a resource has a colon.
+pub fn own_prefix(mirror: &str) -> String {
+    format!("{PREFIX}{mirror}:")
 }
 
 impl Settings {
@@ -27,20 +52,38 @@ impl Settings {
         own_name(&self.name)
     }
 
-    /// Whether this topic is copied. Internal topics never are.
-    pub fn has_topic(&self, name: &str) -> bool {
-        !name.starts_with("__") && self.spec.topics.iter().any(|pattern| matches(pattern, name))
+    /// Name of the copy of this topic of the source; `None` if it isn't copied. Internal topics never are.
+    pub fn copy_of(&self, topic: &str) -> Option<String> {
+        let is_named = !topic.starts_with("__") && self.spec.topics.iter().any(|pattern| pattern.matches(topic));
+        is_named.then(|| format!("{}{topic}", self.prefix()))
+    }
+
+    /// Name of the source's topic that is copied into this one, if there can be one.
+    pub fn original_of<'a>(&self, copy: &'a str) -> Option<&'a str> {
+        let original = copy.strip_prefix(self.prefix())?;
+        self.copy_of(original).map(|_| original)
+    }
+
+    fn prefix(&self) -> &str {
+        self.spec.topic_prefix.as_deref().unwrap_or_default()
     }
 
     /// Whether the positions of this group follow.
     pub fn has_group(&self, name: &str) -> bool {
-        !name.starts_with(PREFIX) && self.spec.groups.iter().any(|pattern| matches(pattern, name))
+        !name.starts_with(PREFIX) && self.spec.groups.iter().any(|pattern| pattern.matches(name))
     }
-}
 
-fn matches(pattern: &Pattern, name: &str) -> bool {
-    match pattern.pattern_type {
-        PatternType::Literal => pattern.name == name || pattern.name == "*",
-        PatternType::Prefixed => name.starts_with(&pattern.name),
+    /// The largest record batch that is copied, in bytes. All other limits on memory follow from it.
+    pub fn largest_batch(&self) -> usize {
+        const LEAST: u64 = 4 * 1024 * 1024;
+        const MOST: u64 = 1024 * 1024 * 1024;
+        let bytes = (self.memory.unwrap_or(MEMORY) / 8).clamp(LEAST, MOST);
+        usize::try_from(bytes).unwrap_or(usize::MAX)
+    }
+
+    /// Time after which unchanged positions are stored again, so that Kafka doesn't delete them.
+    pub fn renewal(&self) -> Duration {
+        let minutes = self.offsets_retention_minutes.unwrap_or(OFFSETS_RETENTION).max(1);
+        (Duration::from_mins(minutes.into()) / 4).min(Duration::from_hours(6))
     }
 }

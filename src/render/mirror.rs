@@ -9,7 +9,8 @@ use crate::model::Cluster;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{
-    ConfigMap, Container, PodTemplateSpec, ResourceRequirements, Secret, SecretVolumeSource, Volume, VolumeMount,
+    ConfigMap, Container, PodSpec, PodTemplateSpec, ResourceRequirements, Secret, SecretVolumeSource, Toleration,
+    Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -19,6 +20,11 @@ use std::collections::{BTreeMap, BTreeSet};
 const SETTINGS: &str = "settings.json";
 /// Where the pod finds the credentials for the other cluster.
 const SOURCE: &str = "/etc/source";
+/// Seconds that the pod has to finish its transactions when it's deleted.
+const GRACE: i64 = 30;
+/// Taints of a Kubernetes node that is lost, and the seconds after which the pod leaves it. Kubernetes' default is 300.
+const LOST_NODE: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+const TOLERATED: i64 = 30;
 
 /// What the objects of a mirror are rendered from.
 pub struct MirrorInput<'a> {
@@ -34,6 +40,11 @@ pub struct MirrorInput<'a> {
 /// Name of all objects of a mirror.
 pub fn name_of(mirror: &KafkaMirror) -> String {
     format!("mirror-{}", mirror.name_any())
+}
+
+/// Name of the pod of the mirror with this name.
+pub fn pod_name(mirror: &str) -> String {
+    format!("mirror-{mirror}-0")
 }
 
 fn metadata(mirror: &KafkaMirror, cluster: &Cluster, name: &str) -> ObjectMeta {
@@ -109,15 +120,16 @@ fn template(input: &MirrorInput<'_>) -> PodTemplateSpec {
     let annotations = metadata.annotations.get_or_insert_default();
     annotations.insert(labels::REVISION.into(), hash_of(input.settings.as_bytes()));
     annotations.insert(CERTIFICATE.into(), input.certificate.to_owned());
-    let source = Volume {
+    let secret = mirror.spec.source.authentication.secret_name.as_ref();
+    let source = secret.map(|secret| Volume {
         name: "source".into(),
         secret: Some(SecretVolumeSource {
-            secret_name: Some(mirror.spec.source.authentication.secret_name.clone()),
+            secret_name: Some(secret.clone()),
             default_mode: Some(file_paths::KEY_MODE),
             ..SecretVolumeSource::default()
         }),
         ..Volume::default()
-    };
+    });
     let name = name_of(mirror);
     let settings = File {
         config_map: name.clone(),
@@ -125,10 +137,43 @@ fn template(input: &MirrorInput<'_>) -> PodTemplateSpec {
         path: SETTINGS.to_owned(),
     };
     let own = helper_pod::input(std::iter::once(settings), name);
+    let pod = helper_pod::spec(cluster, container(input), std::iter::once(own).chain(source).collect());
     PodTemplateSpec {
         metadata: Some(metadata),
-        spec: Some(helper_pod::spec(cluster, container(input), vec![own, source])),
+        spec: Some(PodSpec {
+            termination_grace_period_seconds: Some(GRACE),
+            tolerations: Some(tolerations(pod.tolerations.clone().unwrap_or_default())),
+            ..pod
+        }),
     }
+}
+
+/// The user's tolerations, and short ones for the taints of a lost Kubernetes node that those don't cover.
+fn tolerations(mut all: Vec<Toleration>) -> Vec<Toleration> {
+    for taint in LOST_NODE {
+        if !all.iter().any(|toleration| covers(toleration, taint)) {
+            all.push(Toleration {
+                key: Some(taint.into()),
+                operator: Some("Exists".into()),
+                effect: Some("NoExecute".into()),
+                toleration_seconds: Some(TOLERATED),
+                value: None,
+            });
+        }
+    }
+    all
+}
+
+/// Whether it tolerates the taint with this key, no value, and the effect `NoExecute`. An empty field matches everything.
+fn covers(toleration: &Toleration, taint: &str) -> bool {
+    let fields = [
+        (&toleration.key, taint),
+        (&toleration.effect, "NoExecute"),
+        (&toleration.value, ""),
+    ];
+    fields
+        .into_iter()
+        .all(|(field, wanted)| field.as_deref().is_none_or(|text| text.is_empty() || text == wanted))
 }
 
 fn container(input: &MirrorInput<'_>) -> Container {
@@ -143,12 +188,13 @@ fn container(input: &MirrorInput<'_>) -> Container {
         "--source",
         SOURCE,
     ];
-    let source = VolumeMount {
+    let secret = input.mirror.spec.source.authentication.secret_name.as_ref();
+    let source = secret.map(|_| VolumeMount {
         name: "source".into(),
         mount_path: SOURCE.into(),
         read_only: Some(true),
         ..VolumeMount::default()
-    };
+    });
     Container {
         name: "mirror".into(),
         image: Some(input.operator_image.to_owned()),
@@ -156,7 +202,7 @@ fn container(input: &MirrorInput<'_>) -> Container {
         command: Some(words.map(str::to_owned).to_vec()),
         resources: Some(resources(input.mirror.spec.resources.as_ref())),
         security_context: Some(security_context::container()),
-        volume_mounts: Some(vec![helper_pod::mount_input(), source]),
+        volume_mounts: Some(std::iter::once(helper_pod::mount_input()).chain(source).collect()),
         ..Container::default()
     }
 }
@@ -179,5 +225,58 @@ fn resources(given: Option<&Resources>) -> ResourceRequirements {
         requests: amounts(&given.requests),
         limits: amounts(&given.limits),
         claims: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    fn pod(authentication: &Value, tolerations: Value) -> PodSpec {
+        let source = json!({"bootstrapServers": ["east:9092"], "authentication": authentication});
+        let spec = json!({"cluster": "orders", "source": source, "topics": [{"name": "pay"}]});
+        let mirror = serde_json::from_value(json!({"metadata": {"name": "east"}, "spec": spec})).unwrap();
+        let mut cluster = crate::render::tests::demo().cluster;
+        let tolerations: Vec<Toleration> = serde_json::from_value(tolerations).unwrap();
+        for pool in &mut cluster.pools {
+            pool.template.tolerations.clone_from(&tolerations);
+        }
+        let input = MirrorInput {
+            mirror: &mirror,
+            cluster: &cluster,
+            operator_image: "operator:1",
+            settings: String::new(),
+            certificate: "1",
+        };
+        template(&input).spec.unwrap()
+    }
+
+    #[test]
+    fn a_secret_is_only_mounted_if_the_mirror_names_one() {
+        for (authentication, count) in [
+            (json!({"type": "Plain", "secretName": "east"}), 2),
+            (json!({"type": "None"}), 1),
+        ] {
+            let pod = pod(&authentication, json!([]));
+            assert_eq!(pod.containers[0].volume_mounts.as_ref().unwrap().len(), count);
+            assert_eq!(pod.volumes.unwrap().len(), count);
+        }
+    }
+
+    #[test]
+    fn the_pod_leaves_a_lost_kubernetes_node_soon_unless_the_user_tolerates_that() {
+        let seconds = |given: Value| -> Vec<Option<i64>> {
+            let pod = pod(&json!({"type": "None"}), given);
+            assert_eq!(pod.termination_grace_period_seconds, Some(30));
+            let all = pod.tolerations.unwrap();
+            all.iter().map(|one| one.toleration_seconds).collect()
+        };
+        assert_eq!(seconds(json!([])), [Some(30), Some(30)]);
+        assert_eq!(seconds(json!([{"operator": "Exists"}])), [None]);
+        let other_effect = json!([{"operator": "Exists", "effect": "NoSchedule"}]);
+        assert_eq!(seconds(other_effect), [None, Some(30), Some(30)]);
+        let one = json!([{"key": LOST_NODE[1], "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 5}]);
+        assert_eq!(seconds(one), [Some(5), Some(30)]);
     }
 }

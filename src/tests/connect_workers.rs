@@ -29,7 +29,8 @@ async fn two_workers_run_connectors_and_accept_only_their_own_ca() {
     let ca = new_ca();
     start(&ca);
     let workers = [0, 1].map(|number| client(number, &ca, &ca));
-    let no_certificate = crate::kafka::tls::anonymous(ca.cert_pem().as_bytes()).unwrap();
+    let no_certificate =
+        crate::kafka::tls::anonymous(ca.cert_pem().as_bytes(), crate::kafka::tls::Trust::Given).unwrap();
     let anonymous = ConnectClient::new(worker(0), no_certificate, Duration::from_mins(1));
     for stranger in [client(0, &new_ca(), &ca), anonymous] {
         let error = stranger.health().await.unwrap_err();

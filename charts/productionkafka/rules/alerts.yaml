@@ -220,14 +220,19 @@ groups:
       runbook_url: RUNBOOKS/operator-down.md
 - name: kafka-mirrors
   rules:
+  # Only a standby has a tolerated delay. It has no time while a partition was never complete, or without a report. Then its
+  # last time counts for 15 minutes. After those, and 15 minutes into the first copy, the value is 0: unknown.
   - alert: KafkaMirrorBehind
     expr: >-
-      time() - productionkafka_mirror_complete_until_timestamp_seconds
+      time() - last_over_time(productionkafka_mirror_complete_until_timestamp_seconds[15m])
       > productionkafka_mirror_tolerated_delay_seconds
+      or 0 * (productionkafka_mirror_tolerated_delay_seconds
+      and productionkafka_mirror_tolerated_delay_seconds offset 15m
+      unless last_over_time(productionkafka_mirror_complete_until_timestamp_seconds[15m]))
     for: 2m
     labels: {severity: critical}
     annotations:
-      summary: "mirror {{ $labels.mirror }} of {{ $labels.namespace }}/{{ $labels.name }} is {{ $value | humanizeDuration }} behind"
+      summary: "mirror {{ $labels.mirror }} of {{ $labels.namespace }}/{{ $labels.name }} is {{ if gt $value 0.0 }}{{ $value | humanizeDuration }} behind{{ else }}behind by an unknown time{{ end }}"
       description: "A failover now would lose what was written since. status.behind names the topics."
       runbook_url: RUNBOOKS/mirror.md
   - alert: KafkaMirrorIncomplete

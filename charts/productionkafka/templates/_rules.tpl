@@ -21,7 +21,7 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
   verbs: [get]
 # Pods: the operator reads their phase and address, and the results of ACL Jobs. Before a restart it creates the
 # replacement in a dry run, to check whether Kubernetes would admit it; the StatefulSet controller creates the real one.
-# Pods that don't serve clients are deleted.
+# Pods that don't serve clients are deleted, and so is the pod of a mirror on a lost Kubernetes node.
 - apiGroups: [""]
   resources: [pods]
   verbs: [create, delete, get, list, watch]

@@ -81,6 +81,7 @@ pub(crate) async fn client(args: &Args, endpoint: Endpoint) -> Result<KafkaClien
         dial_timeout: GREETING_LIMIT,
         retries: 0,
         max_frame: MAX_FRAME,
+        max_fetch: None,
     };
     let endpoints = Endpoints {
         brokers: vec![endpoint.clone()],

@@ -1,15 +1,16 @@
 //! What is remembered of a cluster's mirrors between reconciliations. All of it can be lost.
 
 use crate::controller::cluster::certificates::keys::StoredLeaf;
-use crate::kafka::AclBinding;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 
 #[derive(Default)]
 pub struct MirrorsCache {
     /// By name of the resource.
     pub(super) mirrors: HashMap<String, MirrorCache>,
-    /// ACLs that the pods of all mirrors have.
-    pub(super) granted: Option<BTreeSet<AclBinding>>,
+    /// Hash of the ACLs that the pods of all mirrors have.
+    pub(super) granted: Option<u64>,
+    /// Mirrors that were deleted, by name.
+    pub(super) deleted: BTreeMap<String, LastReport>,
 }
 
 #[derive(Default)]
@@ -17,4 +18,11 @@ pub(super) struct MirrorCache {
     pub certificate: Option<StoredLeaf>,
     /// When the numbers in the status were last written.
     pub numbers: Option<jiff::Timestamp>,
+}
+
+/// State of the report of a deleted mirror.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum LastReport {
+    Unchecked,
+    Retired,
 }

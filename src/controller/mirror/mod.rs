@@ -5,8 +5,17 @@
 
 pub(crate) mod cache;
 mod certificate;
+mod conditions;
+mod gauges;
+mod lost_pod;
+mod ownership;
 mod permissions;
+mod pod_settings;
 pub(crate) mod read_only_topics;
 pub(crate) mod reconcile;
+mod reports;
+mod seen;
 mod status;
+#[cfg(test)]
+mod tests;
 mod write_access;

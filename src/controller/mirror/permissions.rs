@@ -1,40 +1,74 @@
 //! What the pods of mirrors may do in the cluster that gets the copies. Pure.
 
-use crate::api::{KafkaMirror, Pattern, PatternType};
+use super::ownership::Ownership;
+use crate::api::{Pattern, PatternType};
 use crate::kafka::{AclBinding, AclOperation, AclPermission, AclResourceType};
 use crate::mirror::settings;
 use crate::planner::acl::bindings::pattern_type;
 use kube::ResourceExt;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-/// The ACLs of all mirrors of a cluster. Their pods have the same name in Kafka.
-pub fn bindings(mirrors: &[Arc<KafkaMirror>], principal: &str) -> BTreeSet<AclBinding> {
-    use AclOperation::{Alter, Create, Describe, Read, Write};
-    let mut all = BTreeSet::new();
-    for mirror in mirrors {
-        let own = Pattern {
-            name: settings::own_name(&mirror.name_any()),
-            pattern_type: PatternType::Literal,
-        };
-        let mut allow = |kind: AclResourceType, pattern: &Pattern, operations: &[AclOperation]| {
-            all.extend(operations.iter().map(|operation| AclBinding {
-                principal: principal.to_owned(),
-                resource_type: kind,
-                resource_name: pattern.name.clone(),
-                pattern_type: pattern_type(pattern.pattern_type),
-                operation: *operation,
-                permission: AclPermission::Allow,
-                host: "*".to_owned(),
-            }));
-        };
-        for topic in mirror.spec.topics.iter().chain([&own]) {
-            allow(AclResourceType::Topic, topic, &[Read, Write, Create, Alter]);
-        }
-        for group in mirror.spec.groups.iter().chain([&own]) {
-            allow(AclResourceType::Group, group, &[Read]);
-        }
-        allow(AclResourceType::TransactionalId, &own, &[Write, Describe]);
+/// The ACLs of all mirrors of a cluster. Their pods have the same name in Kafka. `managed`: the topics that have a
+/// `KafkaTopic`. A pod can't change their settings, and reports a difference instead.
+pub fn bindings(mirrors: &[Ownership], managed: &[String], principal: &str) -> BTreeSet<AclBinding> {
+    let owners = mirrors.iter().filter(|one| !one.topics.is_empty());
+    let allowed = owners.flat_map(|one| allowed(one, principal));
+    let copies = || mirrors.iter().flat_map(|one| &one.topics);
+    let managed = managed.iter().filter(|name| copies().any(|copy| copy.matches(name)));
+    let denied = managed.map(|name| AclBinding {
+        permission: AclPermission::Deny,
+        ..allow(
+            principal,
+            AclResourceType::Topic,
+            &literal(name.clone()),
+            AclOperation::AlterConfigs,
+        )
+    });
+    allowed.chain(denied).collect()
+}
+
+fn allowed(one: &Ownership, principal: &str) -> Vec<AclBinding> {
+    use AclOperation::{Alter, AlterConfigs, Create, Delete, Describe, DescribeConfigs, Read, Write};
+    let name = one.mirror.name_any();
+    let own = literal(settings::own_name(&name));
+    let more = Pattern {
+        name: settings::own_prefix(&name),
+        pattern_type: PatternType::Prefixed,
+    };
+    let mut all = Vec::new();
+    let mut add = |kind: AclResourceType, pattern: &Pattern, operations: &[AclOperation]| {
+        let binding = |operation: &AclOperation| allow(principal, kind, pattern, *operation);
+        all.extend(operations.iter().map(binding));
+    };
+    for topic in &one.topics {
+        let operations = [Read, Write, Create, Alter, Delete, DescribeConfigs, AlterConfigs];
+        add(AclResourceType::Topic, topic, &operations);
+    }
+    add(AclResourceType::Topic, &own, &[Read, Write, Create, Alter]);
+    for group in one.mirror.spec.groups.iter().chain([&own, &more]) {
+        add(AclResourceType::Group, group, &[Read]);
+    }
+    for id in [&own, &more] {
+        add(AclResourceType::TransactionalId, id, &[Write, Describe]);
     }
     all
+}
+
+const fn literal(name: String) -> Pattern {
+    Pattern {
+        name,
+        pattern_type: PatternType::Literal,
+    }
+}
+
+fn allow(principal: &str, kind: AclResourceType, pattern: &Pattern, operation: AclOperation) -> AclBinding {
+    AclBinding {
+        principal: principal.to_owned(),
+        resource_type: kind,
+        resource_name: pattern.name.clone(),
+        pattern_type: pattern_type(pattern.pattern_type),
+        operation,
+        permission: AclPermission::Allow,
+        host: "*".to_owned(),
+    }
 }

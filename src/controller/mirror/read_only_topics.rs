@@ -1,5 +1,6 @@
 //! The topics to which applications can't write, because they are copied from another cluster. Pure.
 
+use super::ownership::{self, Ownership};
 use crate::api::{KafkaMirror, MirrorRole, MirrorWrites, Pattern};
 use std::sync::Arc;
 
@@ -20,11 +21,9 @@ pub fn writes(mirror: &KafkaMirror, is_open: Option<bool>) -> MirrorWrites {
 
 /// The closed topics of all mirrors of a cluster.
 pub fn topics(mirrors: &[Arc<KafkaMirror>]) -> Vec<Pattern> {
-    let present = mirrors
-        .iter()
-        .filter(|mirror| mirror.metadata.deletion_timestamp.is_none());
-    let closed = present.filter(|mirror| matches!(writes(mirror, None), MirrorWrites::Closing | MirrorWrites::Denied));
-    closed.flat_map(|mirror| mirror.spec.topics.clone()).collect()
+    let is_closed = |one: &Ownership| matches!(writes(&one.mirror, None), MirrorWrites::Closing | MirrorWrites::Denied);
+    let closed = ownership::of(mirrors).into_iter().filter(is_closed);
+    closed.flat_map(|one| one.topics).collect()
 }
 
 #[cfg(test)]

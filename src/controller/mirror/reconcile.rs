@@ -1,10 +1,10 @@
 //! Reconciles all `KafkaMirror`s of a cluster. A failure of one doesn't affect the others.
 
-use super::cache::{MirrorCache, MirrorsCache};
-use super::read_only_topics;
-use super::status::{self, Seen};
+use super::cache::{LastReport, MirrorCache, MirrorsCache};
+use super::ownership::{self, Ownership};
+use super::seen::Seen;
 use super::write_access::{still_denied, writers};
-use super::{certificate, permissions};
+use super::{certificate, gauges, lost_pod, permissions, pod_settings, read_only_topics, reports, status};
 use crate::api::{KafkaMirror, MirrorRole, MirrorWrites};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -12,22 +12,20 @@ use crate::controller::error::ReconcileError;
 use crate::controller::internal_acls;
 use crate::controller::requeue::Requeue;
 use crate::controller::resource::{self, ReadyState};
+use crate::controller::topic::decide::name_of;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::request;
-use crate::kafka::KafkaError;
-use crate::mirror::report::Report;
+use crate::k8s::resource_cache::Completeness;
 use crate::mirror::roles::State;
-use crate::mirror::settings::{Settings, own_name};
 use crate::model::names::ClusterKey;
-use crate::model::ports;
 use crate::model::principals::MIRROR;
 use crate::render::ObjectKind;
 use crate::render::mirror::{self as render, MirrorInput};
 use crate::runtime::metrics::{MirrorGauges, Outcome};
 use kube::ResourceExt;
-use std::collections::{BTreeSet, HashMap};
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
 /// Time between two checks of the reports, and while a role changes.
@@ -38,144 +36,160 @@ const SOON: Duration = Duration::from_secs(1);
 /// commas between them.
 pub const CREDENTIALS_OF: &str = "productionkafka.dev/credentials-of";
 
-/// Runs one reconciliation. Returns `None` if there are no mirrors. `cluster` is `None` while no broker answers.
+/// Runs one reconciliation. Returns `None` if the cluster has no mirrors and never had any. `cluster` is `None` while no broker
+/// answers.
 pub async fn reconcile(
     context: &Context,
     key: &ClusterKey,
     cluster: Option<&ClusterHandle>,
     cache: &mut MirrorsCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
-    let all = context.stores.mirrors_of(key);
-    if all.is_empty() && cache.mirrors.is_empty() {
-        return None;
+    let mirrors = ownership::of(&context.stores.mirrors_of(key));
+    note_changes(context, key, &mirrors, cache);
+    let may_have_deleted = match cluster {
+        Some(handle) => reports::find_deleted(context, handle, cache),
+        None if exists(context, key) => true,
+        None => {
+            (cache.granted, cache.deleted) = Default::default();
+            false
+        }
+    };
+    if mirrors.is_empty() && cache.deleted.is_empty() {
+        return may_have_deleted.then_some(Ok(Requeue {
+            outcome: Outcome::Waiting,
+            again: CALM,
+        }));
     }
-    let present = |mirror: &&Arc<KafkaMirror>| mirror.metadata.deletion_timestamp.is_none();
-    let mirrors: Vec<Arc<KafkaMirror>> = all.iter().filter(present).cloned().collect();
-    let is_gone = |name: &String| !mirrors.iter().any(|mirror| mirror.name_any() == *name);
-    for name in cache.mirrors.keys().filter(|name| is_gone(name)) {
-        context
-            .metrics
-            .set_mirror(&status::labels(key, name), &MirrorGauges::default());
-    }
-    cache.mirrors.retain(|name, _| !is_gone(name));
     Some(run(context, key, cluster, &mirrors, cache).await)
+}
+
+fn exists(context: &Context, cluster: &ClusterKey) -> bool {
+    context.stores.clusters.get(&cluster.namespace, &cluster.name).is_some()
+}
+
+/// Notes which mirrors are new, and which were deleted.
+fn note_changes(context: &Context, key: &ClusterKey, mirrors: &[Ownership], cache: &mut MirrorsCache) {
+    let names: BTreeSet<String> = mirrors.iter().map(|one| one.mirror.name_any()).collect();
+    for (name, _) in cache.mirrors.extract_if(|name, _| !names.contains(name)) {
+        let labels = gauges::labels(key, &name);
+        context.metrics.set_mirror(&labels, &MirrorGauges::default());
+        cache.deleted.insert(name, LastReport::Unchecked);
+    }
+    for name in names {
+        cache.deleted.remove(&name);
+        cache.mirrors.entry(name).or_default();
+    }
 }
 
 async fn run(
     context: &Context,
     key: &ClusterKey,
     cluster: Option<&ClusterHandle>,
-    mirrors: &[Arc<KafkaMirror>],
+    mirrors: &[Ownership],
     cache: &mut MirrorsCache,
 ) -> Result<Requeue, ReconcileError> {
     let mut requeue = Requeue {
         outcome: Outcome::Completed,
         again: CALM,
     };
-    if let Some(handle) = cluster {
-        grant(handle, mirrors, cache).await?;
-    }
-    let owners = owners(mirrors);
-    let mut problem = None;
-    for mirror in mirrors {
+    let granted = match cluster {
+        Some(handle) => grant(context, handle, mirrors, cache).await,
+        None => Ok(()),
+    };
+    let without_acls = granted.as_ref().err().map(|error| {
+        let why = error.chain();
+        format!("the ACLs of the mirror's pod may be out of date: {why}; the operator tries again")
+    });
+    let mut written = Ok(());
+    for owner in mirrors {
+        let mirror = owner.mirror.as_ref();
         let cached = cache.mirrors.entry(mirror.name_any()).or_default();
-        let seen = match cluster {
-            None => {
-                let is_there = context.stores.clusters.get(&key.namespace, &key.name).is_some();
-                Ok(Seen::waiting(resource::without_cluster(key, is_there)))
-            }
-            Some(handle) => one(context, handle, mirror, &owners, cached).await,
-        };
-        let seen = seen.unwrap_or_else(|error| Seen::waiting(ReadyState::waiting("Failed", &error.chain())));
+        let stuck = lost_pod::replace(context, mirror).await;
+        let mut seen = observe(context, key, cluster, owner, cached).await;
+        seen.problems = [stuck, owner.problem.clone(), without_acls.clone()]
+            .into_iter()
+            .flatten()
+            .collect();
         if seen.is_changing(mirror) {
             requeue.again = SOON;
             requeue.outcome = Outcome::Waiting;
         }
-        let gauges = status::gauges(mirror, &seen, context.now());
-        context
-            .metrics
-            .set_mirror(&status::labels(key, &mirror.name_any()), &gauges);
-        if let Err(error) = status::write(context, mirror, &seen, cached).await {
-            problem = Some(error);
-        }
+        gauges::set(context, key, mirror, &seen);
+        written = written.and(status::write(context, owner, &seen, cached).await);
     }
-    problem.map_or(Ok(requeue), Err)
+    if let (Some(handle), Ok(())) = (cluster, &granted) {
+        reports::retire_deleted(context, handle, cache).await;
+    }
+    // After an error the next attempt can be a minute later. That must not delay mirrors, and their status has the problem.
+    let unreported = if mirrors.is_empty() { granted } else { Ok(()) };
+    written.and(unreported).map(|()| requeue)
 }
 
 /// Gives the pods of all mirrors their ACLs.
 async fn grant(
+    context: &Context,
     handle: &ClusterHandle,
-    mirrors: &[Arc<KafkaMirror>],
+    mirrors: &[Ownership],
     cache: &mut MirrorsCache,
 ) -> Result<(), ReconcileError> {
-    let named = handle.identity.principals.of(MIRROR);
-    let wanted: BTreeSet<_> = named
-        .iter()
-        .flat_map(|name| permissions::bindings(mirrors, name))
+    let topics = context.stores.select_topics(&handle.key);
+    let mut managed: Vec<String> = topics.objects.iter().map(|topic| name_of(topic)).collect();
+    if topics.completeness == Completeness::Unknown {
+        // A `KafkaTopic` that can't be read may manage any of the topics that are protected now.
+        for principal in handle.identity.principals.of(MIRROR) {
+            managed.extend(internal_acls::denied_names(handle.admin.as_ref(), principal).await?);
+        }
+    }
+    let with_acls = |principal: String| (permissions::bindings(mirrors, &managed, &principal), principal);
+    let wanted: Vec<_> = handle
+        .identity
+        .principals
+        .of(MIRROR)
+        .into_iter()
+        .map(with_acls)
         .collect();
-    if cache.granted.as_ref() == Some(&wanted) {
+    let mut hasher = DefaultHasher::new();
+    wanted.hash(&mut hasher);
+    let hash = Some(hasher.finish());
+    if cache.granted == hash {
         return Ok(());
     }
-    for principal in named {
-        let own = permissions::bindings(mirrors, &principal);
-        internal_acls::only(handle.admin.as_ref(), principal, own).await?;
+    cache.granted = None;
+    for (acls, principal) in wanted {
+        internal_acls::only(handle.admin.as_ref(), principal, acls).await?;
     }
-    cache.granted = Some(wanted);
+    cache.granted = hash;
     Ok(())
 }
 
-/// The oldest mirror that claims each topic pattern.
-type Owners = HashMap<(String, bool), String>;
-
-fn owners(mirrors: &[Arc<KafkaMirror>]) -> Owners {
-    let mut oldest: Vec<&Arc<KafkaMirror>> = mirrors.iter().collect();
-    oldest.sort_by_key(|mirror| (mirror.creation_timestamp(), mirror.name_any()));
-    let mut owners = Owners::new();
-    for mirror in oldest {
-        for topic in &mirror.spec.topics {
-            let is_prefix = topic.pattern_type == crate::api::PatternType::Prefixed;
-            let key = (topic.name.clone(), is_prefix);
-            owners.entry(key).or_insert_with(|| mirror.name_any());
-        }
+/// Applies the objects of a mirror, unless something prevents that, and reads its report.
+async fn observe(
+    context: &Context,
+    key: &ClusterKey,
+    cluster: Option<&ClusterHandle>,
+    owner: &Ownership,
+    cached: &mut MirrorCache,
+) -> Seen {
+    if let Some(message) = &owner.rejection {
+        return Seen::waiting(ReadyState::refused("TopicTaken", message));
     }
-    owners
-}
-
-/// Why a mirror can't be started, if there's a reason.
-fn rejection(mirror: &KafkaMirror, owners: &Owners) -> Option<ReadyState> {
-    let own = mirror.name_any();
-    mirror.spec.topics.iter().find_map(|topic| {
-        let is_prefix = topic.pattern_type == crate::api::PatternType::Prefixed;
-        let owner = owners
-            .get(&(topic.name.clone(), is_prefix))
-            .filter(|owner| **owner != own)?;
-        let message = format!(
-            "spec.topics: KafkaMirror {owner} already copies {}: remove it from one of them",
-            topic.name
-        );
-        Some(ReadyState::refused("TopicTaken", &message))
-    })
+    let Some(handle) = cluster else {
+        return Seen::waiting(resource::without_cluster(key, exists(context, key)));
+    };
+    let seen = one(context, handle, &owner.mirror, cached).await;
+    seen.unwrap_or_else(|error| Seen::waiting(ReadyState::waiting("Failed", &error.chain())))
 }
 
 async fn one(
     context: &Context,
     handle: &ClusterHandle,
     mirror: &KafkaMirror,
-    owners: &Owners,
     cached: &mut MirrorCache,
 ) -> Result<Seen, ReconcileError> {
-    if let Some(refusal) = rejection(mirror, owners) {
-        return Ok(Seen::waiting(refusal));
-    }
     if let Some(refusal) = without_consent(context, mirror).await? {
         return Ok(Seen::waiting(refusal));
     }
-    let report = handle
-        .admin
-        .last_value(own_name(&mirror.name_any()))
-        .await
-        .map_err(unread)?;
-    let report = report.and_then(|value| Report::parse(&value));
+    let report = reports::read(handle, &mirror.name_any()).await?;
     let leads = report.as_ref().is_some_and(|report| report.mark.state == State::Leads);
     let hands_over = mirror.spec.role == MirrorRole::Standby && leads;
     if hands_over {
@@ -193,11 +207,12 @@ async fn one(
             "the certificate of the mirror's pod isn't issued yet",
         )));
     };
+    let settings = pod_settings::of(mirror, &handle.cluster, &handle.identity);
     let input = MirrorInput {
         mirror,
         cluster: &handle.cluster,
         operator_image: &context.settings.operator_image,
-        settings: settings(handle, mirror),
+        settings: serde_json::to_string(&settings).unwrap_or_default(),
         certificate: &serial,
     };
     let objects: Vec<HashedObject> = render::objects(&input).into_iter().map(HashedObject::from).collect();
@@ -213,7 +228,7 @@ async fn one(
     }
     let pod = context
         .stores
-        .pod(&handle.key.namespace, &format!("{}-0", render::name_of(mirror)));
+        .pod(&handle.key.namespace, &render::pod_name(&mirror.name_any()));
     let mut writes = read_only_topics::writes(mirror, report.as_ref().map(|report| report.open));
     // If the ACLs can't be read, the status must still say `Closing`: that is what creates the denials.
     let is_denied = async || writers(context, handle, mirror).await.is_ok_and(|all| all.is_empty());
@@ -226,33 +241,12 @@ async fn one(
     })
 }
 
-fn unread(source: KafkaError) -> ReconcileError {
-    ReconcileError::Kafka {
-        what: "read the mirror's report",
-        source: Box::new(source),
-    }
-}
-
-/// What the pod reads when it starts, without what only the operator needs.
-fn settings(handle: &ClusterHandle, mirror: &KafkaMirror) -> String {
-    let nodes = handle.cluster.nodes(&handle.identity);
-    let brokers = nodes.iter().filter(|node| node.roles.broker).take(5);
-    let mut spec = mirror.spec.clone();
-    (spec.resources, spec.source.more_ports) = (None, Vec::new());
-    let settings = Settings {
-        name: mirror.name_any(),
-        bootstrap: brokers
-            .map(|node| format!("{}:{}", node.names.host, ports::REPLICATION))
-            .collect(),
-        spec,
-    };
-    serde_json::to_string(&settings).unwrap_or_default()
-}
-
 /// The Secret of somebody else must not be sent to a server that the mirror names.
 async fn without_consent(context: &Context, mirror: &KafkaMirror) -> Result<Option<ReadyState>, ReconcileError> {
     let (namespace, name) = (mirror.namespace().unwrap_or_default(), mirror.name_any());
-    let secret = &mirror.spec.source.authentication.secret_name;
+    let Some(secret) = &mirror.spec.source.authentication.secret_name else {
+        return Ok(None);
+    };
     let field = "spec.source.authentication.secretName";
     let Some(found) = request::get(context, &ObjectKey::new(ObjectKind::Secret, &namespace, secret)).await? else {
         let message =

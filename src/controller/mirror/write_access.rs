@@ -18,7 +18,7 @@ pub async fn writers(
     mirror: &KafkaMirror,
 ) -> Result<BTreeSet<String>, ReconcileError> {
     let users = UsersByName::of(context, handle);
-    let mut writers = fence::writers(topic_acls(handle).await?, &mirror.spec.topics);
+    let mut writers = fence::writers(topic_acls(handle).await?, &mirror.spec.copies());
     writers.retain(|principal| users.get(principal).is_some());
     Ok(writers)
 }
@@ -31,9 +31,10 @@ pub async fn still_denied(
 ) -> Result<BTreeSet<String>, ReconcileError> {
     let users = UsersByName::of(context, handle);
     let mut acls = topic_acls(handle).await?;
+    let copies = mirror.spec.copies();
     acls.retain(|acl| {
         let is_unwanted = |user: &KafkaUser| !bindings(&user.spec, &acl.principal).contains(acl);
-        fence::is_denial(acl, &mirror.spec.topics) && users.get(&acl.principal).is_some_and(is_unwanted)
+        fence::is_denial(acl, &copies) && users.get(&acl.principal).is_some_and(is_unwanted)
     });
     Ok(acls.into_iter().map(|acl| acl.principal).collect())
 }

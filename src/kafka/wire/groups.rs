@@ -11,22 +11,35 @@ use kafka_protocol::messages::{
     OffsetFetchRequest, OffsetFetchResponse,
 };
 
+use super::logs::READ_COMMITTED;
 use super::{by_topic, counted, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
-use crate::kafka::errors::ProtocolFault;
+use crate::kafka::errors::{BrokerError, ProtocolFault};
 use crate::kafka::partition::TopicPartition;
 use crate::kafka::sizes::{Listed, check_names};
 
-/// Share groups do not commit offsets of this kind.
+/// The type of share groups.
 const SHARE: &str = "share";
-/// One of the two ends of a log. The numbers are the `timestamp` that asks for it.
+/// A place in a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Edge {
+pub enum Edge {
     /// The offset after the last record.
-    End = -1,
+    End,
+    /// The first offset of the oldest open transaction, or the end.
+    Stable,
     /// The first offset that the log still has.
-    Start = -2,
+    Start,
+    /// The first record with this time or a later one, in milliseconds since 1970. Its offset is -1 if there's none.
+    Time(i64),
 }
+
+/// A group that a broker coordinates.
+pub struct ListedGroup {
+    pub name: String,
+    /// Share groups don't commit offsets.
+    pub is_share: bool,
+}
+
 /// First version of `OffsetFetch` that accepts several groups (KIP-709).
 pub(super) const FIRST_WITH_GROUPS: i16 = 8;
 
@@ -54,17 +67,19 @@ impl Api for ListGroups {
     const NAME: &'static str = "ListGroups";
     const REPEAT: Repeat = Repeat::Safe;
     type Request = ListGroupsRequest;
-    type Output = Vec<String>;
+    type Output = Vec<ListedGroup>;
 
     fn request(&self, _version: i16) -> Result<ListGroupsRequest, ProtocolFault> {
         Ok(ListGroupsRequest::default())
     }
 
-    fn read(&self, response: ListGroupsResponse) -> Result<Vec<String>, Refusal> {
+    fn read(&self, response: ListGroupsResponse) -> Result<Vec<ListedGroup>, Refusal> {
         verdict(response.error_code, None)?;
-        let groups = response.groups.into_iter();
-        let groups = groups.filter(|group| !group.group_type.eq_ignore_ascii_case(SHARE));
-        Ok(groups.map(|group| group.group_id.to_string()).collect())
+        let groups = response.groups.into_iter().map(|group| ListedGroup {
+            name: group.group_id.to_string(),
+            is_share: group.group_type.eq_ignore_ascii_case(SHARE),
+        });
+        Ok(groups.collect())
     }
 
     fn throttle_ms(response: &ListGroupsResponse) -> i32 {
@@ -118,14 +133,19 @@ impl Api for LogOffsets {
     const NAME: &'static str = "ListOffsets";
     const REPEAT: Repeat = Repeat::Safe;
     type Request = ListOffsetsRequest;
-    type Output = BTreeMap<TopicPartition, i64>;
+    type Output = BTreeMap<TopicPartition, Result<i64, BrokerError>>;
 
     fn request(&self, _version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
+        let timestamp = match self.edge {
+            Edge::End | Edge::Stable => -1,
+            Edge::Start => -2,
+            Edge::Time(time) => time.max(0),
+        };
         let topics = by_topic(&self.partitions).into_iter().map(|(topic, partitions)| {
             let asked = partitions.into_iter().map(|index| {
                 ListOffsetsPartition::default()
                     .with_partition_index(index)
-                    .with_timestamp(self.edge as i64)
+                    .with_timestamp(timestamp)
             });
             ListOffsetsTopic::default()
                 .with_name(topic_name(topic))
@@ -133,11 +153,12 @@ impl Api for LogOffsets {
         });
         Ok(ListOffsetsRequest::default()
             .with_replica_id(BrokerId(-1))
+            .with_isolation_level(if self.edge == Edge::Stable { READ_COMMITTED } else { 0 })
             .with_timeout_ms(self.timeout_ms)
             .with_topics(topics.collect()))
     }
 
-    fn read(&self, response: ListOffsetsResponse) -> Result<BTreeMap<TopicPartition, i64>, Refusal> {
+    fn read(&self, response: ListOffsetsResponse) -> Result<Self::Output, Refusal> {
         let topics = response.topics.iter();
         let entries = check_names(topics.map(|topic| (&topic.name.0, topic.partitions.len())))?;
         if entries > self.partitions.len() {
@@ -148,13 +169,9 @@ impl Api for LogOffsets {
             .into());
         }
         let ends = response.topics.iter().flat_map(|topic| {
-            let known = topic.partitions.iter().filter(|partition| partition.error_code == 0);
-            known.filter_map(|partition| {
-                let name = topic.name.to_string();
-                Some((
-                    TopicPartition::new(name, partition.partition_index),
-                    counted(partition.offset)?,
-                ))
+            topic.partitions.iter().map(|one| {
+                let partition = TopicPartition::new(topic.name.to_string(), one.partition_index);
+                (partition, verdict(one.error_code, None).map(|()| one.offset))
             })
         });
         Ok(ends.collect())

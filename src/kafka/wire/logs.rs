@@ -1,28 +1,31 @@
-//! `Fetch` and `Produce`: read and write record batches as brokers store them.
+//! `Fetch`, `Produce` and `DeleteRecords`: read, write and delete record batches as brokers store them.
 //!
 //! `Fetch` also works with versions before Kafka 3.1, which know topics only by their names.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use kafka_protocol::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use kafka_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use kafka_protocol::messages::fetch_response::PartitionData;
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use kafka_protocol::messages::{FetchRequest, FetchResponse, ProduceRequest, ProduceResponse, TransactionalId};
+use kafka_protocol::messages::{
+    DeleteRecordsRequest, DeleteRecordsResponse, FetchRequest, FetchResponse, ProduceRequest, ProduceResponse,
+    TransactionalId,
+};
 
-use super::{entries_by_topic, text, topic_name, verdict};
+use super::{counted, entries_by_topic, epoch, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
 use crate::kafka::errors::{BrokerError, ProtocolFault};
-use crate::kafka::log::{AbortedTransaction, LogPart, ReadFrom};
+use crate::kafka::log::{AbortedTransaction, LogPart, LogPosition, ReadFrom};
 use crate::kafka::partition::TopicPartition;
-use crate::kafka::topic_id::TopicId;
 
 /// Leaves out records of transactions that aren't committed.
-const READ_COMMITTED: i8 = 1;
+pub(super) const READ_COMMITTED: i8 = 1;
 /// All in-sync replicas must have the records.
 const ALL_REPLICAS: i16 = -1;
 
-/// Reads from these offsets on. The broker must be the leader of the partitions.
+/// Reads from these offsets on. The broker must be the leader of the partitions, and fills the response in their order.
 pub(crate) struct Fetch {
     pub from: Vec<ReadFrom>,
     /// How long the broker waits for new records if there are none.
@@ -39,6 +42,12 @@ pub(crate) struct Produce {
     pub timeout_ms: i32,
 }
 
+/// Deletes the records before these offsets. The broker must be the leader of the partitions.
+pub(crate) struct DeleteRecords {
+    pub before: BTreeMap<TopicPartition, i64>,
+    pub timeout_ms: i32,
+}
+
 /// What the leader has of each partition.
 pub(crate) type Parts = Vec<(TopicPartition, Result<LogPart, BrokerError>)>;
 
@@ -49,20 +58,24 @@ impl Api for Fetch {
     type Output = Parts;
 
     fn request(&self, _version: i16) -> Result<FetchRequest, ProtocolFault> {
-        let mut topics: BTreeMap<(&str, TopicId), Vec<FetchPartition>> = BTreeMap::new();
-        for from in &self.from {
-            let wanted = FetchPartition::default()
+        let wanted = |from: &ReadFrom| {
+            FetchPartition::default()
                 .with_partition(from.partition.partition)
-                .with_fetch_offset(from.offset)
-                .with_partition_max_bytes(self.most);
-            let topic = (from.partition.topic.as_str(), from.topic);
-            topics.entry(topic).or_default().push(wanted);
-        }
-        let topics = topics.into_iter().map(|((name, id), partitions)| {
-            FetchTopic::default()
-                .with_topic(topic_name(name))
-                .with_topic_id(id.0)
-                .with_partitions(partitions)
+                .with_current_leader_epoch(from.leader_epoch.unwrap_or(-1))
+                .with_fetch_offset(from.position.offset)
+                .with_last_fetched_epoch(from.position.epoch.unwrap_or(-1))
+                .with_partition_max_bytes(self.most)
+        };
+        // A topic is named again wherever the order needs that.
+        let topics = self
+            .from
+            .chunk_by(|one, next| one.partition.topic == next.partition.topic);
+        let topics = topics.filter_map(|partitions| {
+            let first = partitions.first()?;
+            let topic = FetchTopic::default()
+                .with_topic(topic_name(&first.partition.topic))
+                .with_topic_id(first.topic.0);
+            Some(topic.with_partitions(partitions.iter().map(wanted).collect()))
         });
         Ok(FetchRequest::default()
             .with_max_wait_ms(self.wait_ms)
@@ -100,6 +113,11 @@ fn log_part(part: PartitionData) -> Result<LogPart, BrokerError> {
     Ok(LogPart {
         start: part.log_start_offset,
         end: part.high_watermark,
+        stable: counted(part.last_stable_offset).unwrap_or(part.high_watermark),
+        diverges: counted(part.diverging_epoch.end_offset).map(|offset| LogPosition {
+            offset,
+            epoch: epoch(part.diverging_epoch.epoch),
+        }),
         aborted: aborted
             .map(|one| AbortedTransaction {
                 producer: one.producer_id.0,
@@ -155,6 +173,43 @@ impl Api for Produce {
     }
 
     fn throttle_ms(response: &ProduceResponse) -> i32 {
+        response.throttle_time_ms
+    }
+}
+
+impl Api for DeleteRecords {
+    const NAME: &'static str = "DeleteRecords";
+    const REPEAT: Repeat = Repeat::Safe;
+    type Request = DeleteRecordsRequest;
+    type Output = BTreeMap<TopicPartition, Result<i64, BrokerError>>;
+
+    fn request(&self, _version: i16) -> Result<DeleteRecordsRequest, ProtocolFault> {
+        let offsets = self.before.iter().map(|(partition, offset)| {
+            let entry = DeleteRecordsPartition::default().with_partition_index(partition.partition);
+            (partition, entry.with_offset(*offset))
+        });
+        let topics = entries_by_topic(offsets).into_iter().map(|(name, partitions)| {
+            DeleteRecordsTopic::default()
+                .with_name(topic_name(name))
+                .with_partitions(partitions)
+        });
+        Ok(DeleteRecordsRequest::default()
+            .with_timeout_ms(self.timeout_ms)
+            .with_topics(topics.collect()))
+    }
+
+    /// Returns the first offset that each log still has.
+    fn read(&self, response: DeleteRecordsResponse) -> Result<Self::Output, Refusal> {
+        let outcomes = response.topics.iter().flat_map(|topic| {
+            topic.partitions.iter().map(|one| {
+                let partition = TopicPartition::new(topic.name.to_string(), one.partition_index);
+                (partition, verdict(one.error_code, None).map(|()| one.low_watermark))
+            })
+        });
+        Ok(outcomes.collect())
+    }
+
+    fn throttle_ms(response: &DeleteRecordsResponse) -> i32 {
         response.throttle_time_ms
     }
 }

@@ -7,6 +7,7 @@ pub(crate) mod cluster;
 pub(crate) mod configs;
 pub(crate) mod features;
 pub(crate) mod groups;
+pub(crate) mod layout;
 pub(crate) mod log_dirs;
 pub(crate) mod logs;
 pub(crate) mod partitions;
@@ -42,6 +43,11 @@ fn known(id: BrokerId) -> Option<i32> {
 
 /// Kafka uses -1 for unknown offsets and timestamps.
 fn counted(value: i64) -> Option<i64> {
+    Some(value).filter(|value| *value >= 0)
+}
+
+/// Kafka uses -1 for an unknown leader epoch.
+fn epoch(value: i32) -> Option<i32> {
     Some(value).filter(|value| *value >= 0)
 }
 

@@ -1,31 +1,89 @@
-//! `OffsetFetch` and `OffsetCommit`: reads the positions of one group with their notes, and sets positions of a group
-//! that has no members.
+//! `OffsetFetch` and `OffsetCommit`: reads the positions of groups with their notes, and sets positions of a group that has
+//! no members.
 
 use std::collections::BTreeMap;
 
 use kafka_protocol::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
-use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
-use kafka_protocol::messages::{
-    GroupId, OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse,
+use kafka_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
 };
+use kafka_protocol::messages::{
+    GroupId, OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse, TopicName,
+};
+use kafka_protocol::protocol::StrBytes;
 
 use super::groups::FIRST_WITH_GROUPS;
-use super::{counted, entries_by_topic, text, topic_name, verdict};
+use super::{by_topic, counted, entries_by_topic, epoch, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
 use crate::kafka::errors::{BrokerError, ProtocolFault};
-use crate::kafka::log::Position;
+use crate::kafka::log::{LogPosition, Position, Positions};
 use crate::kafka::partition::TopicPartition;
 use crate::kafka::sizes::check_names;
 
-/// Reads the positions of a group, without those of open transactions. The broker must be its coordinator.
+/// Reads the positions of groups. The broker must be their coordinator. Before Kafka 3.0, each group is a page.
+#[derive(Clone)]
 pub(crate) struct ReadPositions {
-    pub group: String,
+    pub groups: Vec<String>,
+    /// `None` for all partitions.
+    pub partitions: Option<Vec<TopicPartition>>,
+    /// A position that an open transaction changes is an error.
+    pub is_stable: bool,
 }
 
 /// Sets positions of a group. The broker must be its coordinator.
+#[derive(Clone)]
 pub(crate) struct SetPositions {
     pub group: String,
-    pub positions: BTreeMap<TopicPartition, Position>,
+    pub positions: Positions,
+}
+
+/// A position in a response of any version.
+struct Entry<'a> {
+    topic: &'a TopicName,
+    partition: i32,
+    offset: i64,
+    epoch: i32,
+    note: Option<&'a StrBytes>,
+    error: i16,
+}
+
+/// The positions of a list of topics. The versions have different types with the same fields.
+macro_rules! entries {
+    ($topics:expr) => {
+        $topics.iter().flat_map(|topic| {
+            topic.partitions.iter().map(|one| Entry {
+                topic: &topic.name,
+                partition: one.partition_index,
+                offset: one.committed_offset,
+                epoch: one.committed_leader_epoch,
+                note: one.metadata.as_ref(),
+                error: one.error_code,
+            })
+        })
+    };
+}
+
+fn positions<'a>(error: i16, entries: impl Iterator<Item = Entry<'a>>) -> Result<Positions, BrokerError> {
+    verdict(error, None)?;
+    let mut positions = Positions::new();
+    for entry in entries {
+        verdict(entry.error, None)?;
+        let Some(offset) = counted(entry.offset) else { continue };
+        let epoch = epoch(entry.epoch);
+        let position = Position {
+            next: LogPosition { offset, epoch },
+            note: entry.note.map(ToString::to_string).unwrap_or_default(),
+        };
+        positions.insert(TopicPartition::new(entry.topic.to_string(), entry.partition), position);
+    }
+    Ok(positions)
+}
+
+impl ReadPositions {
+    fn topics<T>(&self, entry: impl Fn(TopicName, Vec<i32>) -> T) -> Option<Vec<T>> {
+        let topics = by_topic(self.partitions.as_ref()?).into_iter();
+        Some(topics.map(|(name, numbers)| entry(topic_name(name), numbers)).collect())
+    }
 }
 
 impl Api for ReadPositions {
@@ -34,41 +92,65 @@ impl Api for ReadPositions {
     /// Later versions need topic ids.
     const NEWEST: i16 = 9;
     type Request = OffsetFetchRequest;
-    type Output = BTreeMap<TopicPartition, Position>;
+    type Output = BTreeMap<String, Result<Positions, BrokerError>>;
 
     fn request(&self, version: i16) -> Result<OffsetFetchRequest, ProtocolFault> {
+        let request = OffsetFetchRequest::default().with_require_stable(self.is_stable);
+        let mut groups = self.groups.iter().map(|name| GroupId(text(name)));
         if version < FIRST_WITH_GROUPS {
-            return Err(ProtocolFault::Unencodable { version });
+            let topics = self.topics(|name, numbers| {
+                OffsetFetchRequestTopic::default()
+                    .with_name(name)
+                    .with_partition_indexes(numbers)
+            });
+            return Ok(request
+                .with_group_id(groups.next().unwrap_or_default())
+                .with_topics(topics));
         }
-        let group = OffsetFetchRequestGroup::default()
-            .with_group_id(GroupId(text(&self.group)))
-            .with_topics(None);
-        Ok(OffsetFetchRequest::default()
-            .with_groups(vec![group])
-            .with_require_stable(true))
+        let topics = self.topics(|name, numbers| {
+            OffsetFetchRequestTopics::default()
+                .with_name(name)
+                .with_partition_indexes(numbers)
+        });
+        let group = |id| {
+            OffsetFetchRequestGroup::default()
+                .with_group_id(id)
+                .with_topics(topics.clone())
+        };
+        Ok(request.with_groups(groups.map(group).collect()))
     }
 
     fn read(&self, response: OffsetFetchResponse) -> Result<Self::Output, Refusal> {
-        let topics = response.groups.iter().flat_map(|group| &group.topics);
-        check_names(topics.map(|topic| (&topic.name.0, topic.partitions.len())))?;
-        let mut positions = BTreeMap::new();
+        let batched = response.groups.iter().flat_map(|group| entries!(group.topics));
+        check_names(
+            batched
+                .chain(entries!(response.topics))
+                .map(|entry| (&entry.topic.0, 1)),
+        )?;
+        let mut all = Self::Output::new();
         for group in &response.groups {
-            verdict(group.error_code, None)?;
-            for (topic, one) in group
-                .topics
-                .iter()
-                .flat_map(|topic| topic.partitions.iter().map(move |one| (topic, one)))
-            {
-                verdict(one.error_code, None)?;
-                let Some(offset) = counted(one.committed_offset) else {
-                    continue;
-                };
-                let note = one.metadata.as_ref().map(ToString::to_string).unwrap_or_default();
-                let partition = TopicPartition::new(topic.name.to_string(), one.partition_index);
-                positions.insert(partition, Position { offset, note });
-            }
+            all.insert(
+                group.group_id.to_string(),
+                positions(group.error_code, entries!(group.topics)),
+            );
         }
-        Ok(positions)
+        if let Some(first) = self.groups.first().filter(|first| !all.contains_key(*first)) {
+            if !all.is_empty() {
+                return Err(ProtocolFault::Missing(first.clone()).into());
+            }
+            all.insert(first.clone(), positions(response.error_code, entries!(response.topics)));
+        }
+        Ok(all)
+    }
+
+    fn following(&self, page: &Self::Output) -> Option<Self> {
+        let mut rest = self.clone();
+        rest.groups.retain(|group| !page.contains_key(group));
+        (!rest.groups.is_empty()).then_some(rest)
+    }
+
+    fn append(pages: &mut Self::Output, page: Self::Output) {
+        pages.extend(page);
     }
 
     fn throttle_ms(response: &OffsetFetchResponse) -> i32 {
@@ -82,14 +164,14 @@ impl Api for SetPositions {
     /// Later versions need topic ids.
     const NEWEST: i16 = 9;
     type Request = OffsetCommitRequest;
-    type Output = Result<(), BrokerError>;
+    type Output = ();
 
     fn request(&self, _version: i16) -> Result<OffsetCommitRequest, ProtocolFault> {
         let stored = self.positions.iter().map(|(partition, position)| {
             let stored = OffsetCommitRequestPartition::default()
                 .with_partition_index(partition.partition)
-                .with_committed_offset(position.offset)
-                .with_committed_leader_epoch(-1)
+                .with_committed_offset(position.next.offset)
+                .with_committed_leader_epoch(position.next.epoch.unwrap_or(-1))
                 .with_committed_metadata(Some(text(&position.note)));
             (partition, stored)
         });
@@ -105,13 +187,9 @@ impl Api for SetPositions {
     }
 
     /// Returns the first rejection. Kafka rejects all positions of a group that has members.
-    fn read(&self, response: OffsetCommitResponse) -> Result<Self::Output, Refusal> {
+    fn read(&self, response: OffsetCommitResponse) -> Result<(), Refusal> {
         let mut all = response.topics.iter().flat_map(|topic| &topic.partitions);
-        let outcome = all.try_for_each(|one| verdict(one.error_code, None));
-        match outcome {
-            Err(error) if error.code.is_retriable() => Err(error.into()),
-            outcome => Ok(outcome),
-        }
+        all.try_for_each(|one| Ok(verdict(one.error_code, None)?))
     }
 
     fn throttle_ms(response: &OffsetCommitResponse) -> i32 {

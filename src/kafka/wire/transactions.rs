@@ -13,9 +13,8 @@ use kafka_protocol::messages::{
 
 use super::{entries_by_topic, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
-use crate::kafka::errors::ProtocolFault;
-use crate::kafka::log::{Position, Producer};
-use crate::kafka::partition::TopicPartition;
+use crate::kafka::errors::{BrokerError, ProtocolFault};
+use crate::kafka::log::{Positions, Producer};
 
 /// First version of `FindCoordinator` that accepts several keys (KIP-699).
 const FIRST_WITH_KEYS: i16 = 4;
@@ -31,7 +30,7 @@ pub(crate) enum Coordinated {
     Transactions = 1,
 }
 
-/// Asks which brokers coordinate these groups or transactional ids.
+/// Asks which brokers coordinate these groups or transactional ids. Before Kafka 3.0, each name is a page.
 pub(crate) struct FindCoordinators {
     pub kind: Coordinated,
     pub names: Vec<String>,
@@ -39,21 +38,26 @@ pub(crate) struct FindCoordinators {
 
 /// Starts as producer of this transactional id. Earlier producers with the same id can't write any more, and their open
 /// transaction is aborted.
+#[derive(Clone)]
 pub(crate) struct StartProducer {
     pub transactional_id: String,
     /// The transaction is aborted if it takes longer.
     pub timeout_ms: i32,
+    /// The caller, if it only wants a new epoch. Kafka rejects it if another producer has started since.
+    pub current: Option<Producer>,
 }
 
 /// Stores positions of a group as part of a transaction.
+#[derive(Clone)]
 pub(crate) struct CommitInTransaction {
     pub transactional_id: String,
     pub producer: Producer,
     pub group: String,
-    pub positions: BTreeMap<TopicPartition, Position>,
+    pub positions: Positions,
 }
 
 /// Commits or aborts a transaction. Returns the producer for the next one.
+#[derive(Clone)]
 pub(crate) struct EndTransaction {
     pub transactional_id: String,
     pub producer: Producer,
@@ -68,24 +72,42 @@ impl Api for FindCoordinators {
     const NAME: &'static str = "FindCoordinator";
     const REPEAT: Repeat = Repeat::Safe;
     type Request = FindCoordinatorRequest;
-    type Output = BTreeMap<String, i32>;
+    type Output = BTreeMap<String, Result<i32, BrokerError>>;
 
     fn request(&self, version: i16) -> Result<FindCoordinatorRequest, ProtocolFault> {
-        if version < FIRST_WITH_KEYS {
-            return Err(ProtocolFault::Unencodable { version });
-        }
-        Ok(FindCoordinatorRequest::default()
-            .with_key_type(self.kind as i8)
-            .with_coordinator_keys(self.names.iter().map(|name| text(name)).collect()))
+        let request = FindCoordinatorRequest::default().with_key_type(self.kind as i8);
+        let mut names = self.names.iter().map(|name| text(name));
+        Ok(if version < FIRST_WITH_KEYS {
+            request.with_key(names.next().unwrap_or_default())
+        } else {
+            request.with_coordinator_keys(names.collect())
+        })
     }
 
-    fn read(&self, response: FindCoordinatorResponse) -> Result<BTreeMap<String, i32>, Refusal> {
-        let mut found = BTreeMap::new();
+    fn read(&self, response: FindCoordinatorResponse) -> Result<Self::Output, Refusal> {
+        let mut found = Self::Output::new();
         for one in &response.coordinators {
-            verdict(one.error_code, one.error_message.as_ref())?;
-            found.insert(one.key.to_string(), one.node_id.0);
+            let outcome = verdict(one.error_code, one.error_message.as_ref());
+            found.insert(one.key.to_string(), outcome.map(|()| one.node_id.0));
+        }
+        if let Some(first) = self.names.first().filter(|first| !found.contains_key(*first)) {
+            if !found.is_empty() {
+                return Err(ProtocolFault::Missing(first.clone()).into());
+            }
+            let outcome = verdict(response.error_code, response.error_message.as_ref());
+            found.insert(first.clone(), outcome.map(|()| response.node_id.0));
         }
         Ok(found)
+    }
+
+    fn following(&self, page: &Self::Output) -> Option<Self> {
+        let names = self.names.iter().filter(|name| !page.contains_key(*name));
+        let names: Vec<String> = names.cloned().collect();
+        (!names.is_empty()).then_some(Self { kind: self.kind, names })
+    }
+
+    fn append(pages: &mut Self::Output, page: Self::Output) {
+        pages.extend(page);
     }
 
     fn throttle_ms(response: &FindCoordinatorResponse) -> i32 {
@@ -103,8 +125,8 @@ impl Api for StartProducer {
         Ok(InitProducerIdRequest::default()
             .with_transactional_id(Some(id(&self.transactional_id)))
             .with_transaction_timeout_ms(self.timeout_ms)
-            .with_producer_id(ProducerId(-1))
-            .with_producer_epoch(-1))
+            .with_producer_id(ProducerId(self.current.map_or(-1, |producer| producer.id)))
+            .with_producer_epoch(self.current.map_or(-1, |producer| producer.epoch)))
     }
 
     fn read(&self, response: InitProducerIdResponse) -> Result<Producer, Refusal> {
@@ -130,8 +152,8 @@ impl Api for CommitInTransaction {
         let stored = self.positions.iter().map(|(partition, position)| {
             let stored = TxnOffsetCommitRequestPartition::default()
                 .with_partition_index(partition.partition)
-                .with_committed_offset(position.offset)
-                .with_committed_leader_epoch(-1)
+                .with_committed_offset(position.next.offset)
+                .with_committed_leader_epoch(position.next.epoch.unwrap_or(-1))
                 .with_committed_metadata(Some(text(&position.note)));
             (partition, stored)
         });

@@ -6,14 +6,17 @@
 use crate::kafka::records::Batch;
 use crate::kafka::scripted::pki::TestCa;
 use crate::kafka::scripted::{Script, ScriptedBroker, Step};
-use crate::kafka::{Position, TopicPartition};
+use crate::kafka::{LogPosition, Position, TopicPartition};
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::messages::create_topics_response::CreatableTopicResult;
-use kafka_protocol::messages::describe_cluster_response::DescribeClusterBroker;
+use kafka_protocol::messages::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
+use kafka_protocol::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult};
 use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use kafka_protocol::messages::find_coordinator_response::Coordinator;
 use kafka_protocol::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
-use kafka_protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
+use kafka_protocol::messages::metadata_response::{
+    MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
+};
 use kafka_protocol::messages::offset_commit_response::{OffsetCommitResponsePartition, OffsetCommitResponseTopic};
 use kafka_protocol::messages::offset_fetch_response::{
     OffsetFetchResponseGroup, OffsetFetchResponsePartitions, OffsetFetchResponseTopics,
@@ -23,7 +26,7 @@ use kafka_protocol::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
 use kafka_protocol::messages::{
-    BrokerId, CreateTopicsRequest, CreateTopicsResponse, DescribeClusterRequest, DescribeClusterResponse,
+    BrokerId, CreateTopicsRequest, CreateTopicsResponse, DeleteRecordsRequest, DeleteRecordsResponse,
     DescribeConfigsRequest, DescribeConfigsResponse, EndTxnRequest, EndTxnResponse, FetchRequest, FetchResponse,
     FindCoordinatorRequest, FindCoordinatorResponse, InitProducerIdRequest, InitProducerIdResponse, ListOffsetsRequest,
     ListOffsetsResponse, MetadataRequest, MetadataResponse, OffsetCommitRequest, OffsetCommitResponse,
@@ -31,6 +34,7 @@ use kafka_protocol::messages::{
     TxnOffsetCommitResponse,
 };
 use kafka_protocol::protocol::StrBytes;
+use kafka_protocol::records::{Compression, Record, RecordBatchEncoder, RecordEncodeOptions, TimestampType};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -42,6 +46,7 @@ const HOST: &str = "localhost";
 const BROKER: BrokerId = BrokerId(1);
 const UNKNOWN_TOPIC: i16 = 3;
 const NOT_LEADER: i16 = 6;
+const NOT_AUTHORIZED: i16 = 29;
 const UNKNOWN_TOPIC_ID: i16 = 100;
 const OFFSET_OUT_OF_RANGE: i16 = 1;
 /// `timestamp` of a `ListOffsets` request for the first offset.
@@ -65,12 +70,14 @@ pub struct State {
     epoch: i16,
     /// Error codes with which writes to these topics are rejected.
     pub rejects: BTreeMap<String, i16>,
-    /// Number of writes that were rejected for this reason.
-    pub rejected: usize,
+    /// Number of transactions with records that were aborted.
+    pub aborted: usize,
     /// Error codes with which topics of these names can't be created.
     pub forbids: BTreeMap<String, i16>,
     /// Topics whose partition has no leader.
     pub offline: Vec<String>,
+    /// Topics that the client may not describe.
+    pub hidden: Vec<String>,
 }
 
 #[derive(Default)]
@@ -111,7 +118,7 @@ impl State {
     pub fn write(&mut self, topic: &str, values: &[&str]) {
         let log = self.logs.get_mut(&TopicPartition::new(topic, 0)).unwrap();
         for value in values {
-            log.append(&Batch::of_value(value.as_bytes(), 0).encode(None).unwrap());
+            log.append(&Batch::of_value(value.as_bytes(), 0).encode(None));
         }
     }
 
@@ -144,6 +151,7 @@ impl State {
         let data = PartitionData::default().with_partition_index(wanted.partition);
         match self.logs.get(wanted) {
             Some(_) if self.offline.contains(&wanted.topic) => data.with_error_code(NOT_LEADER),
+            Some(_) if self.hidden.contains(&wanted.topic) => data.with_error_code(NOT_AUTHORIZED),
             None => data.with_error_code(UNKNOWN_TOPIC),
             Some(log) if from < log.start || from > log.end => data.with_error_code(OFFSET_OUT_OF_RANGE),
             Some(log) => {
@@ -161,7 +169,6 @@ impl State {
     fn produce(&mut self, to: TopicPartition, batch: Bytes, is_transactional: bool) -> PartitionProduceResponse {
         let answer = PartitionProduceResponse::default().with_index(to.partition);
         if let Some(code) = self.rejects.get(&to.topic) {
-            self.rejected += 1;
             return answer.with_error_code(*code);
         }
         let Some(log) = self.logs.get_mut(&to) else {
@@ -180,6 +187,7 @@ impl State {
         let done = std::mem::take(&mut self.open);
         self.epoch += 1;
         if !is_committed {
+            self.aborted += usize::from(!done.batches.is_empty());
             return;
         }
         let mut written = Vec::new();
@@ -190,14 +198,40 @@ impl State {
             }
         }
         // The marker of the transaction also takes an offset.
+        written.sort();
         written.dedup();
         for id in written {
-            self.logs.get_mut(&id).unwrap().end += 1;
+            self.logs.get_mut(&id).unwrap().append(&commit_marker());
         }
         for (group, positions) in done.positions {
             self.positions.entry(group).or_default().extend(positions);
         }
     }
+}
+
+fn commit_marker() -> Bytes {
+    let record = Record {
+        transactional: true,
+        control: true,
+        delete_horizon: false,
+        partition_leader_epoch: -1,
+        producer_id: 7,
+        producer_epoch: 0,
+        timestamp_type: TimestampType::Creation,
+        offset: 0,
+        sequence: -1,
+        timestamp: 0,
+        key: Some(Bytes::from_static(&[0, 0, 0, 1])),
+        value: None,
+        headers: [].into(),
+    };
+    let options = RecordEncodeOptions {
+        version: 2,
+        compression: Compression::None,
+    };
+    let mut bytes = BytesMut::new();
+    RecordBatchEncoder::encode(&mut bytes, &[record], &options).unwrap();
+    bytes.freeze()
 }
 
 /// The values of the records in a stored batch.
@@ -215,7 +249,8 @@ fn text(value: &str) -> StrBytes {
 
 fn position(offset: i64, note: Option<StrBytes>) -> Position {
     let note = note.map(|note| note.to_string()).unwrap_or_default();
-    Position { offset, note }
+    let next = LogPosition::at(offset);
+    Position { next, note }
 }
 
 /// Groups answers for partitions by topic.
@@ -249,7 +284,7 @@ impl FakeCluster {
             id: id.to_owned(),
             ..State::default()
         }));
-        let script = logs(metadata(Script::new(), &state), &state);
+        let script = deletions(logs(metadata(Script::new(), &state), &state), Arc::clone(&state));
         let script = positions(transactions(script, &state), &state);
         let broker = ScriptedBroker::tls(script, ca.server(&[HOST])).await;
         state.lock().unwrap().port = broker.port();
@@ -277,25 +312,17 @@ impl FakeCluster {
 }
 
 fn metadata(script: Script, state: &Arc<Mutex<State>>) -> Script {
-    let (cluster, topics, create) = (Arc::clone(state), Arc::clone(state), Arc::clone(state));
+    let (topics, create) = (Arc::clone(state), Arc::clone(state));
     script
-        .on::<DescribeClusterRequest>(move |_, _| {
-            let state = cluster.lock().unwrap();
-            let broker = DescribeClusterBroker::default()
-                .with_broker_id(BROKER)
-                .with_host(text(HOST))
-                .with_port(state.port.into());
-            Step::Reply(
-                DescribeClusterResponse::default()
-                    .with_cluster_id(text(&state.id))
-                    .with_controller_id(BROKER)
-                    .with_brokers(vec![broker]),
-            )
-        })
         .on::<MetadataRequest>(move |request, _| {
             let state = topics.lock().unwrap();
             let names: Vec<String> = match request.topics {
-                None => state.topics.keys().cloned().collect(),
+                None => state
+                    .topics
+                    .keys()
+                    .filter(|name| !state.hidden.contains(name))
+                    .cloned()
+                    .collect(),
                 Some(topics) => topics
                     .into_iter()
                     .filter_map(|one| Some(one.name?.to_string()))
@@ -303,6 +330,9 @@ fn metadata(script: Script, state: &Arc<Mutex<State>>) -> Script {
             };
             let topics = names.iter().map(|name| {
                 let answer = MetadataResponseTopic::default().with_name(Some(text(name).into()));
+                if state.hidden.contains(name) {
+                    return answer.with_error_code(NOT_AUTHORIZED);
+                }
                 let Some(id) = state.topics.get(name) else {
                     return answer.with_error_code(UNKNOWN_TOPIC);
                 };
@@ -317,9 +347,25 @@ fn metadata(script: Script, state: &Arc<Mutex<State>>) -> Script {
                     .with_isr_nodes(vec![BROKER]);
                 answer.with_topic_id(*id).with_partitions(vec![partition])
             });
-            Step::Reply(MetadataResponse::default().with_topics(topics.collect()))
+            let broker = MetadataResponseBroker::default()
+                .with_node_id(BROKER)
+                .with_host(text(HOST))
+                .with_port(state.port.into());
+            let response = MetadataResponse::default().with_cluster_id(Some(text(&state.id)));
+            Step::Reply(response.with_brokers(vec![broker]).with_topics(topics.collect()))
         })
-        .on::<DescribeConfigsRequest>(|_, _| Step::Reply(DescribeConfigsResponse::default()))
+        .on::<DescribeConfigsRequest>(|request, _| {
+            let policy = DescribeConfigsResourceResult::default()
+                .with_name(text("cleanup.policy"))
+                .with_value(Some(text("delete")));
+            let results = request.resources.into_iter().map(|resource| {
+                DescribeConfigsResult::default()
+                    .with_resource_type(resource.resource_type)
+                    .with_resource_name(resource.resource_name)
+                    .with_configs(vec![policy.clone()])
+            });
+            Step::Reply(DescribeConfigsResponse::default().with_results(results.collect()))
+        })
         .on::<CreateTopicsRequest>(move |request, _| {
             let mut state = create.lock().unwrap();
             let topics = request.topics.into_iter().map(|topic| {
@@ -413,6 +459,20 @@ fn logs(script: Script, state: &Arc<Mutex<State>>) -> Script {
         })
 }
 
+fn deletions(script: Script, state: Arc<Mutex<State>>) -> Script {
+    script.on::<DeleteRecordsRequest>(move |request, _| {
+        let topics = request.topics.into_iter().map(|topic| {
+            let start = topic.partitions[0].offset;
+            state.lock().unwrap().expire(&topic.name, start);
+            let partition = DeleteRecordsPartitionResult::default().with_low_watermark(start);
+            DeleteRecordsTopicResult::default()
+                .with_name(topic.name)
+                .with_partitions(vec![partition])
+        });
+        Step::Reply(DeleteRecordsResponse::default().with_topics(topics.collect()))
+    })
+}
+
 fn transactions(script: Script, state: &Arc<Mutex<State>>) -> Script {
     let (start, end) = (Arc::clone(state), Arc::clone(state));
     script
@@ -421,9 +481,11 @@ fn transactions(script: Script, state: &Arc<Mutex<State>>) -> Script {
             let coordinators = keys.map(|key| Coordinator::default().with_key(key).with_node_id(BROKER));
             Step::Reply(FindCoordinatorResponse::default().with_coordinators(coordinators.collect()))
         })
-        .on::<InitProducerIdRequest>(move |_, _| {
+        .on::<InitProducerIdRequest>(move |request, _| {
             let mut state = start.lock().unwrap();
-            state.end_transaction(false);
+            if !request.transactional_id.unwrap().ends_with(":report") {
+                state.end_transaction(false);
+            }
             Step::Reply(
                 InitProducerIdResponse::default()
                     .with_producer_id(ProducerId(7))
@@ -451,7 +513,7 @@ fn positions(script: Script, state: &Arc<Mutex<State>>) -> Script {
                 let positions = positions.map(|(id, position)| {
                     let answer = OffsetFetchResponsePartitions::default()
                         .with_partition_index(id.partition)
-                        .with_committed_offset(position.offset)
+                        .with_committed_offset(position.next.offset)
                         .with_metadata(Some(text(&position.note)));
                     (id.topic.clone(), answer)
                 });

@@ -2,18 +2,19 @@
 
 mod fake_cluster;
 
+use super::clients::Clients;
 use super::report::Report;
 use super::roles::Mark;
-use super::run::{Mirror, QUIET};
-use super::settings::{Settings, own_name};
+use super::run::run_until;
+use super::session::QUIET;
+use super::settings::{Revision, Settings, own_name};
 use crate::api::{MirrorPhase, MirrorRole, Promotion, PromotionLoss};
-use crate::kafka::bootstrap;
 use fake_cluster::{FakeCluster, State};
-use std::sync::Arc;
 use tempfile::TempDir;
 
-/// `MESSAGE_TOO_LARGE` and `POLICY_VIOLATION`.
+/// `MESSAGE_TOO_LARGE`, `NOT_ENOUGH_REPLICAS` and `POLICY_VIOLATION`.
 const TOO_LARGE: i16 = 10;
+const TOO_FEW_REPLICAS: i16 = 19;
 const POLICY: i16 = 44;
 
 struct Sites {
@@ -57,14 +58,13 @@ impl Sites {
             name: "east".into(),
             bootstrap: vec![self.west.address()],
             spec: serde_json::from_value(spec).unwrap(),
+            revision: Revision::default(),
+            memory: None,
+            offsets_retention_minutes: None,
         };
         let [east, west] = self.files.each_ref().map(TempDir::path);
-        let target = bootstrap::open(&settings.bootstrap, west, "test").await.unwrap();
-        let mut mirror = Mirror::start(Arc::new(settings), Arc::new(target)).await.unwrap();
-        tokio::select! {
-            () = mirror.work(east) => {}
-            () = until => {}
-        }
+        let clients = Clients::new(settings, west, east).await.unwrap();
+        run_until(clients, until).await.unwrap();
     }
 
     /// Writes the report of a mirror in east that became the primary after west was.
@@ -118,7 +118,6 @@ async fn a_topic_whose_records_are_rejected_holds_up_no_other() {
             .await;
         assert!(report.problems[0].contains("large-0 isn't copied"), "{report:?}");
         for value in ["1", "2", "3"] {
-            let before = sites.west.state().rejected;
             sites.east.state().write("orders", &[value]);
             sites
                 .west
@@ -126,18 +125,94 @@ async fn a_topic_whose_records_are_rejected_holds_up_no_other() {
                     west.values("orders").last().is_some_and(|last| last == value)
                 })
                 .await;
-            assert!(
-                sites.west.state().rejected <= before + 1,
-                "it's tried again only after a while"
-            );
         }
         let is_reported = |report: &Report| report.effect.lost_records == 2;
         let report = sites.until_reported("what a failover would lose", is_reported).await;
         assert!(report.problems[0].contains("large-0 isn't copied"), "{report:?}");
     };
     sites.mirror(steps).await;
+    assert_eq!(sites.west.state().aborted, 0, "some consumers would see records twice");
     sites.west.state().rejects.clear();
     sites.mirror(sites.until_copied("large", &["1", "2"])).await;
+}
+
+#[tokio::test]
+async fn a_transient_error_is_retried() {
+    let sites = Sites::start().await;
+    sites.east.state().create("orders");
+    sites.east.state().write("orders", &["1"]);
+    sites.west.state().rejects.insert("orders".into(), TOO_FEW_REPLICAS);
+    let steps = async {
+        sites
+            .until_reported("the backlog", |report| report.effect.lost_records == 1)
+            .await;
+        sites.west.state().rejects.clear();
+        sites.until_copied("orders", &["1"]).await;
+    };
+    sites.mirror(steps).await;
+}
+
+#[tokio::test]
+async fn a_hidden_topic_is_a_problem_also_after_a_restart_and_continues_when_it_is_back() {
+    let sites = Sites::start().await;
+    for topic in ["orders", "hidden"] {
+        sites.east.state().create(topic);
+        sites.east.state().write(topic, &["1"]);
+    }
+    sites.mirror(sites.until_copied("hidden", &["1"])).await;
+    sites.east.state().hidden.push("hidden".into());
+    sites.east.state().write("hidden", &["2"]);
+    let steps = async {
+        let report = sites
+            .until_reported("the problem", |report| report.checked && !report.problems.is_empty())
+            .await;
+        assert!(report.blocks_switch.unwrap().starts_with("hidden isn't copied"));
+        assert_eq!(report.complete_until, None);
+        sites.east.state().hidden.clear();
+        sites.until_copied("hidden", &["1", "2"]).await;
+        sites
+            .until_reported("no problem", |report| report.checked && report.problems.is_empty())
+            .await;
+    };
+    sites.mirror(steps).await;
+}
+
+#[tokio::test]
+async fn a_record_that_somebody_else_writes_to_a_copy_is_reported() {
+    let sites = Sites::start().await;
+    sites.east.state().create("orders");
+    sites.east.state().write("orders", &["1"]);
+    sites.mirror(sites.until_copied("orders", &["1"])).await;
+    sites.west.state().write("orders", &["drill"]);
+    sites.east.state().write("orders", &["2"]);
+    let steps = async {
+        let report = sites
+            .until_reported("the record", |report| !report.lost.is_empty())
+            .await;
+        assert!(
+            report.lost[0].starts_with("orders-0: 1 records from offset 2 on"),
+            "{report:?}"
+        );
+    };
+    sites.mirror(steps).await;
+}
+
+#[tokio::test]
+async fn a_cluster_is_not_copied_into_itself() {
+    let mut sites = Sites::start().await;
+    let [east, west] = &sites.files;
+    for file in ["ca.crt", "user.crt", "user.key"] {
+        std::fs::copy(west.path().join(file), east.path().join(file)).unwrap();
+    }
+    sites.source = sites.west.address();
+    let steps = async {
+        let report = sites
+            .until_reported("the problem", |report| !report.problems.is_empty())
+            .await;
+        assert!(report.problems[0].contains("is this cluster itself"), "{report:?}");
+        assert_eq!(report.phase, MirrorPhase::WaitingForSource);
+    };
+    sites.mirror(steps).await;
 }
 
 #[tokio::test]
@@ -202,7 +277,7 @@ async fn records_that_expired_and_topics_that_were_recreated_are_reported() {
         east.write("recreated", &["a"]);
     }
     let steps = async {
-        sites.until_copied("expired", &["1", "2", "3", "6"]).await;
+        sites.until_copied("expired", &["6"]).await;
         sites.until_copied("recreated", &["1", "2", "3", "a"]).await;
         let report = sites
             .until_reported("both losses", |report| report.lost.len() == 2)
@@ -264,8 +339,10 @@ async fn a_move_from_another_kafka_waits_for_a_partition_without_a_leader() {
     sites.east.state().offline.push("orders".into());
     sites.role = MirrorRole::Primary;
     let steps = async {
-        tokio::time::sleep(QUIET.mul_f32(1.3)).await;
-        let report = sites.until_reported("anything", |_| true).await;
+        tokio::time::sleep(QUIET.unsigned_abs().mul_f32(1.3)).await;
+        let report = sites
+            .until_reported("the problem", |report| !report.problems.is_empty())
+            .await;
         assert!(!report.open, "record 2 would be lost");
         assert!(report.problems[0].contains("orders-0"), "{report:?}");
         sites.east.state().offline.clear();

@@ -33,19 +33,15 @@ fn allows_writes(acl: &AclBinding) -> bool {
 
 /// Whether there can be a topic that both match.
 fn overlap(acl: &AclBinding, pattern: &Pattern) -> bool {
-    let (one, other) = (acl.resource_name.as_str(), pattern.name.as_str());
-    let is_prefix = (
-        acl.pattern_type == AclPatternType::Prefixed,
-        pattern.pattern_type == PatternType::Prefixed,
-    );
-    match is_prefix {
-        (false, _) if one == "*" => true,
-        (_, false) if other == "*" => true,
-        (false, false) => one == other,
-        (true, false) => other.starts_with(one),
-        (false, true) => one.starts_with(other),
-        (true, true) => one.starts_with(other) || other.starts_with(one),
-    }
+    let of_acl = Pattern {
+        name: acl.resource_name.clone(),
+        pattern_type: if acl.pattern_type == AclPatternType::Prefixed {
+            PatternType::Prefixed
+        } else {
+            PatternType::Literal
+        },
+    };
+    of_acl.overlaps(pattern)
 }
 
 /// Principals that can still write to the topics, according to all ACLs of Kafka.

@@ -1,4 +1,4 @@
-//! The 46 controls, in the order and with the numbers that reviews use. The meaning of a number never changes.
+//! The 47 controls, in the order and with the numbers that reviews use. The meaning of a number never changes.
 
 use super::live_objects::LiveObjects;
 use super::verdict::Judged;
@@ -25,7 +25,7 @@ const fn by_hand(id: u8, title: &'static str, advice: &'static str) -> Control {
     }
 }
 
-pub const CONTROLS: [Control; 46] = [
+pub const CONTROLS: [Control; 47] = [
     control(
         1,
         "the namespace enforces the restricted profile",
@@ -295,11 +295,17 @@ pub const CONTROLS: [Control; 46] = [
         operator::hardened,
         "kubectl get deployment productionkafka -o yaml: one port, read-only root, no privileges",
     ),
+    control(
+        47,
+        "mirrors use TLS and log in to their source",
+        resources::sources_of_mirrors,
+        "set spec.source.tls and spec.source.authentication of the KafkaMirror, or delete it once its migration is over",
+    ),
 ];
 
 #[derive(Clone, Copy)]
 pub struct Control {
-    /// Stable number, from 1 to 46.
+    /// Stable number, from 1 to 47.
     pub id: u8,
     pub title: &'static str,
     /// `None` if objects can't show the result.

@@ -35,6 +35,8 @@ pub struct LiveObjects {
     pub readers: Answer<Vec<Reader>>,
     /// The `KafkaUser` resources of the namespace.
     pub users: Answer<Vec<Value>>,
+    /// The `KafkaMirror` resources of the namespace.
+    pub mirrors: Answer<Vec<Value>>,
 }
 
 /// A permission of an account.

@@ -95,3 +95,26 @@ pub fn administration_of_kafka(seen: &LiveObjects) -> Judged {
         )
     })
 }
+
+/// What a `KafkaMirror` has opted out of.
+fn weaknesses(mirror: &Value) -> impl Iterator<Item = String> {
+    let all = [
+        ("/spec/source/tls", "Disabled", "connects without TLS"),
+        ("/spec/source/authentication/type", "None", "doesn't log in"),
+    ];
+    let found = all.into_iter().filter(|(field, weak, _)| text(mirror, field) == *weak);
+    found.map(|(_, _, what)| format!("KafkaMirror {} {what}", name(mirror)))
+}
+
+pub fn sources_of_mirrors(seen: &LiveObjects) -> Judged {
+    seen.mirrors.judge(|mirrors| {
+        let of_cluster = mirrors
+            .iter()
+            .filter(|mirror| text(mirror, "/spec/cluster") == name(&seen.resource));
+        let against: Vec<String> = of_cluster.flat_map(weaknesses).collect();
+        unless(
+            &against,
+            "no KafkaMirror of this cluster does without TLS or a login".into(),
+        )
+    })
+}

@@ -207,6 +207,7 @@ fn sound() -> LiveObjects {
             administrator: true,
         }])),
         users: Answer(Ok(vec![user])),
+        mirrors: Answer(Ok(Vec::new())),
     }
 }
 
@@ -222,7 +223,7 @@ fn failed(seen: &LiveObjects) -> BTreeSet<u8> {
 fn what_the_operator_writes_passes_and_no_control_is_skipped() {
     let outcomes = judge(&sound());
     let ids: Vec<u8> = outcomes.iter().map(|one| one.id).collect();
-    assert_eq!(ids, (1..=46).collect::<Vec<u8>>());
+    assert_eq!(ids, (1..=47).collect::<Vec<u8>>());
     for one in &outcomes {
         let expected = match CONTROLS[usize::from(one.id) - 1].check {
             Some(_) if one.id == 5 => Verdict::NotApplicable,
@@ -499,7 +500,17 @@ const SABOTAGES: &[Sabotage] = &[
         operator(seen)["ports"] = json!([{"containerPort": 8080}, {"containerPort": 22}])
     }),
     (46, |seen| operator(seen)["resources"] = json!({})),
+    (47, |seen| {
+        mirror(seen, &json!({"tls": "Disabled", "authentication": {"type": "Plain"}}))
+    }),
+    (47, |seen| mirror(seen, &json!({"authentication": {"type": "None"}}))),
 ];
+
+/// Gives the cluster a mirror with this source.
+fn mirror(seen: &mut LiveObjects, source: &Value) {
+    let spec = json!({"cluster": verdict::name(&seen.resource), "source": source});
+    seen.mirrors = Answer(Ok(vec![json!({"metadata": {"name": "old"}, "spec": spec})]));
+}
 
 #[test]
 fn each_sabotage_fails_exactly_its_control() {

@@ -17,7 +17,7 @@ pub struct MirrorLabels {
 /// The last report of a mirror.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MirrorGauges {
-    /// Everything that was written before this time is copied, in seconds since 1970. `None` while nothing is copied.
+    /// Everything that was written before this time is copied, in seconds since 1970. `None` while a partition has no such time.
     pub complete_until: Option<i64>,
     /// `spec.toleratedDelay` in seconds.
     pub tolerated_delay: Option<i64>,
@@ -27,7 +27,7 @@ pub struct MirrorGauges {
     pub source_reachable: Option<i64>,
     /// 1 if applications write to the cluster of this mirror.
     pub primary: Option<i64>,
-    /// Number of problems that the status lists.
+    /// Number of problems and losses, including those for which the status has no room.
     pub problems: Option<i64>,
 }
 

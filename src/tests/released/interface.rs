@@ -18,7 +18,7 @@ use std::time::Duration;
 const CHARTS: [&str; 3] = ["productionkafka", "productionkafka-crds", "productionkafka-node-tuning"];
 
 /// Differences that break no existing user.
-const HARMLESS: [&str; 5] = [
+const HARMLESS: [&str; 8] = [
     // This rule replaces a released one and accepts more.
     "!has(self.principalName) || self.type != 'Mtls'",
     // The default of `spec.version` only applies to new clusters: existing ones have theirs stored.
@@ -28,6 +28,10 @@ const HARMLESS: [&str; 5] = [
     "spec.cluster: `pattern` was null and is \"^[a-z]([-a-z0-9]*[a-z0-9])?$\"",
     "spec.config.*: `maxLength` was null and is 4096",
     "spec.config: a new rule may reject what was accepted: self.all(name, size(name) <= 255)",
+    // The first rule accepts every source with a `secretName`, which was required. The others only restrict new fields.
+    "has(self.authentication.secretName) || (self.authentication.type == 'None' && has(self.tls) && self.tls != 'SecretCa')",
+    "self.authentication.type != 'Mtls' || !has(self.tls) || self.tls != 'Disabled'",
+    "self.type == 'OAuth' || !(has(self.scope) || has(self.extensions))",
 ];
 
 fn read(path: &str) -> String {

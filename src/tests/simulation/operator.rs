@@ -4,7 +4,7 @@ use super::apiserver::{Apiserver, Change};
 use super::clock;
 use super::kafka::Kafka;
 use super::kafka_admin::SimulatedConnector;
-use crate::api::{KafkaTopic, KafkaUser, ProductionKafka};
+use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch_cache::WatchCache;
 use crate::controller::watches::{child_keys, pod_keys};
@@ -35,7 +35,7 @@ pub struct Operator {
     due: Vec<(WorkItem, i64, u32)>,
 }
 
-const WATCHED: [&str; 12] = [
+const WATCHED: [&str; 13] = [
     "configmaps",
     "services",
     "networkpolicies",
@@ -48,6 +48,7 @@ const WATCHED: [&str; 12] = [
     "productionkafkas",
     "kafkausers",
     "kafkatopics",
+    "kafkamirrors",
 ];
 
 impl Operator {
@@ -154,7 +155,8 @@ impl Operator {
                     vec![
                         WorkItem::Cluster(own.clone()),
                         WorkItem::Users(own.clone()),
-                        WorkItem::Topics(own),
+                        WorkItem::Topics(own.clone()),
+                        WorkItem::Mirrors(own),
                     ]
                 });
                 stores.clusters.event(&None, typed(event));
@@ -172,6 +174,14 @@ impl Operator {
                     vec![WorkItem::Topics(place(&topic, &topic.spec.cluster))]
                 });
                 stores.topics.event(&None, typed(event));
+                keys
+            }
+            "kafkamirrors" => {
+                let keys = named(&event, |mirror: KafkaMirror| {
+                    let cluster = place(&mirror, &mirror.spec.cluster);
+                    vec![WorkItem::Mirrors(cluster.clone()), WorkItem::Users(cluster)]
+                });
+                stores.mirrors.event(&None, typed(event));
                 keys
             }
             _ => Vec::new(),

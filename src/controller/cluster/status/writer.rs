@@ -8,6 +8,7 @@ use crate::controller::error::ReconcileError;
 use crate::k8s::access::STATUS_MANAGER;
 use crate::k8s::request::bounded;
 use crate::runtime::metrics::Verb;
+use k8s_openapi::api::core::v1::ObjectReference;
 use kube::api::{Api, Patch, PatchParams};
 use kube::runtime::events::{Event, EventType};
 use kube::{Resource, ResourceExt};
@@ -104,6 +105,11 @@ fn within(text: &str, bytes: usize) -> &str {
 
 /// Publishes an event of the resource. An error is only logged.
 pub async fn publish_event(context: &Context, resource: &ProductionKafka, type_: EventType, reason: &str, note: &str) {
+    publish_event_of(context, &resource.object_ref(&()), type_, reason, note).await;
+}
+
+/// The same for an object of any kind.
+pub async fn publish_event_of(context: &Context, object: &ObjectReference, type_: EventType, reason: &str, note: &str) {
     let event = Event {
         type_,
         reason: reason.to_owned(),
@@ -112,7 +118,7 @@ pub async fn publish_event(context: &Context, resource: &ProductionKafka, type_:
         action: within(note, 128).to_owned(),
         secondary: None,
     };
-    if let Err(error) = context.recorder.publish(&event, &resource.object_ref(&())).await {
+    if let Err(error) = context.recorder.publish(&event, object).await {
         tracing::debug!(%error, "can't publish an event");
     }
 }

@@ -1,0 +1,72 @@
+//! What the status of a `KafkaMirror` says, as sentences. Pure.
+
+use crate::api::{KafkaMirror, KafkaMirrorStatus, MirrorPhase, MirrorWrites};
+use kube::ResourceExt;
+use std::fmt::Write as _;
+
+pub fn summary(mirror: &KafkaMirror) -> String {
+    let status = mirror.status.clone().unwrap_or_default();
+    let phase = status.phase;
+    let phase = phase.map_or_else(|| "not started".to_owned(), |phase| format!("{phase:?}"));
+    let next = status.next_action.as_deref().unwrap_or_default();
+    let mut text = format!("{}: {phase}; {next}\n", mirror.name_any());
+    let writes = match status.writes {
+        Some(MirrorWrites::Allowed) => "can write to",
+        Some(MirrorWrites::Closing) => "may still be able to write to",
+        _ => "can only read",
+    };
+    let writes = format!("applications {writes} the mirrored topics here");
+    let copied = status.copied.map(|copied| {
+        let (topics, partitions, groups) = (copied.topics, copied.partitions, copied.groups);
+        format!("copied: {topics} topics, {partitions} partitions, {groups} consumer groups")
+    });
+    let until = status.complete_until.as_ref();
+    let until = until.map(|until| format!("everything that was written to the other cluster before {until} is here"));
+    let lines = [Some(writes), copied, until].into_iter().flatten();
+    let problems = status.problems.iter().map(|problem| format!("fix: {problem}"));
+    for line in lines.chain(failover(&status)).chain(problems) {
+        let _ = writeln!(text, "  {line}");
+    }
+    text
+}
+
+/// What a failover would do now. Nobody knows what the other cluster got after its records were last counted.
+fn failover(status: &KafkaMirrorStatus) -> Vec<String> {
+    let Some(effect) = status.if_promoted_now else {
+        let text = match status.phase {
+            Some(MirrorPhase::Primary) => return Vec::new(),
+            Some(MirrorPhase::Mirroring) => {
+                "a failover now would lose the records that are on their way; the metrics have the numbers"
+            }
+            _ => "what a failover now would lose is unknown",
+        };
+        return vec![text.to_owned()];
+    };
+    let later = status.counted_at.as_ref().map_or_else(
+        || "; how many more is unknown".to_owned(),
+        |counted| format!(", and everything written after {counted}"),
+    );
+    vec![
+        format!(
+            "a failover now would lose at least {} records{later}",
+            effect.lost_records
+        ),
+        format!(
+            "groups would read at most {} records again, besides those since their last copied commit",
+            effect.reread_records
+        ),
+    ]
+}
+
+/// The problems that a new `spec.acknowledge` is for.
+pub fn problems(mirror: &KafkaMirror) -> String {
+    let problems = mirror.status.as_ref().map_or(&[][..], |status| &status.problems);
+    let mut text = match problems {
+        [] => format!("{} reports no problems\n", mirror.name_any()),
+        _ => format!("{} reports:\n", mirror.name_any()),
+    };
+    for problem in problems {
+        let _ = writeln!(text, "  {problem}");
+    }
+    text
+}

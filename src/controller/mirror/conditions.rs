@@ -1,0 +1,109 @@
+//! The conditions of a `KafkaMirror`. One that depends on the pod is true only if its current report proves that. Pure.
+
+use super::seen::{NotKnown, Seen};
+use crate::api::ConditionStatus::{False, True, Unknown};
+use crate::api::conditions::{condition, merge};
+use crate::api::{Condition, ConditionStatus, ConditionType, KafkaMirror, MirrorRole, MirrorSource};
+use crate::api::{MirrorAuthenticationType, MirrorTls};
+use crate::model::quantities;
+use jiff::{SignedDuration, Timestamp};
+use std::time::Duration;
+
+/// Status, reason and message.
+type Verdict<'a> = (ConditionStatus, &'static str, &'a str);
+
+const NOT_CHECKED: NotKnown = (
+    "NotChecked",
+    "the mirror hasn't checked all topics, settings and consumer groups; see the condition Ready",
+);
+
+const fn unknown((reason, message): NotKnown) -> Verdict<'static> {
+    (Unknown, reason, message)
+}
+
+pub fn of(mirror: &KafkaMirror, old: &[Condition], seen: &Seen, now: Timestamp) -> Vec<Condition> {
+    let generation = mirror.metadata.generation;
+    let is_standby = mirror.spec.role == MirrorRole::Standby;
+    let verdicts = [
+        (is_standby || seen.is_drill()).then(|| (ConditionType::CaughtUp, caught_up(mirror, seen, now))),
+        Some((ConditionType::Complete, complete(mirror, seen, now))),
+        is_standby.then(|| (ConditionType::SwitchReady, switch_ready(mirror, seen, now))),
+        Some((ConditionType::Secure, secure(&mirror.spec.source))),
+    ];
+    let more = verdicts.into_iter().flatten();
+    let more = more.map(|(kind, (status, reason, message))| condition(kind, status, reason, message, generation));
+    let mut all = seen.state.conditions(old, generation, now);
+    all.extend(merge(Some(old), more.collect(), now));
+    all
+}
+
+fn caught_up(mirror: &KafkaMirror, seen: &Seen, now: Timestamp) -> Verdict<'static> {
+    if seen.is_drill() {
+        let text = "nothing is copied during a drill; to end it, set spec.role: Standby";
+        return (False, "Drill", text);
+    }
+    let tolerated = quantities::duration(&mirror.spec.tolerated_delay).unwrap_or(Duration::from_secs(30));
+    let tolerated = SignedDuration::try_from(tolerated).unwrap_or(SignedDuration::MAX);
+    match seen.report.as_ref().map(|report| report.complete_until) {
+        Some(None) => {
+            let text = "a partition isn't complete up to any known time; see problems and behind";
+            (False, "Behind", text)
+        }
+        Some(Some(until)) if now.duration_since(until) > tolerated => {
+            let text = "records are missing that are older than spec.toleratedDelay; see completeUntil and behind";
+            (False, "Behind", text)
+        }
+        _ => {
+            let text = "the copies are complete up to spec.toleratedDelay before now";
+            seen.current(mirror, now)
+                .map_or_else(unknown, |_| (True, "CaughtUp", text))
+        }
+    }
+}
+
+fn complete<'a>(mirror: &KafkaMirror, seen: &'a Seen, now: Timestamp) -> Verdict<'a> {
+    if seen.problem_count() > 0 {
+        let first = seen.described_problems().next();
+        return (False, "Incomplete", first.map_or("see problems", String::as_str));
+    }
+    match seen.current(mirror, now) {
+        Ok(report) if report.checked => (True, "Complete", "nothing is missing"),
+        Ok(_) => unknown(NOT_CHECKED),
+        Err(why) => unknown(why),
+    }
+}
+
+fn switch_ready<'a>(mirror: &KafkaMirror, seen: &'a Seen, now: Timestamp) -> Verdict<'a> {
+    let report = seen.current(mirror, now);
+    match report.map(|report| (report.blocks_switch.as_deref(), report.checked)) {
+        Ok((Some(problem), _)) => (False, "Blocked", problem),
+        Ok((None, true)) => (True, "SwitchReady", "nothing blocks a planned switch to this cluster"),
+        Ok((None, false)) => unknown(NOT_CHECKED),
+        Err(why) => unknown(why),
+    }
+}
+
+fn secure(source: &MirrorSource) -> Verdict<'static> {
+    let is_plaintext = source.tls == Some(MirrorTls::Disabled);
+    let is_anonymous = source.authentication.kind == MirrorAuthenticationType::None;
+    match (is_plaintext, is_anonymous) {
+        (false, false) => (True, "Secure", "the mirror logs in to the other cluster over TLS"),
+        (true, false) => (
+            False,
+            "TlsDisabled",
+            "spec.source.tls is Disabled: records and credentials cross the network unencrypted; use a listener with TLS",
+        ),
+        (false, true) => (
+            False,
+            "NoAuthentication",
+            "spec.source.authentication.type is None: whoever reaches the other cluster can read its records; use a listener \
+             with a login",
+        ),
+        (true, true) => (
+            False,
+            "TlsDisabled",
+            "spec.source.tls is Disabled and spec.source.authentication.type is None: records cross the network unencrypted, \
+             and whoever reaches the other cluster can read them; use a listener with TLS and a login",
+        ),
+    }
+}

@@ -1,0 +1,55 @@
+//! The metrics of a mirror.
+
+use super::seen::{Seen, is_recent};
+use crate::api::{KafkaMirror, MirrorRole};
+use crate::controller::context::Context;
+use crate::model::names::ClusterKey;
+use crate::model::quantities;
+use crate::runtime::metrics::{MirrorGauges, MirrorLabels};
+use jiff::Timestamp;
+use kube::ResourceExt;
+
+pub fn labels(cluster: &ClusterKey, mirror: &str) -> MirrorLabels {
+    MirrorLabels {
+        namespace: cluster.namespace.clone(),
+        name: cluster.name.clone(),
+        mirror: mirror.to_owned(),
+    }
+}
+
+/// Replaces the metrics. A hibernated cluster has none: its mirrors are stopped on purpose.
+pub fn set(context: &Context, cluster: &ClusterKey, mirror: &KafkaMirror, seen: &Seen) {
+    let gauges = if context.stores.is_hibernated(cluster) {
+        MirrorGauges::default()
+    } else {
+        of(mirror, seen, context.now())
+    };
+    context
+        .metrics
+        .set_mirror(&labels(cluster, &mirror.name_any()), &gauges);
+}
+
+/// Those that only a standby has are absent for a primary cluster. A standby always has the tolerated delay, so that an alert
+/// can notice that the other metrics are absent.
+pub fn of(mirror: &KafkaMirror, seen: &Seen, now: Timestamp) -> MirrorGauges {
+    let tolerated = quantities::duration(&mirror.spec.tolerated_delay);
+    let tolerated = tolerated.and_then(|delay| delay.as_secs().try_into().ok());
+    let problems = i64::try_from(seen.problem_count()).unwrap_or(i64::MAX);
+    let Some(report) = &seen.report else {
+        return MirrorGauges {
+            tolerated_delay: tolerated.filter(|_| mirror.spec.role == MirrorRole::Standby),
+            problems: (problems > 0).then_some(problems),
+            ..MirrorGauges::default()
+        };
+    };
+    let follows = !report.open || seen.is_drill();
+    let answers = is_recent(report.source_seen, now);
+    MirrorGauges {
+        complete_until: report.complete_until.map(Timestamp::as_second).filter(|_| follows),
+        tolerated_delay: tolerated.filter(|_| follows),
+        missing_records: follows.then_some(report.effect.lost_records),
+        source_reachable: Some(i64::from(answers)),
+        primary: Some(i64::from(report.open)),
+        problems: Some(problems),
+    }
+}

@@ -1,0 +1,33 @@
+//! What the pod of a mirror reads when it starts. Pure.
+
+use crate::api::KafkaMirror;
+use crate::mirror::settings::{Revision, Settings};
+use crate::model::{Cluster, ClusterState, ports, quantities};
+use kube::ResourceExt;
+
+/// The settings, without what only the operator needs.
+pub fn of(mirror: &KafkaMirror, cluster: &Cluster, state: &ClusterState) -> Settings {
+    let nodes = cluster.nodes(state);
+    let brokers = nodes.iter().filter(|node| node.roles.broker).take(5);
+    let mut spec = mirror.spec.clone();
+    let resources = spec.resources.take();
+    spec.source.more_ports.clear();
+    let retention = cluster.config.get("offsets.retention.minutes");
+    Settings {
+        name: mirror.name_any(),
+        bootstrap: brokers
+            .map(|node| format!("{}:{}", node.names.host, ports::REPLICATION))
+            .collect(),
+        spec,
+        revision: revision(mirror),
+        memory: resources.and_then(|resources| quantities::bytes(resources.limits.get("memory")?)),
+        offsets_retention_minutes: retention.and_then(|minutes| minutes.trim().parse().ok()),
+    }
+}
+
+pub fn revision(mirror: &KafkaMirror) -> Revision {
+    Revision {
+        uid: mirror.uid().unwrap_or_default(),
+        generation: mirror.metadata.generation.unwrap_or_default(),
+    }
+}

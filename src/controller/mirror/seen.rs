@@ -1,0 +1,162 @@
+//! What a reconciliation has found out about a mirror, and whether it's ready. Pure.
+
+use super::pod_settings::revision;
+use crate::api::{KafkaMirror, MirrorPhase, MirrorRole, MirrorWrites};
+use crate::controller::kafka_pods::KafkaPod;
+use crate::controller::resource::ReadyState;
+use crate::mirror::report::Report;
+use crate::mirror::roles::State;
+use jiff::Timestamp;
+use std::time::Duration;
+
+/// A mirror reports every few seconds.
+const SILENT: Duration = Duration::from_secs(45);
+
+/// Reason and message while the last report is for an earlier spec.
+const RESTARTING: &str = "Restarting";
+const RESTARTS: &str = "wait: the mirror's pod restarts with new settings";
+
+/// Reason and message of a condition that is `Unknown`.
+pub type NotKnown = (&'static str, &'static str);
+
+/// Whether a time in a report is recent. The pod's clock may be a little ahead of the operator's.
+pub fn is_recent(at: Option<Timestamp>, now: Timestamp) -> bool {
+    at.is_some_and(|at| now.duration_since(at).unsigned_abs() < SILENT)
+}
+
+/// What a reconciliation has found.
+pub struct Seen {
+    pub report: Option<Report>,
+    pub state: ReadyState,
+    /// Overrides the phase of the report.
+    pub phase: Option<MirrorPhase>,
+    /// What Kafka's ACLs say, if they were read.
+    pub writes: Option<MirrorWrites>,
+    /// Problems that the operator has found itself.
+    pub problems: Vec<String>,
+}
+
+impl Seen {
+    pub const fn waiting(state: ReadyState) -> Self {
+        Self {
+            report: None,
+            state,
+            phase: Some(MirrorPhase::Preparing),
+            writes: None,
+            problems: Vec::new(),
+        }
+    }
+
+    /// The role can't change until the ACLs of some users have.
+    pub const fn waiting_for_acls(report: Option<Report>, writes: MirrorWrites, state: ReadyState) -> Self {
+        Self {
+            report,
+            state,
+            phase: Some(MirrorPhase::Promoting),
+            writes: Some(writes),
+            problems: Vec::new(),
+        }
+    }
+
+    /// What the mirror reports, or why it doesn't.
+    pub fn of(mirror: &KafkaMirror, report: Option<Report>, pod: Option<&KafkaPod>, now: Timestamp) -> Self {
+        if !is_recent(report.as_ref().and_then(|report| report.at), now) {
+            let trouble = pod.and_then(|pod| pod.trouble.clone().or_else(|| pod.waiting.clone()));
+            let text = trouble.map_or_else(
+                || "wait: the mirror's pod starts".to_owned(),
+                |trouble| format!("fix: the mirror's pod doesn't run: {trouble}"),
+            );
+            return Self {
+                report,
+                state: ReadyState::waiting("PodNotRunning", &text),
+                phase: Some(MirrorPhase::Preparing),
+                writes: None,
+                problems: Vec::new(),
+            };
+        }
+        let phase = report.as_ref().map(|report| report.phase).unwrap_or_default();
+        let text = report.as_ref().map(|report| report.next.clone()).unwrap_or_default();
+        let is_settled = match mirror.spec.role {
+            MirrorRole::Standby => phase == MirrorPhase::Mirroring,
+            MirrorRole::Primary => phase == MirrorPhase::Primary,
+        };
+        // The pod of an earlier release doesn't say which spec it has.
+        let is_outdated = |report: &Report| !report.revision.uid.is_empty() && report.revision != revision(mirror);
+        let state = match phase {
+            _ if is_settled && report.as_ref().is_some_and(is_outdated) => ReadyState::waiting(RESTARTING, RESTARTS),
+            _ if is_settled => ReadyState::ready(&text),
+            MirrorPhase::Replaced => ReadyState::refused("Replaced", &text),
+            phase => ReadyState::waiting(reason(phase), &text),
+        };
+        Self {
+            report,
+            state,
+            phase: None,
+            writes: None,
+            problems: Vec::new(),
+        }
+    }
+
+    /// The report if it's recent and for the current spec; otherwise why nothing is known.
+    pub fn current(&self, mirror: &KafkaMirror, now: Timestamp) -> Result<&Report, NotKnown> {
+        match &self.report {
+            None => Err((
+                "NoReport",
+                "there's no report of the mirror's pod; see the condition Ready",
+            )),
+            Some(report) if !is_recent(report.at, now) => Err((
+                "PodSilent",
+                "the mirror's pod has stopped reporting; see the condition Ready",
+            )),
+            Some(report) if report.revision != revision(mirror) => Err((RESTARTING, RESTARTS)),
+            Some(report) => Ok(report),
+        }
+    }
+
+    /// The problems that have a text: the operator's, the pod's, and then the losses.
+    pub fn described_problems(&self) -> impl Iterator<Item = &String> {
+        let reported = self.report.iter();
+        let reported = reported.flat_map(|report| report.problems.iter().chain(&report.lost));
+        self.problems.iter().chain(reported)
+    }
+
+    /// Number of all problems and losses.
+    pub fn problem_count(&self) -> usize {
+        let more = |report: &Report| report.more_problems.saturating_add(report.more_lost);
+        let more = self.report.as_ref().map_or(0, more);
+        self.described_problems().count().saturating_add(more)
+    }
+
+    /// Whether applications may write here although the other cluster is the primary one. Nothing is copied meanwhile.
+    pub fn is_drill(&self) -> bool {
+        let report = self.report.as_ref();
+        report.is_some_and(|report| report.open && report.mark.state != State::Leads)
+    }
+
+    /// Whether the role changes, so that somebody may be waiting.
+    pub fn is_changing(&self, mirror: &KafkaMirror) -> bool {
+        if self.writes == Some(MirrorWrites::Closing) || self.state.reason() == RESTARTING {
+            return true;
+        }
+        let phase = self
+            .phase
+            .or(self.report.as_ref().map(|report| report.phase))
+            .unwrap_or_default();
+        let is_led = phase == MirrorPhase::Primary;
+        !self.state.is_refused()
+            && (matches!(phase, MirrorPhase::Preparing | MirrorPhase::Promoting)
+                || is_led != (mirror.spec.role == MirrorRole::Primary))
+    }
+}
+
+const fn reason(phase: MirrorPhase) -> &'static str {
+    match phase {
+        MirrorPhase::Preparing => "Preparing",
+        MirrorPhase::CatchingUp => "CatchingUp",
+        MirrorPhase::Mirroring => "Mirroring",
+        MirrorPhase::WaitingForSource => "WaitingForSource",
+        MirrorPhase::Promoting => "Promoting",
+        MirrorPhase::Primary => "Primary",
+        MirrorPhase::Replaced => "Replaced",
+    }
+}

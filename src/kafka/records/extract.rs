@@ -1,0 +1,131 @@
+//! Turns the committed records of a part of a log into batches for another log.
+//!
+//! A request has only one batch for each partition. So large batches are passed on whole, and many small ones are merged.
+
+use super::batch::{Batch, Builder};
+use super::format::COMPRESSION;
+use super::record::Unreadable;
+use super::stored::{Committed, StoredBatch};
+use crate::kafka::log::{LogPart, LogPosition};
+use std::ops::ControlFlow;
+
+/// From this size on a batch is passed on whole, in bytes.
+const LARGE: usize = 64 * 1024;
+/// Up to this many batches aren't worth merging.
+const FEW: usize = 2;
+/// A merged batch has at most this many bytes, uncompressed.
+const MERGED: usize = 512 * 1024;
+
+/// Limits in bytes.
+#[derive(Debug, Clone, Copy)]
+pub struct Sizes {
+    /// The largest batch that the other log accepts. A record that is larger gets a batch of its own.
+    pub batch: usize,
+    /// The largest record that is decompressed.
+    pub record: usize,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Extract {
+    pub batches: Vec<Batch>,
+    /// Where to continue reading.
+    pub next: LogPosition,
+    /// Why the records there can't be read.
+    pub unreadable: Option<Unreadable>,
+}
+
+/// The committed records from `from` on. The batches take at most twice the bytes of the part, and one batch more.
+pub fn extract(part: &LogPart, from: LogPosition, sizes: Sizes) -> Extract {
+    let is_visible = |batch: &Result<StoredBatch, Unreadable>| batch.as_ref().is_ok_and(|batch| batch.is_visible);
+    let mut merger = Merger {
+        batches: Vec::new(),
+        builder: Builder::default(),
+        next: from,
+        sizes,
+        room: part.records.len().saturating_mul(2),
+        merges: Committed::of(part).filter(is_visible).nth(FEW).is_some(),
+    };
+    let mut unreadable = None;
+    for stored in Committed::of(part) {
+        match stored.and_then(|stored| merger.add(&stored)) {
+            Ok(ControlFlow::Continue(())) => {}
+            Ok(ControlFlow::Break(())) => break,
+            Err(error) => {
+                unreadable = Some(error);
+                break;
+            }
+        }
+    }
+    let unreadable = merger.flush().err().or(unreadable);
+    if unreadable.is_some() {
+        // Records that couldn't be compressed are read again, too.
+        merger.next = merger.batches.last().map_or(from, |batch| batch.end);
+    }
+    Extract {
+        batches: merger.batches,
+        next: merger.next,
+        unreadable,
+    }
+}
+
+struct Merger {
+    batches: Vec<Batch>,
+    builder: Builder,
+    next: LogPosition,
+    sizes: Sizes,
+    /// Bytes that further batches may take.
+    room: usize,
+    merges: bool,
+}
+
+impl Merger {
+    fn add(&mut self, stored: &StoredBatch) -> Result<ControlFlow<()>, Unreadable> {
+        if stored.last < self.next.offset {
+            return Ok(ControlFlow::Continue(()));
+        }
+        if stored.is_visible && stored.count > 0 {
+            let is_suitable =
+                |batch: &Batch| batch.size() <= self.sizes.batch && (batch.size() >= LARGE || !self.merges);
+            let whole = Batch::whole(stored).filter(|_| stored.first >= self.next.offset);
+            if let Some(batch) = whole.filter(is_suitable) {
+                self.flush()?;
+                self.batches.push(batch);
+            } else if self.merge(stored)?.is_break() {
+                return Ok(ControlFlow::Break(()));
+            }
+        }
+        self.next = stored.end();
+        Ok(ControlFlow::Continue(()))
+    }
+
+    fn merge(&mut self, stored: &StoredBatch) -> Result<ControlFlow<()>, Unreadable> {
+        let (limit, mut flushed) = (self.sizes.batch.min(MERGED), Ok(()));
+        let flow = stored.each_record(self.next.offset, self.sizes.record, |record| {
+            if !self.builder.fits(&record, limit) {
+                flushed = self.flush();
+                if flushed.is_err() || self.room == 0 {
+                    return ControlFlow::Break(());
+                }
+            }
+            self.builder.add(&record, stored.epoch, stored.attributes & COMPRESSION);
+            self.next = LogPosition {
+                offset: record.offset.saturating_add(1),
+                epoch: stored.epoch,
+            };
+            ControlFlow::Continue(())
+        });
+        flushed.and(flow)
+    }
+
+    fn flush(&mut self) -> Result<(), Unreadable> {
+        if self.builder.is_empty() {
+            return Ok(());
+        }
+        let last = self.next.offset - 1;
+        let batch = std::mem::take(&mut self.builder).finish();
+        let batch = batch.ok_or(Unreadable::Damaged { last })?;
+        self.room = self.room.saturating_sub(batch.size());
+        self.batches.push(batch);
+        Ok(())
+    }
+}

@@ -1,0 +1,48 @@
+//! Numbers with seven bits in each byte, in which the lowest bit is the sign (zigzag), and fields that begin with one.
+
+use std::io::Read;
+
+pub fn read(from: &mut impl Read) -> Option<i64> {
+    let (mut number, mut shift) = (0_u64, 0);
+    loop {
+        let mut next = [0];
+        from.read_exact(&mut next).ok()?;
+        let [byte] = next;
+        number |= u64::from(byte & 0x7f).checked_shl(shift)?;
+        if byte & 0x80 == 0 {
+            let magnitude = i64::try_from(number >> 1).ok()?;
+            return Some(if number & 1 == 0 { magnitude } else { !magnitude });
+        }
+        shift += 7;
+    }
+}
+
+pub fn write(into: &mut Vec<u8>, number: i64) {
+    let mut rest = ((number << 1) ^ (number >> 63)).cast_unsigned();
+    while rest >= 0x80 {
+        into.push(0x80 | u8::try_from(rest & 0x7f).unwrap_or_default());
+        rest >>= 7;
+    }
+    into.push(u8::try_from(rest).unwrap_or_default());
+}
+
+/// Removes a field. One without a value has the length -1, and is returned as empty.
+pub fn read_field<'a>(from: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let length = usize::try_from(read(from)?.max(0)).ok()?;
+    from.split_off(..length)
+}
+
+/// The key, the value and no headers, as a record has them.
+pub fn content(key: Option<&[u8]>, value: Option<&[u8]>) -> Vec<u8> {
+    let mut content = Vec::new();
+    for field in [key, value] {
+        write(&mut content, field.map_or(-1, length));
+        content.extend_from_slice(field.unwrap_or_default());
+    }
+    write(&mut content, 0);
+    content
+}
+
+pub fn length(bytes: &[u8]) -> i64 {
+    i64::try_from(bytes.len()).unwrap_or(i64::MAX)
+}

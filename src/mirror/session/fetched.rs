@@ -1,0 +1,156 @@
+//! What follows from the response to a fetch, for each of its partitions. It follows `FetchCollector` of Kafka's consumer.
+
+use super::partition::{Partition, Queued, Step, Storage};
+use super::state::{Shared, State};
+use crate::kafka::records::{Extract, Sizes, Unreadable, extract};
+use crate::kafka::{BrokerError, ErrorCode, LogPart, LogPosition, TopicPartition};
+use crate::mirror::resume::{self, Restart};
+use jiff::Timestamp;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::Instant;
+
+/// If the leader doesn't know an epoch for this long, its metadata isn't late: the cluster was restored from a backup.
+const UNKNOWN_EPOCH: Duration = Duration::from_secs(30);
+
+pub struct Response {
+    pub ticket: u64,
+    /// The time before the request was sent.
+    pub asked: Timestamp,
+    pub leader: i32,
+    pub memory: Arc<OwnedSemaphorePermit>,
+}
+
+#[derive(Default)]
+pub struct Taken {
+    /// Partitions that got records.
+    pub served: BTreeSet<TopicPartition>,
+    /// The response was full.
+    pub has_more: bool,
+}
+
+/// `ids`: the partitions of the request, by the names of their copies.
+pub fn take(
+    shared: &Shared,
+    response: &Response,
+    ids: &BTreeSet<TopicPartition>,
+    parts: Vec<(TopicPartition, Result<LogPart, BrokerError>)>,
+) -> Taken {
+    let settings = &shared.clients.settings;
+    let renamed =
+        |(id, part): (TopicPartition, _)| Some((TopicPartition::new(settings.copy_of(&id.topic)?, id.partition), part));
+    let mut parts: BTreeMap<_, _> = parts.into_iter().filter_map(renamed).collect();
+    let (mut taken, mut is_behind) = (Taken::default(), false);
+    let state = &mut *shared.state();
+    let serial = state.next_serial();
+    let State {
+        partitions,
+        limits,
+        last_growth,
+        ..
+    } = state;
+    for id in ids {
+        let Some(partition) = partitions.get_mut(id).filter(|it| it.ticket == Some(response.ticket)) else {
+            continue;
+        };
+        partition.ticket = None;
+        match parts.remove(id) {
+            // A broker whose quota is used up answers without partitions.
+            None => {}
+            Some(Err(error)) => rejected(shared, partition, response.leader, &error),
+            Some(Ok(LogPart { diverges: Some(at), .. })) => diverge(shared, id, partition, at, serial),
+            Some(Ok(part)) => {
+                if part.end > partition.progress.end() {
+                    *last_growth = Timestamp::now();
+                }
+                let narrowed = partition
+                    .narrowed
+                    .filter(|narrowed| narrowed.until > partition.fetched.offset);
+                let largest = limits.get(&id.topic).map_or(usize::MAX, |limits| limits.largest_batch);
+                let sizes = Sizes {
+                    batch: narrowed.map_or(largest, |narrowed| narrowed.bytes.min(largest)),
+                    record: settings.largest_batch(),
+                };
+                if enqueue(partition, &part, sizes, response) {
+                    taken.served.insert(id.clone());
+                }
+                is_behind |= partition.fetched.offset < part.stable && partition.failure.is_none();
+            }
+        }
+    }
+    if !taken.served.is_empty() {
+        taken.has_more = is_behind;
+        shared.wake.writer.notify_one();
+    }
+    taken
+}
+
+/// Returns whether the partition has advanced.
+fn enqueue(partition: &mut Partition, part: &LogPart, sizes: Sizes, response: &Response) -> bool {
+    partition.progress.observe(response.asked, part.end);
+    (partition.source.start, partition.last_read) = (part.start, Instant::now());
+    let Extract {
+        batches,
+        next,
+        unreadable,
+    } = extract(part, partition.fetched, sizes);
+    let queued = |batch| Queued {
+        batch,
+        _memory: Arc::clone(&response.memory),
+    };
+    partition.queue.extend(batches.into_iter().map(queued));
+    let has_advanced = std::mem::replace(&mut partition.fetched, next) != next;
+    if let Some(unreadable) = unreadable {
+        let memory = match unreadable {
+            Unreadable::TooLarge { .. } => "raise the memory limit in spec.resources to eight times that; or ",
+            Unreadable::Damaged { .. } => "",
+        };
+        let cause = format!("{unreadable}; {memory}{}", partition.skip_hint(unreadable.last()));
+        partition.fail(Step::Read, cause.into(), false);
+    } else if has_advanced || part.records.is_empty() && next.offset >= part.stable {
+        partition.succeed(Step::Read);
+    }
+    if partition.is_idle() && next.offset >= part.end {
+        partition.failure = None;
+    }
+    has_advanced
+}
+
+/// The source was truncated. Like Kafka's consumer, the mirror continues where the logs diverge.
+fn diverge(shared: &Shared, id: &TopicPartition, partition: &mut Partition, at: LogPosition, serial: u64) {
+    if !partition.is_idle() {
+        return;
+    }
+    let copied = partition.stored.next.offset;
+    shared.clients.losses.add(if at.offset < copied {
+        resume::truncated(id, at.offset, copied)
+    } else {
+        format!("{id}: the other cluster has replaced records before offset {copied} that were copied: to have an exact copy, delete the topic here")
+    });
+    let offset = at.offset.min(copied);
+    partition.stored.jump(LogPosition { offset, ..at });
+    (partition.storage, partition.serial) = (Storage::Outdated, serial);
+    partition.progress.copy(offset);
+    partition.rewind();
+    shared.wake.writer.notify_one();
+}
+
+fn rejected(shared: &Shared, partition: &mut Partition, leader: i32, error: &BrokerError) {
+    let is_transient = error.code.is_transient() || error.code == ErrorCode::OFFSET_OUT_OF_RANGE;
+    let cause = format!("broker {leader} of the other cluster doesn't let the mirror read it: {error}");
+    partition.fail(Step::Read, cause.into(), is_transient);
+    let is_lasting = partition
+        .failure
+        .as_ref()
+        .is_some_and(|failure| failure.cause_since.elapsed() > UNKNOWN_EPOCH);
+    let is_restored = error.code == ErrorCode::UNKNOWN_LEADER_EPOCH
+        && is_lasting
+        && partition.source.log.leader.epoch < partition.fetched.epoch;
+    if (error.code == ErrorCode::OFFSET_OUT_OF_RANGE || is_restored) && partition.is_idle() {
+        partition.restart = Some(Restart::OutOfRange);
+        shared.wake.starter.notify_one();
+    }
+    shared.wake.source.notify_one();
+}

@@ -1,0 +1,168 @@
+//! Commits what the readers have fetched, one transaction after the other.
+
+use super::partition::{Audited, Narrowed, Partition, Step, Storage};
+use super::state::{Part, Shared, pause};
+use super::transaction::{Obstacle, Outcome, Transactions, Write};
+use crate::kafka::coordinators::{Coordinator, Transactional};
+use crate::kafka::{BrokerError, ErrorCode, KafkaError};
+use crate::mirror::position;
+use crate::mirror::resume::Restart;
+use crate::mirror::topic_config::Lift;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
+
+/// Time from one transaction to the next, at least. Each writes a marker to its partitions, and their positions.
+const INTERVAL: Duration = Duration::from_millis(100);
+const IDLE: Duration = Duration::from_millis(250);
+/// Pause of a partition that has made all others wait, unless it gets a new leader.
+const AFTER_ABORT: Duration = Duration::from_mins(1);
+/// Time until a lifted limit is in effect.
+const LIFTING: Duration = Duration::from_secs(2);
+/// Time until a failed renewal of the positions is repeated.
+const RETRY: Duration = Duration::from_secs(10);
+
+/// Returns when the session stops, or the producer can't continue.
+pub async fn run(shared: Arc<Shared>, producer: Transactional) -> Result<(), KafkaError> {
+    let clients = &shared.clients;
+    let group = clients.settings.own_name();
+    let mut transactions = Transactions {
+        client: clients.writer(),
+        producer,
+        group: Coordinator::of_group(&group),
+    };
+    let mut renewal = Instant::now();
+    while !shared.state().is_stopping {
+        let begun = Instant::now();
+        if begun >= renewal {
+            let outcome = position::renew(&transactions.client, &group).await;
+            renewal = Instant::now() + outcome.as_ref().map_or(RETRY, |()| clients.settings.renewal());
+            let problem = outcome.err().map(|error| position::not_renewed(&error));
+            shared.state().report(Part::Writer, problem.into_iter().collect());
+        }
+        let mut writes = collect(&shared);
+        if writes.is_empty() {
+            pause(&shared.wake.writer, Duration::ZERO, IDLE).await;
+            continue;
+        }
+        let outcome = transactions.write(&mut writes).await?;
+        for write in writes {
+            finish(&shared, write, outcome);
+        }
+        sleep_until(begun + INTERVAL).await;
+    }
+    Ok(())
+}
+
+fn collect(shared: &Shared) -> Vec<Write> {
+    let mut state = shared.state();
+    let mut writes = Vec::new();
+    if !shared.clients.losses.are_saved() {
+        return writes;
+    }
+    for partition in state
+        .partitions
+        .values_mut()
+        .filter(|it| it.has_work() && it.restart.is_none())
+    {
+        if !(partition.copy.has_leader && partition.is_writable) {
+            // Its records would take the memory of other partitions.
+            partition.rewind();
+            continue;
+        }
+        partition.is_writing = true;
+        writes.push(Write {
+            copy: partition.copy.log.clone(),
+            stored: partition.stored.clone(),
+            is_changed: partition.storage != Storage::Current,
+            audited: Audited {
+                gaps: Vec::new(),
+                ..partition.audited
+            },
+            batches: std::mem::take(&mut partition.queue),
+            end: partition.fetched,
+            sequence: 0,
+            obstacle: None,
+            is_uncertain: false,
+        });
+    }
+    writes
+}
+
+fn finish(shared: &Shared, mut write: Write, outcome: Outcome) {
+    let state = &mut *shared.state();
+    let id = write.copy.partition.clone();
+    let Some(partition) = state.partitions.get_mut(&id) else {
+        return;
+    };
+    partition.is_writing = false;
+    if outcome == Outcome::Committed {
+        write.stored.map.forget_before(partition.copy.start);
+        (partition.stored, partition.storage) = (write.stored.clone(), Storage::Current);
+        partition.progress.copy(partition.stored.next.offset);
+        partition.audited.gaps.append(&mut write.audited.gaps);
+        (partition.audited.until, partition.audited.has_marker) = (write.audited.until, write.audited.has_marker);
+    }
+    if outcome == Outcome::Committed && write.obstacle.is_none() {
+        write.batches.append(&mut partition.queue);
+        partition.queue = write.batches;
+        return partition.succeed(Step::Write);
+    }
+    partition.rewind();
+    match &write.obstacle {
+        None => {}
+        Some(Obstacle::NotSent(why) | Obstacle::Transient(why)) => {
+            partition.fail(Step::Write, format!("it can't be written here: {why}").into(), true);
+            if write.is_uncertain {
+                partition.pause_for(AFTER_ABORT);
+            }
+            shared.wake.target.notify_one();
+        }
+        Some(Obstacle::Shortened(end)) => {
+            partition.restart = Some(Restart::Shortened(*end));
+            shared.wake.target.notify_one();
+        }
+        Some(Obstacle::Rejected(error)) => {
+            if let Some(lift) = rejected(partition, &write, error) {
+                state.lift(&id.topic, lift);
+                shared.wake.topics.notify_one();
+            }
+        }
+    }
+}
+
+/// Pauses a partition whose next batch Kafka has rejected. Returns the limit that is in the way.
+fn rejected(partition: &mut Partition, write: &Write, error: &BrokerError) -> Option<Lift> {
+    let batch = &write.batches.front()?.batch;
+    let lift = match error.code {
+        ErrorCode::NOT_ENOUGH_REPLICAS | ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
+            let cause = format!("Kafka rejects its records here: {error}");
+            partition.fail(Step::Write, cause.into(), error.code.is_transient());
+            return None;
+        }
+        ErrorCode::MESSAGE_TOO_LARGE => (batch.count == 1).then_some(Lift::Size),
+        ErrorCode::INVALID_TIMESTAMP => Some(Lift::Times),
+        ErrorCode::INVALID_RECORD => Some(Lift::Keys),
+        _ => None,
+    };
+    let hint = partition.skip_hint(batch.end.offset - 1);
+    partition.fail(
+        Step::Write,
+        format!("Kafka rejects its records here: {error}; {hint}").into(),
+        false,
+    );
+    // A lifted limit takes a moment. If that doesn't help, smaller batches bring all other records here.
+    let has_waited = partition
+        .failure
+        .as_ref()
+        .is_some_and(|failure| failure.since.elapsed() > LIFTING);
+    if batch.count > 1 && (lift.is_none() || has_waited) {
+        let before = partition.narrowed.filter(|narrowed| narrowed.until >= batch.end.offset);
+        partition.narrowed = Some(Narrowed {
+            bytes: before.map_or(batch.size(), |narrowed| narrowed.bytes.min(batch.size())) / 2,
+            until: batch.end.offset,
+        });
+        partition.retry_now();
+    }
+    lift
+}
