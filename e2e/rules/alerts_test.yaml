@@ -372,3 +372,40 @@ tests:
         summary: the cluster that mirror east of n/bad copies doesn't answer
         description: If it is lost, decide on a failover.
         runbook_url: RUNBOOKS/mirror.md
+
+- name: a standby isn't complete up to any time
+  interval: 30s
+  input_series:
+  # The first copy doesn't end.
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="first", mirror="east"}', values: '30x60'}
+  # The first copy takes ten minutes.
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="quick", mirror="east"}', values: '30x60'}
+  - {series: 'productionkafka_mirror_complete_until_timestamp_seconds{namespace="n", name="quick", mirror="east"}', values: '_x20 600+30x40'}
+  # A topic is hidden after five minutes.
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="hidden", mirror="east"}', values: '30x60'}
+  - {series: 'productionkafka_mirror_complete_until_timestamp_seconds{namespace="n", name="hidden", mirror="east"}', values: '0+30x10 stale'}
+  # The cluster takes over after five minutes.
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="promoted", mirror="east"}', values: '30x10 stale'}
+  - {series: 'productionkafka_mirror_complete_until_timestamp_seconds{namespace="n", name="promoted", mirror="east"}', values: '0+30x10 stale'}
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: KafkaMirrorBehind
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: hidden, mirror: east}
+      exp_annotations:
+        summary: mirror east of n/hidden is 5m 0s behind
+        description: A failover now would lose what was written since. status.behind names the topics.
+        runbook_url: RUNBOOKS/mirror.md
+  - eval_time: 21m
+    alertname: KafkaMirrorBehind
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: first, mirror: east}
+      exp_annotations:
+        summary: mirror east of n/first is behind by an unknown time
+        description: A failover now would lose what was written since. status.behind names the topics.
+        runbook_url: RUNBOOKS/mirror.md
+    - exp_labels: {severity: critical, namespace: n, name: hidden, mirror: east}
+      exp_annotations:
+        summary: mirror east of n/hidden is behind by an unknown time
+        description: A failover now would lose what was written since. status.behind names the topics.
+        runbook_url: RUNBOOKS/mirror.md

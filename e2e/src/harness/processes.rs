@@ -1,22 +1,10 @@
 //! Sends signals to the processes of Kafka and of the operator from outside of their containers, because the first
 //! process of a container can't be stopped or killed from inside. Works on local clusters only.
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use super::Context;
-
-/// Kernel clock ticks per second. Linux uses 100 on all supported machines.
-const TICKS: f64 = 100.0;
-
-/// What a process has used.
-#[derive(Clone, Copy, Debug)]
-pub struct Usage {
-    /// CPU time in seconds.
-    pub busy: f64,
-    /// Largest resident memory.
-    pub peak_mib: f64,
-}
 
 /// The main processes of some pods. Stopped processes continue when this is dropped.
 pub struct Processes<'a> {
@@ -86,23 +74,6 @@ impl<'a> Processes<'a> {
     pub fn kill(&mut self) -> Result<()> {
         let line = self.line("KILL");
         self.context.sh(&line).map(drop)
-    }
-
-    /// CPU time in seconds since the start of the first process, and its largest resident memory in MiB.
-    pub fn usage(&self) -> Result<Usage> {
-        let line = format!(
-            "set -- {}; sed 's/.*) //' /proc/$1/stat | awk '{{print $12 + $13}}'; awk '/^VmHWM:/ {{print $2}}' /proc/$1/status",
-            self.numbers
-        );
-        let text = self.context.sh(&line)?;
-        let numbers: Vec<f64> = text.split_whitespace().map_while(|word| word.parse().ok()).collect();
-        let [ticks, kib] = numbers.as_slice() else {
-            bail!("read {text:?}")
-        };
-        Ok(Usage {
-            busy: ticks / TICKS,
-            peak_mib: kib / 1024.0,
-        })
     }
 
     /// The shell command that sends a signal, for steps that must follow each other faster than separate calls.

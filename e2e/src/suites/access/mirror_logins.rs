@@ -1,9 +1,9 @@
-//! Mirrors log in to another cluster with a certificate, a password or tokens. Here that is the suite's own cluster, and
-//! the topics that they copy don't exist. The suite `mirror` copies records.
+//! Mirrors log in to another cluster with a certificate, a password or tokens. Here that is the suite's own cluster. A mirror
+//! only notices that after its login, and then copies nothing. The suite `mirror` copies records.
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::external_listeners::{APP, PASSWORD, PLAIN, bootstrap};
@@ -99,17 +99,16 @@ fn log_in(context: &Context) -> Result<()> {
                 .pointer("/status/problems")
                 .map(Value::to_string)
                 .unwrap_or_default();
-            match (*name, phase) {
-                ("rejected", "WaitingForSource") => {
-                    ensure!(problems.contains("SaslAuthenticationFailed"), "{problems}");
-                    say(&problems);
-                    Ok(Some(()))
-                }
-                ("rejected", _) | (_, "Preparing" | "CatchingUp" | "WaitingForSource" | "") => {
-                    bail!("its phase is {phase:?}, its problems are {problems}")
-                }
-                _ => Ok(Some(())),
-            }
+            let expected = match *name {
+                "rejected" => "SaslAuthenticationFailed",
+                _ => "is this cluster itself",
+            };
+            ensure!(
+                phase == "WaitingForSource" && problems.contains(expected),
+                "its phase is {phase:?}, its problems are {problems}"
+            );
+            say(&problems);
+            Ok(Some(()))
         })?;
     }
     context

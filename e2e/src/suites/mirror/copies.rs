@@ -16,6 +16,9 @@ const RATE: usize = 500;
 const SECONDS: usize = 20;
 
 pub fn run(sites: &Sites<'_>, report: &mut Report) {
+    report.test("a pattern without topics is a problem", || {
+        sites::wait_problem(sites.context, WEST, &["matches no topic"])
+    });
     report.test(
         "a new topic is copied, with its settings, compression and headers",
         || new_topic(sites),
@@ -68,6 +71,9 @@ pub fn new_topic(sites: &Sites<'_>) -> Result<()> {
         described.contains("retention.ms=86400000"),
         "the settings are missing: {described}"
     );
+    let mirror = sites::wait(sites.context, WEST, "Complete", Duration::from_mins(1))?;
+    let copied = mirror.pointer("/status/copied/partitions");
+    ensure!(copied == Some(&3.into()), "{copied:?} partitions are counted");
     Ok(())
 }
 

@@ -4,7 +4,7 @@
 use std::fs;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
 use super::evidence;
@@ -17,35 +17,46 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
     report.test("a topic whose records Kafka rejects here holds up no other", || {
         rejected(sites)
     });
+    report.test("a planned switch doesn't begin while a partition isn't copied", || {
+        no_switch(sites)
+    });
     report.test(
         "east is gone: west says how many records a failover loses, and accepts writes",
         || fail_over(sites),
     );
     report.test(
-        "east comes back, rejects writes, lists exactly the lost records, and follows",
+        "east comes back, rejects writes, lists exactly the lost records until they are acknowledged, and follows",
         || come_back(sites),
     );
 }
 
 /// Creates a topic here whose records can't be as large as those on the other cluster. They are what the failover loses.
 fn rejected(sites: &Sites<'_>) -> Result<()> {
-    let create = |more: &str| {
-        format!(
-            "{BIN}/kafka-topics.sh {} --create --topic {TOO_LARGE} --partitions 1 {more}",
-            connect()
-        )
-    };
-    sites.west.run(60, &create("--config max.message.bytes=200"))?;
-    sites.east.run(60, &create(""))?;
+    // The mirror would raise the limit of any other copy.
+    sites::manage_copy(sites.context, TOO_LARGE, "max.message.bytes", "200")?;
+    let create = format!(
+        "{BIN}/kafka-topics.sh {} --create --topic {TOO_LARGE} --partitions 1",
+        connect()
+    );
+    sites.east.run(60, &create)?;
     let produce = format!(
         "{BIN}/kafka-producer-perf-test.sh {} --topic {TOO_LARGE} --num-records {LOST} --record-size 1000 --throughput 100",
         connect()
     );
     sites.east.run(60, &produce)?;
     let name = format!("{TOO_LARGE}-0 isn't copied: Kafka rejects its records here");
-    sites::wait_problem(sites.context, WEST, &name)?;
+    sites::wait_problem(sites.context, WEST, &[&name])?;
     write(&sites.east, "payments", "beside", 10)?;
     sites.same_records("payments", Duration::from_secs(30)).map(drop)
+}
+
+fn no_switch(sites: &Sites<'_>) -> Result<()> {
+    let switch = "productionkafka mirror switch east --from-context east --to-context west";
+    by_hand(sites, &format!("{switch} 2>&1 | grep 'nothing was changed'"))?;
+    let role = ["-n", EAST, "get", "pkm/west", "-o", "jsonpath={.spec.role}"];
+    let role = sites.context.kubectl(&role)?;
+    ensure!(role == "Primary", "east is {role}");
+    Ok(())
 }
 
 /// Stops or starts the node of east.
@@ -73,6 +84,11 @@ fn fail_over(sites: &Sites<'_>) -> Result<()> {
             }
             bail!("its phase is {phase}, it would lose {lost:?} records")
         })?;
+    let announced = format!("would lose at least {LOST} records, and everything written after");
+    by_hand(
+        sites,
+        &format!("productionkafka mirror status east | grep '{announced}'"),
+    )?;
     let begun = Instant::now();
     let [take_over] = runbook("\n## Fail over\n")?;
     by_hand(sites, &take_over)?;
@@ -105,8 +121,8 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
             }
             bail!("its phase is {phase}, writes are {writes}")
         })?;
-    let lost = format!("{TOO_LARGE}-0: {LOST} records from offset 0 on exist only here");
-    sites::wait_problem(sites.context, EAST, &lost)?;
+    let lost = format!("{TOO_LARGE}: {LOST} records");
+    sites::wait_problem(sites.context, EAST, &[&lost, "exist only here"])?;
     sites::rejects_writes(&sites.east, TOO_LARGE)?;
     evidence(format!(
         "east rejects writes {:.0} s after it was Ready",
@@ -118,9 +134,22 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
     by_hand(sites, &follow)?;
     sites::wait(sites.context, EAST, "Ready", Duration::from_mins(1))?;
     sites.same_records("payments", Duration::from_mins(1))?;
+    acknowledge(sites)?;
+    sites::wait(sites.context, EAST, "SwitchReady", Duration::from_mins(1))?;
     by_hand(sites, &switch)?;
     sites::wait_writable(sites.context, &sites.east, "payments", "after-the-return")?;
     sites.same_records("payments", Duration::from_mins(1)).map(drop)
+}
+
+/// Accepts the loss on east, after which its status no longer lists it.
+fn acknowledge(sites: &Sites<'_>) -> Result<()> {
+    by_hand(sites, &format!("productionkafka mirror acknowledge west -n {EAST}"))?;
+    let mirror = sites::wait(sites.context, EAST, "Complete", Duration::from_mins(2))?;
+    ensure!(
+        mirror.pointer("/spec/acknowledge").is_some(),
+        "spec.acknowledge isn't set"
+    );
+    Ok(())
 }
 
 /// The commands below a heading of the runbook. There have to be as many as the test runs.

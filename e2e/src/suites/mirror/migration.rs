@@ -18,13 +18,13 @@ const PASSWORD: &str = "of-the-old-cluster";
 const COUNT: usize = 1000;
 const GROUP: &str = "app-moved";
 
-/// Clients log in with SASL/PLAIN. Tools in the pod use a listener of its own.
+/// Clients log in with SASL/PLAIN, or use a listener without TLS and login. Tools in the pod use a listener of its own.
 const SERVER: &str = "process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@localhost:9093
-listeners=CLIENTS://:9092,CONTROLLER://localhost:9093,LOCAL://localhost:9094
-advertised.listeners=CLIENTS://old.east.svc:9092,LOCAL://localhost:9094
-listener.security.protocol.map=CLIENTS:SASL_SSL,CONTROLLER:PLAINTEXT,LOCAL:PLAINTEXT
+listeners=CLIENTS://:9092,OPEN://:9095,CONTROLLER://localhost:9093,LOCAL://localhost:9094
+advertised.listeners=CLIENTS://old.east.svc:9092,OPEN://old.east.svc:9095,LOCAL://localhost:9094
+listener.security.protocol.map=CLIENTS:SASL_SSL,OPEN:PLAINTEXT,CONTROLLER:PLAINTEXT,LOCAL:PLAINTEXT
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=LOCAL
 sasl.enabled.mechanisms=PLAIN
@@ -39,7 +39,7 @@ log.dirs=/tmp/kafka
 
 pub fn run(sites: &Sites<'_>, report: &mut Report) {
     report.test(
-        "a topic and its group move here from a Kafka that this operator doesn't manage",
+        "a topic and its group move here from a Kafka that this operator doesn't manage, also without TLS and login",
         || migrate(sites),
     );
 }
@@ -60,10 +60,13 @@ fn migrate(sites: &Sites<'_>) -> Result<()> {
     )?;
     let all = old.run(60, &read(&format!("{local} --from-beginning")))?;
     ensure!(all.trim() == COUNT.to_string(), "the group has read {all} records");
-    role(context, "Standby")?;
-    wait(context, "everything is copied", "/status/phase", "Mirroring")?;
-    std::thread::sleep(Duration::from_secs(5));
-    role(context, "Primary")?;
+    let open =
+        json!({"bootstrapServers": ["old.east.svc:9095"], "tls": "Disabled", "authentication": {"type": "None"}});
+    follow(context, &open, false)?;
+    let secure =
+        json!({"bootstrapServers": ["old.east.svc:9092"], "authentication": {"type": "Plain", "secretName": OLD}});
+    follow(context, &secure, true)?;
+    role(context, "Primary", &secure)?;
     wait(context, "applications may write here", "/status/writes", "Allowed")?;
     let new = format!("{} --topic {MOVED}", connect());
     sites::wait_writable(context, &sites.west, MOVED, "new")?;
@@ -97,7 +100,7 @@ fn start(context: &Context) -> Result<Client<'_>> {
         json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": OLD, "namespace": WEST, "annotations": allowed},
             "stringData": {"ca.crt": authority.pem(), "username": "mirror", "password": PASSWORD}}),
         json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": OLD, "namespace": EAST},
-            "spec": {"selector": {"client": OLD}, "ports": [{"port": 9092}]}}),
+            "spec": {"selector": {"client": OLD}, "ports": [{"name": "clients", "port": 9092}, {"name": "open", "port": 9095}]}}),
     ];
     for object in secrets {
         context.apply(&object.to_string())?;
@@ -122,16 +125,30 @@ fn start(context: &Context) -> Result<Client<'_>> {
     Ok(pod)
 }
 
-fn role(context: &Context, role: &str) -> Result<()> {
+/// Copies everything from this source, and checks the condition `Secure`.
+fn follow(context: &Context, source: &Value, is_secure: bool) -> Result<()> {
+    role(context, "Standby", source)?;
+    let mirror = context.wait_until("everything is copied", Duration::from_mins(2), || {
+        let mirror = context.kubectl_json(&["-n", WEST, "get", "pkm", OLD])?;
+        let is_current = mirror.pointer("/status/observedGeneration") == mirror.pointer("/metadata/generation");
+        let holds = |kind: &&str| diagnosis::holds(&mirror, kind);
+        let is_copied = ["Ready", "CaughtUp", "Complete"].iter().all(holds);
+        ensure!(is_current && is_copied, "{}", diagnosis::summary(&mirror));
+        Ok(Some(mirror))
+    })?;
+    let secure = diagnosis::condition(&mirror, "Secure").and_then(|condition| condition.get("status"));
+    let expected = json!(if is_secure { "True" } else { "False" });
+    ensure!(secure == Some(&expected), "Secure is {secure:?}");
+    Ok(())
+}
+
+fn role(context: &Context, role: &str, source: &Value) -> Result<()> {
     let mirror = json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaMirror",
     "metadata": {"name": OLD, "namespace": WEST},
     "spec": {
         "cluster": "orders",
         "role": role,
-        "source": {
-            "bootstrapServers": ["old.east.svc:9092"],
-            "authentication": {"type": "Plain", "secretName": OLD},
-        },
+        "source": source,
         "topics": [{"name": MOVED}],
         "groups": [{"name": GROUP}],
     }});

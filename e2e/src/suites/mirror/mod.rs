@@ -4,8 +4,11 @@
 mod bench;
 mod copies;
 mod failover;
+mod lost_node;
+mod managed_copy;
 mod migration;
 mod recovery_point;
+mod rules;
 mod sites;
 mod switchover;
 
@@ -36,8 +39,11 @@ fn run(context: &Context) -> Result<Report> {
     });
     if is_up {
         let sites = Sites::clients(context)?;
+        rules::run(context, &mut report);
         copies::run(&sites, &mut report);
+        managed_copy::run(&sites, &mut report);
         recovery_point::run(&sites, &mut report);
+        lost_node::run(&sites, &mut report);
         switchover::run(&sites, &mut report);
         failover::run(&sites, &mut report);
         migration::run(&sites, &mut report);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::harness::client_pod::{BIN, Client, HURRY};
 use crate::harness::{Context, diagnosis, install, resources};
@@ -151,23 +151,35 @@ pub fn wait(context: &Context, namespace: &str, condition: &str, limit: Duration
     })
 }
 
-/// Waits until the status of the mirror in this namespace names a problem, and prints it.
-pub fn wait_problem(context: &Context, namespace: &str, beginning: &str) -> Result<()> {
+/// Waits until the status of the mirror in this namespace has a problem with all these words, and prints it.
+pub fn wait_problem(context: &Context, namespace: &str, words: &[&str]) -> Result<()> {
     let name = format!("pkm/{}", other(namespace));
     context.wait_until(
-        &format!("{name} in {namespace} says {beginning:?}"),
+        &format!("{name} in {namespace} says {words:?}"),
         Duration::from_mins(1),
         || {
             let resource = context.kubectl_json(&["-n", namespace, "get", &name])?;
             let problems = resource.pointer("/status/problems").and_then(Value::as_array);
             let mut problems = problems.into_iter().flatten().filter_map(Value::as_str);
-            let Some(problem) = problems.find(|problem| problem.starts_with(beginning)) else {
+            let Some(problem) = problems.find(|problem| words.iter().all(|word| problem.contains(word))) else {
                 bail!("{}", diagnosis::summary(&resource))
             };
             super::evidence(problem);
             Ok(Some(()))
         },
     )
+}
+
+/// Lets a `KafkaTopic` with one setting manage a topic of west.
+pub fn manage_copy(context: &Context, topic: &str, setting: &str, value: &str) -> Result<()> {
+    let resource = json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaTopic",
+        "metadata": {"name": topic, "namespace": WEST},
+        "spec": {"cluster": "orders", "config": {setting: value}}});
+    context.apply(&resource.to_string())?;
+    resources::wait_ready(context, WEST, &format!("pkt/{topic}"), Duration::from_mins(1))?;
+    // The operator updates the ACLs of the mirror's pod every ten seconds.
+    std::thread::sleep(Duration::from_secs(12));
+    Ok(())
 }
 
 /// The clients of both sides.

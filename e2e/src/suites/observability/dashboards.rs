@@ -14,6 +14,8 @@ use crate::paths;
 
 /// Rates over five minutes need two scrapes, and the operator checks consumer lag twice a minute.
 const FILLED: Duration = Duration::from_mins(2);
+/// The mirror of this suite copies nothing, so it doesn't have this metric. The suite `mirror` reads it.
+const ONLY_OF_COPIES: &str = "productionkafka_mirror_complete_until_timestamp_seconds{";
 
 pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) {
     report.test("every query of every dashboard returns data", || {
@@ -47,6 +49,7 @@ fn filled(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
     let queries = queries()?;
     ensure!(queries.len() > 50, "only {} queries were found", queries.len());
     let mut left: Vec<&(String, String)> = queries.iter().collect();
+    left.retain(|(_, expression)| !expression.contains(ONLY_OF_COPIES));
     context.wait_until("every query returns data", FILLED, || {
         let mut empty = Vec::new();
         for query in &left {
