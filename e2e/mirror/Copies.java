@@ -84,7 +84,7 @@ final class Copies {
                 unread(mirror.target, group, copyOf(topic)));
     }
 
-    private static List<Row> unread(Cluster cluster, String group, String topic) throws Exception {
+    static List<Row> unread(Cluster cluster, String group, String topic) throws Exception {
         TopicPartition partition = new TopicPartition(topic, 0);
         long position = cluster.groups.position(group, partition);
         Wait.expect(

@@ -4,6 +4,7 @@ import static mirror.Scenario.alone;
 import static mirror.Scenario.shared;
 
 import java.util.List;
+import org.apache.kafka.common.TopicPartition;
 
 /** Brokers fail. */
 final class FaultScenarios {
@@ -40,9 +41,11 @@ final class FaultScenarios {
         UncleanElection election = new UncleanElection(scene.east, scene.name("fragile"));
         Mirror mirror = scene.mirror().start();
         election.prepare(mirror);
+        scene.east.groups.commitEnd(scene.name("billing"), new TopicPartition(election.topic, 0));
         mirror.stop();
         election.elect();
         election.expectReported(mirror.start());
+        election.expectRewound(mirror, scene.name("billing"));
     }
 
     private static void rollingRestart(Scene scene) throws Exception {

@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
@@ -22,6 +24,19 @@ final class Groups {
     void commit(String group, Map<TopicPartition, Long> offsets) throws Exception {
         Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
         offsets.forEach((partition, offset) -> positions.put(partition, new OffsetAndMetadata(offset)));
+        store(group, positions);
+    }
+
+    /** Commits the end of a partition with its leader epoch, as a consumer does that has read everything. */
+    void commitEnd(String group, TopicPartition partition) throws Exception {
+        ListOffsetsResultInfo end = admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
+                .partitionResult(partition)
+                .get();
+        Wait.expect(end.leaderEpoch().isPresent(), partition + " has no leader epoch");
+        store(group, Map.of(partition, new OffsetAndMetadata(end.offset(), end.leaderEpoch(), "")));
+    }
+
+    private void store(String group, Map<TopicPartition, OffsetAndMetadata> positions) throws Exception {
         Wait.until(
                 group + " has its positions",
                 () -> admin.alterConsumerGroupOffsets(group, positions).all().get());

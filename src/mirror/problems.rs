@@ -6,6 +6,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// Losses that a report lists. The log has all of them.
 const MOST: usize = 100;
 
+/// What a problem is about if the source can't be reached.
+pub const SOURCE: &str = "the other cluster";
+
 /// Something that may end.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {

@@ -71,7 +71,13 @@ impl Reporter {
 
     /// Notes what the mirror's work has found, with these problems of the mirror itself.
     pub fn update(&mut self, summary: Summary, mut problems: Vec<Problem>) {
-        problems.extend(summary.problems);
+        let own: BTreeSet<String> = problems.iter().map(|problem| problem.about.clone()).collect();
+        problems.extend(
+            summary
+                .problems
+                .into_iter()
+                .filter(|problem| !own.contains(&problem.about)),
+        );
         problems.sort_by_key(|problem| !problem.blocks_switch());
         let report = &mut self.report;
         let first = problems.first().filter(|first| first.blocks_switch());

@@ -4,7 +4,7 @@ use super::clients::Clients;
 use super::notices::{self, Said};
 use super::overrides;
 use super::peer::{Mirrors, Observation, PeerWatch};
-use super::problems::{Problem, Severity};
+use super::problems::{Problem, SOURCE, Severity};
 use super::report::Undecided;
 use super::report_topic::ReportError;
 use super::reporter::Reporter;
@@ -163,7 +163,7 @@ impl Mirror {
         let mirrors = wrong.map_or(observation.mirrors, Err);
         let problems = match &mirrors {
             Ok(mirrors) => mirrors.problems(&report.topics),
-            Err(text) => vec![Problem::new(Severity::Missing, "the other cluster", text.clone())],
+            Err(text) => vec![Problem::new(Severity::Missing, SOURCE, text.clone())],
         };
         Other {
             mirrors: mirrors.ok(),

@@ -5,7 +5,7 @@ use super::state::{Copies, Listing, Part, Shared, SourceTopic, State, pause};
 use crate::api::Pattern;
 use crate::kafka::log_client::Log;
 use crate::kafka::{ErrorCode, KafkaError, Layout};
-use crate::mirror::problems::{Problem, Severity, no_answer};
+use crate::mirror::problems::{Problem, SOURCE, Severity, no_answer};
 use crate::mirror::resume::Restart;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -87,7 +87,7 @@ pub async fn watch_source(shared: Arc<Shared>) {
                     use_listing(&shared, listing);
                     problems
                 }
-                Err(text) => vec![Problem::new(Severity::Transient, "the other cluster", text)],
+                Err(text) => vec![Problem::new(Severity::Transient, SOURCE, text)],
             };
             shared.state().report(Part::Source, problems);
         }
@@ -148,7 +148,7 @@ pub fn name_to_check(pattern: &Pattern) -> String {
 
 async fn source_layout(shared: &Shared, of: Option<Vec<String>>) -> Result<Layout, String> {
     let layout = shared.clients.source.layout(of).await;
-    let layout = layout.map_err(|error| no_answer("the other cluster", &error))?;
+    let layout = layout.map_err(|error| no_answer(SOURCE, &error))?;
     if layout.cluster_id != shared.terms.source_id {
         return Err(format!(
             "cluster {} answers at the address of the other cluster",

@@ -1,11 +1,11 @@
 //! What a session has found: how far the copies are, what is wrong, and whether a takeover would lose nothing.
 
-use super::partition::{Partition, Step};
+use super::partition::{Failure, Partition, Step};
 use super::starter::NO_LEADER;
 use super::state::{Drain, Listing, Part, State};
 use crate::api::{CopiedCounts, TopicBehind};
 use crate::kafka::TopicPartition;
-use crate::mirror::problems::{Problem, Severity};
+use crate::mirror::problems::{Problem, SOURCE, Severity};
 use crate::mirror::report::LISTED;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -152,8 +152,8 @@ fn problems(state: &State) -> Vec<Problem> {
     let shown = all.filter(|(problem, since)| problem.severity != Severity::Transient || since.elapsed() >= LASTING);
     let mut problems: Vec<Problem> = shown.map(|(problem, _)| problem.clone()).collect();
     // If the other cluster is gone, the same is wrong with everything else.
-    if problems.iter().any(|problem| problem.about == "the other cluster") {
-        problems.retain(|problem| problem.severity != Severity::Transient || problem.about == "the other cluster");
+    if problems.iter().any(|problem| problem.about == SOURCE) {
+        problems.retain(|problem| problem.severity != Severity::Transient || problem.about == SOURCE);
         problems.extend(
             state
                 .partitions
@@ -184,7 +184,7 @@ fn stuck((id, partition): (&TopicPartition, &Partition)) -> Option<Problem> {
         return None;
     }
     let why = match failure {
-        _ if !partition.source.has_leader => NO_LEADER.to_owned(),
+        None | Some(Failure { step: Step::Read, .. }) if !partition.source.has_leader => NO_LEADER.to_owned(),
         _ if !partition.copy.has_leader => "its copy has no leader".to_owned(),
         _ if !partition.is_writable => "its copy has too few in-sync replicas".to_owned(),
         Some(failure) => failure.cause.to_string(),
