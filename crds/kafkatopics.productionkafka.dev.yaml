@@ -48,16 +48,15 @@ spec:
                 type: string
               config:
                 additionalProperties:
+                  maxItems: 0
                   maxLength: 4096
-                  type: string
+                  maxProperties: 0
+                  x-kubernetes-preserve-unknown-fields: true
                 description: |-
                   Settings of the topic. If you remove one, the cluster's default applies again. Settings that were never listed here stay
-                  as they are.
+                  as they are. Numbers and booleans need no quotes.
                 maxProperties: 64
                 type: object
-                x-kubernetes-validations:
-                - message: the name of a setting can have at most 255 characters
-                  rule: self.all(name, size(name) <= 255)
               deletionPolicy:
                 default: Orphan
                 description: What happens to the topic in Kafka when this resource is deleted.
@@ -66,11 +65,13 @@ spec:
                 - Delete
                 type: string
               partitions:
-                default: 1
-                description: Number of partitions. You can raise it, but not lower it.
+                description: |-
+                  Number of partitions. You can raise it, but not lower it. Left out: an existing topic keeps its partitions, and a new one
+                  gets one.
                 format: int32
                 maximum: 100000.0
                 minimum: 1.0
+                nullable: true
                 type: integer
               replicationFactor:
                 description: |-
@@ -99,7 +100,7 @@ spec:
                 has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) ||
                 self.topicName == oldSelf.topicName)
             - message: "partitions can't be lowered: Kafka can't take partitions away without losing their records"
-              rule: self.partitions >= oldSelf.partitions
+              rule: "!has(self.partitions) || !has(oldSelf.partitions) || self.partitions >= oldSelf.partitions"
           status:
             default:
               observedGeneration: -1

@@ -196,6 +196,15 @@ spec:
                 minLength: 1
                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 type: string
+              listener:
+                description: |-
+                  Name of the listener whose address the Secret has. Left out: the first one with this authentication inside the Kubernetes
+                  cluster, unless the Secrets have an exposed one already. It doesn't restrict where the user may log in.
+                maxLength: 15
+                minLength: 1
+                nullable: true
+                pattern: ^[a-z][a-z0-9]*$
+                type: string
               quotas:
                 description: "Quotas of the user. Left out: `defaultUserQuotas` of the cluster."
                 nullable: true
@@ -356,7 +365,9 @@ spec:
             x-kubernetes-validations:
             - message: "cluster can't be changed: create a KafkaUser for the other cluster"
               rule: self.cluster == oldSelf.cluster
-            - message: "authentication.type can't be changed: delete the KafkaUser and create it again"
+            - message: "listener isn't possible with type: External: such a user has no Secret"
+              rule: "!has(self.listener) || self.authentication.type != 'External'"
+            - message: "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"
               rule: self.authentication.type == oldSelf.authentication.type
             - message: "authentication.principalName can't be changed: delete the KafkaUser and create it again"
               rule: "!has(self.authentication.principalName) && !has(oldSelf.authentication.principalName) || has(self.authentication.principalName) && has(oldSelf.authentication.principalName) && self.authentication.principalName == oldSelf.authentication.principalName"

@@ -252,7 +252,9 @@ spec:
                   description: A listener for clients.
                   properties:
                     allowedPeers:
-                      description: "Who may connect, as NetworkPolicy peers. Empty: all pods of the namespace."
+                      description: |-
+                        Who may connect, as NetworkPolicy peers. Empty: all pods of the namespace for an internal listener, and every address for
+                        an exposed one.
                       items:
                         description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                         properties:
@@ -428,6 +430,17 @@ spec:
                               minLength: 9
                               pattern: ^https://[A-Za-z0-9._~:/?=&%-]+$
                               type: string
+                            morePorts:
+                              description: |-
+                                More ports that the brokers' NetworkPolicy opens. If the provider or its ingress runs in this Kubernetes cluster, name
+                                the port of those pods: a policy sees that one, not the port of the Service.
+                              items:
+                                format: int32
+                                maximum: 65535.0
+                                minimum: 1.0
+                                type: integer
+                              maxItems: 16
+                              type: array
                             principalClaim:
                               default: sub
                               description: Claim that holds the name of the principal.
@@ -607,6 +620,9 @@ spec:
                               enum:
                               - InternalIP
                               - Hostname
+                              - ExternalIP
+                              - ExternalDNS
+                              - InternalDNS
                               type: string
                             annotations:
                               additionalProperties:
@@ -2635,22 +2651,15 @@ spec:
                 properties:
                   config:
                     additionalProperties:
+                      maxItems: 0
                       maxLength: 4096
-                      type: string
-                    description: >-
-                      Other broker settings. Settings that the operator sets, and those that could
-                      weaken the cluster, are rejected.
+                      maxProperties: 0
+                      x-kubernetes-preserve-unknown-fields: true
+                    description: |-
+                      Other broker settings. Numbers and booleans need no quotes. Settings that could weaken the cluster are rejected, and so
+                      are those that contradict another field, such as `highAvailability.replicationFactor`.
                     maxProperties: 100
                     type: object
-                    x-kubernetes-validations:
-                    - messageExpression: "self.filter(k, k in ['advertised.listeners', 'allow.everyone.if.no.acl.found', 'auto.create.topics.enable', 'broker.id', 'broker.rack', 'controlled.shutdown.enable', 'cordoned.log.dirs', 'default.replication.factor', 'early.start.listeners', 'group.coordinator.new.enable', 'follower.replication.throttled.rate', 'leader.replication.throttled.rate', 'listeners', 'log.dir', 'log.dirs', 'log.retention.hours', 'log.retention.minutes', 'log.roll.hours', 'log.roll.jitter.hours', 'metadata.log.dir', 'min.insync.replicas', 'node.id', 'offsets.topic.replication.factor', 'principal.builder.class', 'process.roles', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.selector.class', 'share.coordinator.state.topic.min.isr', 'share.coordinator.state.topic.replication.factor', 'super.users', 'transaction.state.log.min.isr', 'transaction.state.log.replication.factor', 'unclean.leader.election.enable'])[0] + ' can only be set by the operator: remove it and use the field that it follows from'"
-                      rule: "!self.exists(k, k in ['advertised.listeners', 'allow.everyone.if.no.acl.found', 'auto.create.topics.enable', 'broker.id', 'broker.rack', 'controlled.shutdown.enable', 'cordoned.log.dirs', 'default.replication.factor', 'early.start.listeners', 'group.coordinator.new.enable', 'follower.replication.throttled.rate', 'leader.replication.throttled.rate', 'listeners', 'log.dir', 'log.dirs', 'log.retention.hours', 'log.retention.minutes', 'log.roll.hours', 'log.roll.jitter.hours', 'metadata.log.dir', 'min.insync.replicas', 'node.id', 'offsets.topic.replication.factor', 'principal.builder.class', 'process.roles', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.selector.class', 'share.coordinator.state.topic.min.isr', 'share.coordinator.state.topic.replication.factor', 'super.users', 'transaction.state.log.min.isr', 'transaction.state.log.replication.factor', 'unclean.leader.election.enable'])"
-                    - messageExpression: "self.filter(k, ['advertised.', 'authorizer.', 'config.providers', 'controller.', 'inter.broker.', 'listener.', 'sasl.', 'security.', 'ssl.', 'zookeeper.', 'java.'].exists(family, k.startsWith(family)))[0] + ' belongs to the operator: it follows from listeners, nodePools and security'"
-                      rule: "!self.exists(k, ['advertised.', 'authorizer.', 'config.providers', 'controller.', 'inter.broker.', 'listener.', 'sasl.', 'security.', 'ssl.', 'zookeeper.', 'java.'].exists(family, k.startsWith(family)))"
-                    - messageExpression: "self.filter(k, k.startsWith('plugin.') || ['.class', '.class.name', '.class.path', 'reporters', 'interceptors'].exists(end, k.endsWith(end)))[0] + ' loads code into the broker, which is not allowed: remove it'"
-                      rule: "!self.exists(k, k.startsWith('plugin.') || ['.class', '.class.name', '.class.path', 'reporters', 'interceptors'].exists(end, k.endsWith(end)))"
-                    - messageExpression: "self.filter(k, self[k].contains('${'))[0] + ' has a reference to something outside the configuration: write the value itself'"
-                      rule: "!self.exists(k, self[k].contains('${'))"
                   flush:
                     default:
                       acknowledgeCost: false
@@ -2706,7 +2715,10 @@ spec:
                         type: integer
                       sysctls:
                         additionalProperties:
-                          type: string
+                          maxItems: 0
+                          maxLength: 4096
+                          maxProperties: 0
+                          x-kubernetes-preserve-unknown-fields: true
                         description: >-
                           Sysctls of each pod that Kubernetes considers safe, for example
                           `net.ipv4.tcp_rmem`.

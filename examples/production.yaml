@@ -1,6 +1,9 @@
 # A cluster as in production, but small enough for a laptop: three controllers, three brokers, a listener with SCRAM and
 # one with mutual TLS, a topic, and two users that may only use this topic.
 #
+# It needs Kubernetes nodes with a zone. Those of kind have none, so label them first, or remove highAvailability.rack:
+#
+#   kubectl label nodes --all topology.kubernetes.io/zone=a     # only on kind and the like
 #   kubectl apply -f examples/production.yaml
 #   kubectl -n kafka wait --for=condition=Ready productionkafka/orders --timeout=10m
 apiVersion: v1

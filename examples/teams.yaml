@@ -25,7 +25,7 @@ spec:
       request.operation == "DELETE" || !has(object.spec.topicName) ||
       variables.prefixes.exists(prefix, object.spec.topicName.startsWith(prefix))
     message: spec.topicName must begin with the name of your team and a dash
-  - expression: request.operation == "DELETE" || object.spec.partitions <= 100
+  - expression: request.operation == "DELETE" || !has(object.spec.partitions) || object.spec.partitions <= 100
     message: ask the platform team for a topic with more than 100 partitions
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,7 +1,7 @@
 # values.schema.json checks all values. If a name is misspelt, Helm stops with an error that contains it.
 
 image:
-  repository: docker.io/productionkafka/operator
+  repository: localhost/productionkafka/operator
   # Empty: the chart's appVersion.
   tag: ""
   # If set ("sha256:…"), the image is selected by this digest instead of the tag.

@@ -18,7 +18,9 @@ watchNamespaces: []
 image:
   # If set, replaces the registry in `repository`, for example with that of a mirror.
   registry: ""
-  repository: docker.io/productionkafka/operator
+  # The name with which README builds the image for kind. For any other cluster, name your registry. The charts of a
+  # release have the published image here.
+  repository: localhost/productionkafka/operator
   # Empty: the chart's appVersion.
   tag: ""
   # If set ("sha256:…"), the image is selected by this digest instead of the tag.
@@ -90,7 +92,8 @@ rbac:
   # `storage.reclaim: Delete`. If false, such pools are rejected.
   deleteVolumes: false
   # Allows the operator to read Kubernetes nodes and PersistentVolumes, to find out which zones exist and in which zones
-  # the Kafka nodes are. `highAvailability.rack` needs this, unless you list the zones in the resource.
+  # the Kafka nodes are. `highAvailability.rack` needs this, unless you list the zones in the resource. So do node
+  # ports with the address types ExternalIP, ExternalDNS and InternalDNS.
   readNodes: true
   # Creates ClusterRoles that add the custom resources to Kubernetes' own roles view, edit and admin. Only the first
   # release in a Kubernetes cluster creates them.
@@ -98,7 +101,7 @@ rbac:
 
 # ValidatingAdmissionPolicies. They protect clusters with `maintenance.deletionProtection` and their data from deletion,
 # restrict the operator's service account to its own objects and to unprivileged pods, and allow only the leader to
-# evict or delete pods and to delete PVCs and StatefulSets.
+# evict or delete pods and to delete PVCs and StatefulSets. They also reject forbidden broker settings when they are applied.
 admissionPolicies:
   enabled: true
   # Registries and repositories from which the operator may run images: its own image and those of Kafka.

@@ -34,6 +34,8 @@ spec:
     helm:
       valuesObject:
         replicas: 2
+        # Where you have pushed the image.
+        image: {repository: registry.example.com/productionkafka/operator}
   destination: {server: https://kubernetes.default.svc, namespace: productionkafka-system}
   syncPolicy:
     automated: {selfHeal: true, prune: true}

@@ -8,9 +8,7 @@ spec:
   url: https://git.example.com/platform/productionkafka.git
   ref: {branch: main}
 ---
-# The custom resource definitions, from the generated files. The chart productionkafka-crds can't be installed from Git,
-# because Flux removes symlinks from the files that it fetches, and the chart contains one. A HelmRelease of the
-# packaged chart works, because packaging resolves the symlink.
+# The custom resource definitions, from the generated files.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata: {name: productionkafka-crds, namespace: flux-system}
@@ -37,6 +35,8 @@ spec:
       sourceRef: {kind: GitRepository, name: productionkafka}
   values:
     replicas: 2
+    # Where you have pushed the image.
+    image: {repository: registry.example.com/productionkafka/operator}
 ---
 # The custom resources. Flux reads their conditions Ready, Reconciling and Stalled. With `wait`, this Kustomization is
 # ready when the Kafka cluster is.

@@ -1,13 +1,16 @@
 //! Settings that nobody may give, as tables: what the operator sets itself, and what would load code, weaken the cluster or run a
-//! command. The apiserver refuses them by the CEL rules made here, and `model::validate` again by the same tables, because the
-//! definitions in a cluster may be older than the operator.
+//! command. The API server rejects them by the CEL rules made here, and broker keys by an admission policy of the chart.
+//! `model::validate` checks the same tables again, because rules and policies may be older than the operator, or missing.
 //!
 //! The rules ask only how a text begins and ends: the apiserver limits what a rule may cost, and a key has no greatest length.
 
 use kube::core::{Message, Rule};
 
+pub const REPLICATION_FACTOR: &str = "highAvailability.replicationFactor";
+pub const MIN_IN_SYNC_REPLICAS: &str = "highAvailability.minInSyncReplicas";
+
 /// Broker keys that follow from another field, with that field.
-pub const OWNED_KEYS: [(&str, &str); 33] = [
+pub const OWNED_KEYS: [(&str, &str); 29] = [
     ("advertised.listeners", "listeners"),
     (
         "allow.everyone.if.no.acl.found",
@@ -21,7 +24,7 @@ pub const OWNED_KEYS: [(&str, &str); 33] = [
         "nothing: clean shutdowns can't be switched off",
     ),
     ("cordoned.log.dirs", "nodePools"),
-    ("default.replication.factor", "highAvailability.replicationFactor"),
+    ("default.replication.factor", REPLICATION_FACTOR),
     ("early.start.listeners", "listeners"),
     (
         "group.coordinator.new.enable",
@@ -38,26 +41,10 @@ pub const OWNED_KEYS: [(&str, &str); 33] = [
     ("listeners", "listeners"),
     ("log.dir", "nodePools[].storage"),
     ("log.dirs", "nodePools[].storage"),
-    (
-        "log.retention.hours",
-        "log.retention.ms in tuning.config, which can be changed without a restart",
-    ),
-    (
-        "log.retention.minutes",
-        "log.retention.ms in tuning.config, which can be changed without a restart",
-    ),
-    (
-        "log.roll.hours",
-        "log.roll.ms in tuning.config, which can be changed without a restart",
-    ),
-    (
-        "log.roll.jitter.hours",
-        "log.roll.jitter.ms in tuning.config, which can be changed without a restart",
-    ),
     ("metadata.log.dir", "nodePools[].storage"),
-    ("min.insync.replicas", "highAvailability.minInSyncReplicas"),
+    ("min.insync.replicas", MIN_IN_SYNC_REPLICAS),
     ("node.id", "nodePools"),
-    ("offsets.topic.replication.factor", "highAvailability.replicationFactor"),
+    ("offsets.topic.replication.factor", REPLICATION_FACTOR),
     ("principal.builder.class", "listeners"),
     ("process.roles", "nodePools[].roles"),
     (
@@ -65,25 +52,44 @@ pub const OWNED_KEYS: [(&str, &str); 33] = [
         "nothing: moves between disks are throttled by the operator while they run",
     ),
     ("replica.selector.class", "highAvailability.rack"),
-    (
-        "share.coordinator.state.topic.min.isr",
-        "highAvailability.minInSyncReplicas",
-    ),
-    (
-        "share.coordinator.state.topic.replication.factor",
-        "highAvailability.replicationFactor",
-    ),
+    ("share.coordinator.state.topic.min.isr", MIN_IN_SYNC_REPLICAS),
+    ("share.coordinator.state.topic.replication.factor", REPLICATION_FACTOR),
     ("super.users", "security.authorization.superUsers"),
-    ("transaction.state.log.min.isr", "highAvailability.minInSyncReplicas"),
-    (
-        "transaction.state.log.replication.factor",
-        "highAvailability.replicationFactor",
-    ),
+    ("transaction.state.log.min.isr", MIN_IN_SYNC_REPLICAS),
+    ("transaction.state.log.replication.factor", REPLICATION_FACTOR),
     (
         "unclean.leader.election.enable",
         "highAvailability.uncleanLeaderElection",
     ),
 ];
+
+/// Keys of the operator that have the same value in every cluster. A spec may repeat it.
+pub const CONSTANTS: [(&str, &str); 7] = [
+    ("allow.everyone.if.no.acl.found", "false"),
+    (
+        "authorizer.class.name",
+        "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    ),
+    ("auto.create.topics.enable", "false"),
+    ("controlled.shutdown.enable", "true"),
+    ("group.coordinator.new.enable", "true"),
+    ("ssl.endpoint.identification.algorithm", "https"),
+    ("unclean.leader.election.enable", "false"),
+];
+
+/// Key and value that brokers get if the cluster has racks.
+pub const REPLICA_SELECTOR: (&str, &str) = (
+    "replica.selector.class",
+    "org.apache.kafka.common.replica.RackAwareReplicaSelector",
+);
+
+/// The field that a key of the operator follows from.
+pub fn field_of(key: &str) -> Option<&'static str> {
+    OWNED_KEYS
+        .iter()
+        .find(|(owned, _)| *owned == key)
+        .map(|(_, field)| *field)
+}
 
 /// Families of broker keys that the operator owns.
 pub const OWNED_PREFIXES: [&str; 11] = [
@@ -131,9 +137,6 @@ pub const JVM_OPTIONS: [&str; 27] = [
     "-Djdk.",
 ];
 
-/// Ends of broker keys whose values are names of classes.
-const CLASS_KEYS: [&str; 5] = [".class", ".class.name", ".class.path", "reporters", "interceptors"];
-
 /// Of a map or list, `self`: refused if there is an item `k` of which the condition is true; the message names the first
 /// such item (to join all of them may cost more than the apiserver allows).
 fn none(condition: &str, advice: &str) -> Rule {
@@ -144,41 +147,6 @@ fn none(condition: &str, advice: &str) -> Rule {
 fn quoted(texts: impl IntoIterator<Item = &'static str>) -> String {
     let all: Vec<String> = texts.into_iter().map(|text| format!("'{text}'")).collect();
     format!("[{}]", all.join(", "))
-}
-
-/// `tuning.config`: keys that the operator sets.
-pub fn owned_keys() -> Rule {
-    let keys = quoted(OWNED_KEYS.map(|(key, _)| key));
-    none(
-        &format!("k in {keys}"),
-        "can only be set by the operator: remove it and use the field that it follows from",
-    )
-}
-
-/// `tuning.config`: families of such keys, `sasl.jaas.config`, `listener.security.protocol.map` and `config.providers` among them.
-pub fn owned_families() -> Rule {
-    let families = quoted(OWNED_PREFIXES);
-    none(
-        &format!("{families}.exists(family, k.startsWith(family))"),
-        "belongs to the operator: it follows from listeners, nodePools and security",
-    )
-}
-
-/// `tuning.config`: keys that name classes.
-pub fn class_keys() -> Rule {
-    let ends = quoted(CLASS_KEYS);
-    none(
-        &format!("k.startsWith('plugin.') || {ends}.exists(end, k.endsWith(end))"),
-        "loads code into the broker, which is not allowed: remove it",
-    )
-}
-
-/// `tuning.config`: values that a configuration provider would replace.
-pub fn references() -> Rule {
-    none(
-        "self[k].contains('${')",
-        "has a reference to something outside the configuration: write the value itself",
-    )
 }
 
 /// `tuning.jvm.options`.

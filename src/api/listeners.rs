@@ -22,7 +22,8 @@ pub struct Listener {
     pub exposure: Exposure,
     /// How clients authenticate. All connections use TLS.
     pub authentication: Authentication,
-    /// Who may connect, as NetworkPolicy peers. Empty: all pods of the namespace.
+    /// Who may connect, as NetworkPolicy peers. Empty: all pods of the namespace for an internal listener, and every address for
+    /// an exposed one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
     pub allowed_peers: Vec<NetworkPeer>,
@@ -168,6 +169,38 @@ pub enum NodeAddressType {
     InternalIP,
     /// Name of the Kubernetes node, which clients must be able to resolve.
     Hostname,
+    /// IP address of the Kubernetes node outside of the cluster's network.
+    ExternalIP,
+    /// DNS name of the Kubernetes node outside of the cluster's network.
+    ExternalDNS,
+    /// DNS name of the Kubernetes node inside the cluster's network.
+    InternalDNS,
+}
+
+impl NodeAddressType {
+    /// The field of a pod that has this address. `None`: only `status.addresses` of its Kubernetes node has it.
+    pub const fn pod_field(self) -> Option<&'static str> {
+        match self {
+            Self::InternalIP => Some("status.hostIP"),
+            Self::Hostname => Some("spec.nodeName"),
+            Self::ExternalIP | Self::ExternalDNS | Self::InternalDNS => None,
+        }
+    }
+}
+
+impl Exposure {
+    /// Which address of their Kubernetes node the brokers advertise, if any.
+    pub fn node_address_type(&self) -> Option<NodeAddressType> {
+        let port = self.node_port.as_ref();
+        let has_domain = port.is_some_and(|port| port.domain.is_some());
+        (self.kind == ExposureType::NodePort && !has_domain)
+            .then(|| port.map(|port| port.address_type).unwrap_or_default())
+    }
+
+    /// The same, but only if the operator has to read the address from the Kubernetes node.
+    pub fn address_type_to_read(&self) -> Option<NodeAddressType> {
+        self.node_address_type().filter(|kind| kind.pod_field().is_none())
+    }
 }
 
 /// A Gateway in the same namespace. Its listener needs `protocol: TLS` and `tls.mode: Passthrough`.
@@ -272,6 +305,11 @@ pub struct OAuth {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub ca_secret_name: Option<String>,
+    /// More ports that the brokers' NetworkPolicy opens. If the provider or its ingress runs in this Kubernetes cluster, name
+    /// the port of those pods: a policy sees that one, not the port of the Service.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16), inner(range(min = 1, max = 65_535)))]
+    pub more_ports: Vec<i32>,
 }
 
 fn sub() -> String {

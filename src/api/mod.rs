@@ -18,6 +18,7 @@ mod pod_template;
 mod pools;
 mod quantity;
 mod security;
+pub mod settings;
 mod status;
 mod topic;
 mod tuning;

@@ -1,6 +1,6 @@
 //! `KafkaTopic`: a topic of a cluster in the same namespace.
 
-use super::Condition;
+use super::{Condition, settings};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,7 @@ use std::collections::BTreeMap;
 #[x_kube(
     validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaTopic for the other cluster"),
     validation = ("has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)", "topicName can't be changed: create another KafkaTopic"),
-    validation = ("self.partitions >= oldSelf.partitions", "partitions can't be lowered: Kafka can't take partitions away without losing their records")
+    validation = ("!has(self.partitions) || !has(oldSelf.partitions) || self.partitions >= oldSelf.partitions", "partitions can't be lowered: Kafka can't take partitions away without losing their records")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaTopicSpec {
@@ -44,28 +44,28 @@ pub struct KafkaTopicSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 249), regex(pattern = r"^[a-zA-Z0-9._-]+$"))]
     pub topic_name: Option<String>,
-    /// Number of partitions. You can raise it, but not lower it.
-    #[serde(default = "one")]
+    /// Number of partitions. You can raise it, but not lower it. Left out: an existing topic keeps its partitions, and a new one
+    /// gets one.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 100_000))]
-    pub partitions: i32,
+    pub partitions: Option<i32>,
     /// Number of replicas. Left out: that of the cluster when the topic is created; it then stays. If you change it, the
     /// operator moves replicas; see `status.rebalance` of the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 7))]
     pub replication_factor: Option<i32>,
     /// Settings of the topic. If you remove one, the cluster's default applies again. Settings that were never listed here stay
-    /// as they are.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("maxProperties" = 64), extend("additionalProperties" = {"type": "string", "maxLength": 4096}))]
-    #[x_kube(validation = ("self.all(name, size(name) <= 255)", "the name of a setting can have at most 255 characters"))]
+    /// as they are. Numbers and booleans need no quotes.
+    #[serde(
+        default,
+        deserialize_with = "settings::deserialize",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    #[schemars(extend("maxProperties" = 64), extend("additionalProperties" = settings::value_schema()))]
     pub config: BTreeMap<String, String>,
     /// What happens to the topic in Kafka when this resource is deleted.
     #[serde(default)]
     pub deletion_policy: DeletionPolicy,
-}
-
-const fn one() -> i32 {
-    1
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,6 +1,6 @@
 //! How tuned: profile, extra broker keys, JVM, operating system, flush policy.
 
-use super::forbidden_settings;
+use super::{forbidden_settings, settings};
 use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -15,15 +15,14 @@ pub struct Tuning {
     /// the profile.
     #[serde(default)]
     pub profile: Profile,
-    /// Other broker settings. Settings that the operator sets, and those that could weaken the cluster, are rejected.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("maxProperties" = 100), extend("additionalProperties" = {"type": "string", "maxLength": 4096}))]
-    #[x_kube(
-        validation = forbidden_settings::owned_keys(),
-        validation = forbidden_settings::owned_families(),
-        validation = forbidden_settings::class_keys(),
-        validation = forbidden_settings::references()
+    /// Other broker settings. Numbers and booleans need no quotes. Settings that could weaken the cluster are rejected, and so
+    /// are those that contradict another field, such as `highAvailability.replicationFactor`.
+    #[serde(
+        default,
+        deserialize_with = "settings::deserialize",
+        skip_serializing_if = "BTreeMap::is_empty"
     )]
+    #[schemars(extend("maxProperties" = 100), extend("additionalProperties" = settings::value_schema()))]
     pub config: BTreeMap<String, String>,
     /// JVM of the Kafka nodes.
     #[serde(default)]
@@ -100,8 +99,12 @@ fn auto() -> String {
 #[serde(rename_all = "camelCase")]
 pub struct OperatingSystem {
     /// Sysctls of each pod that Kubernetes considers safe, for example `net.ipv4.tcp_rmem`.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("maxProperties" = 16))]
+    #[serde(
+        default,
+        deserialize_with = "settings::deserialize",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    #[schemars(extend("maxProperties" = 16), extend("additionalProperties" = settings::value_schema()))]
     pub sysctls: BTreeMap<String, String>,
     /// Kafka starts only on Kubernetes nodes whose `vm.max_map_count` is at least this. Each segment needs two maps; the
     /// kernel's default of 65530 is enough for about 30000 segments.

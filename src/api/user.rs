@@ -29,7 +29,8 @@ use serde::{Deserialize, Serialize};
 /// A user of applications. The operator creates its credentials and grants what is listed here, nothing else.
 #[x_kube(
     validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaUser for the other cluster"),
-    validation = ("self.authentication.type == oldSelf.authentication.type", "authentication.type can't be changed: delete the KafkaUser and create it again"),
+    validation = ("!has(self.listener) || self.authentication.type != 'External'", "listener isn't possible with type: External: such a user has no Secret"),
+    validation = ("self.authentication.type == oldSelf.authentication.type", "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"),
     validation = ("!has(self.authentication.principalName) && !has(oldSelf.authentication.principalName) || has(self.authentication.principalName) && has(oldSelf.authentication.principalName) && self.authentication.principalName == oldSelf.authentication.principalName", "authentication.principalName can't be changed: delete the KafkaUser and create it again")
 )]
 #[serde(rename_all = "camelCase")]
@@ -38,6 +39,11 @@ pub struct KafkaUserSpec {
     #[schemars(length(min = 1, max = 30), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))]
     pub cluster: String,
     pub authentication: UserAuthentication,
+    /// Name of the listener whose address the Secret has. Left out: the first one with this authentication inside the Kubernetes
+    /// cluster, unless the Secrets have an exposed one already. It doesn't restrict where the user may log in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 15), regex(pattern = r"^[a-z][a-z0-9]*$"))]
+    pub listener: Option<String>,
     /// ACLs of the user. Kafka denies everything else.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100))]

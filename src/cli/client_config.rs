@@ -3,11 +3,11 @@
 
 use super::output;
 use crate::api::{AuthenticationType, KafkaUser, ListenerStatus, ProductionKafka, UserAuthenticationType};
+use crate::k8s::client::{ClientError, of_command};
 use crate::planner::credential_rotation::Rotation;
 use crate::render::{ClientCredentials, client_files};
 use crate::runtime::telemetry::print_error;
 use k8s_openapi::api::core::v1::Secret;
-use kube::Client;
 use kube::api::{Api, ListParams};
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -21,7 +21,7 @@ pub struct Args {
     /// Its namespace; without it that of the kubeconfig's context.
     #[arg(short, long)]
     namespace: Option<String>,
-    /// Listener of the cluster; without it the first that the user can log in at.
+    /// Listener of the cluster; without it `spec.listener` of the user, or the first that the user can log in at.
     #[arg(short, long)]
     listener: Option<String>,
     /// For which client. Those of librdkafka and kcat name files of the Secret, mounted at /etc/kafka-credentials.
@@ -48,8 +48,8 @@ impl Format {
 
 #[derive(Debug, thiserror::Error)]
 enum ConfigError {
-    #[error("find the Kubernetes API server")]
-    Client(#[source] kube::Error),
+    #[error(transparent)]
+    Client(#[from] ClientError),
     #[error("read {0}")]
     Read(String, #[source] kube::Error),
     #[error("{0}")]
@@ -72,7 +72,7 @@ pub async fn run(args: Args) -> ExitCode {
 async fn text(args: &Args) -> Result<String, ConfigError> {
     // Fails if a provider is already installed, which is harmless: it's the same one.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let client = Client::try_default().await.map_err(ConfigError::Client)?;
+    let client = of_command(None).await?;
     let namespace = args.namespace.as_deref().unwrap_or_else(|| client.default_namespace());
     let read = |what: &str, name: &str| format!("{what} {namespace}/{name}");
     let users: Api<KafkaUser> = Api::namespaced(client.clone(), namespace);
@@ -139,8 +139,9 @@ fn file(
     Ok(files.remove(args.format.file()).unwrap_or_default())
 }
 
-/// The listener with the given name, or the first one that accepts the user's credentials.
+/// The listener with the given name, or the one that the user names, or the first one that accepts its credentials.
 fn listener(user: &KafkaUser, cluster: &ProductionKafka, named: Option<&str>) -> Result<ListenerStatus, String> {
+    let named = named.or(user.spec.listener.as_deref());
     let kind = match user.spec.authentication.kind {
         UserAuthenticationType::Mtls => AuthenticationType::Mtls,
         UserAuthenticationType::ScramSha512 => AuthenticationType::ScramSha512,
@@ -258,5 +259,13 @@ mod tests {
             "{kcat}"
         );
         assert!(file(&args(Format::Java), &cluster(), &BTreeMap::new(), "CA", "x").is_err());
+    }
+
+    #[test]
+    fn the_listener_of_the_user_is_the_default() {
+        let mut user = user("ScramSha512");
+        user.spec.listener = Some("late".into());
+        assert!(listener(&user, &cluster(), None).unwrap_err().contains("listener late"));
+        assert_eq!(listener(&user, &cluster(), Some("scram")).unwrap().name, "scram");
     }
 }

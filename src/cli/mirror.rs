@@ -11,10 +11,10 @@ use crate::api::{
     KafkaUserSpec, MirrorWrites, Pattern, PatternType, ProductionKafka, UserAuthentication, UserAuthenticationType,
 };
 use crate::api::{ConditionStatus, ConditionType};
+use crate::k8s::client::{ClientError, of_command};
 use crate::mirror::settings::PREFIX;
+use kube::ResourceExt;
 use kube::api::{Api, ListParams, Patch, PatchParams};
-use kube::config::KubeConfigOptions;
-use kube::{Client, Config, ResourceExt};
 use serde_json::json;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -69,10 +69,8 @@ struct Place {
 
 #[derive(Debug, thiserror::Error)]
 enum MirrorError {
-    #[error("read the kubeconfig")]
-    Config(#[from] kube::config::KubeconfigError),
-    #[error("find the Kubernetes API server")]
-    Client(#[source] kube::Error),
+    #[error(transparent)]
+    Client(#[from] ClientError),
     #[error("read KafkaMirror {0}")]
     Read(String, #[source] kube::Error),
     #[error("change KafkaMirror {0}")]
@@ -124,20 +122,8 @@ async fn carry_out(command: Command) -> Result<(), MirrorError> {
     }
 }
 
-async fn client(context: Option<String>) -> Result<Client, MirrorError> {
-    let options = KubeConfigOptions {
-        context,
-        ..KubeConfigOptions::default()
-    };
-    let client = match &options.context {
-        Some(_) => Client::try_from(Config::from_kubeconfig(&options).await?),
-        None => Client::try_default().await,
-    };
-    client.map_err(MirrorError::Client)
-}
-
 async fn mirrors(context: Option<String>, place: &Place) -> Result<Api<KafkaMirror>, MirrorError> {
-    let client = client(context).await?;
+    let client = of_command(context).await?;
     Ok(match &place.namespace {
         Some(namespace) => Api::namespaced(client, namespace),
         None => Api::default_namespaced(client),
@@ -217,14 +203,14 @@ async fn switch(place: &Place, from: &str, to: Option<String>) -> Result<(), Mir
         return Err(MirrorError::NotReady { name, why });
     }
     let clusters: Api<ProductionKafka> = match mirror.namespace() {
-        Some(namespace) => Api::namespaced(client(to).await?, &namespace),
-        None => Api::default_namespaced(client(to).await?),
+        Some(namespace) => Api::namespaced(of_command(to).await?, &namespace),
+        None => Api::default_namespaced(of_command(to).await?),
     };
     let name = &mirror.spec.cluster;
     let cluster = clusters.get(name).await;
     let cluster = cluster.map_err(|source| MirrorError::Read(name.clone(), source))?;
     let own_id = cluster.status.and_then(|status| status.cluster_id);
-    let there: Api<KafkaMirror> = Api::all(client(Some(from.to_owned())).await?);
+    let there: Api<KafkaMirror> = Api::all(of_command(Some(from.to_owned())).await?);
     let all = there.list(&ListParams::default()).await;
     let all = all.map_err(|source| MirrorError::Read(from.to_owned(), source))?;
     let ways = switch_checks::ways_back(&mirror, own_id.as_deref(), all.items);
@@ -234,7 +220,7 @@ async fn switch(place: &Place, from: &str, to: Option<String>) -> Result<(), Mir
         several => return Err(MirrorError::SeveralWaysBack(switch_checks::names(several))),
     };
     let namespace = back.namespace().unwrap_or_default();
-    let there: Api<KafkaMirror> = Api::namespaced(client(Some(from.to_owned())).await?, &namespace);
+    let there: Api<KafkaMirror> = Api::namespaced(of_command(Some(from.to_owned())).await?, &namespace);
     let begun = Instant::now();
     output::print(format_args!(
         "   0 s  the cluster in context {from} stops accepting writes\n"
@@ -279,6 +265,7 @@ fn permissions(mirror: &KafkaMirror) -> KafkaUser {
     KafkaUser::new(
         &format!("mirror-{}", mirror.spec.cluster),
         KafkaUserSpec {
+            listener: None,
             cluster: mirror.name_any(),
             authentication: UserAuthentication {
                 kind: UserAuthenticationType::ScramSha512,

@@ -7,9 +7,10 @@
 use super::output;
 use crate::api::{ConditionType, NodeStatus, ProductionKafka, ProductionKafkaStatus};
 use crate::controller::cluster::execute::unsafe_recovery::ANNOTATION;
+use crate::k8s::client::{ClientError, of_command};
 use crate::unsafe_recovery::checks::{LogEnd, LostQuorum, objections};
+use kube::ResourceExt;
 use kube::api::{Api, Patch, PatchParams};
-use kube::{Client, ResourceExt};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -33,8 +34,8 @@ pub struct Args {
 
 #[derive(Debug, thiserror::Error)]
 enum QuorumError {
-    #[error("find the Kubernetes API server")]
-    Client(#[source] kube::Error),
+    #[error(transparent)]
+    Client(#[from] ClientError),
     #[error("read ProductionKafka {0}")]
     Read(String, #[source] kube::Error),
     #[error("ask for it on ProductionKafka {0}")]
@@ -50,7 +51,7 @@ pub async fn run(args: Args) -> ExitCode {
 async fn explain(args: &Args) -> Result<(), QuorumError> {
     // Fails if a provider is already installed, which is harmless: it's the same one.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let client = Client::try_default().await.map_err(QuorumError::Client)?;
+    let client = of_command(None).await?;
     let api: Api<ProductionKafka> = match &args.namespace {
         Some(namespace) => Api::namespaced(client, namespace),
         None => Api::default_namespaced(client),

@@ -8,6 +8,7 @@ use super::yaml::{self, YamlError};
 use crate::model::next_state::StateInput;
 use crate::model::validate::is_reference;
 use crate::model::{Cluster, ObservedListeners};
+use crate::render::DEFAULT_OPERATOR_IMAGE;
 use crate::render::input::Input;
 use crate::render::{self, DesiredObject};
 use serde_json::{Value, json};
@@ -19,7 +20,7 @@ pub struct Args {
     #[command(flatten)]
     source: Source,
     /// Image of the operator, whose binary prepares each pod.
-    #[arg(long, env = "OPERATOR_IMAGE", default_value = concat!("docker.io/productionkafka/operator:", env!("CARGO_PKG_VERSION")), value_parser = image)]
+    #[arg(long, env = "OPERATOR_IMAGE", default_value = DEFAULT_OPERATOR_IMAGE, value_parser = image)]
     operator_image: String,
 }
 

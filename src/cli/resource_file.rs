@@ -128,6 +128,17 @@ fn held(kinds: &[String]) -> String {
 }
 
 fn parsed(mut resource: Value) -> Result<ProductionKafka, FileError> {
+    let wanted = ProductionKafka::api_version(&());
+    if let Some(given) = resource
+        .get("apiVersion")
+        .filter(|given| given.as_str() != Some(&wanted))
+    {
+        let problem = format!("{given} doesn't exist: write {wanted}");
+        return Err(FileError::Field {
+            path: "apiVersion".to_owned(),
+            problem,
+        });
+    }
     for warning in warnings(&mut resource) {
         eprintln!("warning: {warning}");
     }
@@ -144,11 +155,11 @@ fn warnings(resource: &mut Value) -> Vec<String> {
         .iter()
         .map(|field| format!("{field} doesn't exist and is ignored"));
     let mut warnings: Vec<String> = unknown.collect();
-    let wanted = ProductionKafka::api_version(&());
-    let given = resource.get("apiVersion").and_then(Value::as_str);
-    if given != Some(&*wanted) {
-        let given = given.map_or_else(|| "is missing".to_owned(), |given| format!("{given} doesn't exist"));
-        warnings.push(format!("apiVersion {given}: write {wanted}"));
+    if resource.get("apiVersion").is_none() {
+        warnings.push(format!(
+            "apiVersion is missing: write {}",
+            ProductionKafka::api_version(&())
+        ));
     }
     warnings
 }
@@ -198,12 +209,12 @@ mod tests {
 
     #[test]
     fn what_the_api_server_would_reject_is_a_warning() {
-        let mut resource = serde_json::json!({"apiVersion": "v1", "spec": {"tunning": {}}});
+        let mut resource = serde_json::json!({"spec": {"tunning": {}}});
         assert_eq!(
             warnings(&mut resource),
             [
                 "spec.tunning (is tuning meant?) doesn't exist and is ignored",
-                "apiVersion v1 doesn't exist: write productionkafka.dev/v1alpha1"
+                "apiVersion is missing: write productionkafka.dev/v1alpha1"
             ]
         );
     }
@@ -219,6 +230,10 @@ mod tests {
                 "write kind: ProductionKafka instead of productionkafka",
             ),
             ("", "it's empty"),
+            (
+                &EXAMPLE.replace("/v1alpha1", "/v2"),
+                r#"apiVersion: "productionkafka.dev/v2" doesn't exist"#,
+            ),
             (&two, "the file holds 2 resources of kind ProductionKafka"),
             ("a: [", "not valid YAML"),
             ("a:\u{a0}1\nb: 2", "line 1 has the character U+00A0"),

@@ -11,6 +11,7 @@ use crate::k8s::applied_cache::AppliedCache;
 use crate::k8s::client::{self, ClientError, Clients};
 use crate::k8s::limits::MemoryLimit;
 use crate::model::quantities;
+use crate::render::DEFAULT_OPERATOR_IMAGE;
 use crate::runtime::lease::config::{LeaseConfig, LeaseError};
 use crate::runtime::lease::{LeaderElection, Leadership, Outcome};
 use crate::runtime::memory_limit;
@@ -41,7 +42,7 @@ pub struct Args {
     #[arg(long, env = "POD_NAME", default_value = "productionkafka-local")]
     identity: String,
     /// Image of this operator, which init containers and ACL Jobs run.
-    #[arg(long, env = "OPERATOR_IMAGE", default_value = concat!("docker.io/productionkafka/operator:", env!("CARGO_PKG_VERSION")))]
+    #[arg(long, env = "OPERATOR_IMAGE", default_value = DEFAULT_OPERATOR_IMAGE)]
     image: String,
     /// DNS domain of the Kubernetes cluster.
     #[arg(long, env = "CLUSTER_DOMAIN", default_value = "cluster.local", value_parser = super::offline::domain)]
@@ -63,8 +64,8 @@ pub struct Args {
     /// What is logged, for example `info` or `productionkafka=debug`.
     #[arg(long, env = "LOG", default_value = "info")]
     log: String,
-    /// Where health and metrics are served.
-    #[arg(long, env = "HTTP_ADDRESS", default_value = "0.0.0.0:8080")]
+    /// Where health and metrics are served. `[::]` stands for all IPv6 and IPv4 addresses.
+    #[arg(long, env = "HTTP_ADDRESS", default_value = "[::]:8080")]
     http_address: SocketAddr,
     /// Lead only while holding the Lease. Off is for one process alone.
     #[arg(long, env = "LEADER_ELECT", default_value_t = true, action = clap::ArgAction::Set)]
@@ -264,5 +265,17 @@ mod tests {
         ]);
         let refused = operate(line.unwrap().args).await;
         assert!(matches!(refused, Err(RunError::Unannounced)), "{refused:?}");
+    }
+
+    #[tokio::test]
+    async fn the_default_address_accepts_ipv4_and_ipv6() {
+        let mut address = Line::try_parse_from(["run"]).unwrap().args.http_address;
+        address.set_port(0);
+        let server = AdminServer::bind(address).await.unwrap();
+        let port = server.local_addr().unwrap().port();
+        let exists = |host: &&str| std::net::TcpListener::bind((*host, 0)).is_ok();
+        for host in ["127.0.0.1", "::1"].into_iter().filter(exists) {
+            assert!(std::net::TcpStream::connect((host, port)).is_ok(), "{host}");
+        }
     }
 }

@@ -10,6 +10,7 @@ use self::account::{Account, Clients, deployment};
 use self::ask::{AT_ONCE, ask};
 use super::output;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::k8s::client::{ClientError, of_command};
 use crate::planner::security_controls::live_objects::LiveObjects;
 use crate::planner::security_controls::verdict::Verdict;
 use crate::planner::security_controls::{Certificates, Outcome, judge, public_part, secrets};
@@ -58,8 +59,8 @@ enum Output {
 
 #[derive(Debug, thiserror::Error)]
 enum VerifyError {
-    #[error("find the Kubernetes API server")]
-    Client(#[source] kube::Error),
+    #[error(transparent)]
+    Client(#[from] ClientError),
     #[error("read {0}")]
     Read(String, #[source] kube::Error),
 }
@@ -85,7 +86,7 @@ pub async fn run(args: Args) -> ExitCode {
 async fn verify(args: &Args) -> Result<Vec<Outcome>, VerifyError> {
     // Fails if a provider is already installed, which is harmless: it's the same one.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let client = Client::try_default().await.map_err(VerifyError::Client)?;
+    let client = of_command(None).await?;
     let namespace = args
         .namespace
         .clone()

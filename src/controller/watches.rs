@@ -7,6 +7,7 @@ use super::work_queue::WorkQueue;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::k8s::object_cache::WatchNamespace;
 use crate::k8s::resource_cache::{Limited, ResourceCache, RowState};
+use crate::k8s::watch_backoff::WatchBackoff;
 use crate::model::ClusterNames;
 use crate::model::names::{self, ClusterKey};
 use crate::render::labels::{CLUSTER, COMPONENT, Component, MANAGED_BY, OPERATOR};
@@ -22,7 +23,6 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::Api;
 use kube::core::{DeserializeGuard, NamespaceResourceScope, PartialObjectMeta};
-use kube::runtime::WatchStreamExt;
 use kube::runtime::watcher::{self, Event};
 use kube::{Resource, ResourceExt};
 use serde::de::DeserializeOwned;
@@ -197,16 +197,18 @@ impl Watching {
         let name = format!("{}/{}", K::kind(&()), self.share.as_deref().unwrap_or("*"));
         self.stores.expect(&name);
         let config = config.timeout(WATCH_SECONDS).page_size(PAGE);
-        let begin = move || Box::pin(watcher::watcher(api.clone(), config.clone()).default_backoff());
+        let begin = move || Box::pin(watcher::watcher(api.clone(), config.clone()));
         tokio::spawn(async move {
             let mut events = begin();
-            let mut interrupted = false;
+            let mut backoff = WatchBackoff::default();
             while let Some(event) = events.next().await {
                 match event {
                     Ok(event) => {
-                        interrupted = false;
                         let done = matches!(event, Event::InitDone);
                         let is_change = matches!(event, Event::Apply(_) | Event::Delete(_));
+                        if done || is_change {
+                            backoff.reset();
+                        }
                         for key in take(&self, event) {
                             self.triggers.send(key);
                         }
@@ -224,10 +226,10 @@ impl Watching {
                         if OPTIONAL.contains(&K::kind(&()).as_ref()) && is_unavailable(&error) {
                             self.stores.complete(&name);
                         }
-                        // Logged once: without permission, the watch is tried again every second.
-                        if !std::mem::replace(&mut interrupted, true) {
+                        if !backoff.is_interrupted() {
                             tracing::warn!(watch = %name, %error, "a watch was interrupted; trying again");
                         }
+                        backoff.wait().await;
                     }
                 }
             }
@@ -400,5 +402,27 @@ mod tests {
             text.contains("productionkafka_unreadable_resources{kind=\"KafkaUser\"} 1"),
             "{text}"
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_failing_list_is_repeated_less_and_less_often() {
+        let (sent, lists) = std::sync::mpsc::channel();
+        let server = client_without_rights();
+        let counted = tower::service_fn(move |request: Request<Body>| {
+            sent.send(request.uri().path().to_owned()).unwrap();
+            let server = server.clone();
+            async move { server.send(request).await }
+        });
+        let client = kube::Client::new(counted, "kafka");
+        start(
+            &client,
+            &["gone".to_owned()],
+            &Arc::default(),
+            &Metrics::new("1"),
+            &WorkQueue::default(),
+        );
+        tokio::time::sleep(Duration::from_mins(10)).await;
+        let count = lists.try_iter().filter(|path| path.ends_with("/pods")).count();
+        assert!((15..40).contains(&count), "{count} lists in ten minutes");
     }
 }

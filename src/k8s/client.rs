@@ -2,13 +2,16 @@
 //!
 //! There are two clients, because the read timeout of ordinary requests would cut off watches: `calls` for requests
 //! with a single response, `watches` for controllers and reflectors. kube's built-in retries (15 times, up to 1000 s,
-//! Retry-After honoured) are off: the reconcile queue retries with back-off, and its retries are visible.
+//! Retry-After honoured) are off for `calls`: the reconcile queue retries with back-off, and its retries are visible. They are
+//! on for `watches`, where one 429 would otherwise begin a list of hundreds of pages again.
 
 use std::time::Duration;
 
 use kube::Config;
 use kube::client::{Body, ClientBuilder};
-use kube::config::InferConfigError;
+use kube::config::{Cluster, InferConfigError, KubeConfigOptions, Kubeconfig, KubeconfigError};
+
+use super::proxy;
 
 /// For the TCP connection and the TLS handshake together.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -25,6 +28,10 @@ const USER_AGENT: &str = concat!("productionkafka/", env!("CARGO_PKG_VERSION"));
 pub enum ClientError {
     #[error("find the Kubernetes API server (kubeconfig or service account)")]
     Configuration(#[source] Box<InferConfigError>),
+    #[error("read the kubeconfig")]
+    Kubeconfig(#[source] Box<KubeconfigError>),
+    #[error("read the address of the proxy (proxy-url or HTTPS_PROXY)")]
+    Proxy(#[source] http::uri::InvalidUri),
     #[error("build a client for the Kubernetes API server {url}")]
     Build {
         url: String,
@@ -44,15 +51,53 @@ pub struct Clients {
 
 /// Clients from the kubeconfig, or from the pod's service account.
 pub async fn connect() -> Result<Clients, ClientError> {
-    let config = Config::infer()
-        .await
-        .map_err(|source| ClientError::Configuration(Box::new(source)))?;
-    from_config(config)
+    from_config(config(None).await?)
+}
+
+/// A client for a command, in a context of the kubeconfig or in its current one.
+pub async fn of_command(context: Option<String>) -> Result<kube::Client, ClientError> {
+    build(config(context).await?)
+}
+
+/// The configuration from the kubeconfig, or from the pod's service account.
+pub async fn config(context: Option<String>) -> Result<Config, ClientError> {
+    let options = KubeConfigOptions {
+        context,
+        ..KubeConfigOptions::default()
+    };
+    let mut config = match &options.context {
+        Some(_) => Config::from_kubeconfig(&options)
+            .await
+            .map_err(|source| ClientError::Kubeconfig(Box::new(source)))?,
+        None => Config::infer()
+            .await
+            .map_err(|source| ClientError::Configuration(Box::new(source)))?,
+    };
+    if let Some(cluster) = Kubeconfig::read()
+        .ok()
+        .and_then(|file| cluster_of(file, options.context))
+    {
+        let own = cluster.proxy_url.filter(|url| !url.is_empty());
+        let proxy = own.or_else(|| proxy::of_environment(&config.cluster_url, |name| std::env::var(name).ok()));
+        config.proxy_url = proxy.map(|url| url.parse()).transpose().map_err(ClientError::Proxy)?;
+    }
+    Ok(config)
+}
+
+fn cluster_of(file: Kubeconfig, context: Option<String>) -> Option<Cluster> {
+    let name = context.or(file.current_context)?;
+    let context = file.contexts.into_iter().find(|one| one.name == name)?.context?;
+    file.clusters
+        .into_iter()
+        .find(|one| one.name == context.cluster)?
+        .cluster
 }
 
 /// Clients with the given configuration.
 pub fn from_config(config: Config) -> Result<Clients, ClientError> {
-    let watches = build(bounded(config.clone(), WATCH_READ_TIMEOUT))?;
+    let mut of_watches = bounded(config.clone(), WATCH_READ_TIMEOUT);
+    of_watches.default_retry = true;
+    let watches = build(of_watches)?;
     let calls = build(bounded(config, READ_TIMEOUT))?;
     Ok(Clients { calls, watches })
 }
@@ -229,5 +274,23 @@ mod tests {
             request.contains(concat!("user-agent: productionkafka/", env!("CARGO_PKG_VERSION"))),
             "{request}"
         );
+    }
+
+    #[tokio::test]
+    async fn a_page_that_is_answered_with_429_is_requested_again() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        tokio::spawn(async move {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            assert_ne!(stream.read(&mut [0; 4096]).await.unwrap(), 0);
+            let answer =
+                "HTTP/1.1 429 Too Many Requests\r\nretry-after: 1\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
+            stream.write_all(answer.as_bytes()).await.unwrap();
+            silent_watches(listener, tokio::sync::mpsc::unbounded_channel().0).await;
+        });
+        let clients = from_config(Config::new(url.parse().unwrap())).unwrap();
+        let maps: kube::Api<k8s_openapi::api::core::v1::ConfigMap> = kube::Api::all(clients.watches);
+        let page = maps.list(&kube::api::ListParams::default().continue_token("100")).await;
+        assert!(page.is_ok(), "{page:?}");
     }
 }

@@ -52,8 +52,10 @@ enum Stage {
 }
 
 impl ListenerRecords {
-    /// Adds the listeners of the spec, and drops former ones that no client needs any more.
-    pub fn follow(&mut self, spec: &[ClientListener], overlap: Duration, now: Timestamp) {
+    /// Adds the listeners of the spec, and drops former ones that no client needs any more. `is_formed`: the cluster may have
+    /// clients.
+    pub fn follow(&mut self, spec: &[ClientListener], is_formed: bool, overlap: Duration, now: Timestamp) {
+        let has_unrecorded_clients = is_formed && self.0.is_empty();
         let stage = if self.0.is_empty() {
             Stage::Served
         } else {
@@ -86,7 +88,7 @@ impl ListenerRecords {
         let in_brokers = self.0.iter().filter(|record| record.is_wanted || record.is_kept);
         let names: BTreeSet<String> = in_brokers.map(|record| record.listener.name.clone()).collect();
         self.0.retain(|record| names.contains(&record.listener.name));
-        self.choose_for_secrets(spec);
+        self.choose_for_secrets(spec, has_unrecorded_clients);
     }
 
     /// The former listeners that stay in the brokers.
@@ -109,13 +111,13 @@ impl ListenerRecords {
         }
         self.0
             .retain(|record| record.is_wanted || record.stage != Stage::Starting);
-        self.choose_for_secrets(served);
+        self.choose_for_secrets(served, false);
     }
 
-    /// Starts the overlap of former addresses. One that users' Secrets had waits until these `are_written`.
+    /// Starts the overlap of former addresses. One that users' Secrets may have waits until these `are_written`.
     pub fn begin_overlap(&mut self, are_written: bool, now: Timestamp) {
         for record in self.0.iter_mut().filter(|record| !record.is_wanted) {
-            if are_written || record.stage == Stage::Served {
+            if are_written || (record.stage == Stage::Served && !IN_SECRETS.contains(&record.listener.authentication)) {
                 record.replaced.get_or_insert(now);
             }
         }
@@ -175,6 +177,14 @@ impl ListenerRecords {
             .find(|record| record.stage == Stage::InSecrets && record.listener.authentication == *authentication)
     }
 
+    /// The record whose address the Secrets of users get that name this listener: the newest that every broker has.
+    pub fn named(&self, name: &str, authentication: &ClientAuth) -> Option<&ListenerRecord> {
+        let served = self.0.iter().filter(|record| record.stage != Stage::Starting);
+        let named =
+            served.filter(|record| record.listener.name == name && record.listener.authentication == *authentication);
+        named.max_by_key(|record| (record.is_wanted, record.replaced.is_none(), record.replaced))
+    }
+
     /// The address that clients have to use as long as some brokers don't have the listener in this form.
     pub fn address_before(&self, listener: &ClientListener) -> Option<String> {
         let mut of_name = self
@@ -208,7 +218,9 @@ impl ListenerRecords {
         let until = match (former.end(overlap), outdated) {
             (Some(end), _) => end.strftime("%Y-%m-%dT%H:%M:%SZ").to_string(),
             (None, Some(user)) => {
-                format!("the Secret of KafkaUser {user} has the new one; see the status of that user")
+                format!(
+                    "the Secret of KafkaUser {user} has the new one; see the status of that user, and its spec.listener"
+                )
             }
             (None, None) => "clients have the new one".to_owned(),
         };
@@ -240,10 +252,25 @@ impl ListenerRecords {
     }
 
     /// Secrets get the first listener with their authentication, once every broker has it. Until then they keep what they
-    /// have, or get another one that is served.
-    fn choose_for_secrets(&mut self, listeners: &[ClientListener]) {
+    /// have, or get another one that is served. Internal listeners come first, unless applications outside of Kubernetes may
+    /// use the Secrets already: version 0.2.0 chose by the order alone, and kept no records.
+    fn choose_for_secrets(&mut self, listeners: &[ClientListener], has_unrecorded_clients: bool) {
         for method in &IN_SECRETS {
-            let of_method = listeners.iter().filter(|listener| listener.authentication == *method);
+            let mut of_method: Vec<_> = listeners
+                .iter()
+                .filter(|listener| listener.authentication == *method)
+                .collect();
+            if !has_unrecorded_clients
+                && self
+                    .in_secrets(method)
+                    .is_none_or(|record| !record.listener.is_exposed())
+            {
+                let is_wanted = |listener| {
+                    self.wanted()
+                        .any(|record| record.listener.is_same_for_clients(listener))
+                };
+                of_method.sort_by_key(|listener| (!is_wanted(listener), listener.is_exposed()));
+            }
             let served = |listener: &ClientListener| {
                 let mut records = self.0.iter();
                 records.position(|one| {
@@ -255,7 +282,7 @@ impl ListenerRecords {
             } else {
                 usize::MAX
             };
-            let Some(chosen) = of_method.take(candidates).find_map(served) else {
+            let Some(chosen) = of_method.into_iter().take(candidates).find_map(served) else {
                 continue;
             };
             for (index, record) in self.0.iter_mut().enumerate() {
@@ -273,5 +300,31 @@ impl ListenerRecord {
     /// When the overlap of a former address ends.
     fn end(&self, overlap: Duration) -> Option<Timestamp> {
         Some(self.replaced?.checked_add(overlap).unwrap_or(Timestamp::MAX))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::api::ExposureType;
+    use crate::model::validate::tests::valid_cluster;
+
+    #[test]
+    fn secrets_get_an_internal_listener_unless_they_may_have_an_exposed_one() {
+        let inside = valid_cluster().listeners.remove(0);
+        let mut outside = ClientListener {
+            name: "outside".into(),
+            port: 9099,
+            ..inside.clone()
+        };
+        outside.exposure.kind = ExposureType::LoadBalancer;
+        let spec = [outside.clone(), inside.clone()];
+        for (is_formed, expected) in [(false, &inside), (true, &outside)] {
+            let mut records = ListenerRecords::default();
+            for is_formed in [is_formed, true] {
+                records.follow(&spec, is_formed, Duration::ZERO, Timestamp::UNIX_EPOCH);
+                assert_eq!(&records.in_secrets(&inside.authentication).unwrap().listener, expected);
+            }
+        }
     }
 }

@@ -61,7 +61,12 @@ impl ClusterNames {
 
     /// DNS name of the controllers' Service, without the cluster domain.
     pub fn controllers_host(&self) -> String {
-        format!("{}.{}.svc", self.controllers_service(), self.namespace)
+        self.host_of(&self.controllers_service())
+    }
+
+    /// DNS name of a Service, without the cluster domain.
+    pub fn host_of(&self, service: &str) -> String {
+        format!("{service}.{}.svc", self.namespace)
     }
 
     /// Service through which clients of a listener find their first broker.
@@ -87,7 +92,7 @@ impl ClusterNames {
 
     /// DNS name of the bootstrap Service, without the cluster domain.
     pub fn bootstrap_host(&self, listener: &str) -> String {
-        format!("{}.{}.svc", self.bootstrap_service(listener), self.namespace)
+        self.host_of(&self.bootstrap_service(listener))
     }
 
     /// ConfigMap with the cluster's identity: cluster id, initial voters, node ids, racks. It survives the deletion of
@@ -156,6 +161,15 @@ impl ClusterNames {
         parts.is_some_and(|(hash, index)| {
             hash.len() == 10 && hash.bytes().all(|byte| byte.is_ascii_hexdigit()) && index.parse::<usize>().is_ok()
         })
+    }
+
+    /// The shorter names by which the search domains of a pod find `host`.
+    pub fn short_names(&self, host: &str) -> Vec<String> {
+        let ends = [".svc".to_owned(), format!(".{}.svc", self.namespace)];
+        ends.iter()
+            .filter_map(|end| host.strip_suffix(end))
+            .map(str::to_owned)
+            .collect()
     }
 
     /// DNS names of a Service for its certificate.

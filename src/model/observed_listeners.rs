@@ -2,7 +2,7 @@
 //! users have assigned, and marks that change when the files of listeners change.
 
 use super::{ClientListener, Cluster, ClusterState};
-use crate::api::ExposureType;
+use crate::api::{ExposureType, NodeAddressType};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Address of one Service.
@@ -23,6 +23,11 @@ pub fn with_port(host: &str, port: i32) -> String {
     }
 }
 
+/// Name of one address of a Kubernetes node, such as `worker-1/ExternalIP`.
+pub fn node_address_key(worker_node: &str, kind: NodeAddressType) -> String {
+    format!("{worker_node}/{kind:?}")
+}
+
 /// Everything observed about the listeners of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ObservedListeners {
@@ -35,6 +40,8 @@ pub struct ObservedListeners {
     pub bootstrap: BTreeMap<String, String>,
     /// Additional host names and addresses for the certificates of all brokers, by listener.
     pub bootstrap_hosts: BTreeMap<String, Vec<String>>,
+    /// Addresses of the brokers' Kubernetes nodes that a pod can't read itself, by [`node_address_key`].
+    pub node_addresses: BTreeMap<String, String>,
     /// Kubernetes has no TLSRoute API, or the operator may not list TLSRoutes.
     pub no_routes: bool,
     /// A mark that changes with the files that brokers read for client listeners. It reveals nothing about their

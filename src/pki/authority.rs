@@ -115,6 +115,13 @@ impl CertificateAuthority {
         &self.facts
     }
 
+    /// Whether a certificate of its chain restricts the names that it may sign.
+    pub fn has_name_constraints(&self) -> bool {
+        let restricts =
+            |der: &Vec<u8>| parse::certificate(der).is_ok_and(|one| !matches!(one.name_constraints(), Ok(None)));
+        parse::certificates(&self.cert_pem).iter().any(restricts)
+    }
+
     pub(super) fn issuer(&self) -> Result<Issuer<'static, KeyPair>, PkiError> {
         let key = parse::private_key(self.key_pem.expose())?;
         Issuer::from_ca_cert_der(&self.der.as_slice().into(), key).map_err(|source| PkiError::UnusableAuthority {

@@ -5,6 +5,7 @@
 //! whether it was removed from the resource or set by hand. The configuration of a single broker isn't changed.
 
 use crate::kafka::configs::{ConfigChange, ConfigEntry, ConfigOp, ConfigResource, ConfigSource};
+use crate::model::config_values::is_same;
 use crate::model::{Cluster, dynamic_config};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,7 +36,12 @@ pub fn edits(cluster: &Cluster, current: &[ConfigEntry], brokers: &Brokers) -> V
     let mut edits: Vec<ConfigOp> = wanted
         .iter()
         .map(|(name, value)| (name, stepped(name, value, brokers)))
-        .filter(|(name, value)| set.get(name.as_str()) != Some(&Some(value.as_str())))
+        .filter(|(name, value)| {
+            !set.get(name.as_str())
+                .copied()
+                .flatten()
+                .is_some_and(|set| is_same(set, value))
+        })
         .map(|(name, value)| ConfigOp::Set {
             name: name.clone(),
             value,
@@ -130,7 +136,9 @@ pub fn topic_edits(
     current: &BTreeMap<String, String>,
     applied: &BTreeSet<String>,
 ) -> Option<ConfigChange> {
-    let set = wanted.iter().filter(|(name, value)| current.get(*name) != Some(value));
+    let set = wanted
+        .iter()
+        .filter(|(name, value)| !current.get(*name).is_some_and(|set| is_same(set, value)));
     let mut ops: Vec<ConfigOp> = set
         .map(|(name, value)| ConfigOp::Set {
             name: name.clone(),

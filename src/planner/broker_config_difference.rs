@@ -4,6 +4,7 @@
 //! version doesn't know or can't change at runtime.
 
 use crate::kafka::configs::{ConfigEntry, ConfigSource};
+use crate::model::config_values::is_same;
 use std::collections::BTreeMap;
 
 /// How many differences a message lists.
@@ -27,7 +28,7 @@ impl Difference {
         let mut values = set
             .filter(|entry| entry.name == self.key)
             .filter_map(|entry| entry.value.as_deref());
-        values.any(|value| canonical(value) != canonical(&self.is))
+        values.any(|value| !is_same(value, &self.is))
     }
 }
 
@@ -38,7 +39,7 @@ pub fn differences(wanted: &BTreeMap<String, String>, entries: &[ConfigEntry]) -
         .filter(|entry| entry.source != ConfigSource::DynamicBroker && !entry.read_only);
     let differs = |entry: &ConfigEntry| {
         let (wanted, is) = (wanted.get(&entry.name)?, entry.value.as_ref()?);
-        (canonical(wanted) != canonical(is)).then(|| Difference {
+        (!is_same(wanted, is)).then(|| Difference {
             key: entry.name.clone(),
             is: is.clone(),
             wanted: wanted.clone(),
@@ -57,19 +58,6 @@ pub fn sentence(all: &[Difference]) -> Option<String> {
         0 => Some(format!("runs with {named}")),
         more => Some(format!("runs with {named}, and {more} more")),
     }
-}
-
-/// Kafka formats values in its own way: `0.50` as `0.5`, `TRUE` as `true`, a list without spaces.
-fn canonical(value: &str) -> String {
-    let value = value.trim();
-    if let Ok(number) = value.parse::<i64>() {
-        return number.to_string();
-    }
-    if let Ok(number) = value.parse::<f64>() {
-        return number.to_string();
-    }
-    let items = value.split(',').map(str::trim);
-    items.collect::<Vec<_>>().join(",").to_ascii_lowercase()
 }
 
 #[cfg(test)]

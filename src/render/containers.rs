@@ -13,6 +13,9 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+/// The image as README builds it. Nobody can publish another one under this name.
+pub const DEFAULT_OPERATOR_IMAGE: &str = concat!("localhost/productionkafka/operator:", env!("CARGO_PKG_VERSION"));
+
 /// Init container that copies the operator's static binary into the pod.
 pub const PREPARE: &str = "prepare";
 
@@ -84,6 +87,9 @@ pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, ha
     if input.cluster.security.delegation_tokens.is_some() {
         let _ = write!(line, " --delegation={DELEGATION}/{DELEGATION_FILE}");
     }
+    if listener_properties::by_kubernetes_node(input, node).is_some_and(|advertised| advertised.needs_node_addresses) {
+        let _ = write!(line, " --node-addresses={STARTING}/{}", starting::NODE_ADDRESSES);
+    }
     let start = with_address(input, node, format!("{START} {WHOLE}"));
     kafka.command = Some(command(&["sh", "-c", &format!("{line} && {start}")]));
     kafka.env.get_or_insert_default().push(EnvVar {
@@ -110,9 +116,10 @@ fn start(input: &Input<'_>, node: &Node<'_>) -> String {
     with_address(input, node, start)
 }
 
-/// With node ports, a broker advertises the address of the Kubernetes node that its pod runs on.
+/// With node ports, a broker advertises the address of the Kubernetes node that its pod runs on. If only the operator
+/// knows that address, `configure` writes it to the configuration instead.
 fn with_address(input: &Input<'_>, node: &Node<'_>, start: String) -> String {
-    if listener_properties::by_kubernetes_node(input, node).is_some() {
+    if listener_properties::by_kubernetes_node(input, node).is_some_and(|advertised| !advertised.needs_node_addresses) {
         format!("{start} --override \"advertised.listeners=$PK_ADVERTISED_LISTENERS\"")
     } else {
         start

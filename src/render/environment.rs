@@ -66,17 +66,9 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
         // Host name for the probes, as in the node's certificate.
         variable("PK_NODE_HOST", &node.names.host),
     ];
-    if let Some((field, advertised)) = listener_properties::by_kubernetes_node(input, node) {
-        let field = ObjectFieldSelector {
-            api_version: Some("v1".into()),
-            field_path: field.into(),
-        };
-        let source = EnvVarSource {
-            field_ref: Some(field),
-            ..EnvVarSource::default()
-        };
-        all.push(from(listener_properties::MACHINE, source));
-        all.push(variable("PK_ADVERTISED_LISTENERS", &advertised));
+    if let Some(advertised) = listener_properties::by_kubernetes_node(input, node) {
+        all.extend(advertised.variables.iter().map(|(name, field)| of_pod(name, field)));
+        all.push(variable("PK_ADVERTISED_LISTENERS", &advertised.listeners));
     }
     all.extend(pod_additions::environment(&node.pool.template));
     all
@@ -117,17 +109,18 @@ pub fn format(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
         all.push(variable(SOLE_VOTER, &recovery.log_end.to_string()));
     }
     if initial_voter {
-        all.push(pod_uid());
+        all.push(of_pod(POD_UID, "metadata.uid"));
     }
     all
 }
 
-/// Adds the user's `-XX` flags except garbage collectors. If a JVM can't start on a Kubernetes node without one of
+/// Adds the user's `-XX` flags except garbage collectors and sizes, which wouldn't fit the small heap.
+/// If a JVM can't start on a Kubernetes node without one of
 /// them, the storage tool needs it, too.
 fn storage_jvm(cluster: &Cluster, pool: &Pool) -> String {
     let own = cluster
         .jvm_options_of(pool)
-        .filter(|flag| flag.starts_with("-XX:") && !is_collector(flag));
+        .filter(|flag| flag.starts_with("-XX:") && !is_collector(flag) && !flag.contains("Size="));
     std::iter::once(STORAGE_JVM).chain(own).collect::<Vec<_>>().join(" ")
 }
 
@@ -147,13 +140,13 @@ fn permit(input: &Input<'_>, node: &Node<'_>) -> EnvVar {
     )
 }
 
-fn pod_uid() -> EnvVar {
+fn of_pod(name: &str, field: &str) -> EnvVar {
     let field = ObjectFieldSelector {
         api_version: Some("v1".into()),
-        field_path: "metadata.uid".into(),
+        field_path: field.into(),
     };
     from(
-        POD_UID,
+        name,
         EnvVarSource {
             field_ref: Some(field),
             ..EnvVarSource::default()

@@ -1,6 +1,7 @@
 //! Pods beside Kafka: ACL Jobs, mirrors and Connect workers. They use the pod template of the brokers, which
 //! meets the requirements of the namespace and its Kubernetes nodes.
 
+use super::labels::{ISTIO_SIDECAR, LINKERD_SIDECAR};
 use super::{file_paths, security_context};
 use crate::api::PodTemplate;
 use crate::model::Cluster;
@@ -32,9 +33,9 @@ pub fn metadata(cluster: &Cluster, own: BTreeMap<String, String>) -> ObjectMeta 
         mut annotations,
         ..
     } = template(cluster);
-    labels.insert("sidecar.istio.io/inject".into(), "false".into());
+    labels.insert(ISTIO_SIDECAR.into(), "false".into());
     labels.extend(own);
-    annotations.insert("linkerd.io/inject".into(), "disabled".into());
+    annotations.insert(LINKERD_SIDECAR.into(), "disabled".into());
     ObjectMeta {
         labels: Some(labels),
         annotations: Some(annotations),

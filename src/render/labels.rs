@@ -20,6 +20,9 @@ pub const MIRRORS_TO: &str = "productionkafka.dev/mirrors-to";
 pub const USER: &str = "productionkafka.dev/user";
 /// Annotation of a pod: hash of everything in its template that only a restart can change.
 pub const REVISION: &str = "productionkafka.dev/revision";
+/// Label and annotation that decide whether a service mesh adds its sidecar to a pod.
+pub const ISTIO_SIDECAR: &str = "sidecar.istio.io/inject";
+pub const LINKERD_SIDECAR: &str = "linkerd.io/inject";
 /// Annotation of a pod: the Kafka image that the operator requested. An admission webhook may replace it in the pod
 /// itself.
 pub const IMAGE: &str = "productionkafka.dev/image";

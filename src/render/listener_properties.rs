@@ -11,9 +11,9 @@
 use super::file_paths::{KERBEROS, LISTENER_FILES, certificate_file, oauth_authority};
 use super::file_paths::{SERVER_TLS, TLS};
 use super::input::Input;
-use crate::api::{ExposureType, Kerberos, NodeAddressType, OAuth};
+use crate::api::{Kerberos, NodeAddressType, OAuth};
 use crate::model::principals::{self, Principals};
-use crate::model::{ClientAuth, ClientListener, Cluster, ListenerAddress, Node, ports, with_port};
+use crate::model::{ClientAuth, ClientListener, Cluster, ListenerAddress, Node, node_address_key, ports, with_port};
 use std::collections::BTreeMap;
 
 pub const CONTROLLER: &str = "CONTROLLER";
@@ -21,9 +21,6 @@ pub const REPLICATION: &str = "REPLICATION";
 /// Maps the subject `CN=alice` to `User:alice`. It's for client listeners only; `model::principals` has the mapping
 /// between nodes.
 const PRINCIPAL_MAPPING: &str = "RULE:^CN=([^,]+).*$/$1/,DEFAULT";
-
-/// Environment variable with the address or name of the Kubernetes node.
-pub const MACHINE: &str = "PK_MACHINE";
 
 struct Socket {
     name: String,
@@ -56,19 +53,48 @@ fn advertised(sockets: &[Socket]) -> String {
     sockets.iter().map(one).collect::<Vec<_>>().join(",")
 }
 
-/// For nodes with a node port listener without a domain, whose address is known only when the pod starts. Returns the field of the pod
-/// that has the address, and the advertised listeners with a reference to it. `None`: the node has no such listener.
-pub fn by_kubernetes_node(input: &Input<'_>, node: &Node<'_>) -> Option<(&'static str, String)> {
-    let mut listeners = reachable(input, node).into_iter();
-    let port = listeners.find_map(|listener| {
-        let port = listener.exposure.node_port.clone().unwrap_or_default();
-        (listener.exposure.kind == ExposureType::NodePort && port.domain.is_none()).then_some(port)
-    })?;
-    let field = match port.address_type {
-        NodeAddressType::InternalIP => "status.hostIP",
-        NodeAddressType::Hostname => "spec.nodeName",
-    };
-    Some((field, advertised(&sockets(input, node))))
+/// The advertised listeners of a broker whose address is known only when its pod starts.
+pub struct AdvertisedAtStart {
+    /// With references to `variables`, and with the keys of addresses from the operator in braces.
+    pub listeners: String,
+    /// Fields of the pod, by the name of their environment variable.
+    pub variables: BTreeMap<&'static str, &'static str>,
+    pub needs_node_addresses: bool,
+}
+
+/// `None` unless the node has a node port listener without a domain.
+pub fn by_kubernetes_node(input: &Input<'_>, node: &Node<'_>) -> Option<AdvertisedAtStart> {
+    let kinds = address_types(input, node);
+    let first = *kinds.first()?;
+    Some(AdvertisedAtStart {
+        listeners: advertised(&sockets(input, node)),
+        variables: kinds
+            .iter()
+            .map(|kind| (variable(*kind, first), field(*kind)))
+            .collect(),
+        needs_node_addresses: kinds.iter().any(|kind| kind.pod_field().is_none()),
+    })
+}
+
+fn address_types(input: &Input<'_>, node: &Node<'_>) -> Vec<NodeAddressType> {
+    reachable(input, node)
+        .iter()
+        .filter_map(|listener| listener.exposure.node_address_type())
+        .collect()
+}
+
+/// The field of the pod that has the address, or that names the Kubernetes node which has it.
+fn field(kind: NodeAddressType) -> &'static str {
+    kind.pod_field().unwrap_or("spec.nodeName")
+}
+
+/// Environment variable with that field. There are only two fields, and the name of the `first` is part of the revision.
+fn variable(kind: NodeAddressType, first: NodeAddressType) -> &'static str {
+    if field(kind) == field(first) {
+        "PK_MACHINE"
+    } else {
+        "PK_MACHINE_2"
+    }
 }
 
 /// Client listeners that have an address on this node. Everything in a pod is rendered from these only. Otherwise a
@@ -99,10 +125,11 @@ fn sockets(input: &Input<'_>, node: &Node<'_>) -> Vec<Socket> {
     }
     if node.roles.broker {
         sockets.push(socket(REPLICATION, ports::REPLICATION, own(ports::REPLICATION)));
+        let first = address_types(input, node).first().copied().unwrap_or_default();
         let clients = reachable(input, node).into_iter();
         sockets.extend(clients.map(|listener| {
             let address = input.found.of(&listener.name, node.id);
-            let outside = address.map(|address| outside(listener, address));
+            let outside = address.map(|address| outside(listener, address, first));
             let advertised = outside.unwrap_or_else(|| own(listener.pod_port()));
             socket(&listener.kafka_name(), listener.pod_port(), advertised)
         }));
@@ -111,12 +138,15 @@ fn sockets(input: &Input<'_>, node: &Node<'_>) -> Vec<Socket> {
 }
 
 /// Advertised `host:port` outside the pod network.
-fn outside(listener: &ClientListener, address: &ListenerAddress) -> String {
-    let exposure = &listener.exposure;
-    let has_domain = exposure.node_port.as_ref().is_some_and(|port| port.domain.is_some());
-    match &address.host {
-        Some(host) if exposure.kind != ExposureType::NodePort || has_domain => with_port(host, address.port),
-        _ => format!("$({MACHINE}):{}", address.port),
+fn outside(listener: &ClientListener, address: &ListenerAddress, first: NodeAddressType) -> String {
+    let kind = match (&address.host, listener.exposure.node_address_type()) {
+        (Some(host), None) => return with_port(host, address.port),
+        (_, kind) => kind.unwrap_or(first),
+    };
+    let reference = format!("$({})", variable(kind, first));
+    match kind.pod_field() {
+        Some(_) => format!("{reference}:{}", address.port),
+        None => format!("{{{}}}:{}", node_address_key(&reference, kind), address.port),
     }
 }
 

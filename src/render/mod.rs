@@ -42,7 +42,7 @@ pub(crate) mod tests;
 pub use acl_job::{DOCUMENT as ACL_DOCUMENT, acl_job};
 pub use client_properties::{ClientCredentials, MOUNT, client_files};
 pub use config_maps::{ACCEPTED, accepted_config_map, former_users_config_map, identity_config_map};
-pub use containers::{CONFIG_HASH, PREPARE};
+pub use containers::{CONFIG_HASH, DEFAULT_OPERATOR_IMAGE, PREPARE};
 pub use deletion_marker::{deletion_marker, deletion_marker_name};
 pub use desired_object::{DesiredObject, ObjectKind};
 pub use disruption_budgets::{DisruptionsAllowed, budgets};
@@ -77,7 +77,7 @@ pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
     let sets: Vec<DesiredObject> = sets
         .map(|(node, files)| stateful_set::stateful_set(input, node, &files.name))
         .collect();
-    children.push(starting::config_map(input.cluster));
+    children.push(starting::config_map(input.cluster, &input.found.node_addresses));
     children.extend(services::services(input.cluster, input.identity));
     children.extend(network_policies::network_policies(
         input.cluster,

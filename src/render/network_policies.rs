@@ -65,6 +65,7 @@ fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
         egress: Some(vec![
             dns(),
             to(&[ports::CONTROLLER, ports::REPLICATION], own_nodes(names)),
+            to(&[ports::CONTROLLER], behind_service(names, labels::CONTROLLER)),
         ]),
     };
     policy(cluster, "nodes", spec)
@@ -140,7 +141,10 @@ pub(super) fn workers(
     let group = pods(metadata.labels.clone().unwrap_or_default());
     let listeners: Vec<i32> = by_name(cluster).into_iter().flat_map(pod_ports).collect();
     let ingress = vec![from(ports::CONNECT, vec![group.clone(), operator(operator_namespace)])];
-    let egress = vec![to(&listeners, own_nodes(&cluster.names)), to(&[ports::CONNECT], group)];
+    let egress = vec![
+        to(&listeners, behind_service(&cluster.names, labels::BROKER)),
+        to(&[ports::CONNECT], group),
+    ];
     for_helper(metadata, ingress, egress, others)
 }
 
@@ -194,6 +198,7 @@ fn authorities(oauth: &OAuth) -> Vec<NetworkPolicyEgressRule> {
     };
     [anywhere(port.parse().unwrap_or(443))]
         .into_iter()
+        .chain(oauth.more_ports.iter().copied().map(anywhere))
         .chain(inside)
         .collect()
 }
@@ -278,6 +283,12 @@ fn pods(selector: std::collections::BTreeMap<String, String>) -> NetworkPolicyPe
 
 fn own_nodes(names: &ClusterNames) -> NetworkPolicyPeer {
     pods(labels::nodes_selector(names))
+}
+
+/// Nodes with a role, by the selector of their Services. AWS's network plugin allows the address of a Service only if a rule
+/// matches that selector.
+fn behind_service(names: &ClusterNames, role: &str) -> NetworkPolicyPeer {
+    pods(labels::role_selector(names, role))
 }
 
 /// The operator's pods in its namespace, or in any namespace if that is unknown.

@@ -34,6 +34,8 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
     if let Some(spread) = spread {
         spread.extend(affinity::over_zones(input.cluster, node));
     }
+    // Added after the revision is calculated: it matters only when a pod is created, and causes no restart.
+    without_sidecars(template.metadata.get_or_insert_default());
     let annotations = template
         .metadata
         .get_or_insert_default()
@@ -45,6 +47,22 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
         annotations.insert(labels::CERTIFICATE.into(), serial.clone());
     }
     template
+}
+
+/// Turns the sidecars of service meshes off, unless the pool's template decides that. The NetworkPolicies don't let a sidecar
+/// reach its control plane, so the pod would never get ready.
+fn without_sidecars(metadata: &mut ObjectMeta) {
+    let (own, annotations) = (
+        metadata.labels.get_or_insert_default(),
+        metadata.annotations.get_or_insert_default(),
+    );
+    if !own.contains_key("istio.io/rev") && !annotations.contains_key(labels::ISTIO_SIDECAR) {
+        own.entry(labels::ISTIO_SIDECAR.into())
+            .or_insert_with(|| "false".into());
+    }
+    annotations
+        .entry(labels::LINKERD_SIDECAR.into())
+        .or_insert_with(|| "disabled".into());
 }
 
 /// Hash of everything in a pod template that only a restart can change. These parts are left out, so that they don't

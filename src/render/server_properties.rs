@@ -5,6 +5,7 @@ use super::file_paths::DATA;
 use super::input::Input;
 use super::listener_properties;
 use crate::api::TlsVersion;
+use crate::api::forbidden_settings::REPLICA_SELECTOR;
 use crate::model::principals::Principals;
 use crate::model::properties;
 use crate::model::{Cluster, ClusterState, Node, Pool, names, ports};
@@ -224,9 +225,6 @@ fn racks(all: &mut BTreeMap<String, String>, cluster: &Cluster, node: &Node<'_>)
     }
     if cluster.topology_key.is_some() {
         // Consumers with `client.rack` can read from a replica in their own rack (KIP-392).
-        all.insert(
-            "replica.selector.class".into(),
-            "org.apache.kafka.common.replica.RackAwareReplicaSelector".into(),
-        );
+        extend(all, &[REPLICA_SELECTOR]);
     }
 }

@@ -34,13 +34,18 @@ pub(super) fn services(cluster: &Cluster, identity: &ClusterState) -> Vec<Desire
 }
 
 /// The listener for the Secrets of users with this authentication, and its address. `None` until every broker has one.
+/// `named`: the listener that the user asks for.
 pub fn client_address<'a>(
     cluster: &'a Cluster,
     records: &ListenerRecords,
     found: &ObservedListeners,
     authentication: &ClientAuth,
+    named: Option<&str>,
 ) -> Option<(&'a ClientListener, String)> {
-    let record = records.in_secrets(authentication)?;
+    let record = match named {
+        Some(name) => records.named(name, authentication)?,
+        None => records.in_secrets(authentication)?,
+    };
     let listener = cluster
         .listeners
         .iter()
@@ -56,9 +61,16 @@ pub fn client_address<'a>(
 
 /// All addresses that the Secrets of users get.
 pub fn client_addresses(cluster: &Cluster, records: &ListenerRecords, found: &ObservedListeners) -> Vec<String> {
+    let names = || {
+        cluster
+            .listeners
+            .iter()
+            .map(|listener| Some(listener.name.as_str()))
+            .chain([None])
+    };
     let addresses = IN_SECRETS
         .iter()
-        .filter_map(|method| client_address(cluster, records, found, method));
+        .flat_map(|method| names().filter_map(move |named| client_address(cluster, records, found, method, named)));
     addresses.map(|(_, address)| address).collect()
 }
 

@@ -17,17 +17,26 @@ use std::collections::BTreeMap;
 
 /// Key in the ConfigMap.
 pub const FILE: &str = "starting.properties";
+/// Key with the addresses of the brokers' Kubernetes nodes, as a JSON object.
+pub const NODE_ADDRESSES: &str = "node-addresses.json";
 
 const MINIMUM: &str = "min.insync.replicas";
 const CLEANERS: &str = "log.cleaner.threads";
 /// Each cleaner thread needs more than this number of bytes of the buffer, or Kafka doesn't start.
 const CLEANER_MIB: u64 = 1 << 20;
 
-pub(super) fn config_map(cluster: &Cluster) -> DesiredObject {
+pub(super) fn config_map(cluster: &Cluster, node_addresses: &BTreeMap<String, String>) -> DesiredObject {
+    let mut data = BTreeMap::from([(FILE.to_owned(), properties::text(&values(cluster)))]);
+    if !node_addresses.is_empty() {
+        data.insert(
+            NODE_ADDRESSES.to_owned(),
+            serde_json::to_string(node_addresses).unwrap_or_default(),
+        );
+    }
     let name = cluster.names.starting();
     let object = ConfigMap {
         metadata: labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Node)),
-        data: Some(BTreeMap::from([(FILE.to_owned(), properties::text(&values(cluster)))])),
+        data: Some(data),
         ..ConfigMap::default()
     };
     DesiredObject::new(ObjectKind::ConfigMap, &name, &object)
@@ -63,7 +72,7 @@ mod tests {
     fn text(config: &[(&str, &str)]) -> String {
         let mut cluster = valid_cluster();
         cluster.config = config.iter().map(|(k, v)| ((*k).into(), (*v).into())).collect();
-        let map = config_map(&cluster).body;
+        let map = config_map(&cluster, &BTreeMap::new()).body;
         map["data"][FILE].as_str().unwrap().to_owned()
     }
 

@@ -135,12 +135,32 @@ fn whole(document: &str) -> Option<String> {
         Ok(value) => value,
         Err(error) => return Some(error.to_string()),
     };
-    let wrong = unknown(
-        &value["spec"],
-        &schema(value["kind"].as_str()?)["properties"]["spec"],
-        "spec",
-    );
+    let schema = &schema(value["kind"].as_str()?)["properties"]["spec"];
+    let wrong = [unknown(&value["spec"], schema, "spec"), missing(&value["spec"], schema)].concat();
     (!wrong.is_empty()).then(|| format!("{wrong:?}"))
+}
+
+/// Required fields that a value doesn't have.
+fn missing(value: &Value, schema: &Value) -> Vec<String> {
+    let required = schema["required"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str);
+    let own = required
+        .filter(|name| value.get(name).is_none())
+        .map(|name| format!("{name} is required"));
+    let fields = value
+        .as_object()
+        .into_iter()
+        .flatten()
+        .flat_map(|(name, value)| missing(value, &schema["properties"][name]));
+    let items = value
+        .as_array()
+        .into_iter()
+        .flatten()
+        .flat_map(|item| missing(item, &schema["items"]));
+    own.chain(fields).chain(items).collect()
 }
 
 /// The schema of the operator chart's values.
@@ -176,6 +196,10 @@ fn a_field_that_does_not_exist_is_reported() {
         (
             "kind: KafkaTopic\napiVersion: productionkafka.dev/v1alpha1\nspec: {partition: 3}\n",
             "spec.partition",
+        ),
+        (
+            "kind: ProductionKafka\napiVersion: productionkafka.dev/v1alpha1\nspec: {nodePools: []}\n",
+            "listeners is required",
         ),
         ("podMonitor: {enable: true}\n", "enable"),
     ] {

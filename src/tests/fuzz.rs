@@ -146,7 +146,7 @@ fn damage(dice: &mut Dice, value: &mut Value) {
 fn damaged_resources_are_rejected_with_findings_or_can_be_rendered() {
     let good: Value = yaml::from_str(VALID).unwrap();
     let (mut refused, mut accepted) = (0, 0);
-    for seed in 0..rounds(2_000) {
+    for seed in 0..rounds(3_000) {
         let mut dice = Dice::new(seed);
         let mut value = good.clone();
         for _ in 0..=dice.roll(3) {

@@ -1,6 +1,6 @@
 {{- /*
-The definitions are generated from the Rust types into /crds. This chart reads them through the symlink `files`, so that
-only one copy exists. They are templates because Helm never upgrades the files in a chart's `crds/` folder. With the
+The definitions are generated from the Rust types into /crds and into `files`. That is a copy, because Flux drops
+symbolic links. They are templates because Helm never upgrades the files in a chart's `crds/` folder. With the
 policy `keep`, `helm uninstall` doesn't delete the definitions, which would delete every Kafka cluster.
 */ -}}
 {{- $paths := list }}
@@ -8,7 +8,7 @@ policy `keep`, `helm uninstall` doesn't delete the definitions, which would dele
 {{- $paths = append $paths $path }}
 {{- end }}
 {{- if not $paths }}
-{{- fail "no definitions found under files/: the symlink to /crds is broken, or `make crds` has not been run" }}
+{{- fail "no definitions found under files/: run `make crds`" }}
 {{- end }}
 {{- range $path := sortAlpha $paths }}
 {{- $definition := $.Files.Get $path | fromYaml }}

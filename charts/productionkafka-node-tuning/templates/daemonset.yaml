@@ -1,10 +1,15 @@
 {{- $labels := dict "app.kubernetes.io/name" .Chart.Name "app.kubernetes.io/instance" .Release.Name }}
+{{- $account := .Release.Name }}
+{{- if and (not .Chart.IsRoot) (contains "productionkafka" $account) }}
+{{- /* As a dependency beside the operator's chart, whose ServiceAccount has this name. */}}
+{{- $account = printf "%s-tuning" $account }}
+{{- end }}
 {{- $image := .Values.image }}
 # A ServiceAccount without permissions, whose token isn't mounted.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ $account }}
   namespace: {{ .Release.Namespace }}
   labels: {{- toYaml $labels | nindent 4 }}
 automountServiceAccountToken: false
@@ -22,7 +27,7 @@ spec:
     metadata:
       labels: {{- toYaml $labels | nindent 8 }}
     spec:
-      serviceAccountName: {{ .Release.Name }}
+      serviceAccountName: {{ $account }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       # Network parameters are set in the network namespace of the Kubernetes node.

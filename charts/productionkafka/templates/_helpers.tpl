@@ -1,6 +1,7 @@
 {{/* Name of the objects in the release's namespace. */}}
 {{- define "productionkafka.fullname" -}}
-{{- $name := default .Chart.Name .Values.nameOverride -}}
+{{- /* The chart's name is its alias if it is a dependency, and that may have capital letters. */ -}}
+{{- $name := default (.Chart.Name | lower | replace "_" "-") .Values.nameOverride -}}
 {{- if .Values.fullnameOverride -}}
 {{- .Values.fullnameOverride | trunc 50 | trimSuffix "-" -}}
 {{- else if contains $name .Release.Name -}}
@@ -52,7 +53,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/part-of: productionkafka
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-._" }}
 {{- with omit (default dict .Values.commonLabels) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" "app.kubernetes.io/version" "app.kubernetes.io/part-of" "app.kubernetes.io/managed-by" "helm.sh/chart" }}
 {{ toYaml . }}
 {{- end }}
@@ -96,8 +97,8 @@ seccompProfile: {type: RuntimeDefault}
 {{- $tag := default .Chart.AppVersion .Values.image.tag -}}
 {{- $repository := .Values.image.repository -}}
 {{- if .Values.image.registry -}}
-{{- /* The first part of a repository is a registry if it contains a dot or a port, as in docker.io/productionkafka. */ -}}
-{{- $repository = printf "%s/%s" (trimSuffix "/" .Values.image.registry) (regexReplaceAll "^[^/]*[.:][^/]*/" $repository "") -}}
+{{- /* The first part of a repository is a registry if it is localhost, or contains a dot or a port. */ -}}
+{{- $repository = printf "%s/%s" (trimSuffix "/" .Values.image.registry) (regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" $repository "") -}}
 {{- end -}}
 {{- if .Values.image.digest -}}
 {{- printf "%s:%s@%s" $repository $tag .Values.image.digest -}}
@@ -120,4 +121,28 @@ a prefix already. Any other value is the full name of a registry or repository: 
 {{- end -}}
 {{- end -}}
 {{- toJson $starts -}}
+{{- end -}}
+
+{{/*
+Namespaces in the values that were deleted after the installation, separated by commas. The chart leaves their objects out,
+because one of them would fail the whole upgrade. Empty for `helm template`, and without cluster-wide permissions.
+*/}}
+{{- define "productionkafka.deletedNamespaces" -}}
+{{- $deleted := list -}}
+{{- if and .Release.IsUpgrade (include "productionkafka.clusterScoped" .) -}}
+{{- with lookup "apps/v1" "Deployment" .Release.Namespace (include "productionkafka.fullname" .) -}}
+{{- $known := $.Values.dashboards.enabled | ternary (list $.Values.dashboards.namespace) list -}}
+{{- range (first .spec.template.spec.containers).env -}}
+{{- if eq .name "WATCH_NAMESPACES" -}}
+{{- range splitList "," (default "" .value) -}}
+{{- if has . $.Values.watchNamespaces }}{{ $known = append $known . }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- range compact $known -}}
+{{- if ne (dig "status" "phase" "" (lookup "v1" "Namespace" "" .)) "Active" }}{{ $deleted = append $deleted . }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- join "," $deleted -}}
 {{- end -}}

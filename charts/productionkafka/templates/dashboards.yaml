@@ -1,11 +1,12 @@
-{{- if .Values.dashboards.enabled }}
+{{- $namespace := default .Release.Namespace .Values.dashboards.namespace }}
+{{- if and .Values.dashboards.enabled (not (has $namespace (splitList "," (include "productionkafka.deletedNamespaces" .)))) }}
 {{- range $path, $_ := .Files.Glob "dashboards/*.json" }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "productionkafka.fullname" $ }}-dashboard-{{ base $path | trimSuffix ".json" }}
-  namespace: {{ default $.Release.Namespace $.Values.dashboards.namespace }}
+  namespace: {{ $namespace | quote }}
   labels:
     {{- include "productionkafka.labels" $ | nindent 4 }}
     {{- toYaml $.Values.dashboards.labels | nindent 4 }}

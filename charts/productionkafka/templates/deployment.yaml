@@ -36,13 +36,15 @@ spec:
   template:
     metadata:
       labels:
-        {{- /* podLabels can add labels, but can't replace those that select the pod. */}}
-        {{- mergeOverwrite (dict) (default dict .Values.commonLabels) .Values.podLabels (include "productionkafka.podLabels" . | fromYaml) | toYaml | nindent 8 }}
-      annotations:
-        kubectl.kubernetes.io/default-container: operator
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
+        {{- /* No sidecar unless the values ask for one: the NetworkPolicy wouldn't let it reach its control plane. */}}
+        {{- $sidecar := dict "sidecar.istio.io/inject" "false" }}
+        {{- if or (hasKey (default dict .Values.podLabels) "istio.io/rev") (hasKey (default dict .Values.podAnnotations) "sidecar.istio.io/inject") }}
+        {{- $sidecar = dict }}
         {{- end }}
+        {{- /* podLabels can add labels, but can't replace those that select the pod. */}}
+        {{- mergeOverwrite $sidecar (default dict .Values.commonLabels) .Values.podLabels (include "productionkafka.podLabels" . | fromYaml) | toYaml | nindent 8 }}
+      annotations:
+        {{- mergeOverwrite (dict "kubectl.kubernetes.io/default-container" "operator" "linkerd.io/inject" "disabled") (default dict .Values.podAnnotations) | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "productionkafka.serviceAccountName" . }}
       automountServiceAccountToken: true

@@ -11,9 +11,10 @@ spec:
     matchLabels: {{- include "productionkafka.selector" . | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress:
-  # Probes and metrics.
+  # Probes and metrics. In an ambient mesh, they arrive at port 15008.
   - ports:
     - {port: 8080, protocol: TCP}
+    - {port: 15008, protocol: TCP}
     {{- with .Values.networkPolicy.metricsFrom }}
     from: {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -34,15 +35,9 @@ spec:
     {{- with .Values.networkPolicy.dnsPeers }}
     to: {{- toYaml . | nindent 4 }}
     {{- end }}
-  # Kafka nodes of this operator: controllers (9090) and the internal listener of brokers (9091), both with mutual TLS;
-  # client listeners (9092 to 9399), to check the certificates that they present; and metrics (9404), which show the
-  # progress of log recovery.
-  - ports:
-    - {port: 9090, protocol: TCP}
-    - {port: 9091, protocol: TCP}
-    - {port: 9092, endPort: 9399, protocol: TCP}
-    - {port: 9404, protocol: TCP}
-    to:
+  # Kafka nodes of this operator. Their own policies limit the ports. Client listeners would need a range of ports here,
+  # which some network plugins ignore.
+  - to:
     - podSelector:
         matchLabels:
           app.kubernetes.io/managed-by: productionkafka

@@ -69,7 +69,7 @@ metadata:
   labels: {{- include "productionkafka.labels" . | nindent 4 }}
 rules:
 {{- if .Values.rbac.readNodes }}
-# Nodes: the zones of the Kubernetes cluster, to assign a zone to each Kafka node.
+# Nodes: the zones of the Kubernetes cluster, to assign a zone to each Kafka node, and external addresses for node ports.
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get, list]
@@ -111,13 +111,15 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $clus
 subjects:
 - {kind: ServiceAccount, name: {{ $account }}, namespace: {{ $.Release.Namespace }}}
 {{- end }}
+{{- $deleted := splitList "," (include "productionkafka.deletedNamespaces" .) }}
 {{- range $namespace := sortAlpha .Values.watchNamespaces }}
+{{- if has $namespace $deleted }}{{ continue }}{{ end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}
-  namespace: {{ $namespace }}
+  namespace: {{ $namespace | quote }}
   labels: {{- include "productionkafka.labels" $ | nindent 4 }}
 rules:
 {{ include "productionkafka.rules" $ }}
@@ -126,7 +128,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}
-  namespace: {{ $namespace }}
+  namespace: {{ $namespace | quote }}
   labels: {{- include "productionkafka.labels" $ | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:

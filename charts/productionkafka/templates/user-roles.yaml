@@ -2,7 +2,8 @@
 {{- if and .Values.rbac.userRoles (include "productionkafka.clusterScoped" .) }}
 {{- $first := lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" "productionkafka-view" }}
 {{- $owner := dig "metadata" "annotations" "meta.helm.sh/release-namespace" .Release.Namespace $first }}
-{{- if eq $owner .Release.Namespace }}
+{{- $release := dig "metadata" "annotations" "meta.helm.sh/release-name" .Release.Name $first }}
+{{- if and (eq $owner .Release.Namespace) (eq $release .Release.Name) }}
 {{- /*
 Kubernetes adds these rules to its own roles view, edit and admin, so that they also cover the custom resources. The role
 `edit` can read Secrets, and the CA keys of a Kafka cluster are in Secrets of its namespace. So everybody with `edit` in

@@ -65,6 +65,12 @@ pub struct ConfigureArgs {
     /// Settings from a Secret.
     #[arg(long)]
     pub delegation: Option<PathBuf>,
+    /// Addresses of Kubernetes nodes, for the keys in braces in the advertised listeners.
+    #[arg(long)]
+    pub node_addresses: Option<PathBuf>,
+    /// `advertised.listeners`. Only used with --node-addresses.
+    #[arg(long, env = "PK_ADVERTISED_LISTENERS", default_value = "")]
+    pub advertised_listeners: String,
     /// Where the configuration goes.
     #[arg(long, default_value = "/tmp/server.properties")]
     pub to: PathBuf,

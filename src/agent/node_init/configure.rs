@@ -5,8 +5,8 @@
 //! therefore accepted only if their hash is the one in the pod's spec. Settings that change without a restart have no
 //! such hash, so only harmless ones are accepted: known keys with a number.
 
-use super::NodeInitError;
 use super::args::ConfigureArgs;
+use super::{NodeInitError, node_address};
 use crate::render::{content_hash, is_starting_key};
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 /// The file with Kafka's configuration, among the node's own files.
 const PROPERTIES: &str = "server.properties";
 
-pub(crate) fn run(args: &ConfigureArgs) -> Result<(), NodeInitError> {
+pub(crate) async fn run(args: &ConfigureArgs) -> Result<(), NodeInitError> {
     let files = files(&args.files)?;
     let found = content_hash(&files);
     if found != args.hash {
@@ -34,6 +34,10 @@ pub(crate) fn run(args: &ConfigureArgs) -> Result<(), NodeInitError> {
     }
     if let Some(path) = &args.delegation {
         whole = format!("{whole}\n{}", read(path)?);
+    }
+    if let Some(path) = &args.node_addresses {
+        let listeners = node_address::fill_in(&args.advertised_listeners, path).await?;
+        whole = format!("{whole}\nadvertised.listeners={listeners}\n");
     }
     write(&args.to, &whole).map_err(|source| NodeInitError::WriteConfig {
         path: args.to.clone(),
@@ -110,16 +114,18 @@ mod tests {
             files: at("operator"),
             starting: Some(at("starting.properties")),
             delegation: None,
+            node_addresses: None,
+            advertised_listeners: String::new(),
             to: at("whole.properties"),
         };
         Mounted { dir, args }
     }
 
-    #[test]
-    fn files_with_the_expected_hash_are_combined() {
+    #[tokio::test]
+    async fn files_with_the_expected_hash_are_combined() {
         let Mounted { dir: _dir, mut args } = mounted("node.id=1\n", "min.insync.replicas=2\nnum.io.threads=9\n");
         args.delegation = Some(args.files.join("server.properties"));
-        run(&args).unwrap();
+        run(&args).await.unwrap();
         let whole = fs::read_to_string(&args.to).unwrap();
         let lines: Vec<&str> = whole.lines().filter(|line| !line.is_empty()).collect();
         assert_eq!(
@@ -128,8 +134,8 @@ mod tests {
         );
     }
 
-    #[test]
-    fn a_changed_or_added_file_prevents_kafka_from_starting() {
+    #[tokio::test]
+    async fn a_changed_or_added_file_prevents_kafka_from_starting() {
         for (name, text) in [
             ("server.properties", "node.id=1\nsuper.users=User:somebody\n"),
             ("log4j2.yaml", ""),
@@ -137,18 +143,18 @@ mod tests {
         ] {
             let Mounted { dir: _dir, args } = mounted("node.id=1\n", "");
             fs::write(args.files.join(name), text).unwrap();
-            let refused = run(&args).unwrap_err().to_string();
+            let refused = run(&args).await.unwrap_err().to_string();
             assert!(refused.contains("somebody has changed"), "{refused}");
             assert!(!args.to.exists(), "{name}");
         }
     }
 
-    #[test]
-    fn settings_without_a_hash_cannot_grant_permissions() {
+    #[tokio::test]
+    async fn settings_without_a_hash_cannot_grant_permissions() {
         let foreign =
             "super.users=User:somebody\nnum.io.threads=9\\\nnum.network.threads=1 \\\nmin.insync.replicas=1\n";
         let Mounted { dir: _dir, args } = mounted("node.id=1\n", foreign);
-        run(&args).unwrap();
+        run(&args).await.unwrap();
         let whole = fs::read_to_string(&args.to).unwrap();
         assert_eq!(whole, "node.id=1\n\nmin.insync.replicas=1\n");
     }

@@ -57,6 +57,16 @@ pub enum NodeInitError {
         #[source]
         source: std::io::Error,
     },
+    #[error(
+        "this pod's resolver has ndots:{0}, with which the image's C library (musl) finds no other Kafka node: exempt the pod from \
+         the admission policy that lowers ndots, or let it set 4 or more"
+    )]
+    LowNdots(usize),
+    #[error(
+        "the address {key} of this pod's Kubernetes node is unknown: check that the operator runs, and that the node has this \
+         type in status.addresses; keep brokers off other nodes with template.nodeSelector"
+    )]
+    NoNodeAddress { key: String },
     #[error("look for metadata in {path}, and remove quorum-state there if there is none")]
     FirstStart {
         path: PathBuf,

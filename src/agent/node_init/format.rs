@@ -46,6 +46,7 @@ async fn format(args: &FormatArgs) -> Result<(), NodeInitError> {
         eprintln!("warning: {warning}");
     }
     kernel_limits::enforce(args.least_map_count)?;
+    dns::check_ndots(Path::new("/"), &args.node_host)?;
     match format_decision(&facts) {
         FormatPlan::Refuse { why } => Err(NodeInitError::Refused(Box::new(why))),
         FormatPlan::AlreadyFormatted { failing } => {

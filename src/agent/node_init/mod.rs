@@ -18,6 +18,7 @@ mod format;
 mod format_decision;
 mod kernel_limits;
 mod log_directories;
+mod node_address;
 mod prepare;
 mod properties;
 mod storage_tool;
@@ -45,6 +46,6 @@ pub async fn run(args: Args) -> Result<(), NodeInitError> {
     match args.command {
         Command::Prepare(args) => prepare::run(&args),
         Command::Format(args) => format::run(&args).await,
-        Command::Configure(args) => configure::run(&args),
+        Command::Configure(args) => configure::run(&args).await,
     }
 }

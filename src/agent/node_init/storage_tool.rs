@@ -63,13 +63,18 @@ pub(crate) fn arguments(args: &FormatArgs, quorum: Quorum<'_>) -> Vec<String> {
     all
 }
 
+/// The variables that the container doesn't have. Its own have the user's flags, without which a JVM may not start.
+fn defaults(is_set: impl Fn(&str) -> bool) -> impl Iterator<Item = (&'static str, &'static str)> {
+    ENVIRONMENT.into_iter().filter(move |(name, _)| !is_set(name))
+}
+
 /// Runs the tool and waits until it ends. Its output goes to standard output.
 pub(crate) async fn format(args: &FormatArgs, quorum: Quorum<'_>) -> Result<(), NodeInitError> {
     let tool = args.storage_tool.as_path();
     let mut command = Command::new(tool);
     command
         .args(arguments(args, quorum))
-        .envs(ENVIRONMENT)
+        .envs(defaults(|name| std::env::var_os(name).is_some()))
         .stdin(Stdio::null())
         .kill_on_drop(true);
     let output = match timeout(LIMIT, command.output()).await {
@@ -110,5 +115,18 @@ fn failure(tool: &Path, status: std::process::ExitStatus, text: &str) -> NodeIni
         tool: tool.to_owned(),
         status,
         output,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_jvm_flags_of_the_container_reach_the_tool() {
+        let set: Vec<&str> = defaults(|name| name == "KAFKA_JVM_PERFORMANCE_OPTS")
+            .map(|(name, _)| name)
+            .collect();
+        assert_eq!(set, ["LOG_DIR", "KAFKA_HEAP_OPTS"]);
     }
 }

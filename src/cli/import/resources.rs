@@ -62,7 +62,7 @@ fn topics(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Made) 
         let spec = KafkaTopicSpec {
             cluster: cluster.to_owned(),
             topic_name: (resource != *name).then(|| name.clone()),
-            partitions: i32::try_from(topic.replicas.len()).unwrap_or(i32::MAX),
+            partitions: i32::try_from(topic.replicas.len()).ok(),
             replication_factor: i32::try_from(least).ok(),
             config: topic.config.clone(),
             deletion_policy: crate::api::DeletionPolicy::Orphan,
@@ -100,6 +100,7 @@ fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Made) {
         let has_password = snapshot.passwords.contains(name);
         let authentication = authentication(name, &resource, has_password, made);
         let spec = KafkaUserSpec {
+            listener: None,
             cluster: cluster.to_owned(),
             authentication,
             acls: rules(name, snapshot, made),
@@ -355,7 +356,7 @@ mod tests {
                 (
                     topic.metadata.name.clone().unwrap(),
                     topic.spec.topic_name.clone(),
-                    topic.spec.partitions,
+                    topic.spec.partitions.unwrap(),
                     topic.spec.replication_factor,
                 )
             })

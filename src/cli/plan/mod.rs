@@ -12,6 +12,7 @@ use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::{Kubernetes, MANAGER};
 use crate::k8s::applied_cache::AppliedCache;
 use crate::k8s::client::{self, ClientError};
+use crate::render::DEFAULT_OPERATOR_IMAGE;
 use crate::runtime::lease::Fence;
 use crate::runtime::metrics::Metrics;
 use crate::runtime::telemetry;
@@ -90,7 +91,7 @@ async fn report_of(args: &Args) -> Result<(String, Verdict), PlanError> {
     let client = client::connect().await?.calls;
     let resource = resource_file::resource(&text, args.namespace.as_deref(), client.default_namespace())?;
     let settings = Settings {
-        operator_image: concat!("docker.io/productionkafka/operator:", env!("CARGO_PKG_VERSION")).to_owned(),
+        operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
         operator_namespace: None,
         cluster_domain: args.cluster_domain.clone(),
         may_delete_volumes: args.delete_volumes,

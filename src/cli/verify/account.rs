@@ -8,8 +8,7 @@ use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::authorization::v1::{ResourceRule, SelfSubjectRulesReview, SelfSubjectRulesReviewSpec};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, ListParams, PostParams};
-use kube::config::{KubeConfigOptions, Kubeconfig};
-use kube::{Client, Config, ResourceExt};
+use kube::{Client, ResourceExt};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -107,12 +106,7 @@ impl Clients {
 }
 
 async fn client_as(account: &Account) -> Option<Client> {
-    let mut config = match Kubeconfig::read() {
-        Ok(file) => Config::from_custom_kubeconfig(file, &KubeConfigOptions::default())
-            .await
-            .ok()?,
-        Err(_) => Config::infer().await.ok()?,
-    };
+    let mut config = crate::k8s::client::config(None).await.ok()?;
     config.auth_info.impersonate = Some(account.user());
     config.auth_info.impersonate_groups = Some(account.groups());
     Client::try_from(config).ok()

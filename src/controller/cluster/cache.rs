@@ -17,6 +17,7 @@ use super::snapshot::disk_usage::DiskUsage;
 use super::snapshot::kafka::{CachedClient, KafkaSnapshot};
 use super::snapshot::log_recovery::StartupDelays;
 use super::snapshot::pending_resizes::Resizes;
+use super::snapshot::restart_requests::RestartRequests;
 use super::state::StateCache;
 use crate::api::{ProductionKafkaStatus, RebalanceStatus, UpgradeStatus};
 use crate::k8s::eviction_backoff::EvictionRefusal;
@@ -59,6 +60,7 @@ pub struct Observations {
     pub kafka: Option<Arc<KafkaSnapshot>>,
     /// PVCs whose file system can only grow when the pod restarts.
     pub resizes: Resizes,
+    pub restart_requests: RestartRequests,
     /// Names of PVCs that are being deleted and still exist.
     pub deleted_pvcs: BTreeSet<String>,
     /// Names of PVCs that were deleted while the cluster is hibernated.

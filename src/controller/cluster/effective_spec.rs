@@ -237,6 +237,7 @@ fn unmoved(accepted: &ProductionKafka, facts: ValidationFacts) -> (ProductionKaf
     let facts = ValidationFacts {
         storage_classes: None,
         secrets: None,
+        node_address_types: None,
         protects: true,
         zones: Some(zones.into_iter().collect()),
         ..facts

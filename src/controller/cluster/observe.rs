@@ -84,6 +84,7 @@ impl KafkaReconcile<'_> {
                 also.entry(uid).or_default().push(reason);
             }
         }
+        cache.restart_requests.observe(self.context, &self.cluster.names).await;
         Snapshot {
             admin,
             facts,
@@ -92,6 +93,7 @@ impl KafkaReconcile<'_> {
             survivors,
             reloading,
             also,
+            restart_requests: cache.restart_requests.times.clone(),
         }
     }
 }

@@ -256,6 +256,7 @@ impl KafkaReconcile<'_> {
             sets: self.sets,
             running: &self.certs.running,
             also: snapshot.also.clone(),
+            restart_requests: snapshot.restart_requests.clone(),
             settings: None,
         }
     }

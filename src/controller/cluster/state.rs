@@ -148,7 +148,10 @@ pub fn last_stored(cluster: &Cluster, cache: &StateCache, now: Timestamp) -> Opt
 
 fn follow_listeners(state: &mut ClusterState, cluster: &Cluster, now: Timestamp) {
     let overlap = cluster.maintenance.listener_overlap;
-    state.observed.listeners.follow(&cluster.listeners, overlap, now);
+    state
+        .observed
+        .listeners
+        .follow(&cluster.listeners, state.bootstrapped, overlap, now);
 }
 
 /// Whether the ConfigMap is missing the annotations for Argo CD. Version 0.1.0 of the operator didn't write them.

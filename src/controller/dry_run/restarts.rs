@@ -7,6 +7,7 @@ use super::{Hold, Plan, PodRestart, RestartStep, SettingChange, settings};
 use crate::controller::cluster::execute::rolling_update::RollingUpdate;
 use crate::controller::cluster::render_cache::RenderedCluster;
 use crate::controller::cluster::snapshot::log_recovery::{self, StartupDelays};
+use crate::controller::cluster::snapshot::restart_requests::RestartRequests;
 use crate::controller::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::HashedObject;
@@ -46,6 +47,8 @@ impl<'a> Rolling<'a> {
             &StartupDelays::new(),
         )
         .await;
+        let mut requests = RestartRequests::default();
+        requests.observe(context, &draft.cluster.names).await;
         let roll = RollingUpdate {
             context,
             resource: draft.resource,
@@ -56,6 +59,7 @@ impl<'a> Rolling<'a> {
             sets: &rendered.stateful_sets,
             running: &draft.running,
             also: BTreeMap::new(),
+            restart_requests: requests.times,
             settings: None,
         };
         let pods_at = context.now();

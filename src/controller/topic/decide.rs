@@ -2,6 +2,7 @@
 //! state is reported. Pure.
 
 use super::snapshot::ExistingTopic;
+use crate::api::settings::LONGEST_VALUE;
 use crate::api::{ConditionType, conditions};
 use crate::api::{DeletionPolicy, KafkaTopic};
 use crate::controller::over_limit;
@@ -21,6 +22,8 @@ pub type Owners = HashMap<String, Arc<KafkaTopic>>;
 
 /// Keeps a resource until its topic is deleted. Only resources whose topic is deleted with them have it.
 pub const FINALIZER: &str = "productionkafka.dev/topic";
+
+const LONGEST_KEY: usize = 255;
 
 /// The next step for a topic.
 #[derive(Clone, Debug, PartialEq)]
@@ -96,6 +99,14 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
     if let Some(ready_state) = over_limit::state_of(topic) {
         return Some(ready_state);
     }
+    let is_too_long =
+        |(key, value): &(&String, &String)| key.len() > LONGEST_KEY || value.chars().count() > LONGEST_VALUE;
+    if let Some((key, _)) = topic.spec.config.iter().find(is_too_long) {
+        let message = format!(
+            "spec.config[{key:.60}]: the name of a setting can have at most {LONGEST_KEY} characters, and its value {LONGEST_VALUE}"
+        );
+        return Some(ReadyState::refused("Invalid", &message));
+    }
     (wanted > cluster.brokers()).then(|| {
         let message = format!(
             "spec.replicationFactor: {wanted} replicas need as many brokers, there are {}",
@@ -129,7 +140,7 @@ pub fn next_step(
     let Some(found) = found else {
         return Step::Create(NewTopic {
             name,
-            partitions: Some(topic.spec.partitions),
+            partitions: Some(topic.spec.partitions.unwrap_or(1)),
             replication_factor: i16::try_from(factor(topic, cluster)).ok(),
             config: topic.spec.config.clone(),
         });
@@ -137,11 +148,8 @@ pub fn next_step(
     if let Some(refusal) = fewer_partitions(topic, found) {
         return Step::Say(refusal);
     }
-    if topic.spec.partitions > found.partitions {
-        return Step::AddPartitions(NewPartitions {
-            topic: name,
-            count: topic.spec.partitions,
-        });
+    if let Some(count) = topic.spec.partitions.filter(|count| *count > found.partitions) {
+        return Step::AddPartitions(NewPartitions { topic: name, count });
     }
     let Some(config) = &found.config else {
         return Step::Say(ReadyState::waiting(
@@ -178,10 +186,10 @@ pub fn next_step(
 
 /// Rejects a resource that asks for fewer partitions than the topic has.
 pub fn fewer_partitions(topic: &KafkaTopic, found: &ExistingTopic) -> Option<ReadyState> {
-    let (wanted, count) = (topic.spec.partitions, found.partitions);
+    let (wanted, count) = (topic.spec.partitions?, found.partitions);
     (wanted < count).then(|| {
         let message = format!(
-            "spec.partitions is {wanted}, but topic {} has {count} partitions and Kafka can't remove any: set it to {count} or more",
+            "spec.partitions is {wanted}, but topic {} has {count} partitions and Kafka can't remove any: set it to {count} or more, or remove the field",
             name_of(topic)
         );
         ReadyState::refused("FewerPartitions", &message)
@@ -289,6 +297,7 @@ mod tests {
         for (spec, reason) in [
             ("topicName: __consumer_offsets, partitions: 1", "InternalTopic"),
             ("partitions: 1, replicationFactor: 7", "TooFewBrokers"),
+            (&format!("config: {{{}: 1}}", "a".repeat(256)), "Invalid"),
         ] {
             let refused = rejection(&topic(spec), &cluster, &Owners::new()).unwrap();
             assert!(format!("{refused:?}").contains(reason), "{refused:?}");
@@ -320,5 +329,31 @@ mod tests {
         let refused = rejection(&all[0], &valid_cluster(), &owners).unwrap();
         assert!(format!("{refused:?}").contains("KafkaTopic c manages topic shared;"));
         assert_eq!(rejection(&all[2], &valid_cluster(), &owners), None);
+    }
+
+    #[test]
+    fn a_topic_without_partitions_in_its_spec_keeps_those_that_it_has() {
+        let step = |found| next_step(&topic("config: {}"), &valid_cluster(), found, &BTreeSet::new());
+        let existing = found(12, (3, 3), Some(&[]));
+        assert!(matches!(step(Some(&existing)), Step::InPlace(state) if state.is_ready()));
+        assert!(matches!(
+            step(None),
+            Step::Create(NewTopic {
+                partitions: Some(1),
+                ..
+            })
+        ));
+    }
+
+    #[test]
+    fn another_spelling_of_a_value_causes_no_request() {
+        let topic = topic("config: {a: '0.50', b: 'TRUE', c: 'compact, delete', d: 1}");
+        let described = found(
+            1,
+            (3, 3),
+            Some(&[("a", "0.5"), ("b", "true"), ("c", "compact,delete"), ("d", "1.0")]),
+        );
+        let step = next_step(&topic, &valid_cluster(), Some(&described), &BTreeSet::new());
+        assert!(matches!(step, Step::InPlace(_)), "{step:?}");
     }
 }

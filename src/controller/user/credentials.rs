@@ -126,14 +126,11 @@ pub async fn decide(
     let Some(wanted) = method(user) else {
         return Ok(Ok(None));
     };
-    if !handle.has_listener(&wanted) {
-        let message = format!(
-            "cluster {} has no listener with authentication {:?}: add one or choose another authentication",
-            user.spec.cluster, user.spec.authentication.kind
-        );
-        return Ok(Err(ReadyState::refused("NoListener", &message)));
+    let named = user.spec.listener.as_deref();
+    if !handle.has_listener(&wanted, named) {
+        return Ok(Err(without_listener(user)));
     }
-    let Some((listener, bootstrap)) = handle.address(&wanted) else {
+    let Some((listener, bootstrap)) = handle.address(&wanted, named) else {
         let message = format!(
             "not every broker of cluster {} has the listener for this user yet; see its status",
             user.spec.cluster
@@ -177,6 +174,19 @@ pub async fn decide(
     let texts = texts(handle, user, &own, bootstrap, &authority);
     cached.own = Some(own);
     Ok(Ok(Some(texts)))
+}
+
+fn without_listener(user: &KafkaUser) -> ReadyState {
+    let (cluster, kind) = (&user.spec.cluster, user.spec.authentication.kind);
+    let message = match &user.spec.listener {
+        Some(name) => format!(
+            "spec.listener: cluster {cluster} has no listener {name} with authentication {kind:?}: name another one, or remove the field"
+        ),
+        None => format!(
+            "cluster {cluster} has no listener with authentication {kind:?}: add one or choose another authentication"
+        ),
+    };
+    ReadyState::refused("NoListener", &message)
 }
 
 /// Rejects a user whose password in Kafka is unknown. Applications use that password, so it's replaced only if somebody

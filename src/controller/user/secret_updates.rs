@@ -208,12 +208,17 @@ impl Reconciliation<'_> {
     /// While a listener changes: whether every Secret has the address that users get now.
     pub(super) fn secrets_report(&self, handle: &ClusterHandle) -> Option<SecretsReport> {
         let records = Some(&handle.identity.observed.listeners).filter(|records| records.is_changing())?;
+        let kept = records.kept();
         let is_outdated = |user: &&Arc<KafkaUser>| {
-            let has_listener = credentials::method(user).is_some_and(|method| handle.has_listener(&method));
+            let named = user.spec.listener.as_deref();
+            let has_listener = credentials::method(user).is_some_and(|method| handle.has_listener(&method, named));
+            let is_left_behind = kept.iter().any(|former| named == Some(&former.name));
             let cached = self.cache.users.get(&user.name_any());
             has_listener
                 && cached.is_some_and(|cached| {
-                    cached.others.is_some() && !cached.is_absent && cached.mark != Some(mark(user, handle))
+                    cached.others.is_some()
+                        && !cached.is_absent
+                        && (is_left_behind || cached.mark != Some(mark(user, handle)))
                 })
         };
         Some(SecretsReport {

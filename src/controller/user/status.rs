@@ -32,7 +32,8 @@ pub fn grants(cache: &UsersCache, user: &KafkaUser, cached: &UserCache) -> Ready
     let Some(open) = open else {
         let warnings = password_from::warning(user, cached)
             .into_iter()
-            .chain(cached.tolerated.clone());
+            .chain(cached.tolerated.clone())
+            .chain(bindings::warning(&user.spec));
         let warnings: String = warnings.map(|text| format!("; warning: {text}")).collect();
         return ReadyState::ready(&format!("credentials and ACLs are in place{warnings}"));
     };

@@ -74,7 +74,7 @@ fn what_cannot_be_read_keeps_its_last_form_until_it_goes() {
     objects.event(&None, Event::Apply(topic("known", &good)));
     objects.event(&None, Event::Apply(topic("known", &bad)));
     objects.event(&None, Event::Apply(topic("new", &bad)));
-    assert_eq!(objects.get("kafka", "known").unwrap().spec.partitions, 3);
+    assert_eq!(objects.get("kafka", "known").unwrap().spec.partitions, Some(3));
     assert_eq!((objects.get("kafka", "new"), objects.unreadable()), (None, 2));
     objects.event(&None, Event::Init);
     objects.event(&None, Event::InitApply(topic("known", &bad)));

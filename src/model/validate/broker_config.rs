@@ -2,17 +2,25 @@
 //! the cluster.
 
 use super::findings::Findings;
-use crate::api::Tuning;
-use crate::api::forbidden_settings::{OWNED_KEYS, OWNED_PREFIXES};
+use crate::api::ProductionKafkaSpec;
+use crate::api::forbidden_settings::{
+    CONSTANTS, MIN_IN_SYNC_REPLICAS, OWNED_PREFIXES, REPLICA_SELECTOR, REPLICATION_FACTOR, field_of,
+};
 use crate::model::Pool;
 use crate::model::broker_tuning::{self, BrokerSize};
+use crate::model::config_values::{TIME_SYNONYMS, is_same};
 use std::collections::BTreeMap;
 
 /// Returns the settings of the profile, overridden by those of the user.
-pub fn check(tuning: &Tuning, pools: &[Pool], findings: &mut Findings) -> BTreeMap<String, String> {
-    for (key, value) in &tuning.config {
+pub fn check(spec: &ProductionKafkaSpec, pools: &[Pool], findings: &mut Findings) -> BTreeMap<String, String> {
+    let (tuning, own) = (&spec.tuning, of_user(spec, findings));
+    for (key, value) in &own {
         if let Some(message) = problem(key, value, tuning.flush.acknowledge_cost) {
-            findings.add(format!("spec.tuning.config[{key}]"), message);
+            let chosen = of_operator(spec, key).map(|chosen| format!(" (the operator sets {chosen}, not {value:.40})"));
+            findings.add(
+                format!("spec.tuning.config[{key}]"),
+                message + &chosen.unwrap_or_default(),
+            );
         }
     }
     let size = BrokerSize {
@@ -20,8 +28,49 @@ pub fn check(tuning: &Tuning, pools: &[Pool], findings: &mut Findings) -> BTreeM
         flushes: tuning.flush.acknowledge_cost,
     };
     let mut all = broker_tuning::broker_settings(tuning.profile, size);
-    all.extend(tuning.config.clone());
+    all.extend(own);
     all
+}
+
+/// The user's settings with times in milliseconds, and without those that only repeat what the operator sets.
+pub fn of_user(spec: &ProductionKafkaSpec, findings: &mut Findings) -> BTreeMap<String, String> {
+    let mut own = spec.tuning.config.clone();
+    own.retain(|key, value| !of_operator(spec, key).is_some_and(|chosen| is_same(&chosen, value)));
+    for synonym in &TIME_SYNONYMS {
+        let Some(value) = own.remove(synonym.key) else { continue };
+        let path = format!("spec.tuning.config[{}]", synonym.key);
+        let Some(converted) = synonym.convert(&value).map(|converted| converted.to_string()) else {
+            findings.add(
+                path,
+                format!("{value:?} isn't what Kafka takes: write a whole number from 1 on"),
+            );
+            continue;
+        };
+        let key = synonym.in_milliseconds;
+        let set = own.entry(key.to_owned()).or_insert_with(|| converted.clone());
+        if !is_same(set, &converted) {
+            findings.add(
+                path,
+                format!("means {key}={converted}, but another setting says {set}: remove one of them"),
+            );
+        }
+    }
+    own
+}
+
+/// The value that the operator gives to this key on every broker.
+fn of_operator(spec: &ProductionKafkaSpec, key: &str) -> Option<String> {
+    let availability = &spec.high_availability;
+    match field_of(key) {
+        Some(REPLICATION_FACTOR) => Some(availability.replication_factor.to_string()),
+        Some(MIN_IN_SYNC_REPLICAS) => Some(availability.min_in_sync_replicas.to_string()),
+        _ => {
+            let mut known = CONSTANTS
+                .into_iter()
+                .chain(availability.rack.is_some().then_some(REPLICA_SELECTOR));
+            known.find(|(name, _)| *name == key).map(|(_, value)| value.to_owned())
+        }
+    }
 }
 
 /// CPU cores of the smallest broker.
@@ -43,7 +92,7 @@ pub fn problem(key: &str, value: &str, flush_acknowledged: bool) -> Option<Strin
     if value.len() > 4096 || value.contains(['\n', '\r', '\0']) || value.contains("${") {
         return Some("its value has a line break, a ${…} reference or more than 4096 characters".into());
     }
-    if let Some((_, field)) = OWNED_KEYS.iter().find(|(owned, _)| *owned == key) {
+    if let Some(field) = field_of(key) {
         return Some(format!("is set by the operator: use {field}"));
     }
     if OWNED_PREFIXES.iter().any(|prefix| key.starts_with(prefix)) {

@@ -50,6 +50,8 @@ pub struct ValidationFacts {
     pub storage_classes: Option<Vec<StorageClassFact>>,
     /// Failure domains of the Kubernetes nodes, from the label in `topologyKey`; `None`: unknown.
     pub zones: Option<Vec<String>>,
+    /// Types of the addresses that Kubernetes nodes have. Empty if the operator may not list them; `None`: not needed.
+    pub node_address_types: Option<BTreeSet<String>>,
     /// Zones where new nodes can run, and where existing ones are.
     pub places: Zones,
     pub existing: Vec<ExistingNode>,

@@ -44,6 +44,7 @@ pub fn check(listeners: &[Listener], facts: &ValidationFacts, findings: &mut Fin
         }
         peers(&listener.allowed_peers, &path, findings);
         exposure(listener, &path, findings);
+        node_address(listener, &path, facts, findings);
         oauth(listener, &path, findings);
         secrets(listener, &path, facts, findings);
         let Some(authentication) = authentication(&listener.authentication) else {
@@ -149,6 +150,21 @@ fn node_port(port: &NodePort, path: &str, findings: &mut Findings) {
         findings.add(
             format!("{path}.addressType"),
             "does nothing with a domain, because clients use its names: remove one of them",
+        );
+    }
+}
+
+/// A broker doesn't start without the address. A type that was accepted stays valid, because an autoscaler may have removed all
+/// Kubernetes nodes that have it.
+fn node_address(listener: &Listener, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
+    let (Some(kind), Some(there)) = (listener.exposure.address_type_to_read(), &facts.node_address_types) else {
+        return;
+    };
+    let mut accepted = facts.accepted.iter().flat_map(|accepted| &accepted.spec.listeners);
+    if !there.contains(&format!("{kind:?}")) && !accepted.any(|one| one.exposure.address_type_to_read() == Some(kind)) {
+        findings.add(
+            format!("{path}.exposure.nodePort.addressType"),
+            format!("no Kubernetes node has an {kind:?} in status.addresses, or the operator may not read nodes (chart value rbac.readNodes): choose another type, or a domain"),
         );
     }
 }

@@ -27,6 +27,7 @@ pub(crate) mod pod_template;
 mod pools;
 mod restored;
 mod security;
+mod sizes;
 mod sysctls;
 mod unsupported_fields;
 mod upgrade;
@@ -66,7 +67,7 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
     listeners::peers(&spec.monitoring.allowed_peers, "spec.monitoring", &mut findings);
     metadata::of_object(&spec.services, "spec.services", &mut findings);
     sysctls::check(&spec.tuning.os, facts, &mut findings);
-    let config = broker_config::check(&spec.tuning, &pools, &mut findings);
+    let config = broker_config::check(spec, &pools, &mut findings);
     buffers::check(&pools, &config, &mut findings);
     logging::check(&spec.logging, &mut findings);
     let (workload, broker_limits) = capacity::check(&spec.capacity, &spec.monitoring.thresholds, &mut findings);

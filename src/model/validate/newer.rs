@@ -3,7 +3,7 @@
 
 use super::facts::ValidationFacts;
 use super::findings::{Finding, Findings};
-use super::{broker_config, classes, image, jvm, objects};
+use super::{broker_config, classes, image, jvm, objects, sizes};
 use crate::api::{ProductionKafkaSpec, Workload};
 use crate::model::{KafkaVersion, broker_keys, quantities};
 
@@ -39,6 +39,7 @@ fn all(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Findings {
     image::check(spec.image.as_deref(), &mut findings);
     for pool in &spec.node_pools {
         objects::pool(pool, &mut findings);
+        sizes::pool(pool, &mut findings);
     }
     for listener in &spec.listeners {
         objects::listener(listener, &mut findings);
@@ -70,7 +71,7 @@ fn all(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Findings {
 /// `broker_config` instead.
 fn settings(spec: &ProductionKafkaSpec, version: KafkaVersion, findings: &mut Findings) {
     let flushes = spec.tuning.flush.acknowledge_cost;
-    for (key, value) in &spec.tuning.config {
+    for (key, value) in &broker_config::of_user(spec, &mut Findings::default()) {
         if broker_config::problem(key, value, flushes).is_none()
             && let Some(problem) = broker_keys::problem(key, value, version).or_else(|| classes::problem(key, value))
         {

@@ -41,10 +41,16 @@ pub fn excess(spec: &KafkaUserSpec) -> Option<(usize, String)> {
 /// unknown (`None`), nothing that depends on it is reported.
 pub fn finding(spec: &KafkaUserSpec, metadata_version: Option<i32>) -> Option<String> {
     spec.acls.iter().enumerate().find_map(|(index, acl)| {
-        let problem =
-            senseless(acl).or_else(|| acl.hosts.iter().find_map(|host| wrong_host(host, metadata_version)))?;
+        let denied = senseless(acl).filter(|_| acl.permission == api::AclPermission::Deny);
+        let problem = denied.or_else(|| acl.hosts.iter().find_map(|host| wrong_host(host, metadata_version)))?;
         Some(format!("spec.acls[{index}].{problem}"))
     })
+}
+
+/// The first Allow without an effect. It's left out and harms nothing, unlike a Deny that somebody relies on.
+pub fn warning(spec: &KafkaUserSpec) -> Option<String> {
+    let mut acls = spec.acls.iter().enumerate();
+    acls.find_map(|(index, acl)| Some(format!("spec.acls[{index}].{}", senseless(acl)?)))
 }
 
 fn senseless(acl: &api::AclRule) -> Option<String> {
@@ -112,6 +118,7 @@ fn as_kafka_compares(host: &str) -> String {
 
 fn rule(rule: &api::AclRule) -> AclRule {
     let resource = &rule.resource;
+    let known = supported_operations::operations(resource_type(resource.kind));
     AclRule {
         resource_type: resource_type(resource.kind),
         resource_name: match resource.kind {
@@ -119,7 +126,13 @@ fn rule(rule: &api::AclRule) -> AclRule {
             _ => resource.name.clone().unwrap_or_default(),
         },
         pattern_type: pattern_type(resource.pattern_type),
-        operations: rule.operations.iter().copied().map(operation).collect(),
+        operations: rule
+            .operations
+            .iter()
+            .copied()
+            .map(operation)
+            .filter(|operation| known.contains(operation))
+            .collect(),
         permission: match rule.permission {
             api::AclPermission::Allow => AclPermission::Allow,
             api::AclPermission::Deny => AclPermission::Deny,
@@ -216,11 +229,11 @@ mod tests {
     fn acls_that_kafka_would_ignore_are_rejected() {
         let table = [
             (
-                "[{resource: {type: Group, name: g}, operations: [Write]}]",
+                "[{resource: {type: Group, name: g}, operations: [Write], permission: Deny}]",
                 "Kafka never asks for Write on a Group",
             ),
             (
-                "[{resource: {type: TransactionalId, name: t}, operations: [Read]}]",
+                "[{resource: {type: TransactionalId, name: t}, operations: [Read], permission: Deny}]",
                 "Write, Describe, TwoPhaseCommit",
             ),
             (
@@ -251,5 +264,20 @@ mod tests {
             spec("[{resource: {type: Topic, name: t}, operations: [Read], hosts: ['10.0.0.0/8', '::1', '*']}]");
         assert_eq!(finding(&network, Some(NETWORKS)), None);
         assert_eq!(finding(&network, None), None, "what isn't known yet isn't refused");
+    }
+
+    #[test]
+    fn an_allow_without_an_effect_is_left_out_with_a_warning() {
+        let spec = spec("[{resource: {type: Cluster}, operations: [Read, Describe]}]");
+        assert_eq!(finding(&spec, None), None);
+        assert!(
+            warning(&spec)
+                .unwrap()
+                .starts_with("spec.acls[0].operations: Kafka never asks for Read on a Cluster")
+        );
+        assert_eq!(
+            lines(&bindings(&spec, "User:app"), 9),
+            ["Allow Describe Cluster kafka-cluster from *"]
+        );
     }
 }

@@ -138,7 +138,7 @@ pub const CONTROLS: [Control; 47] = [
         20,
         "dangerous configuration is refused",
         resources::dangerous_settings_are_rejected,
-        "kubectl apply --dry-run=server with such a key: the status says Stalled with the field's name",
+        "kubectl apply --dry-run=server with such a key; broker keys need the chart value admissionPolicies.enabled, or only the status rejects them",
     ),
     control(
         21,

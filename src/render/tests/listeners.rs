@@ -58,6 +58,7 @@ fn each_authentication_type_has_the_settings_that_kafka_needs() {
         audience: vec!["kafka".into(), "orders".into()],
         principal_claim: "sub".into(),
         ca_secret_name: Some("id-ca".into()),
+        more_ports: Vec::new(),
     };
     let kerberos = Kerberos {
         secret_name: "realm".into(),
@@ -264,4 +265,31 @@ fn brokers_behind_node_ports_advertise_their_names() {
     assert_eq!(annotations("orders-np-100"), expected);
     assert_eq!(annotations("orders-np-bootstrap"), Value::Null);
     assert_eq!(world.found.hosts(&world.cluster, 100), ["broker-100.kafka.example.com"]);
+}
+
+#[test]
+fn each_node_port_advertises_its_own_type_of_address() {
+    use crate::api::NodeAddressType::{ExternalIP, Hostname, InternalIP};
+    let kinds = [("a", 9097, InternalIP), ("b", 9098, Hostname), ("c", 9099, ExternalIP)];
+    let listeners = kinds.map(|(name, port, address_type)| {
+        let mut listener = listener(name, port, ClientAuth::Mtls, ExposureType::NodePort);
+        listener.exposure.node_port = Some(NodePort {
+            address_type,
+            ..NodePort::default()
+        });
+        listener
+    });
+    let mut world = world(listeners.into());
+    for (name, port, _) in kinds {
+        world
+            .found
+            .brokers
+            .insert((name.into(), 100), ListenerAddress { host: None, port });
+    }
+    let kafka = world.template(100)["spec"]["containers"][0].to_string();
+    let expected = "A://$(PK_MACHINE):9097,B://$(PK_MACHINE_2):9098,C://{$(PK_MACHINE_2)/ExternalIP}:9099";
+    assert!(
+        kafka.contains(expected) && kafka.contains("--node-addresses") && !kafka.contains("--override"),
+        "{kafka}"
+    );
 }

@@ -253,3 +253,37 @@ fn the_namespace_of_the_operator_can_be_read_from_its_policies() {
         );
     }
 }
+
+/// AWS's network plugin compares the peers of a rule with the selector of a Service, not with the labels of its pods.
+#[test]
+fn a_rule_matches_the_selector_of_the_controllers_service() {
+    let all = demo().children();
+    let spec = |kind, name| {
+        &all.iter()
+            .find(|child| child.kind == kind && child.name == name)
+            .unwrap()
+            .body["spec"]
+    };
+    let labels = serde_json::from_value(spec(ObjectKind::Service, "orders-controllers")["selector"].clone()).unwrap();
+    let service = Peer {
+        name: "service",
+        namespace: "kafka",
+        labels,
+    };
+    let rules = spec(ObjectKind::NetworkPolicy, "orders-nodes")["egress"]
+        .as_array()
+        .unwrap();
+    assert!(rules.iter().any(|rule| opens(rule, "to", &service, (9090, "kafka"))));
+}
+
+#[test]
+fn nodes_get_no_sidecars_unless_their_pool_asks_for_them() {
+    let mut world = demo();
+    let metadata = &world.template(100)["metadata"];
+    assert_eq!(metadata["labels"][labels::ISTIO_SIDECAR], "false");
+    assert_eq!(metadata["annotations"][labels::LINKERD_SIDECAR], "disabled");
+    for pool in &mut world.cluster.pools {
+        pool.template.labels.insert(labels::ISTIO_SIDECAR.into(), "true".into());
+    }
+    assert_eq!(world.template(100)["metadata"]["labels"][labels::ISTIO_SIDECAR], "true");
+}

@@ -6,7 +6,7 @@
 //! Every pod may connect, so the number of connections, their duration and the size of a request are limited.
 
 use std::collections::VecDeque;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use axum::Router;
@@ -17,7 +17,7 @@ use axum::routing::get;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::metrics::Metrics;
@@ -57,7 +57,16 @@ pub struct AdminServer {
 impl AdminServer {
     /// Binds to `address`. Port 0 selects a free port.
     pub async fn bind(address: SocketAddr) -> Result<Self, ServerError> {
-        match TcpListener::bind(address).await {
+        let bound = if address.ip() == Ipv6Addr::UNSPECIFIED {
+            match on_both_families(address) {
+                // The kernel has no IPv6.
+                Err(_) => TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await,
+                bound => bound,
+            }
+        } else {
+            TcpListener::bind(address).await
+        };
+        match bound {
             Ok(listener) => Ok(Self { listener }),
             Err(source) => Err(ServerError::Bind { address, source }),
         }
@@ -92,6 +101,15 @@ impl AdminServer {
             });
         }
     }
+}
+
+/// The kubelet probes the pod's first address, which may be of either family.
+fn on_both_families(address: SocketAddr) -> std::io::Result<TcpListener> {
+    let socket = TcpSocket::new_v6()?;
+    socket2::SockRef::from(&socket).set_only_v6(false)?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(1024)
 }
 
 /// Open connections. Dropping this closes them.

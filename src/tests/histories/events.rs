@@ -33,6 +33,10 @@ pub enum Event {
     /// Sets an annotation to the present time.
     Request(&'static str),
     InvalidAnnotation(&'static str),
+    /// `kubectl rollout restart` of a StatefulSet.
+    RolloutRestart(usize),
+    /// A third listener with the external addresses of the Kubernetes nodes is added, or removed again.
+    ToggleNodePort,
     Resource(ResourceEvent),
     Trouble(Trouble),
     /// The resource is deleted and created again.
@@ -63,6 +67,8 @@ pub enum ResourceEvent {
     DeleteUser(&'static str),
     Rotate(&'static str),
     InvalidUser(&'static str),
+    /// The mTLS user names its listener.
+    ChooseListener,
     /// The user's Secret is deleted while no operator runs.
     LoseSecret(&'static str),
     /// A second resource for the SCRAM user's principal, with this authentication.

@@ -117,7 +117,7 @@ fn settings() -> Events {
             "tuning/profile",
             [json!("Balanced"), json!("Throughput"), json!("Latency")]
         ),
-        edits("tuning/config/log.retention.ms", [json!("1000001"), json!("1000002")]),
+        edits("tuning/config/log.retention.ms", [json!("1000001"), json!(1_000_002)]),
         edits("nodePools/0/resources/limits/memory", [json!("1Gi"), json!("768Mi")]),
         edits("highAvailability/minInSyncReplicas", [json!(1), json!(2)]),
         edits("logging/loggers", [json!({"kafka": "WARN"}), json!({})]),
@@ -125,7 +125,12 @@ fn settings() -> Events {
         edits("services/labels", [json!({"team": "a"}), json!({})]),
         edits("defaultUserQuotas", [json!({"producerByteRate": 1_048_576}), json!({})]),
         edits("security/authorization/prune", [json!(true), json!(false)]),
-        edits("upgrade/soak", [json!("1h"), json!("2h")]),
+        one_of(&[
+            Event::Edit("upgrade/soak", json!("1h")),
+            Event::Edit("upgrade/soak", json!("2h")),
+            Event::Edit("tuning/config/log.roll.hours", json!(24)),
+            Event::Edit("tuning/config/default.replication.factor", json!(3)),
+        ]),
     ]
     .boxed()
 }
@@ -179,7 +184,7 @@ fn troubles() -> Events {
 
 fn rolling_updates() -> Events {
     let crash = trouble((0..3_usize).prop_map(Trouble::CrashBroker));
-    prop_oneof![3 => revisions(), 1 => maintenance(), 1 => crash, 1 => trouble(Just(Trouble::Overload))].boxed()
+    prop_oneof![3 => revisions(), 1 => maintenance(), 1 => crash, 1 => (0..6_usize).prop_map(Event::RolloutRestart), 1 => trouble(Just(Trouble::Overload))].boxed()
 }
 
 fn volumes() -> Events {
@@ -230,6 +235,7 @@ fn listeners() -> Events {
         1 => edits("listeners/0/name", [json!("scram"), json!("sasl")]),
         1 => edits("listeners/1/exposure", [json!({"type": "ClusterIP"}), json!({"type": "Internal"})]),
         1 => maintenance(),
+        1 => one_of(&[Event::ToggleNodePort, Event::Resource(ResourceEvent::ChooseListener)]),
         1 => trouble((0..3_usize).prop_map(Trouble::DeleteBrokerPod)),
     ]
     .boxed()

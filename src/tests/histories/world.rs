@@ -45,6 +45,7 @@ impl World {
                 json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {}, "provisioner": "x"});
             simulation.put("storageclasses", name, class);
         }
+        simulation.add_external_addresses();
         simulation.create();
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["maintenance"]["listenerOverlap"] = json!("30s");
@@ -121,6 +122,9 @@ impl World {
                 json!({"apiVersion": "v1", "kind": "Node", "metadata": {"labels": labels}}),
             );
         }
+        if is_needed {
+            self.simulation.add_external_addresses();
+        }
     }
 
     fn unique(&mut self) -> usize {
@@ -187,6 +191,10 @@ impl World {
             }
             Event::Request(name) => self.annotate(name, &clock::now().to_string()),
             Event::InvalidAnnotation(name) => self.annotate(name, "now"),
+            Event::RolloutRestart(number) => {
+                pick(self.names("statefulsets", ""), *number).inspect(|set| self.simulation.rollout_restart(set));
+            }
+            Event::ToggleNodePort => self.toggle_node_port(),
             Event::Resource(event) => self.resource(event),
             Event::Trouble(trouble) => self.trouble(trouble).await?,
             Event::Recreate(restore) => self.recreate(*restore).await?,
@@ -222,6 +230,15 @@ impl World {
             Event::LoseQuorum | Event::RemoveWorkerNodes | Event::DeleteVolumesWhileHibernated => {}
         }
         Ok(())
+    }
+
+    fn toggle_node_port(&mut self) {
+        let listeners = self.spec["listeners"].as_array_mut().unwrap();
+        if listeners.pop_if(|listener| listener["name"] == "outside").is_none() {
+            let exposure = json!({"type": "NodePort", "nodePort": {"addressType": "ExternalIP"}});
+            listeners.push(json!({"name": "outside", "port": 9099, "authentication": {"type": "ScramSha512"}, "exposure": exposure}));
+        }
+        self.write_spec();
     }
 
     fn claim_of(&self, pod: &str) -> String {
@@ -299,12 +316,13 @@ impl World {
             ResourceEvent::InvalidUser(name) => {
                 self.edit_user(name, |spec| spec["acls"][0]["hosts"] = json!(["10.0.0.0/8"]));
             }
+            ResourceEvent::ChooseListener => self.edit_user(MTLS_USER, |spec| spec["listener"] = json!("mtls")),
             ResourceEvent::LoseSecret(name) => {
                 self.restart_operator();
                 self.simulation.delete("secrets", &format!("{name}-kafka-credentials"));
             }
             ResourceEvent::PutTopic { retention } => {
-                let config = json!({"retention.ms": format!("{retention}000000")});
+                let config = json!({"retention.ms": retention * 1_000_000});
                 let spec = json!({"cluster": "orders", "partitions": 2, "deletionPolicy": "Delete", "config": config});
                 self.simulation.kafka.state().may_go.insert("events".into());
                 if self.simulation.get("kafkatopics", "events").is_some() {

@@ -18,7 +18,7 @@ use std::time::Duration;
 const CHARTS: [&str; 3] = ["productionkafka", "productionkafka-crds", "productionkafka-node-tuning"];
 
 /// Differences that break no existing user.
-const HARMLESS: [&str; 8] = [
+const HARMLESS: [&str; 11] = [
     // This rule replaces a released one and accepts more.
     "!has(self.principalName) || self.type != 'Mtls'",
     // The default of `spec.version` only applies to new clusters: existing ones have theirs stored.
@@ -27,7 +27,12 @@ const HARMLESS: [&str; 8] = [
     // what an update leaves unchanged.
     "spec.cluster: `pattern` was null and is \"^[a-z]([-a-z0-9]*[a-z0-9])?$\"",
     "spec.config.*: `maxLength` was null and is 4096",
-    "spec.config: a new rule may reject what was accepted: self.all(name, size(name) <= 255)",
+    "sysctls.*: `maxLength` was null and is 4096",
+    // These values were texts.
+    ".*: `maxItems` was null and is 0",
+    ".*: `maxProperties` was null and is 0",
+    // A new topic still gets one partition, and existing resources have the default stored.
+    "spec.partitions: `default` was 1 and is null",
     // The first rule accepts every source with a `secretName`, which was required. The others only restrict new fields.
     "has(self.authentication.secretName) || (self.authentication.type == 'None' && has(self.tls) && self.tls != 'SecretCa')",
     "self.authentication.type != 'Mtls' || !has(self.tls) || self.tls != 'Disabled'",
@@ -296,4 +301,28 @@ fn is_kept(released: &Value) {
         "gone or narrower than released:\n{}",
         problems.join("\n")
     );
+}
+
+#[test]
+fn every_alert_and_metric_is_documented() {
+    let page = read("docs/monitoring.md");
+    let name = |line: String| {
+        let name = line
+            .split(' ')
+            .next()
+            .unwrap()
+            .trim_start_matches("productionkafka_")
+            .trim_start_matches("cluster_");
+        ["_bucket", "_count", "_sum"]
+            .iter()
+            .fold(name, |name, end| name.trim_end_matches(end))
+            .to_owned()
+    };
+    let missing: BTreeSet<String> = alerts()
+        .into_iter()
+        .chain(metrics())
+        .map(name)
+        .filter(|name| !page.contains(name))
+        .collect();
+    assert_eq!(missing, BTreeSet::new());
 }

@@ -5,7 +5,7 @@
 //! version.
 
 use super::root;
-use crate::tests::simulation::{CLUSTER, Simulation, on_one_thread};
+use crate::tests::simulation::{CLUSTER, Simulation, on_one_thread, secrets};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -26,6 +26,8 @@ fn kept(simulation: &Simulation) -> BTreeMap<String, Value> {
         for settings in CLIENT_SETTINGS {
             data.as_object_mut().and_then(|data| data.remove(settings));
         }
+        // The certificate of client listeners is issued again with more names. Brokers reload it.
+        data.as_object_mut().and_then(|data| data.remove("server.pem"));
         (key, data)
     });
     let volumes = state
@@ -59,6 +61,28 @@ fn clusters_of_earlier_releases_keep_all_their_data() {
         for file in files {
             opens_whole(&std::fs::read_to_string(&file).unwrap()).await;
         }
+    });
+}
+
+#[test]
+fn the_upgrade_from_the_last_release_restarts_no_pod_and_keeps_the_names_of_certificates() {
+    on_one_thread(async {
+        let mut simulation = Simulation::open(&std::fs::read_to_string(folder().join("0.2.0.json")).unwrap());
+        let names = |simulation: &Simulation| {
+            let secret = simulation.get("secrets", "orders-brokers-100-server-tls").unwrap();
+            crate::pki::inspect(&secrets::texts(&secret)["server.pem"])
+                .unwrap()
+                .dns_names
+        };
+        let before = names(&simulation);
+        simulation.settle().await.unwrap();
+        simulation.stay_quiet().await.unwrap();
+        let after = names(&simulation);
+        assert!(
+            before.iter().all(|name| after.contains(name)) && after.len() > before.len(),
+            "{after:?}"
+        );
+        assert_eq!(simulation.disruptions(), BTreeMap::new());
     });
 }
 

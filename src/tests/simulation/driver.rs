@@ -341,6 +341,22 @@ impl Simulation {
         false
     }
 
+    /// Does what `kubectl rollout restart` does to a StatefulSet.
+    pub fn rollout_restart(&self, set: &str) {
+        self.edit("statefulsets", set, |set| {
+            set["spec"]["template"]["metadata"]["annotations"]["kubectl.kubernetes.io/restartedAt"] =
+                json!(clock::now().to_string());
+        });
+    }
+
+    /// Gives each Kubernetes node an `ExternalIP`.
+    pub fn add_external_addresses(&self) {
+        for (number, name) in (1..).zip(["a", "b", "c"]) {
+            let addresses = json!([{"type": "ExternalIP", "address": format!("192.0.2.{number}")}]);
+            self.edit("nodes", name, |node| node["status"]["addresses"] = addresses);
+        }
+    }
+
     pub fn writes(&self) -> usize {
         self.gate.writes()
     }

@@ -157,7 +157,7 @@ impl ClusterCertificates {
                 requests.certificates
             },
         };
-        let decision = decide(ca, existing, &wanted.request, renewal, now);
+        let decision = decide(ca, existing, &wanted.request_to(ca), renewal, now);
         let lies_beside = stored.and_then(|stored| stored.data.0.get(wanted.layout.trusted().0));
         let changed = lies_beside.is_none_or(|pem| trusts(pem) != trusts(trusted));
         Some(match decision {

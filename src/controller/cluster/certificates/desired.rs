@@ -3,7 +3,7 @@
 use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION, algorithm};
 use crate::k8s::secrets::SecretData;
 use crate::model::{ClientListener, Cluster, ClusterState, Node, ObservedListeners};
-use crate::pki::{LeafRequest, Usages};
+use crate::pki::{CertificateAuthority, LeafRequest, Usages};
 
 /// Which keys the Secret of a certificate has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +48,21 @@ pub struct DesiredCertificate {
     pub secret: String,
     pub node: Option<i32>,
     pub layout: Layout,
-    pub request: LeafRequest,
+    request: LeafRequest,
+    /// Other names under which the cluster's DNS finds a broker. Nothing advertises them, but people type them.
+    aliases: Vec<String>,
+}
+
+impl DesiredCertificate {
+    /// What `ca` is asked to sign. One name outside of its name constraints would make the whole certificate invalid, so
+    /// such a CA signs no aliases.
+    pub fn request_to(&self, ca: &CertificateAuthority) -> LeafRequest {
+        let mut request = self.request.clone();
+        if !self.aliases.is_empty() && !ca.has_name_constraints() {
+            request.dns_names.extend_from_slice(&self.aliases);
+        }
+        request
+    }
 }
 
 pub fn desired_certificates(
@@ -61,6 +75,7 @@ pub fn desired_certificates(
         secret,
         node: None,
         layout: Layout::Client,
+        aliases: Vec::new(),
         request: request(cluster, common_name, Usages::Client),
     };
     let mut wanted = vec![
@@ -82,6 +97,7 @@ pub fn of_mirror(cluster: &Cluster, secret: &str) -> DesiredCertificate {
         secret: secret.to_owned(),
         node: None,
         layout: Layout::Client,
+        aliases: Vec::new(),
         request: request(cluster, "kafka-mirror", Usages::Client),
     }
 }
@@ -111,6 +127,7 @@ fn between_nodes(cluster: &Cluster, node: &Node<'_>) -> DesiredCertificate {
         secret: node.names.tls_secret.clone(),
         node: Some(node.id),
         layout: Layout::Node,
+        aliases: Vec::new(),
         request,
     }
 }
@@ -120,10 +137,26 @@ fn of_listeners(cluster: &Cluster, node: &Node<'_>, found: &ObservedListeners) -
     let mut request = request(cluster, "kafka-server", Usages::Server);
     request.dns_names = node.names.dns_names();
     let reachable = |listener: &&ClientListener| found.is_reachable(listener, node.id);
+    let mut services = vec![names.nodes_service()];
     for listener in cluster.listeners.iter().filter(reachable) {
+        services.extend(
+            listener
+                .is_exposed()
+                .then(|| names.broker_service(&listener.name, node.id)),
+        );
         let host = names.bootstrap_host(&listener.name);
         request.dns_names.extend(names.dns_names(&host));
     }
+    let others: Vec<String> = services
+        .iter()
+        .flat_map(|service| names.dns_names(&names.host_of(service)))
+        .collect();
+    let short = request
+        .dns_names
+        .iter()
+        .chain(&others)
+        .flat_map(|host| names.short_names(host));
+    let aliases = short.chain(others.iter().cloned()).collect();
     for host in found.hosts(cluster, node.id) {
         match host.parse() {
             Ok(address) => request.ip_addresses.push(address),
@@ -134,6 +167,56 @@ fn of_listeners(cluster: &Cluster, node: &Node<'_>, found: &ObservedListeners) -
         secret: node.names.server_tls_secret.clone(),
         node: Some(node.id),
         layout: Layout::Server,
+        aliases,
         request,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::render::tests::demo;
+    use rcgen::{BasicConstraints, CertificateParams, GeneralSubtree, IsCa, KeyPair, NameConstraints};
+
+    fn names_under(name_constraints: Option<NameConstraints>) -> Vec<String> {
+        let (key, mut ca) = (KeyPair::generate().unwrap(), CertificateParams::default());
+        (ca.is_ca, ca.name_constraints) = (IsCa::Ca(BasicConstraints::Unconstrained), name_constraints);
+        let ca = CertificateAuthority::from_pem(&ca.self_signed(&key).unwrap().pem(), &key.serialize_pem()).unwrap();
+        let world = demo();
+        of_listeners(&world.cluster, &world.node(100), &world.found)
+            .request_to(&ca)
+            .dns_names
+    }
+
+    #[test]
+    fn a_broker_has_every_name_of_its_services() {
+        let names = names_under(None);
+        for service in [
+            "orders-scram-bootstrap",
+            "orders-nodes",
+            "orders-brokers-100-0.orders-nodes",
+        ] {
+            for end in ["", ".kafka", ".kafka.svc", ".kafka.svc.cluster.local"] {
+                assert!(
+                    names.contains(&format!("{service}{end}")),
+                    "{service}{end} in {names:?}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn a_ca_with_name_constraints_signs_no_short_names() {
+        let permitted_subtrees = ["kafka.svc", "cluster.local"]
+            .map(|end| GeneralSubtree::DnsName(end.into()))
+            .into();
+        let names = names_under(Some(NameConstraints {
+            permitted_subtrees,
+            excluded_subtrees: Vec::new(),
+        }));
+        assert!(
+            !names.is_empty() && names.iter().all(|name| name.contains(".kafka.svc")),
+            "{names:?}"
+        );
     }
 }

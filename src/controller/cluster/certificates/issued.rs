@@ -34,7 +34,7 @@ pub(crate) async fn leaf(
         return Ok(pace.postponed(certs, stored, reason).map(|stored| (stored, now)));
     }
     tracing::info!(secret = %wanted.secret, ?reason, "issuing a certificate");
-    let (authority, request) = (ca.clone(), wanted.request.clone());
+    let (authority, request) = (ca.clone(), wanted.request_to(ca));
     let made = off_thread(&wanted.secret, move || issue(&authority, &request, now)).await?;
     let facts = inspect(&made.cert_pem).map_err(|source| ReconcileError::Certificate {
         what: wanted.secret.clone(),

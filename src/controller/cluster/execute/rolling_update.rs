@@ -51,6 +51,8 @@ pub struct RollingUpdate<'a> {
     pub running: &'a NodeCertificates,
     /// Further reasons to restart a pod, which can't be found by its revision. By the pod's uid.
     pub also: BTreeMap<String, Vec<RestartReason>>,
+    /// Times of `kubectl rollout restart`, by name of the StatefulSet.
+    pub restart_requests: BTreeMap<String, Timestamp>,
     /// The settings that each broker runs with. `None`: not known to this caller, and not checked.
     pub settings: Option<BTreeMap<i32, Standing>>,
 }

@@ -23,8 +23,7 @@ impl RollingUpdate<'_> {
         let answers = last.into_iter().flat_map(|last| &last.answered);
         let mut answers = answers.filter(|answer| answer.node == node.id);
         let asked_anew = |asked: Timestamp| {
-            asked <= self.context.now()
-                && pod.created.is_some_and(|created| asked > created)
+            pod.created.is_some_and(|created| asked > created)
                 && !answers.any(|answer| {
                     answer
                         .asked
@@ -37,7 +36,7 @@ impl RollingUpdate<'_> {
             || self.running.has_ended(node.id, runs, self.context.now())
             || self.also.contains_key(&pod.uid)
             || pod.restart_asked
-            || self.asked_of_all().is_some_and(asked_anew)
+            || self.last_request(node).is_some_and(asked_anew)
     }
 
     /// All nodes, each with its pod.
@@ -80,7 +79,7 @@ impl RollingUpdate<'_> {
             is_new: !self.identity.bootstrapped,
             also: also.unwrap_or_default(),
             pod,
-            restart_asked: self.asked_of_all().into_iter().chain(asked_of(found)).max(),
+            restart_asked: self.last_request(node).into_iter().chain(asked_of(found)).max(),
             refused: None,
             other_settings: self.other_settings(node, found),
         }
@@ -96,9 +95,20 @@ impl RollingUpdate<'_> {
         }
     }
 
-    /// When a user requested a restart of the whole cluster.
-    fn asked_of_all(&self) -> Option<Timestamp> {
-        self.resource.annotations().get(RESTART)?.parse().ok()
+    /// When a user last requested a restart of the whole cluster or of this node. A time in the future doesn't count yet, and
+    /// must not hide an earlier request.
+    fn last_request(&self, node: &Node<'_>) -> Option<Timestamp> {
+        let of_all = self
+            .resource
+            .annotations()
+            .get(RESTART)
+            .and_then(|time| time.parse().ok());
+        let of_node = self.restart_requests.get(&node.names.stateful_set).copied();
+        of_all
+            .into_iter()
+            .chain(of_node)
+            .filter(|time| *time <= self.context.now())
+            .max()
     }
 
     /// The error message for a restart request that isn't a valid time. Such a request is ignored.

@@ -4,6 +4,7 @@
 pub(crate) mod advertised;
 pub(crate) mod delegation_key;
 pub mod files;
+mod node_addresses;
 pub(crate) mod tls_routes;
 
 use crate::api::{ExposureType, NodeAddressType};
@@ -13,7 +14,8 @@ use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::model::{
-    ClientAuth, ClientListener, Cluster, ClusterState, ListenerAddress, Node, ObservedListeners, with_port,
+    ClientAuth, ClientListener, Cluster, ClusterState, ListenerAddress, Node, ObservedListeners, node_address_key,
+    with_port,
 };
 use crate::render::ObjectKind;
 use serde_json::Value;
@@ -31,6 +33,7 @@ pub struct ListenerCache {
     /// The last result.
     pub assigned: ObservedListeners,
     files: files::Known,
+    worker_nodes: node_addresses::Known,
     routes: tls_routes::Known,
     advertised: advertised::Known,
     delegation: delegation_key::Known,
@@ -114,6 +117,7 @@ async fn addresses(
     let mut found = ObservedListeners::default();
     let nodes = cluster.nodes(identity);
     let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
+    found.node_addresses = known.worker_nodes.read(context, cluster, &brokers, pods).await?;
     let mut read = HashMap::new();
     for listener in cluster.listeners.iter().filter(|listener| listener.is_exposed()) {
         if listener.exposure.kind == ExposureType::Gateway {
@@ -132,7 +136,7 @@ async fn addresses(
             let Some((version, service)) = self::service(context, cluster, &name, known).await? else {
                 continue;
             };
-            let address = address(listener, &service, worker_node(listener, node, pods));
+            let address = address(listener, &service, worker_node(listener, node, pods, &found));
             if let Some(address) = named(listener, Some(node.id), address) {
                 found.brokers.insert((listener.name.clone(), node.id), address);
             }
@@ -272,11 +276,20 @@ fn by_kubernetes_nodes(found: &mut ObservedListeners, listener: &ClientListener)
 }
 
 /// Address of the Kubernetes node that runs the broker's pod, which the node port leads to.
-fn worker_node(listener: &ClientListener, node: &Node<'_>, pods: &[KafkaPod]) -> Option<String> {
+fn worker_node(
+    listener: &ClientListener,
+    node: &Node<'_>,
+    pods: &[KafkaPod],
+    found: &ObservedListeners,
+) -> Option<String> {
     let pod = pods.iter().find(|pod| pod.name == node.names.pod)?;
     match listener.exposure.node_port.clone().unwrap_or_default().address_type {
         NodeAddressType::InternalIP => pod.host_ip.clone(),
         NodeAddressType::Hostname => pod.worker_node.clone(),
+        kind => found
+            .node_addresses
+            .get(&node_address_key(pod.worker_node.as_ref()?, kind))
+            .cloned(),
     }
 }
 

@@ -11,6 +11,7 @@ pub(crate) mod partitions;
 pub(crate) mod pending_resizes;
 pub(crate) mod pods;
 pub(crate) mod replicas;
+pub(crate) mod restart_requests;
 pub(crate) mod unbound_volumes;
 pub(crate) mod unreachable_listeners;
 pub(crate) mod validation_facts;
@@ -41,6 +42,8 @@ pub(crate) struct Snapshot {
     pub(crate) reloading: Option<String>,
     /// Reasons to restart a pod that don't change its revision, by the pod's uid.
     pub(crate) also: BTreeMap<String, Vec<RestartReason>>,
+    /// Times of `kubectl rollout restart`, by name of the StatefulSet.
+    pub(crate) restart_requests: BTreeMap<String, jiff::Timestamp>,
 }
 
 impl Snapshot {

@@ -107,6 +107,7 @@ pub async fn gather(
     Ok(ValidationFacts {
         storage_classes,
         zones: labelled.map(|(worker_nodes, topology)| zones::names_of(worker_nodes, topology)),
+        node_address_types: node_address_types(context, resource).await?,
         places,
         existing,
         claims,
@@ -124,6 +125,26 @@ pub async fn gather(
             spec: accepted.spec,
         }),
     })
+}
+
+async fn node_address_types(
+    context: &Context,
+    resource: &ProductionKafka,
+) -> Result<Option<BTreeSet<String>>, ReconcileError> {
+    if resource
+        .spec
+        .listeners
+        .iter()
+        .all(|listener| listener.exposure.address_type_to_read().is_none())
+    {
+        return Ok(None);
+    }
+    let nodes = zones::list_nodes(context, ListParams::default(), |node| node.status?.addresses).await?;
+    let addresses = nodes
+        .unwrap_or_default()
+        .into_iter()
+        .flat_map(Option::unwrap_or_default);
+    Ok(Some(addresses.map(|address| address.type_).collect()))
 }
 
 /// Some providers report a minor version such as `34+`.

@@ -28,13 +28,22 @@ const AGAIN: Duration = Duration::from_secs(30);
 
 /// Lists the Kubernetes nodes that have the topology label. Returns `None` if the operator may not list them.
 pub async fn worker_nodes(context: &Context, topology: &str) -> Result<Option<Vec<WorkerNode>>, ReconcileError> {
+    list_nodes(context, ListParams::default().labels(topology), worker_node).await
+}
+
+/// Lists Kubernetes nodes, and keeps a `part` of each. Returns `None` if the operator may not list them.
+pub async fn list_nodes<T>(
+    context: &Context,
+    parameters: ListParams,
+    part: fn(Node) -> T,
+) -> Result<Option<Vec<T>>, ReconcileError> {
     let api: Api<Node> = Api::all(context.client.clone());
-    let mut parameters = ListParams::default().labels(topology).limit(PAGE);
+    let mut parameters = parameters.limit(PAGE);
     let mut worker_nodes = Vec::new();
     loop {
         let list = bounded("list", "Node", "", "", api.list(&parameters)).await;
         let Some(list) = allowed(list)? else { return Ok(None) };
-        worker_nodes.extend(list.items.into_iter().map(worker_node));
+        worker_nodes.extend(list.items.into_iter().map(part));
         match list.metadata.continue_.filter(|token| !token.is_empty()) {
             Some(token) => parameters = parameters.continue_token(&token),
             None => return Ok(Some(worker_nodes)),

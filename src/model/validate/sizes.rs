@@ -1,0 +1,63 @@
+//! Rejects quantities that no Kubernetes node or volume has. Kubernetes accepts them, and the pod would wait for ever. The usual
+//! cause is a wrong unit: `500M` of CPU, or `100m` of storage.
+
+use super::findings::Findings;
+use crate::api::{NodePool, Quantity};
+use crate::model::quantities;
+
+struct Range {
+    least: &'static str,
+    most: &'static str,
+    example: &'static str,
+}
+
+const CPU: Range = Range {
+    least: "0",
+    most: "4096",
+    example: "500m or 2",
+};
+/// Too little memory is reported with the heap.
+const MEMORY: Range = Range {
+    least: "0",
+    most: "64Ti",
+    example: "4Gi",
+};
+const STORAGE: Range = Range {
+    least: "1Mi",
+    most: "16Pi",
+    example: "100Gi",
+};
+
+pub fn pool(pool: &NodePool, findings: &mut Findings) {
+    let path = format!("spec.nodePools[{}]", pool.name);
+    for (kind, amounts) in [
+        ("requests", &pool.resources.requests),
+        ("limits", &pool.resources.limits),
+    ] {
+        for (name, range) in [("cpu", CPU), ("memory", MEMORY), ("ephemeral-storage", STORAGE)] {
+            if let Some(problem) = amounts.get(name).and_then(|amount| range.problem(amount)) {
+                findings.add(format!("{path}.resources.{kind}.{name}"), problem);
+            }
+        }
+    }
+    for (index, volume) in pool.storage.volumes.iter().enumerate() {
+        if let Some(problem) = STORAGE.problem(&volume.size) {
+            findings.add(format!("{path}.storage.volumes[{index}].size"), problem);
+        }
+    }
+}
+
+impl Range {
+    /// Zero, and text that isn't a quantity, have rules of their own.
+    fn problem(&self, given: &Quantity) -> Option<String> {
+        let Self { least, most, example } = self;
+        let bound = |text: &str| quantities::milli(&Quantity(text.to_owned()));
+        let amount = quantities::milli(given).filter(|amount| *amount > 0)?;
+        (!(bound(least)?..=bound(most)?).contains(&amount)).then(|| {
+            format!(
+                "{} isn't between {least} and {most}: check the unit, as in {example}",
+                given.0
+            )
+        })
+    }
+}
