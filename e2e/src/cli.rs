@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
+use serde::{Deserialize, Serialize};
 
 /// Name of the cluster if `--name` isn't given.
 pub const DEFAULT_CLUSTER: &str = "local";
@@ -95,6 +96,31 @@ pub struct UpArgs {
     /// Kafka versions whose images are loaded on the nodes.
     #[arg(long, num_args = 1.., default_values_t = [crate::versions::DEFAULT_KAFKA.to_owned()])]
     pub kafka: Vec<String>,
+    #[command(flatten)]
+    pub network: Network,
+}
+
+/// The network of a local cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Args, Serialize, Deserialize)]
+pub struct Network {
+    /// Addresses of nodes, pods and Services.
+    #[arg(long, default_value = "ipv4")]
+    pub ip_family: IpFamily,
+    /// Enforce NetworkPolicies. They also apply to commands in the cluster's network.
+    #[arg(long)]
+    pub enforce_policies: bool,
+    /// Give node N the `ExternalIP` 203.0.113.N, as a cloud provider would.
+    #[arg(long)]
+    pub external_addresses: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum, Serialize, Deserialize)]
+pub enum IpFamily {
+    #[default]
+    Ipv4,
+    Ipv6,
+    /// Both, IPv4 first.
+    Dual,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -130,7 +156,7 @@ pub struct ReleaseArgs {
     #[arg(long)]
     pub to: PathBuf,
     /// Repository that the image will be pushed to, without tag.
-    #[arg(long, alias = "repository", default_value = "docker.io/productionkafka/operator")]
+    #[arg(long, alias = "repository", default_value = "localhost/productionkafka/operator")]
     pub image_repository: String,
     /// Repository that the charts will be pushed to [default: `charts` beside the image].
     #[arg(long)]

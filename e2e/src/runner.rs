@@ -26,7 +26,7 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
     let mut suites = chosen(&arguments.suites)?;
     if arguments.suites.is_empty() && !arguments.full {
         suites.retain(|suite| !suites::LONG.contains(&suite.name));
-        println!("skipped suites {}: --full", suites::LONG.join(" and "));
+        println!("skipped suites {}: --full", suites::LONG.join(", "));
     }
     if arguments.check {
         let quick = checks::check(CheckArgs::only(Part::Quick))?;
@@ -102,7 +102,9 @@ struct SecondCluster {
 
 impl SecondCluster {
     fn start(context: &Context, arguments: &TestArgs) -> Result<Self> {
-        let Spec { nodes, kafka, .. } = Spec::read(&context.target().name)?;
+        let Spec {
+            nodes, kafka, network, ..
+        } = Spec::read(&context.target().name)?;
         let name = context.second_cluster();
         ensure_down(&name)?;
         let mut second = Self {
@@ -110,7 +112,7 @@ impl SecondCluster {
             keep: arguments.keep,
             suites: None,
         };
-        up::up(&second.name, &UpArgs { nodes, kafka })?;
+        up::up(&second.name, &UpArgs { nodes, kafka, network })?;
         containerd::load(&second.name, &operator::archive())?;
         second.suites = Some(Beside::suites(&second.name, suites::ON_SECOND_CLUSTER, arguments)?);
         Ok(second)
@@ -242,8 +244,17 @@ fn on_cluster(
     ensure_down(name)?;
     let kafka: BTreeSet<&str> = suites.iter().flat_map(|suite| suite.kafka).copied().collect();
     let kafka = kafka.into_iter().map(str::to_owned).collect();
-    let loaded = operator::image_beside(purpose, || up::up(name, &UpArgs { nodes, kafka }))
-        .and_then(|archive| archive.map_or(Ok(()), |archive| containerd::load(name, &archive)));
+    let loaded = operator::image_beside(purpose, || {
+        up::up(
+            name,
+            &UpArgs {
+                nodes,
+                kafka,
+                network: cli::Network::default(),
+            },
+        )
+    })
+    .and_then(|archive| archive.map_or(Ok(()), |archive| containerd::load(name, &archive)));
     let result = loaded.and_then(|()| work(&Context::new(fresh.clone(), arguments.full, arguments.only.clone())?));
     end(name, arguments.keep)?;
     result

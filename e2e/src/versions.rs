@@ -60,6 +60,9 @@ pub const OLD_SOURCES: [&str; 2] = ["2.8.2", "3.9.1"];
 /// Release of Kafka's `MirrorMaker` 2, with which the benchmark compares the mirror.
 pub const MIRROR_MAKER: &str = "4.3.2";
 
+/// Major version of Java in `apache/kafka`.
+pub const JAVA: u32 = 21;
+
 const LOG4J: &str = "2.25.4";
 
 pub const KAFKA: [Kafka; 4] = [

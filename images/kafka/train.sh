@@ -47,7 +47,7 @@ ssl.truststore.type=PEM
 ssl.truststore.location=/training/ca.crt
 END
 export LOG_DIR=/tmp/logs EXTRA_ARGS= KAFKA_HEAP_OPTS=-Xmx512m KAFKA_JMX_OPTS=" "
-record() { export KAFKA_OPTS="-Xlog:cds*=error -Xlog:aot*=error -XX:ArchiveClassesAtExit=/archive/$1"; }
+record() { export KAFKA_OPTS="-Xlog:all=error -XX:ArchiveClassesAtExit=/archive/$1"; }
 
 record storage.jsa
 /opt/kafka/bin/kafka-storage.sh format --standalone --cluster-id=AAAAAAAAQACAAAAAAAAAAQ --config=node.properties
@@ -87,7 +87,7 @@ tool kafka-console-consumer.sh $password --topic t --group h --from-beginning --
 # Without the numbers that differ from list to list, and without classes of loaders other than the JVM's own.
 cat classes.* | grep -v ' source: ' | sed 's/ id: [0-9]*$//' | LC_ALL=C sort -u >classes
 KAFKA_JVM_PERFORMANCE_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC" \
-  KAFKA_OPTS="-Xlog:cds*=error -Xlog:aot*=error -Xshare:dump -XX:SharedClassListFile=/tmp/classes -XX:SharedArchiveFile=/archive/tools.jsa" \
+  KAFKA_OPTS="-Xlog:all=error -Xshare:dump -XX:SharedClassListFile=/tmp/classes -XX:SharedArchiveFile=/archive/tools.jsa" \
   /opt/kafka/bin/kafka-run-class.sh org.apache.kafka.tools.TopicCommand
 test -s /archive/tools.jsa
 kill -TERM $server

@@ -1,18 +1,25 @@
 # syntax=docker/dockerfile:1
 # The operator's image: one static binary and the JMX exporter that Kafka nodes load. Build from the root of the checkout:
-#   docker build -f images/operator/Dockerfile -t docker.io/productionkafka/operator:0.2.0 .
-FROM rust:1.95.0-bookworm AS build
+#   docker build -f images/operator/Dockerfile -t localhost/productionkafka/operator:0.2.0 .
+# Add --platform linux/amd64 or linux/arm64 for other nodes than this computer. The compiler runs without emulation.
+FROM --platform=$BUILDPLATFORM rust:1.95.0-bookworm AS build
+ARG BUILDARCH
+ARG TARGETARCH
+RUN [ "$TARGETARCH" = "$BUILDARCH" ] \
+ || { apt-get update && apt-get install --yes --no-install-recommends "crossbuild-essential-$TARGETARCH"; }
 WORKDIR /source
 COPY . .
 # Static, because the binary also runs inside the Kafka image, whatever libc that has. Packed relocations save 2.5 MB
 # of the binary and of its memory; they need glibc 2.36.
-RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/source/target \
-    RUSTFLAGS="-C target-feature=+crt-static -C link-arg=-Wl,-z,pack-relative-relocs" \
-    cargo build --profile image --locked --package productionkafka --target "$(uname -m)-unknown-linux-gnu" \
- && cp "target/$(uname -m)-unknown-linux-gnu/image/productionkafka" /productionkafka
+RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked --mount=type=cache,target=/source/target,sharing=locked \
+    cpu=$(echo "$TARGETARCH" | sed 's/amd64/x86_64/; s/arm64/aarch64/') \
+ && rustup target add "$cpu-unknown-linux-gnu" \
+ && RUSTFLAGS="-C linker=$cpu-linux-gnu-gcc -C target-feature=+crt-static -C link-arg=-Wl,-z,pack-relative-relocs" \
+    cargo build --profile image --locked --package productionkafka --target "$cpu-unknown-linux-gnu" \
+ && cp "target/$cpu-unknown-linux-gnu/image/productionkafka" productionkafka
 
 FROM scratch
-COPY --from=build --chmod=0755 /productionkafka /productionkafka
+COPY --from=build --chmod=0755 /source/productionkafka /productionkafka
 ADD --checksum=sha256:7d61f737fd661610ccc14aea79764faa1ea94a340cbc8f0029b3d2edea3d80c1 --chmod=0644 \
     https://repo1.maven.org/maven2/io/prometheus/jmx/jmx_prometheus_javaagent/1.0.1/jmx_prometheus_javaagent-1.0.1.jar \
     /jmx_prometheus_javaagent.jar

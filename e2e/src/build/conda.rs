@@ -1,7 +1,7 @@
 //! Installs programs from conda-forge, which takes seconds instead of the minutes that compiling takes.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
@@ -23,9 +23,10 @@ pub fn gives<'a>(packages: &[&str], programs: impl Iterator<Item = &'a str>, to:
     Ok(false)
 }
 
-fn install<'a>(packages: &[&str], mut programs: impl Iterator<Item = &'a str>, to: &Path) -> Result<()> {
-    let unpacked = to.with_extension("unpacked");
-    remove(&unpacked)?;
+/// Unpacks packages below the folder `unpacked`, and returns the root of their files. `packages` may include flags of
+/// micromamba.
+pub fn unpack(packages: &[&str], unpacked: &Path) -> Result<PathBuf> {
+    remove(unpacked)?;
     let prefix = unpacked.join("programs");
     let mut create = Command::new("micromamba");
     create
@@ -43,6 +44,12 @@ fn install<'a>(packages: &[&str], mut programs: impl Iterator<Item = &'a str>, t
         .arg(&prefix)
         .args(packages);
     exec::quietly(&mut create)?;
+    Ok(prefix)
+}
+
+fn install<'a>(packages: &[&str], mut programs: impl Iterator<Item = &'a str>, to: &Path) -> Result<()> {
+    let unpacked = to.with_extension("unpacked");
+    let prefix = unpack(packages, &unpacked)?;
     fs::create_dir_all(to).with_context(|| format!("create {}", to.display()))?;
     programs.try_for_each(|name| {
         fs::rename(prefix.join("bin").join(name), to.join(name))

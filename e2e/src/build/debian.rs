@@ -2,12 +2,12 @@
 
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
 
-use super::remove;
+use super::{cached, remove};
 use crate::{digest, exec};
 
 /// Folders that programs expect.
@@ -37,16 +37,7 @@ pub fn layer(root: &Path, packages: &[&str]) -> Result<()> {
     for folder in ["bin", "sbin", "lib", "lib64"] {
         symlink(format!("usr/{folder}"), root.join(folder))?;
     }
-    let archives = tempfile::tempdir_in(root.parent().context("the layer has a parent")?)?;
-    exec::quietly(
-        Command::new("apt-get")
-            .args(["download", "-q"])
-            .args(packages)
-            .current_dir(archives.path()),
-    )?;
-    for package in digest::files(archives.path())? {
-        unpack(&package, root)?;
-    }
+    download(root, packages)?;
     for clutter in [
         "usr/share",
         "etc/skel",
@@ -61,6 +52,29 @@ pub fn layer(root: &Path, packages: &[&str]) -> Result<()> {
         if !path.exists() {
             symlink("busybox", path)?;
         }
+    }
+    Ok(())
+}
+
+/// A program of a package that is only unpacked, because its installation would start a service or change the kernel's settings.
+pub fn program(package: &str, name: &str) -> Result<PathBuf> {
+    let root = cached(&format!("debian-{package}"), |root| {
+        fs::create_dir_all(root)?;
+        download(root, &[package])
+    })?;
+    Ok(root.join("usr/bin").join(name))
+}
+
+fn download(root: &Path, packages: &[&str]) -> Result<()> {
+    let archives = tempfile::tempdir_in(root.parent().context("the folder has a parent")?)?;
+    exec::quietly(
+        Command::new("apt-get")
+            .args(["download", "-q"])
+            .args(packages)
+            .current_dir(archives.path()),
+    )?;
+    for package in digest::files(archives.path())? {
+        unpack(&package, root)?;
     }
     Ok(())
 }

@@ -102,6 +102,14 @@ const DELAY: Family = Family {
     packages: &[],
 };
 
+/// Enforces NetworkPolicies, for clusters that ask for it.
+const POLICIES: Family = Family {
+    folder: "programs",
+    version: "1",
+    programs: &[("./policies", "policies")],
+    packages: &[],
+};
+
 /// cert-manager, which one suite needs.
 const CERT_MANAGER: Family = Family {
     folder: "programs",
@@ -151,7 +159,15 @@ pub fn all() -> Result<Programs> {
 /// Builds only the family that contains `program`.
 pub fn one(program: &str) -> Result<PathBuf> {
     let holds = |family: &&Family| family.programs.iter().any(|(_, name)| *name == program);
-    let others = [&KUBECONFORM, &PEERS, &DELAY, &CERT_MANAGER, &PROMETHEUS, &ACTIONLINT];
+    let others = [
+        &KUBECONFORM,
+        &PEERS,
+        &DELAY,
+        &POLICIES,
+        &CERT_MANAGER,
+        &PROMETHEUS,
+        &ACTIONLINT,
+    ];
     let Some(family) = FAMILIES.iter().chain(others).find(holds) else {
         bail!("{program} is not one of the programs that this command builds");
     };

@@ -18,8 +18,16 @@ use super::{archive, cached, debian, jdk, remove};
 use crate::versions::Kafka;
 use crate::{digest, exec, paths};
 
-/// Debian packages of the lowest layer. The JDK needs only libc.
-const BASE_PACKAGES: [&str; 4] = ["libc6", "libtinfo6", "bash", "busybox-static"];
+/// Debian packages of the lowest layer. Some builds of the JDK need zlib and the C++ library.
+const BASE_PACKAGES: [&str; 7] = [
+    "libc6",
+    "libgcc-s1",
+    "libstdc++6",
+    "zlib1g",
+    "libtinfo6",
+    "bash",
+    "busybox-static",
+];
 
 /// JDK modules of the image: what Kafka, Connect, Kerberos, JMX and debugging use. log4j-core needs `java.desktop`
 /// for java.beans.
@@ -68,7 +76,7 @@ fn source() -> PathBuf {
 }
 
 fn entry(kafka: Kafka) -> Result<String> {
-    let jdk = jdk::home()
+    let jdk = jdk::of_image()
         .ok()
         .and_then(|home| jdk::full_version(&home))
         .unwrap_or_default();
@@ -120,7 +128,7 @@ fn account_files(root: &Path) -> Result<()> {
 }
 
 fn java_layer(root: &Path) -> Result<()> {
-    let jdk = jdk::home()?;
+    let jdk = jdk::of_image()?;
     let home = root.join("opt/java/openjdk");
     fs::create_dir_all(root.join("opt/java"))?;
     // Before version 21, jlink expects a number.

@@ -20,7 +20,10 @@ const USER: &str = "65532:65532";
 const PACKED_RELOCATIONS: &str = "link-arg=-Wl,-z,pack-relative-relocs";
 
 /// Repository of the image in the charts' default values.
-pub const REPOSITORY: &str = "docker.io/productionkafka/operator";
+pub const REPOSITORY: &str = "localhost/productionkafka/operator";
+
+/// It has the profile and the flags of a release.
+pub const DOCKERFILE: &str = "images/operator/Dockerfile";
 
 /// What the binary is compiled for.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -134,7 +137,8 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     cargo.current_dir(source);
     // A static binary also runs inside the Kafka image, whatever libc that has.
     let mut flags = vec!["-C target-feature=+crt-static".to_owned()];
-    let dockerfile = fs::read_to_string(source.join("images/operator/Dockerfile")).unwrap_or_default();
+    let dockerfile = fs::read_to_string(source.join(DOCKERFILE))
+        .with_context(|| format!("read {DOCKERFILE} in {}", source.display()))?;
     let profile = match purpose {
         Purpose::Measurement | Purpose::Suites => {
             // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.

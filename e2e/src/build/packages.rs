@@ -63,6 +63,14 @@ pub fn for_maven() -> Result<()> {
     Ok(())
 }
 
+/// Installs what the suite `release` needs to push an image, and to link for arm64.
+pub fn for_release() -> Result<()> {
+    ensure(&[
+        package("skopeo", "skopeo"),
+        package("crossbuild-essential-arm64", "aarch64-linux-gnu-gcc"),
+    ])
+}
+
 fn ensure(packages: &[Package]) -> Result<()> {
     let missing: Vec<&str> = packages
         .iter()

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail};
 use super::operator::Purpose;
 use super::pack::docker_archive;
 use super::{cached, operator, remove};
-use crate::{exec, paths};
+use crate::{digest, exec, paths};
 
 /// Tag of the image.
 pub const TAG: &str = "released";
@@ -28,6 +28,8 @@ pub fn operator(commit: &str, purpose: Purpose) -> Result<Option<Released>> {
         Purpose::Measurement => format!("release-{commit}"),
         Purpose::Suites => format!("release-unoptimised-{commit}"),
     };
+    // The archive contains the image's name.
+    let name = format!("{name}-{:.8}", digest::hex(operator::REPOSITORY.as_bytes()));
     if !paths::built()?.join(&name).exists() && !is_in_history(commit)? {
         return Ok(None);
     }

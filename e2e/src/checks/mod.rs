@@ -7,6 +7,7 @@
 pub(crate) mod alerts;
 pub(crate) mod background;
 pub(crate) mod crd_schemas;
+mod gitops;
 mod install;
 pub(crate) mod kubernetes_schemas;
 pub(crate) mod manifests;
@@ -25,6 +26,8 @@ use crate::build::operator::Purpose;
 use crate::build::{crates, go, released};
 use crate::cli::{CheckArgs, Part};
 use crate::{digest, exec, paths, versions};
+
+const CHARTS: [&str; 3] = ["productionkafka-crds", "productionkafka", "productionkafka-node-tuning"];
 
 /// Chart values to check: the defaults, and a set that enables all optional parts.
 const VARIANTS: [(&str, &str); 3] = [
@@ -98,12 +101,21 @@ pub fn check(arguments: CheckArgs) -> Result<ExitCode> {
 /// they're missing.
 fn quick(steps: &mut Steps) -> Result<()> {
     let (helm, kubeconform) = (tool("helm")?, Kubeconform::new()?);
-    for chart in ["productionkafka-crds", "productionkafka", "productionkafka-node-tuning"] {
+    for chart in CHARTS {
         charts(steps, (&helm, &kubeconform), chart);
     }
     steps.step("chart productionkafka refuses an unknown value", || refuses(&helm));
     steps.step("chart productionkafka: its notes need no checkout", || {
         notes(&helm, &kubeconform)
+    });
+    let checkout = gitops::Checkout::new(&helm)?;
+    for example in ["flux.yaml", "argocd.yaml"] {
+        steps.step(&format!("examples/gitops/{example}: rendered as its tool does"), || {
+            checkout.example(example, &kubeconform)
+        });
+    }
+    steps.step("the charts as dependencies of another chart", || {
+        checkout.as_dependencies(&kubeconform)
     });
     for (file, text) in examples()? {
         steps.step(&format!("{file}: kubeconform"), || kubeconform.accepts(&text).map(drop));

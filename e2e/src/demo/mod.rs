@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result};
 
 use crate::build::operator;
-use crate::cli::{Target, UpArgs};
+use crate::cli::{Network, Target, UpArgs};
 use crate::harness::{Context, existing_cluster};
 use crate::harness::{diagnosis, install};
 use crate::local_cluster::{containerd, enter, up};
@@ -68,6 +68,7 @@ fn cluster(clock: &Clock, target: &Target) -> Result<()> {
         let arguments = UpArgs {
             nodes: 1,
             kafka: vec![versions::DEFAULT_KAFKA.to_owned()],
+            network: Network::default(),
         };
         if running {
             return Ok(());

@@ -3,10 +3,14 @@
 /// The lines of shell scripts below this heading, and those after a prompt in examples of a terminal.
 pub fn commands<'a>(text: &'a str, heading: &str) -> Vec<&'a str> {
     let part = text.split_once(heading).map_or("", |(_, rest)| rest);
-    let part = part.split("\n## ").next().unwrap_or_default();
+    all_commands(part.split("\n## ").next().unwrap_or_default())
+}
+
+/// The same for a whole page.
+pub fn all_commands(text: &str) -> Vec<&str> {
     let mut block = None;
     let mut found = Vec::new();
-    for line in part.lines() {
+    for line in text.lines() {
         if let Some(language) = line.strip_prefix("```") {
             block = Some(language).filter(|_| block.is_none());
             continue;

@@ -38,7 +38,14 @@ pub fn released(context: &Context, released: &Released) -> Result<()> {
     context.restricted_namespace(NAMESPACE)?;
     let install = |chart, values: &str| context.install_chart_of(&released.charts, chart, NAMESPACE, values);
     install("productionkafka-crds", "")?;
-    install(RELEASE, &format!("image: {{tag: {}}}\n", released::TAG))
+    install(
+        RELEASE,
+        &format!(
+            "image: {{repository: {}, tag: {}}}\n",
+            build::operator::REPOSITORY,
+            released::TAG
+        ),
+    )
 }
 
 /// Uninstalls a Helm release if it exists, and waits until its objects are gone.

@@ -13,9 +13,11 @@ mod measurements;
 mod processes;
 mod report;
 pub(crate) mod resources;
+mod server;
 
 pub use audit::Audit;
 pub use context::{Context, RELEASE, inside};
 pub use measurements::Figures;
 pub use processes::Processes;
 pub use report::{Measurement, Report};
+pub use server::Server;

@@ -50,6 +50,12 @@ pub fn wait_ready(context: &Context, namespace: &str, object: &str, timeout: Dur
     })
 }
 
+/// A value of a Secret.
+pub fn secret_text(context: &Context, namespace: &str, secret: &str, key: &str) -> Result<String> {
+    let template = format!("go-template={{{{index .data {key:?} | base64decode}}}}");
+    context.kubectl(&["-n", namespace, "get", "secret", secret, "-o", &template])
+}
+
 /// The operator's kinds that the API server knows, as kubectl takes them. Empty without CRDs. A released operator may
 /// have fewer kinds.
 pub fn kinds(context: &Context) -> Result<String> {

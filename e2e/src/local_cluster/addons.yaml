@@ -46,10 +46,10 @@ metadata:
   name: kube-dns
   namespace: kube-system
   labels: {kubernetes.io/service-name: kube-dns}
-addressType: IPv4
+addressType: FAMILY
 ports:
 - {name: dns, port: 53, protocol: UDP}
 - {name: dns-tcp, port: 53, protocol: TCP}
 endpoints:
-- addresses: [CONTROL_ADDRESS]
+- addresses: ['CONTROL_ADDRESS']
   conditions: {ready: true}

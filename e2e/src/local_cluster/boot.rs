@@ -3,7 +3,6 @@
 use std::fs;
 use std::net::{SocketAddr, TcpStream};
 use std::os::unix::process::CommandExt as _;
-use std::path::Path;
 use std::process::Command;
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
@@ -12,9 +11,10 @@ use anyhow::{Context as _, Result, anyhow, bail};
 use nix::errno::Errno;
 use nix::sys::wait::{WaitStatus, waitpid};
 
-use super::spec::{DNS_ADDRESS, Node, Spec};
+use super::kubeconfig::kubectl;
+use super::spec::{Node, Spec};
 use super::startup::Kubelets;
-use super::{addons, control_plane, kubeconfig, network, node, pki, state::State};
+use super::{addons, cloud_provider, control_plane, kubeconfig, network, node, pki, state::State};
 use crate::{exec, paths};
 
 /// Time limit of each step of the start.
@@ -80,7 +80,7 @@ pub fn boot(name: &str) -> Result<()> {
             .collect();
         wait("the API server answers", || api_server_answers(&spec))?;
         say("API server ready");
-        exec::output_with_input(kubectl(&spec)?.args(["apply", "-f", "-"]), &addons::manifest())?;
+        exec::output_with_input(kubectl(&spec)?.args(["apply", "-f", "-"]), &addons::manifest(&spec))?;
         control_plane::start_clients(&spec)?;
         let crashed = || Err(anyhow!("starting a node crashed"));
         starting
@@ -97,6 +97,9 @@ pub fn boot(name: &str) -> Result<()> {
         kubelets.explain();
     }
     ready?;
+    for node in nodes.iter().filter(|_| spec.network.external_addresses) {
+        cloud_provider::initialise(&spec, node)?;
+    }
     say("nodes Ready, cluster DNS serves");
     fs::write(spec.ready_mark(), "").context("mark the cluster as ready")
 }
@@ -126,7 +129,7 @@ fn nodes_and_dns(spec: &Spec) -> Result<()> {
     exec::quietly(kubectl(spec)?.args(["get", "serviceaccount", "default"]))?;
     // Connects over TCP instead of sending a query: a lost UDP packet would cost the resolver's timeout of several
     // seconds.
-    let dns = SocketAddr::new(DNS_ADDRESS.parse()?, 53);
+    let dns = SocketAddr::new(spec.addresses().dns.parse()?, 53);
     TcpStream::connect_timeout(&dns, Duration::from_millis(300))
         .map(drop)
         .context("reach cluster DNS through its Service")
@@ -138,14 +141,6 @@ fn show(spec: &Spec) {
     if let Ok(text) = exec::output(command.args(["describe", "nodes"])) {
         println!("{text}");
     }
-}
-
-fn kubectl(spec: &Spec) -> Result<Command> {
-    let mut kubectl = Command::new(spec.program("kubectl")?);
-    kubectl
-        .arg(format!("--kubeconfig={}", spec.admin_kubeconfig().display()))
-        .env("HOME", Path::new(&spec.folder));
-    Ok(kubectl)
 }
 
 fn wait(what: &str, mut check: impl FnMut() -> Result<()>) -> Result<()> {

@@ -115,9 +115,14 @@ fn write_network(node: &Node) -> Result<()> {
 }
 
 fn network_list(node: &Node) -> serde_json::Value {
+    let ranges: Vec<_> = node
+        .pod_networks
+        .iter()
+        .map(|subnet| serde_json::json!([{"subnet": subnet}]))
+        .collect();
     serde_json::json!({"cniVersion": "1.0.0", "name": "local", "plugins": [
         {"type": "bridge", "bridge": "cni0", "isDefaultGateway": true, "hairpinMode": true, "ipMasq": false,
-         "ipam": {"type": "host-local", "ranges": [[{"subnet": node.pod_network}]], "dataDir": node.folder.join("ipam")}},
+         "ipam": {"type": "host-local", "ranges": ranges, "dataDir": node.folder.join("ipam")}},
         {"type": "portmap", "capabilities": {"portMappings": true}},
     ]})
 }
@@ -131,7 +136,7 @@ mod tests {
             number: 2,
             name: "node-2".into(),
             address: "172.31.0.12".into(),
-            pod_network: "10.244.2.0/24".into(),
+            pod_networks: vec!["10.244.2.0/24".into()],
             zone: 'b',
             folder: "/c/x/node-2".into(),
         }

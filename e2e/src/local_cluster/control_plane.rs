@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 
-use super::spec::{CONTROL_ADDRESS, DOMAIN, POD_NETWORK, SERVICE_NETWORK, Spec};
+use super::spec::{DOMAIN, Spec};
 use super::{addons, daemon, pki};
 
 /// Logs the metadata of each request, without bodies. That is enough to count requests and writes per user.
@@ -45,7 +45,7 @@ pub fn start_clients(spec: &Spec) -> Result<()> {
     let mut proxy = Command::new(spec.program("kube-proxy")?);
     // Commands in the control network reach Services and cluster DNS through this kube-proxy. It waits 30 s for the
     // node in its configuration, so it gets the name of an existing node.
-    proxy.arg(kubeconfig(spec, "proxy")).args(proxy_flags("node-1"));
+    proxy.arg(kubeconfig(spec, "proxy")).args(proxy_flags(spec, "node-1"));
     daemon::start(spec, "proxy-control", &mut proxy)?;
     let corefile = spec.folder.join("Corefile");
     fs::write(&corefile, addons::corefile(spec)).with_context(|| format!("write {}", corefile.display()))?;
@@ -59,10 +59,10 @@ pub fn start_clients(spec: &Spec) -> Result<()> {
 }
 
 /// Flags of kube-proxy. It must not change connection-tracking limits, because they apply to the whole machine.
-pub fn proxy_flags(host: &str) -> Vec<String> {
+pub fn proxy_flags(spec: &Spec, host: &str) -> Vec<String> {
     vec![
         format!("--hostname-override={host}"),
-        format!("--cluster-cidr={POD_NETWORK}"),
+        format!("--cluster-cidr={}", spec.per_family(|family| family.pods.to_owned())),
         "--proxy-mode=iptables".to_owned(),
         "--conntrack-max-per-core=0".to_owned(),
     ]
@@ -100,7 +100,7 @@ fn api_server(spec: &Spec) -> Result<()> {
         "--enable-admission-plugins=NodeRestriction",
     ]);
     server.args(["--kubelet-preferred-address-types=InternalIP"]);
-    server.arg(format!("--advertise-address={CONTROL_ADDRESS}"));
+    server.arg(format!("--advertise-address={}", spec.addresses().control));
     server.arg(format!("--tls-cert-file={}", certificate.display()));
     server.arg(format!("--tls-private-key-file={}", key.display()));
     server.arg(format!("--client-ca-file={}", file("ca.crt")));
@@ -118,7 +118,10 @@ fn api_server(spec: &Spec) -> Result<()> {
     server.arg(format!(
         "--service-account-issuer=https://kubernetes.default.svc.{DOMAIN}"
     ));
-    server.arg(format!("--service-cluster-ip-range={SERVICE_NETWORK}"));
+    server.arg(format!(
+        "--service-cluster-ip-range={}",
+        spec.per_family(|family| family.services.to_owned())
+    ));
     server.arg(format!(
         "--audit-policy-file={}",
         spec.folder.join("audit-policy.yaml").display()

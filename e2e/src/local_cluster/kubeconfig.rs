@@ -1,16 +1,30 @@
 //! Writes a kubeconfig file for each program that connects to the API server.
 
 use std::fs;
+use std::net::SocketAddr;
+use std::process::Command;
 
 use anyhow::{Context as _, Result};
 use serde_json::json;
 
 use super::pki;
-use super::spec::{CONTROL_ADDRESS, Spec};
+use super::spec::Spec;
 
 /// URL of the API server.
-pub fn server() -> String {
-    format!("https://{CONTROL_ADDRESS}:6443")
+fn server(spec: &Spec) -> Result<String> {
+    Ok(format!(
+        "https://{}",
+        SocketAddr::new(spec.addresses().control.parse()?, 6443)
+    ))
+}
+
+/// kubectl as the administrator, for processes inside the cluster's namespaces.
+pub fn kubectl(spec: &Spec) -> Result<Command> {
+    let mut kubectl = Command::new(spec.program("kubectl")?);
+    kubectl
+        .arg(format!("--kubeconfig={}", spec.admin_kubeconfig().display()))
+        .env("HOME", &spec.folder);
+    Ok(kubectl)
 }
 
 /// Writes a kubeconfig file for every identity. The files are JSON, which is valid YAML and needs no care with
@@ -21,7 +35,7 @@ pub fn write(spec: &Spec) -> Result<()> {
         let config = json!({
             "apiVersion": "v1", "kind": "Config", "current-context": "local",
             "clusters": [{"name": "local", "cluster": {
-                "server": server(), "certificate-authority": spec.certificates().join("ca.crt")}}],
+                "server": server(spec)?, "certificate-authority": spec.certificates().join("ca.crt")}}],
             "users": [{"name": identity.file, "user": {"client-certificate": certificate, "client-key": key}}],
             "contexts": [{"name": "local", "context": {"cluster": "local", "user": identity.file}}],
         });

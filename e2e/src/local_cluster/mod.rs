@@ -8,8 +8,10 @@
 //! cluster's folder remain. `down` removes them.
 
 pub mod addons;
+pub mod addresses;
 pub mod boot;
 pub mod cgroup;
+pub mod cloud_provider;
 pub mod containerd;
 pub mod control_plane;
 pub mod daemon;
@@ -19,6 +21,7 @@ pub mod kubeconfig;
 pub mod network;
 pub mod node;
 pub mod pki;
+pub mod policies;
 pub mod spec;
 pub mod startup;
 pub mod state;

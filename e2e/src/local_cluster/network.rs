@@ -9,25 +9,28 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 
-use super::spec::{CONTROL_ADDRESS, DNS_ADDRESS, DOMAIN, Node, Spec};
+use super::spec::{DOMAIN, Node, Spec};
 use crate::exec;
+
+const RESOLVER: &str = "/etc/resolv.conf";
 
 /// Sets up mounts and networks. Must run inside the cluster's namespaces.
 pub fn prepare(spec: &Spec) -> Result<()> {
     private_mounts(spec)?;
+    forward(spec, None)?;
     for link in [
         "link set lo up",
-        "link add lan type bridge",
-        &format!("addr add {CONTROL_ADDRESS}/24 dev lan"),
+        "link add lan type bridge mcast_snooping 0",
         "link set lan up",
-        // The API server finds its own address through the default route.
-        "route add default dev lan",
     ] {
         ip(link)?;
     }
-    forward(None)?;
-    let nodes = spec.node_list();
-    nodes.iter().try_for_each(|node| attach(node, &nodes))
+    for family in spec.families() {
+        ip(&format!("addr add {}/{} dev lan", family.control, family.prefix))?;
+        // The API server finds its own address through the default route.
+        ip(&format!("{} route add default dev lan", family.option))?;
+    }
+    spec.node_list().iter().try_for_each(|node| attach(spec, node))
 }
 
 /// A command in the network of `node`. It doesn't use `ip netns exec`, because that remounts /sys and hides the
@@ -38,48 +41,66 @@ pub fn on(node: &Node, program: &Path) -> Command {
     command
 }
 
-fn attach(node: &Node, all: &[Node]) -> Result<()> {
+fn attach(spec: &Spec, node: &Node) -> Result<()> {
     let (name, link) = (&node.name, format!("lan{}", node.number));
     ip(&format!("netns add {name}"))?;
+    forward(spec, Some(node))?;
     ip(&format!("link add {link} type veth peer name eth0 netns {name}"))?;
     ip(&format!("link set {link} master lan up"))?;
     ip(&format!("-n {name} link set lo up"))?;
-    ip(&format!("-n {name} addr add {}/24 dev eth0", node.address))?;
     ip(&format!("-n {name} link set eth0 up"))?;
-    ip(&format!("-n {name} route add default via {CONTROL_ADDRESS}"))?;
-    for other in all.iter().filter(|other| other.number != node.number) {
+    for family in spec.families() {
+        let to_pods = |number| format!("route add {} via {}", family.pods_of_node(number), family.node(number));
         ip(&format!(
-            "-n {name} route add {} via {}",
-            other.pod_network, other.address
+            "-n {name} addr add {}/{} dev eth0",
+            family.node(node.number),
+            family.prefix
         ))?;
+        ip(&format!("-n {name} route add default via {}", family.control))?;
+        for other in (1..=spec.nodes).filter(|other| *other != node.number) {
+            ip(&format!("-n {name} {}", to_pods(other)))?;
+        }
+        ip(&to_pods(node.number))?;
     }
-    ip(&format!("route add {} via {}", node.pod_network, node.address))?;
-    forward(Some(node))
+    Ok(())
 }
 
 /// Mounts private folders where daemons write outside of the cluster's folder. So no files stay behind, and
 /// clusters don't share any.
 fn private_mounts(spec: &Spec) -> Result<()> {
     mount(&["--make-rprivate", "/"])?;
+    let of_system = fs::canonicalize(RESOLVER).with_context(|| format!("find {RESOLVER}"))?;
     for folder in ["/run", "/var/log", "/var/lib/cni"] {
         fs::create_dir_all(folder).with_context(|| format!("create {folder}"))?;
         mount(&["-t", "tmpfs", "tmpfs", folder])?;
     }
+    // With systemd-resolved, as on Ubuntu, it is a link into /run, whose content is hidden now.
+    if !of_system.exists() {
+        of_system.parent().map(fs::create_dir_all).transpose()?;
+        fs::write(&of_system, "")?;
+    }
     let resolver = spec.folder.join("resolv.conf");
-    let text = format!("nameserver {DNS_ADDRESS}\nsearch svc.{DOMAIN} {DOMAIN}\noptions ndots:5\n");
+    let text = format!(
+        "nameserver {}\nsearch svc.{DOMAIN} {DOMAIN}\noptions ndots:5\n",
+        spec.addresses().dns
+    );
     fs::write(&resolver, text).with_context(|| format!("write {}", resolver.display()))?;
-    mount(&["--bind", &resolver.to_string_lossy(), "/etc/resolv.conf"])
+    mount(&["--bind", &resolver.to_string_lossy(), RESOLVER])
 }
 
 fn mount(arguments: &[&str]) -> Result<()> {
     exec::quietly(Command::new("mount").args(arguments))
 }
 
-fn forward(node: Option<&Node>) -> Result<()> {
+fn forward(spec: &Spec, node: Option<&Node>) -> Result<()> {
     let mut command = node.map_or_else(|| Command::new("sysctl"), |node| on(node, Path::new("sysctl")));
-    exec::quietly(command.args(["-qw", "net.ipv4.ip_forward=1"]))
+    exec::quietly(
+        command
+            .arg("-qw")
+            .args(spec.families().iter().flat_map(|family| family.sysctls)),
+    )
 }
 
-fn ip(arguments: &str) -> Result<()> {
+pub fn ip(arguments: &str) -> Result<()> {
     exec::quietly(Command::new("ip").args(arguments.split_whitespace()))
 }

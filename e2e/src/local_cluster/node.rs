@@ -5,8 +5,8 @@ use std::fs;
 use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 
-use super::spec::{DNS_ADDRESS, DOMAIN, Node, Spec};
-use super::{cgroup, containerd, control_plane, daemon, network, pki};
+use super::spec::{DOMAIN, Node, Spec};
+use super::{cgroup, containerd, control_plane, daemon, network, pki, policies};
 
 /// Starts containerd with all images. Needs no API server.
 pub fn prepare(spec: &Spec, node: &Node) -> Result<()> {
@@ -16,11 +16,14 @@ pub fn prepare(spec: &Spec, node: &Node) -> Result<()> {
 
 /// Starts kubelet and kube-proxy. The API server must already answer.
 pub fn join(spec: &Spec, node: &Node) -> Result<()> {
+    if spec.network.enforce_policies {
+        policies::enforce(spec, node)?;
+    }
     start_kubelet(spec, node)?;
     let mut proxy = network::on(node, &spec.program("kube-proxy")?);
     proxy
         .arg(control_plane::kubeconfig(spec, "proxy"))
-        .args(control_plane::proxy_flags(&node.name));
+        .args(control_plane::proxy_flags(spec, &node.name));
     daemon::start(spec, &format!("proxy-{}", node.number), &mut proxy)
 }
 
@@ -37,9 +40,11 @@ pub fn start_kubelet(spec: &Spec, node: &Node) -> Result<()> {
     kubelet
         .arg(format!("--root-dir={}", root.display()))
         .arg(format!("--cert-dir={}/pki", root.display()));
-    kubelet
-        .arg(format!("--hostname-override={}", node.name))
-        .arg(format!("--node-ip={}", node.address));
+    kubelet.arg(format!("--hostname-override={}", node.name)).arg(format!(
+        "--node-ip={}",
+        spec.per_family(|family| family.node(node.number))
+    ));
+    kubelet.args(spec.network.external_addresses.then_some("--cloud-provider=external"));
     kubelet.arg(format!(
         "--node-labels=topology.kubernetes.io/region=local,topology.kubernetes.io/zone={}",
         node.zone
@@ -68,7 +73,7 @@ fn kubelet_configuration(spec: &Spec, node: &Node) -> Value {
         "failCgroupV1": false,
         "failSwapOn": false,
         "containerRuntimeEndpoint": format!("unix://{}", containerd::socket(node).display()),
-        "clusterDNS": [DNS_ADDRESS],
+        "clusterDNS": [spec.addresses().dns],
         "clusterDomain": DOMAIN,
         "resolvConf": "",
         "evictionHard": {"nodefs.available": "1Gi"},
@@ -97,7 +102,7 @@ mod tests {
             kafka: vec![],
             folder: "/c/probe".into(),
             program_folders: vec![],
-            store: "/store".into(),
+            ..Spec::default()
         };
         let nodes = spec.node_list();
         let rendered: Vec<Value> = nodes.iter().map(|node| kubelet_configuration(&spec, node)).collect();

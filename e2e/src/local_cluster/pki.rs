@@ -9,7 +9,7 @@ use rcgen::{
     KeyUsagePurpose, SanType,
 };
 
-use super::spec::{API_SERVICE_ADDRESS, CONTROL_ADDRESS, DOMAIN, Spec};
+use super::spec::{DOMAIN, Spec};
 
 /// The subject of a certificate. Kubernetes takes the user name from the common name, and groups from the
 /// organisation.
@@ -60,7 +60,7 @@ pub fn identities(spec: &Spec) -> Vec<Identity> {
         ]
         .map(str::to_owned)
         .into(),
-        addresses: ["127.0.0.1", CONTROL_ADDRESS, API_SERVICE_ADDRESS]
+        addresses: ["127.0.0.1", spec.addresses().control, spec.addresses().api_service]
             .map(str::to_owned)
             .into(),
         ..Identity::client("apiserver", "kube-apiserver", None)

@@ -6,18 +6,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use serde::{Deserialize, Serialize};
 
+use super::addresses::Addresses;
+use crate::cli::Network;
 use crate::paths;
 
-/// Address of the control plane on the bridge that connects all nodes.
-pub const CONTROL_ADDRESS: &str = "172.31.0.1";
-pub const POD_NETWORK: &str = "10.244.0.0/16";
-pub const SERVICE_NETWORK: &str = "10.96.0.0/16";
-/// First address of the service network. Pods reach the API server there.
-pub const API_SERVICE_ADDRESS: &str = "10.96.0.1";
-pub const DNS_ADDRESS: &str = "10.96.0.10";
 pub const DOMAIN: &str = "cluster.local";
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Spec {
     pub name: String,
     pub nodes: u8,
@@ -28,6 +23,8 @@ pub struct Spec {
     /// Folder with the unpacked images that every node starts with, in containerd's format.
     #[serde(default)]
     pub store: PathBuf,
+    #[serde(default)]
+    pub network: Network,
 }
 
 /// One Kubernetes node. Numbers start at 1.
@@ -35,8 +32,9 @@ pub struct Spec {
 pub struct Node {
     pub number: u8,
     pub name: String,
+    /// Its address of the first IP family.
     pub address: String,
-    pub pod_network: String,
+    pub pod_networks: Vec<String>,
     pub zone: char,
     pub folder: PathBuf,
 }
@@ -53,6 +51,20 @@ impl Spec {
         fs::write(&path, serde_json::to_vec_pretty(self)?).with_context(|| format!("write {}", path.display()))
     }
 
+    /// The addresses of the first IP family.
+    pub const fn addresses(&self) -> &'static Addresses {
+        Addresses::first(self.network.ip_family)
+    }
+
+    pub const fn families(&self) -> &'static [Addresses] {
+        Addresses::all(self.network.ip_family)
+    }
+
+    /// One value for each IP family, as the flags of Kubernetes take them.
+    pub fn per_family(&self, value: impl Fn(&Addresses) -> String) -> String {
+        self.families().iter().map(value).collect::<Vec<_>>().join(",")
+    }
+
     pub fn node_list(&self) -> Vec<Node> {
         (1..=self.nodes).map(|number| self.node(number)).collect()
     }
@@ -61,8 +73,12 @@ impl Spec {
         let name = format!("node-{number}");
         Node {
             number,
-            address: format!("172.31.0.{}", 10 + u16::from(number)),
-            pod_network: format!("10.244.{number}.0/24"),
+            address: self.addresses().node(number),
+            pod_networks: self
+                .families()
+                .iter()
+                .map(|family| family.pods_of_node(number))
+                .collect(),
             zone: char::from(b'a' + (number - 1) % 26),
             folder: self.folder.join(&name),
             name,
@@ -122,7 +138,7 @@ mod tests {
             kafka: vec![],
             folder: "/c/x".into(),
             program_folders: vec![],
-            store: PathBuf::new(),
+            ..Spec::default()
         };
         let nodes = spec.node_list();
         let third = nodes.last().unwrap();
@@ -130,7 +146,7 @@ mod tests {
             (third.name.as_str(), third.address.as_str(), third.zone),
             ("node-3", "172.31.0.13", 'c')
         );
-        assert_eq!(third.pod_network, "10.244.3.0/24");
+        assert_eq!(third.pod_networks, ["10.244.3.0/24"]);
         assert_eq!(nodes.first().unwrap().zone, 'a');
     }
 }

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail};
 use nix::sys::statfs::statfs;
 
 use super::spec::Spec;
-use super::{down, enter};
+use super::{down, enter, policies};
 use crate::cli::UpArgs;
 use crate::versions::{self, Kafka};
 use crate::{build, paths};
@@ -40,12 +40,17 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
         .map(|version| release(version))
         .collect::<Result<_>>()?;
     let artefacts = build::all(&kafka)?;
+    let mut program_folders = artefacts.programs.folders().to_vec();
+    if arguments.network.enforce_policies {
+        program_folders.extend(build::go::one(policies::PROGRAM)?.parent().map(Path::to_owned));
+    }
     let spec = Spec {
         name: name.to_owned(),
         nodes: arguments.nodes,
         kafka: arguments.kafka.clone(),
         folder,
-        program_folders: artefacts.programs.folders().to_vec(),
+        program_folders,
+        network: arguments.network,
         store: artefacts.store,
     };
     if let Err(error) = attempt(&spec) {
@@ -78,10 +83,11 @@ fn already_up(name: &str, arguments: &UpArgs) -> Result<()> {
         .iter()
         .filter(|version| !spec.kafka.contains(version))
         .collect();
-    if spec.nodes != arguments.nodes || !missing.is_empty() {
+    if spec.nodes != arguments.nodes || spec.network != arguments.network || !missing.is_empty() {
         bail!(
-            "cluster {name} is up with {} node(s) and Kafka {}: end it first with `cargo e2e --name {name} down`",
+            "cluster {name} is up with {} node(s), {:?} and Kafka {}: end it first with `cargo e2e --name {name} down`",
             spec.nodes,
+            spec.network,
             spec.kafka.join(", ")
         );
     }

@@ -7,14 +7,13 @@ use std::process::Command;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::copy_sources;
-use crate::build::{crates, pack};
+use crate::build::{crates, pack, sources};
 use crate::{exec, versions};
 
 /// Writes `sbom.cdx.json` into `to`. It lists every crate in the binary, and the JMX exporter's jar.
 pub fn write(work: &Path, to: &Path) -> Result<()> {
     let source = work.join("source");
-    copy_sources(&source)?;
+    sources::copy(&source)?;
     let cyclonedx = crates::program("cargo-cyclonedx", versions::CYCLONEDX)?;
     let mut command = Command::new(cyclonedx);
     command.args([

@@ -54,7 +54,7 @@ pub fn write(registry: &Registry, digest: &str, work: &Path, to: &Path) -> Resul
         packages.push(to.join(format!("{chart}-{VERSION}.tgz")));
     }
     let install = install_yaml(&helm, to)?;
-    let image = format!("{}@{digest}", registry.image);
+    let image = format!("{}:{VERSION}@{digest}", registry.image);
     ensure!(install.contains(&image), "install.yaml doesn't run {image}");
     let checked = Kubeconform::new()?.accepts(&install).context("check install.yaml")?;
     println!("install.yaml: {} objects", checked.valid);
@@ -85,11 +85,11 @@ fn without_helm(text: &str) -> String {
     kept.flat_map(|line| [line, "\n"]).collect()
 }
 
-/// Copies a chart into `folder`. Symbolic links are replaced by the files that they point to.
+/// Copies a chart into `folder`.
 fn copy_chart(chart: &str, folder: &Path) -> Result<()> {
     fs::create_dir_all(folder)?;
     let mut copy = Command::new("cp");
-    copy.arg("-RL").arg(paths::repository().join("charts").join(chart));
+    copy.arg("-R").arg(paths::repository().join("charts").join(chart));
     exec::quietly(copy.arg(folder))
 }
 
@@ -115,7 +115,6 @@ fn pinned(values: &str, repository: &str, digest: &str) -> Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::digest;
 
     #[test]
     fn charts_that_run_the_image_get_its_repository_and_digest() {
@@ -134,17 +133,20 @@ mod tests {
     }
 
     #[test]
-    fn copied_charts_contain_files_instead_of_links() {
-        let folder = tempfile::tempdir().unwrap();
-        for (chart, _) in CHARTS {
-            copy_chart(chart, folder.path()).unwrap();
-        }
-        let files = digest::files(folder.path()).unwrap();
-        let definitions = files
-            .iter()
-            .filter(|file| file.starts_with(folder.path().join("productionkafka-crds/files")));
-        assert!(definitions.count() >= 3);
-        assert!(files.iter().all(|file| !file.symlink_metadata().unwrap().is_symlink()));
+    fn install_yaml_runs_the_image_by_its_digest() {
+        let (work, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let registry = Registry {
+            image: "r.example/operator".into(),
+            charts: "r.example/charts".into(),
+        };
+        let digest = format!("sha256:{}", "0".repeat(64));
+        let packages = write(&registry, &digest, work.path(), to.path()).unwrap();
+        assert!(packages.iter().all(|package| package.is_file()));
+        assert!(
+            fs::read_to_string(to.path().join("install.yaml"))
+                .unwrap()
+                .contains(&digest)
+        );
     }
 
     #[test]

@@ -1,14 +1,15 @@
 //! The operator image and the command line, which is the image's binary.
 
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
+use std::{fs, thread};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 
-use super::{Built, VERSION, copy_sources};
-use crate::build::pack::{Image, architecture};
-use crate::build::{oci, operator};
-use crate::digest;
+use super::{Built, VERSION};
+use crate::build::operator::{self, Purpose};
+use crate::build::pack::architecture;
+use crate::build::{lock, oci, sources};
+use crate::{digest, paths};
 
 /// Name of the command line's files, before system and architecture.
 const PROGRAM: &str = "productionkafka-";
@@ -16,8 +17,16 @@ const PROGRAM: &str = "productionkafka-";
 /// Writes the image and the command line for this computer's architecture into `to`.
 pub fn build(repository: &str, work: &Path, to: &Path) -> Result<()> {
     let image = operator::image_named(&tagged(repository));
-    let (digest, archive) = compiled(&image, &work.join("one"))?;
-    let (other, _) = compiled(&image, &work.join("another/place"))?;
+    let [layer, again, archive] = ["layer", "again", "operator.tar"].map(|name| work.join(name));
+    println!("compiling the operator twice (minutes)");
+    // At the same time, because link-time optimisation uses one core.
+    thread::scope(|scope| {
+        let second = scope.spawn(|| compile_a_copy(&again));
+        operator::fill_shared(&layer, &paths::repository(), Purpose::Release)?;
+        second.join().unwrap_or_else(|_| bail!("compiling the copy crashed"))
+    })?;
+    let other = oci::archive(&image, &[again], &work.join("again.tar"))?;
+    let digest = oci::archive(&image, std::slice::from_ref(&layer), &archive)?;
     ensure!(
         digest == other,
         "the same source gave {digest} and {other}: nobody could make the image again"
@@ -25,7 +34,7 @@ pub fn build(repository: &str, work: &Path, to: &Path) -> Result<()> {
     let system = architecture();
     copy(&archive, &to.join(format!("operator-{VERSION}-{system}.tar")))?;
     copy(
-        &work.join("one/layer/productionkafka"),
+        &layer.join("productionkafka"),
         &to.join(format!("{PROGRAM}linux-{system}")),
     )
 }
@@ -59,15 +68,12 @@ fn tagged(repository: &str) -> String {
     format!("{repository}:{VERSION}")
 }
 
-/// Compiles the operator from a copy of its source in `folder`, and packs the image there. Returns digest and
-/// archive.
-fn compiled(image: &Image, folder: &Path) -> Result<(String, PathBuf)> {
-    let (source, layer) = (folder.join("source"), folder.join("layer"));
-    copy_sources(&source)?;
-    println!("compiling the operator in {} (minutes)", folder.display());
-    operator::fill(&layer, &source, &folder.join("target"), operator::Purpose::Release)?;
-    let archive = folder.join("operator.tar");
-    Ok((oci::archive(image, &[layer], &archive)?, archive))
+/// Writes the image's files into `layer`, compiled from a copy of the source in a target folder of its own.
+fn compile_a_copy(layer: &Path) -> Result<()> {
+    const NAME: &str = "operator-release-copy";
+    let (_lock, folder) = (lock(NAME)?, paths::cache()?.join(NAME));
+    sources::copy(&folder.join("source"))?;
+    operator::fill(layer, &folder.join("source"), &folder.join("target"), Purpose::Release)
 }
 
 fn copy(from: &Path, to: &Path) -> Result<()> {

@@ -1,7 +1,8 @@
 //! `cargo e2e release --to DIR` builds the files of a release: the operator image, the command line, a bill of
 //! materials, charts that install the image by its digest, `install.yaml`, and the release notes.
 //!
-//! It compiles the image twice in different folders, and fails unless both have the same digest.
+//! It releases the binary that the benchmarks measure. It compiles a copy of the source in another folder, too, and fails
+//! unless both images have the same digest.
 //!
 //! An image for several architectures is built in two steps. `--only-image` runs on a computer of each architecture.
 //! `--built` then puts their files together.
@@ -17,24 +18,13 @@ mod push;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, ensure};
 
 use crate::cli::ReleaseArgs;
-use crate::{checks, digest, exec, paths};
+use crate::{checks, digest};
 
-/// Files and folders that the image is compiled from. `images/operator/Dockerfile.dockerignore` lists the same
-/// ones.
-const SOURCES: [&str; 7] = [
-    "Cargo.toml",
-    "Cargo.lock",
-    "rust-toolchain.toml",
-    "src",
-    "e2e/Cargo.toml",
-    "e2e/scale",
-    "e2e/src",
-];
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Where the release is published. Registries accept only lower-case names, but owners of repositories may have
@@ -113,17 +103,6 @@ fn judge(arguments: &ReleaseArgs) -> Result<()> {
     checks::dependencies(judges).context("what the release is compiled from")
 }
 
-/// Copies the files and folders that the image is compiled from.
-fn copy_sources(to: &Path) -> Result<()> {
-    for name in SOURCES {
-        let target = to.join(name);
-        fs::create_dir_all(target.parent().context("a parent")?)?;
-        let mut copy = Command::new("cp");
-        exec::quietly(copy.arg("-R").arg(paths::repository().join(name)).arg(&target))?;
-    }
-    Ok(())
-}
-
 /// Writes `SHA256SUMS` for all other files in the folder.
 fn sums(folder: &Path) -> Result<()> {
     let mut lines = String::new();
@@ -169,13 +148,5 @@ mod tests {
         assert!(matches(Some(&format!("v{VERSION}"))).is_ok());
         assert!(matches(Some(VERSION)).is_err());
         assert!(matches(Some("v0.0.1")).is_err());
-    }
-
-    #[test]
-    fn sources_match_the_dockerignore_file() {
-        let path = paths::repository().join("images/operator/Dockerfile.dockerignore");
-        let text = fs::read_to_string(path).unwrap();
-        let let_in: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix('!')).collect();
-        assert_eq!(let_in, SOURCES);
     }
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 
 use super::{Built, Registry, VERSION};
 use crate::build::go;
@@ -23,7 +23,10 @@ pub fn all(registry: &Registry, (image, charts): (&Built, &[PathBuf]), arguments
     let mut pushed = vec![format!("{}@{}", registry.image, image.digest)];
     let helm = go::one("helm")?;
     for chart in charts {
-        let said = exec::output(&mut push_chart(&helm, registry, chart))?;
+        let output = exec::fed(&mut push_chart(&helm, registry, chart), "")?;
+        // Which of the two has the digest depends on the version of Helm.
+        let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        ensure!(output.status.success(), "push {}: {said}", chart.display());
         pushed.push(chart_reference(&said).with_context(|| format!("find the chart's digest in {said:?}"))?);
     }
     for reference in &pushed {

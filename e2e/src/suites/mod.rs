@@ -7,10 +7,12 @@ mod ledger;
 mod local_cluster;
 mod mirror;
 mod mirror_faults;
+mod networks;
 mod observability;
 mod operator_rbac;
 mod quorum;
 pub(crate) mod readme;
+mod release;
 mod rolling_updates;
 mod scale;
 mod smoke;
@@ -62,6 +64,7 @@ pub fn find(name: &str) -> Option<&'static Suite> {
 pub const ALL: &[Suite] = &[
     local_cluster::SUITE,
     readme::SUITE,
+    release::SUITE,
     tour::SUITE,
     ledger::SUITE,
     smoke::SUITE,
@@ -72,13 +75,14 @@ pub const ALL: &[Suite] = &[
     quorum::SUITE,
     mirror::SUITE,
     mirror_faults::SUITE,
+    networks::SUITE,
     connect::SUITE,
     scale::SUITE,
     operator_rbac::SUITE,
 ];
 
 /// The suites that run only with `--full`, or if they are named. They test nothing that a resource does.
-pub const LONG: &[&str] = &[ledger::SUITE.name, connect::SUITE.name];
+pub const LONG: &[&str] = &[ledger::SUITE.name, connect::SUITE.name, release::SUITE.name];
 
 /// The suites that check how much memory the operator needs. They get an optimised build.
 pub const MEASURING: &[&str] = &[certificates::SUITE.name, scale::SUITE.name];

@@ -1,5 +1,5 @@
-//! Runs the commands with which README.md installs the operator, exactly as they are written there. Then a client
-//! writes and reads records.
+//! Runs the commands with which README.md installs the operator, exactly as they are written there. Then it runs those of
+//! the tutorial, which write and read records.
 //!
 //! `cargo e2e readme` runs them with kind, Docker and the published Kafka image. The suite runs them on the local
 //! cluster, which already has the images. Two scripts stand in for kind and Docker there. They only check that the
@@ -8,7 +8,6 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use tempfile::TempDir;
@@ -16,14 +15,14 @@ use tempfile::TempDir;
 use super::Suite;
 use crate::build::operator;
 use crate::cli::Target;
-use crate::harness::client_pod::{BIN, Client};
 use crate::harness::{Context, RELEASE, Report, diagnosis, documented, install, resources};
+use crate::local_cluster::Spec;
 use crate::versions::DEFAULT_KAFKA;
 use crate::{exec, paths};
 
 pub const SUITE: Suite = Suite {
     name: "readme",
-    about: "the commands of README.md",
+    about: "the commands of README.md and of the tutorial",
     nodes: 1,
     kafka: &[DEFAULT_KAFKA],
     operator: true,
@@ -34,10 +33,9 @@ pub const SUITE: Suite = Suite {
 
 /// The part of README.md with the commands.
 const HEADING: &str = "\n## Install it on your cluster\n";
-/// Namespace, topic and credentials of `examples/dev.yaml`.
-const NAMESPACE: &str = "kafka";
-const TOPIC: &str = "hello";
-const CREDENTIALS: &str = "app-kafka-credentials";
+/// Namespace of `examples/dev.yaml`.
+pub(super) const NAMESPACE: &str = "kafka";
+const ZONE: &str = "topology.kubernetes.io/zone";
 const DEFINITIONS: &str = "productionkafka-crds";
 
 /// Runs the commands on this computer, with kind and Docker.
@@ -49,7 +47,7 @@ pub fn on_kind(target: &Target) -> Result<()> {
     let context = Context::new(target, false, Vec::new())?;
     let mut shell = Command::new("sh");
     let ran = exec::run(shell.args(["-c", &script()?])).context("run the commands of README.md");
-    let result = ran.and_then(|()| write_and_read(&context));
+    let result = ran.and_then(|()| tutorial(&context));
     if result.is_err() {
         diagnosis::print(&context, NAMESPACE, install::NAMESPACE);
     }
@@ -58,18 +56,23 @@ pub fn on_kind(target: &Target) -> Result<()> {
 
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
-    let name = "the commands of README.md install the operator and a cluster";
+    let name = "the commands of README.md and of the tutorial lead to a record, on nodes without zones";
     if !context.is_local() {
         report.skip(name, "they create a cluster with kind: cargo e2e readme");
         return Ok(report);
     }
     remove(context)?;
+    // The nodes of kind have none.
+    context.kubectl(&["label", "nodes", "--all", &format!("{ZONE}-")])?;
     let passed = report.test(name, || {
         let programs = stand_ins()?;
         let path = programs.path().display();
         context.sh(&format!("PATH={path}:$PATH\n{}", script()?))?;
-        write_and_read(context)
+        tutorial(context)
     });
+    for node in Spec::read(&context.target().name)?.node_list() {
+        context.kubectl(&["label", "node", &node.name, &format!("{ZONE}={}", node.zone)])?;
+    }
     if !passed {
         diagnosis::print(context, NAMESPACE, install::NAMESPACE);
     }
@@ -106,28 +109,20 @@ fn stand_ins() -> Result<TempDir> {
     Ok(folder)
 }
 
-/// Writes and reads records as the user of `examples/dev.yaml`.
-fn write_and_read(context: &Context) -> Result<()> {
-    for object in ["pkt/hello", "pku/app"] {
-        resources::wait_ready(context, NAMESPACE, object, Duration::from_mins(2))?;
-    }
-    let client = Client::start(context, NAMESPACE, "readme-client", &[CREDENTIALS])?;
-    let connect = format!(
-        "--bootstrap-server $(cat /secrets/{CREDENTIALS}/bootstrap.servers) \
-         --command-config /secrets/{CREDENTIALS}/client.properties --topic {TOPIC}"
+/// Runs the commands of the tutorial, which need the operator and `examples/dev.yaml`, but no checkout.
+pub(super) fn tutorial(context: &Context) -> Result<()> {
+    let text = fs::read_to_string(paths::repository().join("docs/tutorial.md")).context("read the tutorial")?;
+    let printed = context.sh(&format!("set -e\ncd /\n{}", documented::all_commands(&text).join("\n")))?;
+    ensure!(
+        printed.contains("\nHello, Kafka\n"),
+        "the record wasn't read: {printed}"
     );
-    client.run(60, &format!("seq 100 | {BIN}/kafka-console-producer.sh {connect}"))?;
-    let read = format!(
-        "{BIN}/kafka-console-consumer.sh {connect} --group {TOPIC} --from-beginning --max-messages 100 --timeout-ms 30000"
-    );
-    let records = client.run(60, &read)?.lines().count();
-    ensure!(records == 100, "{records} of 100 records were read");
-    client.delete()
+    Ok(())
 }
 
 /// Uninstalls everything, also the definitions, because README.md installs them with another Helm release than the
 /// other suites.
-fn remove(context: &Context) -> Result<()> {
+pub(super) fn remove(context: &Context) -> Result<()> {
     resources::clean(context, NAMESPACE)?;
     let kinds = resources::kinds(context)?;
     if !kinds.is_empty() {

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::Suite;
 use crate::build;
-use crate::cli::{Target, UpArgs};
+use crate::cli::{Network, Target, UpArgs};
 use crate::harness::{Context, Measurement, Report};
 use crate::local_cluster::{Spec, down, up};
 use crate::{exec, paths};
@@ -104,6 +104,7 @@ fn measure(context: &Context, programs: &Programs, name: &str, arguments: &str) 
         &UpArgs {
             nodes: 0,
             kafka: Vec::new(),
+            network: Network::default(),
         },
     )?;
     let measured = Context::new(target.clone(), false, Vec::new())

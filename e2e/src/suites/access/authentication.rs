@@ -6,7 +6,9 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::json;
 
 use super::external_listeners::{APP, bootstrap, refused, rights, round_trip};
-use super::identity_providers::{AUTHORITY, CAROL, ISSUER, REALM, SHOP, TICKETS, TOKENS, rekey};
+use super::identity_providers::{
+    AUTHORITY, CAROL, ISSUER, REALM, SHOP, TICKETS, TOKENS, client_credentials, oauth_settings, rekey,
+};
 use super::{NAMESPACE, say, user};
 use crate::harness::client_pod::{BIN, Client, HURRY};
 use crate::harness::{Context, Report};
@@ -94,19 +96,8 @@ fn file(client: &Client<'_>, name: &str, text: &str) -> Result<()> {
 fn oauth(context: &Context) -> Result<()> {
     let trust = format!("{APP}-kafka-credentials");
     let client = Client::start(context, NAMESPACE, "oauth", &[&trust, AUTHORITY])?;
-    let module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";
-    let store = format!("ssl.truststore.type=\"PEM\" ssl.truststore.location=\"/secrets/{AUTHORITY}/ca.crt\"");
-    let common = format!(
-        "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nssl.truststore.type=PEM\n\
-         ssl.truststore.location=/secrets/{trust}/ca.crt\nsasl.jaas.config={module} {store};\n\
-         sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler\n{HURRY}"
-    );
-    let by_secret = |id: &str, secret: &str| {
-        format!(
-            "{common}sasl.oauthbearer.token.endpoint.url={TOKENS}\nsasl.oauthbearer.client.credentials.client.id={id}\n\
-             sasl.oauthbearer.client.credentials.client.secret={secret}"
-        )
-    };
+    let common = oauth_settings(&trust);
+    let by_secret = |id: &str, secret: &str| format!("{common}{}", client_credentials(id, secret));
     file(&client, "shop.properties", &by_secret(SHOP, "shop-secret"))?;
     file(
         &client,

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::{CLUSTER, NAMESPACE};
 use crate::build::peers;
 use crate::harness::Context;
+use crate::harness::client_pod::HURRY;
 use crate::local_cluster::{containerd, pki};
 
 /// Issuer name of the provider, and its token endpoint.
@@ -65,6 +66,25 @@ pub fn listeners() -> Vec<Value> {
     ]
 }
 
+/// Settings of an OAuth client, without the source of its token. `trust` is a Secret with the CA of the brokers.
+pub fn oauth_settings(trust: &str) -> String {
+    let module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";
+    let store = format!("ssl.truststore.type=\"PEM\" ssl.truststore.location=\"/secrets/{AUTHORITY}/ca.crt\"");
+    format!(
+        "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nssl.truststore.type=PEM\n\
+         ssl.truststore.location=/secrets/{trust}/ca.crt\nsasl.jaas.config={module} {store};\n\
+         sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler\n{HURRY}"
+    )
+}
+
+/// Settings with which it gets its token from the provider.
+pub fn client_credentials(id: &str, secret: &str) -> String {
+    format!(
+        "sasl.oauthbearer.token.endpoint.url={TOKENS}\nsasl.oauthbearer.client.credentials.client.id={id}\n\
+         sasl.oauthbearer.client.credentials.client.secret={secret}"
+    )
+}
+
 /// Starts the servers and creates all Secrets.
 pub fn start(context: &Context) -> Result<()> {
     containerd::load(&context.target().name, &peers::image()?)?;
@@ -89,7 +109,7 @@ fn secret(context: &Context, name: &str, texts: &Value) -> Result<()> {
 
 fn certificates(context: &Context) -> Result<()> {
     let authority = pki::authority("authority-of-others")?;
-    let (chain, key) = pki::server(&authority, &["idp.access.svc"])?;
+    let (chain, key) = pki::server(&authority, &["idp.access.svc", "idp.access"])?;
     secret(context, "idp-tls", &json!({"tls.crt": chain, "tls.key": key}))?;
     secret(context, AUTHORITY, &json!({"ca.crt": authority.pem()}))?;
     let names = [

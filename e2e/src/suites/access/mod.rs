@@ -9,7 +9,7 @@ mod drift;
 mod existing;
 mod external_listeners;
 mod gateway;
-mod identity_providers;
+pub(super) mod identity_providers;
 mod import;
 mod mirror_logins;
 mod secret_leaks;

@@ -25,7 +25,7 @@ pub fn run(context: &Context, report: &mut Report) {
     report.test("the operator's account runs images of the listed repositories only", || {
         install::operator(
             context,
-            "admissionPolicies: {images: [docker.io/productionkafka/, docker.io/apache/kafka, docker.io/library/kafka:4.]}\n",
+            "admissionPolicies: {images: [localhost/productionkafka/, docker.io/apache/kafka, docker.io/library/kafka:4.]}\n",
         )?;
         let outcome = images(context);
         install::operator(context, "")?;

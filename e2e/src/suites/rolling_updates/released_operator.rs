@@ -83,8 +83,11 @@ fn kept(context: &Context) -> Result<Kept> {
     );
     for secret in owned(context, "secrets")? {
         let data = secret.get("data").and_then(Value::as_object).into_iter().flatten();
-        // Client settings may change between versions. The credentials are in other keys.
-        for (key, value) in data.filter(|(key, _)| !["librdkafka.conf", "kcat.conf"].contains(&key.as_str())) {
+        // Client settings may change between versions. The credentials are in other keys. The certificate of client
+        // listeners is issued again with more names.
+        for (key, value) in
+            data.filter(|(key, _)| !["librdkafka.conf", "kcat.conf", "server.pem"].contains(&key.as_str()))
+        {
             kept.insert(format!("key {key} of Secret {}", name(&secret)), value.to_string());
         }
     }

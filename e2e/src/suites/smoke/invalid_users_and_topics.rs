@@ -129,6 +129,16 @@ pub const USERS: &[Case] = &[
 /// Changes of a topic with three partitions in the cluster `valid`.
 pub const TOPICS: &[Case] = &[
     api(
+        "setting-is-a-list",
+        &[("/spec/config", r#"{"a": [1]}"#)],
+        &["spec.config.a"],
+    ),
+    api(
+        "setting-is-a-map",
+        &[("/spec/config", r#"{"a": {"b": 1}}"#)],
+        &["spec.config.a"],
+    ),
+    api(
         "topic-without-cluster",
         &[("/spec/cluster", "null")],
         &["spec.cluster", "Required"],
@@ -170,7 +180,7 @@ pub const USER_CHANGES: &[Case] = &[
     api(
         "user-of-another-type",
         &[("/spec/authentication/type", r#""Mtls""#)],
-        &["authentication.type can't be changed"],
+        &["authentication.type can't be changed", "with another name"],
     ),
 ];
 

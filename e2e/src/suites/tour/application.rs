@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use base64::{Engine as _, engine::general_purpose::STANDARD};
 
 use crate::harness::client_pod::{BIN, Client, counted, numbered};
 use crate::harness::{Context, resources};
@@ -53,11 +52,7 @@ spec:
 
     /// The bootstrap address that its Secret has now.
     pub fn address(&self) -> Result<String> {
-        let secret = self.context.kubectl_json(&["-n", NAMESPACE, "get", "secret", SECRET])?;
-        let address = secret.pointer("/data/bootstrap.servers").and_then(|text| text.as_str());
-        Ok(String::from_utf8(
-            STANDARD.decode(address.context("the Secret has an address")?)?,
-        )?)
+        resources::secret_text(self.context, NAMESPACE, SECRET, "bootstrap.servers")
     }
 
     /// Starts a new client, which must reach the leader of every partition.

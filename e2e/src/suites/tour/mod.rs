@@ -1,9 +1,10 @@
 //! The suite that `make test` runs. It uses each kind of resource and each disruptive action once, on a cluster that the last
 //! release has created. The tests share that cluster, and run in this order.
 
-mod application;
+pub(super) mod application;
 mod listeners;
-mod recovery;
+mod manifests;
+pub(super) mod recovery;
 mod restore;
 
 use std::time::Duration;
@@ -12,7 +13,9 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::certificates::external_ca;
-use super::rolling_updates::{self, CLUSTER, NAMESPACE, released_operator, resource_to_apply, settled, volumes};
+use super::rolling_updates::{
+    self, CLUSTER, NAMESPACE, pod_history, released_operator, resource_to_apply, settled, volumes,
+};
 use super::{Suite, mirror};
 use crate::harness::{Context, Report, diagnosis, resources};
 use crate::versions::{DEFAULT_KAFKA, LAST_RELEASE};
@@ -38,6 +41,12 @@ fn run(context: &Context) -> Result<Report> {
     resources::clean(context, NAMESPACE)?;
     if start(context, &mut report)? {
         let application = Application::start(context)?;
+        report.test("manifests as people write them take effect without a restart", || {
+            manifests::take_effect(context, &application)
+        });
+        report.test("kubectl rollout restart restarts one broker", || {
+            manifests::rollout_restart(context)
+        });
         report.test(
             "a listener gets another port while clients connect to the former and the new address",
             || listeners::other_port(context, &application),
@@ -89,8 +98,13 @@ fn start(context: &Context, report: &mut Report) -> Result<bool> {
         return Ok(is_up);
     }
     let is_upgraded = report.setup(
-        "helm upgrade from the last release keeps identity, passwords, certificates and records",
-        || released_operator::upgrade(context),
+        "helm upgrade from the last release keeps pods, identity, passwords, CAs and records",
+        || {
+            let before = pod_history::pods(context)?;
+            released_operator::upgrade(context)?;
+            ensure!(before == pod_history::pods(context)?, "pods have restarted");
+            Ok(())
+        },
     );
     report.test(
         "stacked CAs are reported for a running cluster, and rejected for a new one",
