@@ -12,7 +12,7 @@ pub struct Quantity(pub String);
 impl<'de> Deserialize<'de> for Quantity {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         #[derive(Deserialize)]
-        #[serde(untagged)]
+        #[serde(untagged, expecting = "expected a whole number or a text; write 0.5 as 500m")]
         enum IntOrString {
             Int(i64),
             Text(String),
