@@ -113,6 +113,7 @@ fn runs(context: &Context, shape: &Shape) -> Result<()> {
 fn settings(context: &Context, shape: &Shape) -> Result<usize> {
     let known = include_str!("../../../../src/model/broker_keys.tsv");
     let refused = include_str!("../../../../src/api/forbidden_settings.rs");
+    let synonyms = include_str!("../../../../src/model/config_values.rs");
     let nodes = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", NODES])?;
     let pod = diagnosis::items(&nodes)
         .first()
@@ -144,9 +145,10 @@ fn settings(context: &Context, shape: &Shape) -> Result<usize> {
                 .any(|family| refused.contains(&format!("\"{family}\"")))
             || words.iter().any(|word| name.contains(word))
     };
+    let is_converted = |name: &str| synonyms.contains(&format!("key: \"{name}\""));
     let unknown: Vec<&&str> = names
         .iter()
-        .filter(|name| !is_known(name) && !is_refused(name))
+        .filter(|name| !is_known(name) && !is_converted(name) && !is_refused(name))
         .collect();
     ensure!(
         unknown.is_empty(),
