@@ -212,11 +212,13 @@ fn judge_trust(api: &Apiserver, kafka: &Kafka) {
 
 /// Kubelets update the Secrets that running pods mount, once a minute.
 fn bring_files(api: &Apiserver, kafka: &Kafka) {
+    let minute = clock::seconds() / 60;
+    let is_due = std::mem::replace(&mut kafka.state().mounted_in, minute) != minute;
     let state = api.state();
     for (_, pod) in state.of_kind("pods") {
         let id = node_id(pod);
         let runs = pod.pointer("/status/containerStatuses/0/state/running").is_some();
-        if runs && clock::seconds() % 60 >= 2 {
+        if runs && !is_due {
             continue;
         }
         let files = secrets::certificates_of(&state, pod);
