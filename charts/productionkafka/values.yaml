@@ -104,10 +104,12 @@ rbac:
 # evict or delete pods and to delete PVCs and StatefulSets. They also reject forbidden broker settings when they are applied.
 admissionPolicies:
   enabled: true
-  # Registries and repositories from which the operator may run images: its own image and those of Kafka.
+  # Registries and repositories from which the operator may run images: its own, and those of Kafka and plugins.
   # registry.example.com/kafka allows every tag of this repository and every repository below it, but not
   # registry.example.com/kafka-tools. Empty: all images.
   images: []
+  # ServiceAccounts that resources may name for a cloud's workload identity, each as NAMESPACE/NAME.
+  serviceAccounts: []
 
 networkPolicy:
   enabled: true

@@ -409,3 +409,60 @@ tests:
         summary: mirror east of n/hidden is behind by an unknown time
         description: A failover now would lose what was written since. status.behind names the topics.
         runbook_url: RUNBOOKS/mirror.md
+
+- name: connectors fail again after each restart, recover, or are rejected
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_connector_failed_tasks{namespace="n", connect="pipes", connector="failing"}', values: '1 0 1 1 0 1x20'}
+  - {series: 'productionkafka_connector_ready{namespace="n", connect="pipes", connector="failing"}', values: '0x25'}
+  - {series: 'productionkafka_connector_failed_tasks{namespace="n", connect="pipes", connector="recovered"}', values: '1 1 0x23'}
+  - {series: 'productionkafka_connector_ready{namespace="n", connect="pipes", connector="recovered"}', values: '0 0 1x23'}
+  - {series: 'productionkafka_connector_failed_tasks{namespace="n", connect="pipes", connector="rejected"}', values: '0x25'}
+  - {series: 'productionkafka_connector_ready{namespace="n", connect="pipes", connector="rejected"}', values: '0x25'}
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaConnectorFailed
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, connect: pipes, connector: failing}
+      exp_annotations:
+        summary: connector n/failing has failed, and restarts don't help
+        description: Its records wait. status.nextAction of the KafkaConnector has the error.
+        runbook_url: RUNBOOKS/connector.md
+  - eval_time: 16m
+    alertname: KafkaConnectorNotReady
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, connect: pipes, connector: rejected}
+      exp_annotations:
+        summary: connector n/rejected doesn't run as its spec says
+        description: A change was rejected, or its tasks don't start. status.nextAction says why.
+        runbook_url: RUNBOOKS/connector.md
+
+- name: all workers are down, one is, or there should be none
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_connect_ready{namespace="n", connect="down"}', values: '0x20'}
+  - {series: 'productionkafka_connect_ready_workers{namespace="n", connect="down"}', values: '0x20'}
+  - {series: 'productionkafka_connect_desired_workers{namespace="n", connect="down"}', values: '2x20'}
+  - {series: 'productionkafka_connect_ready{namespace="n", connect="half"}', values: '0x20'}
+  - {series: 'productionkafka_connect_ready_workers{namespace="n", connect="half"}', values: '1x20'}
+  - {series: 'productionkafka_connect_desired_workers{namespace="n", connect="half"}', values: '2x20'}
+  - {series: 'productionkafka_connect_ready{namespace="n", connect="none"}', values: '1x20'}
+  - {series: 'productionkafka_connect_ready_workers{namespace="n", connect="none"}', values: '0x20'}
+  - {series: 'productionkafka_connect_desired_workers{namespace="n", connect="none"}', values: '0x20'}
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaConnectDown
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, connect: down}
+      exp_annotations:
+        summary: no worker of KafkaConnect n/down is ready
+        description: None of its connectors runs. status.nextAction says why.
+        runbook_url: RUNBOOKS/connector.md
+  - eval_time: 16m
+    alertname: KafkaConnectNotReady
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, connect: half}
+      exp_annotations:
+        summary: KafkaConnect n/half doesn't run as its spec says
+        description: A worker is down, or a change was rejected. status.nextAction says why.
+        runbook_url: RUNBOOKS/connector.md

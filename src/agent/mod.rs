@@ -5,5 +5,6 @@ pub mod acl_sync;
 pub mod mirror_copy;
 pub mod node_init;
 pub(crate) mod node_tuning;
+pub mod plugin;
 pub mod probe;
 pub mod worker_probe;

@@ -1,13 +1,13 @@
 //! `KafkaMirror`: a copy of topics of another Kafka cluster, ready to take over.
 
-use super::{Condition, DurationText, Pattern, PatternType, Resources};
+use super::{Condition, DurationText, Pattern, PatternType, Resources, WorkerPods};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// A copy of topics of another Kafka cluster.
-#[derive(Clone, Debug, PartialEq, Eq, CustomResource, Serialize, Deserialize, KubeSchema)]
+#[derive(Clone, Debug, PartialEq, CustomResource, Serialize, Deserialize, KubeSchema)]
 #[kube(
     group = "productionkafka.dev",
     version = "v1alpha1",
@@ -26,7 +26,8 @@ use std::collections::BTreeMap;
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].status"),
     printcolumn(name = "Next action", type_ = "string", json_path = ".status.nextAction", priority = 1),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
-    validation = ("size(self.metadata.name) <= 20", "metadata.name can have at most 20 characters: it's part of the names of the mirror's pod and topic")
+    validation = ("size(self.metadata.name) <= 20", "metadata.name can have at most 20 characters: it's part of the names of the mirror's pod and topic"),
+    validation = ("!has(self.spec.mirrorMaker) || !self.metadata.name.contains('.')", "with mirrorMaker, metadata.name can have no dots: it's part of the workers' host names")
 )]
 #[x_kube(
     validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaMirror for the other cluster"),
@@ -77,6 +78,26 @@ pub struct KafkaMirrorSpec {
     /// eighth of its memory limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
+    /// Lets Kafka's MirrorMaker 2 copy the records on several workers. Left out: the mirror's own pod copies them. You can add
+    /// and remove it while the mirror runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mirror_maker: Option<MirrorMaker>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, KubeSchema)]
+#[x_kube(validation = ("self.replicas > 0", "replicas must be at least 1: remove mirrorMaker to copy without workers"))]
+#[serde(rename_all = "camelCase")]
+pub struct MirrorMaker {
+    /// Kafka version of the workers. It may differ from those of both clusters.
+    #[serde(default = "tested_mirror_maker")]
+    #[schemars(length(min = 5, max = 12), regex(pattern = r"^4\.[0-9]{1,3}\.[0-9]{1,3}$"))]
+    pub version: String,
+    #[serde(flatten)]
+    pub pods: WorkerPods,
+}
+
+fn tested_mirror_maker() -> String {
+    "4.3.2".into()
 }
 
 impl KafkaMirrorSpec {

@@ -8,6 +8,8 @@ mod availability;
 mod capacity;
 mod cluster;
 pub(crate) mod conditions;
+mod connect;
+mod connector;
 pub mod forbidden_settings;
 mod listeners;
 mod logging;
@@ -30,6 +32,11 @@ pub use cluster::{
     ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS, default_version,
 };
 pub use conditions::ConditionType;
+pub use connect::{
+    Archive, EgressRule, InstalledPlugin, KafkaConnect, KafkaConnectSpec, KafkaConnectStatus, MOST_WORKERS, Plugin,
+    WorkerPods,
+};
+pub use connector::{ConnectorState, KafkaConnector, KafkaConnectorSpec, KafkaConnectorStatus, TaskState, TaskStatus};
 pub use listeners::{
     Authentication, AuthenticationType, Exposure, ExposureType, Gateway, Kerberos, Listener, ListenerCertificate,
     LoadBalancer, NetworkPeer, NodeAddressType, NodePort, OAuth, Plain, TrafficPolicy,
@@ -42,8 +49,8 @@ pub use maintenance::{
 pub use metadata::ExtraMetadata;
 pub use mirror::{
     CopiedCounts, KafkaMirror, KafkaMirrorSpec, KafkaMirrorStatus, MirrorAuthentication, MirrorAuthenticationType,
-    MirrorPhase, MirrorRole, MirrorSource, MirrorStart, MirrorTls, MirrorWrites, Promotion, PromotionEffect,
-    PromotionLoss, SkippedRecords, TopicBehind,
+    MirrorMaker, MirrorPhase, MirrorRole, MirrorSource, MirrorStart, MirrorTls, MirrorWrites, Promotion,
+    PromotionEffect, PromotionLoss, SkippedRecords, TopicBehind,
 };
 pub use pod_template::{
     ConfigMapFiles, CsiFiles, DnsConfig, EmptyDirectory, ExtraMount, ExtraVariable, ExtraVolume, PodTemplate,

@@ -10,7 +10,12 @@ pub const LONGEST_VALUE: usize = 4096;
 /// Schema of one value. A CRD has no type for "text, number or boolean", and its rules can't read a map without one. Lists
 /// and maps are rejected, because they would take many times their size in memory.
 pub fn value_schema() -> Value {
-    json!({"x-kubernetes-preserve-unknown-fields": true, "maxLength": LONGEST_VALUE, "maxItems": 0, "maxProperties": 0})
+    schema_up_to(LONGEST_VALUE)
+}
+
+/// The same for a value with at most this many characters.
+pub fn schema_up_to(longest: usize) -> Value {
+    json!({"x-kubernetes-preserve-unknown-fields": true, "maxLength": longest, "maxItems": 0, "maxProperties": 0})
 }
 
 /// Reads every value as text. It must not fail for any of them: a resource that can't be read gets no status. A setting

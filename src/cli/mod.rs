@@ -1,12 +1,13 @@
 //! Subcommands, one file each. This file only parses the command line and starts an async runtime of the right size.
 
 use crate::agent::probe::node::Args;
-use crate::agent::{acl_sync, mirror_copy, node_init, node_tuning, probe, worker_probe};
+use crate::agent::{acl_sync, mirror_copy, node_init, node_tuning, plugin, probe, worker_probe};
 use clap::{Parser, Subcommand};
 use output::exit;
 use std::process::ExitCode;
 mod capacity;
 mod client_config;
+mod connector;
 pub(crate) mod crd;
 mod fields;
 mod import;
@@ -44,13 +45,15 @@ enum Command {
     Capacity(capacity::Args),
     /// Print the client configuration of a KafkaUser for one of the cluster's listeners.
     ClientConfig(client_config::Args),
+    /// Show or change the offsets of a KafkaConnector.
+    Connector(connector::Args),
     /// Write KafkaTopic and KafkaUser resources for the existing topics and users of a Kafka cluster.
     Import(import::Args),
     /// Show a KafkaMirror, or let its cluster take over from the other one.
     Mirror(mirror::Args),
     /// Explain the state of the controller quorum, and what to do if there is no active controller.
     Quorum(quorum::Args),
-    /// Check 47 security controls on a running cluster, and show what was found.
+    /// Check 50 security controls on a running cluster, and show what was found.
     Verify(verify::Args),
     /// Change the ACLs in Kafka to those in the ACL documents (run by ACL Jobs).
     AclSync(acl_sync::Args),
@@ -65,6 +68,9 @@ enum Command {
     /// Check the health of a Connect worker (run by the kubelet as probe of its pod).
     #[command(hide = true)]
     WorkerProbe(worker_probe::Args),
+    /// Install a Connect plugin (run by an init container of a worker).
+    #[command(hide = true)]
+    InstallPlugin(plugin::Args),
 }
 
 /// The definition of the command line, for tests.
@@ -86,6 +92,8 @@ pub fn main() -> ExitCode {
         Command::Render(args) => exit(render::run(&args)),
         Command::Capacity(args) => capacity::run(&args),
         Command::ClientConfig(args) => block_on(false, client_config::run(args)),
+        Command::Connector(args) => block_on(false, async { exit(connector::run(args).await) }),
+        Command::InstallPlugin(args) => exit(plugin::run(&args)),
         Command::Import(args) => block_on(false, import::run(args)),
         Command::Mirror(args) => block_on(false, mirror::run(args)),
         Command::Quorum(args) => block_on(false, quorum::run(args)),

@@ -1,7 +1,7 @@
 //! `run`: the operator. Starts the watches, waits for leadership, then reconciles. Exits if it loses the lease.
 
 use crate::api::Quantity;
-use crate::controller::kafka_connector::RealConnector;
+use crate::controller::connections::Network;
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch_cache::WatchCache;
 use crate::controller::work_queue::{self, WorkQueue};
@@ -231,7 +231,7 @@ fn context(
             protects: args.deletion_protection,
         },
         stores,
-        connector: Arc::new(RealConnector(metrics)),
+        connections: Arc::new(Network(metrics)),
         recorder: Recorder::new(clients.calls.clone(), reporter),
         environment: Environment::real(),
     }

@@ -11,6 +11,7 @@ use self::ask::{AT_ONCE, ask};
 use super::output;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::k8s::client::{ClientError, of_command};
+use crate::planner::security_controls::Answer;
 use crate::planner::security_controls::live_objects::LiveObjects;
 use crate::planner::security_controls::verdict::Verdict;
 use crate::planner::security_controls::{Certificates, Outcome, judge, public_part, secrets};
@@ -116,6 +117,11 @@ async fn look(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjec
         readers,
         users,
         mirrors,
+        workers: Answer(
+            workers(client, namespace)
+                .await
+                .map_err(|error| format!("can't {error}")),
+        ),
         ..objects
     };
     match account {
@@ -171,6 +177,17 @@ async fn objects(client: &Client, namespace: &str, args: &Args) -> Result<LiveOb
         pods,
         ..LiveObjects::default()
     })
+}
+
+async fn workers(client: &Client, namespace: &str) -> Result<Box<LiveObjects>, VerifyError> {
+    let labels = "app.kubernetes.io/managed-by=productionkafka,app.kubernetes.io/name=kafka-connect";
+    let pods = list::<Pod>(client, namespace, labels).await?;
+    Ok(Box::new(LiveObjects {
+        files: files(client, namespace, &pods).await?,
+        policies: list::<NetworkPolicy>(client, namespace, labels).await?,
+        pods,
+        ..LiveObjects::default()
+    }))
 }
 
 async fn list<K>(client: &Client, namespace: &str, labels: &str) -> Result<Vec<Value>, VerifyError>

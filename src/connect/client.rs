@@ -2,7 +2,8 @@
 
 use super::connectors::{Config, ConfigProblem, Connector, Instance, Offset, TargetState, Task};
 use super::error::{ConnectError, Failure};
-use crate::runtime::http::{connect_tls, exchange};
+use super::transport::{Direct, Transport, Worker};
+use crate::api::InstalledPlugin;
 use bytes::Bytes;
 use http::{Method, Request, header};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -15,33 +16,38 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Maximum size of a response in bytes: enough for 1,000 failed tasks with stack traces of 8 KiB.
-pub(super) const LARGEST: usize = 8 << 20;
 /// Characters of a worker's error message that are kept.
 const MESSAGE: usize = 1000;
 /// Characters that are escaped in a path: all but the unreserved ones of RFC 3986.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
-/// Where a worker listens.
-#[derive(Clone, Debug)]
-pub struct Worker {
-    /// A name in its certificate. The worker rejects requests for other names.
-    pub host: String,
-    /// `host:port` or `ip:port` to connect to.
-    pub address: String,
-}
-
 #[derive(Clone)]
 pub struct ConnectClient {
-    worker: Worker,
-    tls: Arc<ClientConfig>,
+    host: String,
+    transport: Arc<dyn Transport>,
     limit: Duration,
 }
 
 impl ConnectClient {
     /// `limit` is the time for each request. Workers give up after 90 s themselves.
-    pub const fn new(worker: Worker, tls: Arc<ClientConfig>, limit: Duration) -> Self {
-        Self { worker, tls, limit }
+    pub fn new(worker: Worker, tls: Arc<ClientConfig>, limit: Duration) -> Self {
+        Self::over(worker.host.clone(), Arc::new(Direct { worker, tls }), limit)
+    }
+
+    /// `host`: a name in the worker's certificate.
+    pub const fn over(host: String, transport: Arc<dyn Transport>, limit: Duration) -> Self {
+        Self { host, transport, limit }
+    }
+
+    /// The same client with another time for each request.
+    #[must_use]
+    pub fn with_limit(&self, limit: Duration) -> Self {
+        Self { limit, ..self.clone() }
+    }
+
+    /// The connector classes that the worker has.
+    pub async fn plugins(&self) -> Result<Vec<InstalledPlugin>, ConnectError> {
+        self.ask(Method::GET, "/connector-plugins", None).await
     }
 
     /// Succeeds if the worker has joined its group and handles requests (KIP-1017).
@@ -73,6 +79,13 @@ impl ConnectClient {
             tasks: status.tasks,
         };
         Ok(all.into_iter().map(|(name, one)| (name, connector(one))).collect())
+    }
+
+    pub async fn exists(&self, name: &str) -> Result<bool, ConnectError> {
+        match self.send(Method::GET, &path(name, ""), None).await {
+            Err(error) if error.status() == Some(http::StatusCode::NOT_FOUND) => Ok(false),
+            found => found.map(|()| true),
+        }
     }
 
     /// Lets the connector class check the settings, which must include `name` and `connector.class`. Changes nothing.
@@ -138,6 +151,11 @@ impl ConnectClient {
         self.send(Method::PATCH, &path(name, "/offsets"), Some(body)).await
     }
 
+    /// Deletes all offsets of a stopped connector.
+    pub async fn reset_offsets(&self, name: &str) -> Result<(), ConnectError> {
+        self.send(Method::DELETE, &path(name, "/offsets"), None).await
+    }
+
     /// Deletes a connector. Its offsets stay.
     pub async fn delete(&self, name: &str) -> Result<(), ConnectError> {
         self.send(Method::DELETE, &path(name, ""), None).await
@@ -156,23 +174,21 @@ impl ConnectClient {
         let response = tokio::time::timeout(self.limit, self.response(&method, path, body)).await;
         let response = response.unwrap_or(Err(Failure::Timeout(self.limit)));
         response.and_then(|body| parse(&body)).map_err(|failure| ConnectError {
-            worker: self.worker.host.clone(),
+            worker: self.host.clone(),
             request: format!("{method} {path}"),
             failure,
         })
     }
 
     async fn response(&self, method: &Method, path: &str, body: Option<Value>) -> Result<Bytes, Failure> {
-        let Worker { host, address } = &self.worker;
         let request = Request::builder()
             .method(method)
             .uri(path)
-            .header(header::HOST, host)
+            .header(header::HOST, &self.host)
             .header(header::CONTENT_TYPE, "application/json")
             .body(body.map(|body| Bytes::from(body.to_string())).unwrap_or_default())
             .map_err(io::Error::other)?;
-        let stream = connect_tls(address.as_str(), host, Arc::clone(&self.tls)).await?;
-        let response = exchange(stream, request, LARGEST).await?;
+        let response = self.transport.send(request).await?;
         if response.status().is_success() {
             return Ok(response.into_body());
         }

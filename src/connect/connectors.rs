@@ -22,6 +22,34 @@ pub struct Connector {
     pub tasks: Vec<Task>,
 }
 
+impl Connector {
+    /// The connector itself, and its tasks.
+    pub fn instances(&self) -> impl Iterator<Item = &Instance> {
+        std::iter::once(&self.instance).chain(self.tasks.iter().map(|task| &task.instance))
+    }
+
+    pub fn failure(&self) -> Option<&Instance> {
+        self.instances().find(|instance| instance.state == State::Failed)
+    }
+}
+
+impl Instance {
+    /// Name of the worker's pod.
+    pub fn pod(&self) -> &str {
+        self.worker_id.split(['.', ':']).next().unwrap_or_default()
+    }
+}
+
+/// The outermost and the innermost exception of a Java stack trace.
+pub fn cause(trace: &str) -> String {
+    let first = trace.lines().next().unwrap_or_default();
+    let innermost = trace.lines().rev().find_map(|line| line.strip_prefix("Caused by: "));
+    match innermost.filter(|innermost| !first.contains(innermost)) {
+        Some(innermost) => format!("{first:.250}; caused by {innermost:.400}"),
+        None => format!("{first:.650}"),
+    }
+}
+
 /// A connector or one of its tasks on a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Instance {

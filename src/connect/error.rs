@@ -32,6 +32,11 @@ pub enum Failure {
 }
 
 impl ConnectError {
+    /// The error with its cause.
+    pub fn explain(&self) -> String {
+        format!("{self}: {}", self.failure)
+    }
+
     /// The HTTP status, if the worker has rejected the request. 404 means that the connector doesn't exist, and 409 that it
     /// exists already or that the workers are rebalancing.
     pub fn status(&self) -> Option<StatusCode> {

@@ -7,7 +7,9 @@ mod connectors;
 mod error;
 #[cfg(test)]
 pub(crate) mod tests;
+mod transport;
 
-pub use client::{ConnectClient, Worker};
-pub use connectors::{Config, ConfigProblem, Connector, Instance, Offset, State, TargetState, Task};
+pub use client::ConnectClient;
+pub use connectors::{Config, ConfigProblem, Connector, Instance, Offset, State, TargetState, Task, cause};
 pub use error::{ConnectError, Failure};
+pub use transport::{LARGEST, Transport, Worker};

@@ -1,7 +1,7 @@
 //! What all reconciliations share: clients, settings and the watch cache. It's built once per process, and makes no
 //! decisions.
 
-use super::kafka_connector::KafkaConnector;
+use super::connections::Connections;
 use super::watch_cache::WatchCache;
 use crate::error::ReconcileError;
 use crate::k8s::access::Kubernetes;
@@ -51,7 +51,7 @@ pub struct Context {
     pub kubernetes: Kubernetes,
     pub settings: Settings,
     pub stores: Arc<WatchCache>,
-    pub connector: Arc<dyn KafkaConnector>,
+    pub connections: Arc<dyn Connections>,
     pub recorder: Recorder,
     pub environment: Environment,
 }

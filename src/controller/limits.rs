@@ -4,8 +4,8 @@
 use super::resource::OVER_LIMIT;
 use super::{topic, user};
 use crate::api::{
-    self, Condition, ConditionType, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka, ProductionKafkaSpec,
-    ProductionKafkaStatus,
+    self, Condition, ConditionType, KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka,
+    ProductionKafkaSpec, ProductionKafkaStatus,
 };
 use crate::k8s::finalizers;
 use crate::k8s::limits::{Amount, estimate};
@@ -172,7 +172,54 @@ impl Limited for KafkaMirror {
     fn shrink(&mut self) {}
 }
 
-/// Of a user or a topic. `observed`: the generation in its status.
+impl Limited for KafkaConnect {
+    const LIMIT: Amount = Amount {
+        count: 100,
+        bytes: 6 << 20,
+    };
+
+    fn standing(&self) -> Standing {
+        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
+        standing(self, observed > Some(0), observed, false)
+    }
+
+    fn says_over_limit(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|status| says_over_limit(&status.conditions))
+    }
+
+    fn shrink(&mut self) {
+        let spec = &mut self.spec;
+        (spec.plugins, spec.acls, spec.egress, spec.config, spec.pods.template) = Default::default();
+        self.metadata.annotations = None;
+    }
+}
+
+impl Limited for KafkaConnector {
+    const LIMIT: Amount = Amount {
+        count: 1_000,
+        bytes: 16 << 20,
+    };
+
+    fn standing(&self) -> Standing {
+        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
+        standing(self, observed > Some(0), observed, false)
+    }
+
+    fn says_over_limit(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|status| says_over_limit(&status.conditions))
+    }
+
+    fn shrink(&mut self) {
+        self.spec.config.clear();
+        self.metadata.annotations = None;
+    }
+}
+
+/// `observed`: the generation in its status.
 fn standing(resource: &impl Limited, is_applied: bool, observed: Option<i64>, has_finalizer: bool) -> Standing {
     let metadata = resource.meta();
     let is_accepted =

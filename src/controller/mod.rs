@@ -5,14 +5,16 @@
 
 mod by_cluster;
 pub(crate) mod cluster;
+pub(crate) mod connect;
+pub(crate) mod connections;
 pub mod context;
 pub mod dry_run;
 mod endpoints;
 pub mod fencing_poll;
 mod internal_acls;
-pub(crate) mod kafka_connector;
 pub mod kafka_pods;
 mod limits;
+mod lost_pod;
 mod memory_use;
 pub(crate) mod mirror;
 mod over_limit;
@@ -25,6 +27,7 @@ pub mod watch_cache;
 pub(crate) mod watches;
 pub(crate) mod work_item;
 pub mod work_queue;
+mod workers;
 
 pub(crate) use crate::error;
 pub use context::{Context, Environment, Settings};

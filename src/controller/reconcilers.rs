@@ -15,7 +15,7 @@ use super::requeue::Requeue;
 use super::topic::cache::TopicsCache;
 use super::user::cache::UsersCache;
 use super::work_item::WorkItem;
-use super::{cluster, mirror, over_limit, topic, user};
+use super::{cluster, connect, mirror, over_limit, topic, user};
 use crate::k8s::object_cache::lock;
 use crate::model::names::ClusterKey;
 use crate::runtime::metrics::{ClusterLabels, Outcome};
@@ -35,6 +35,7 @@ pub struct Reconcilers {
     users: ByCluster<UsersCache>,
     topics: ByCluster<TopicsCache>,
     mirrors: ByCluster<MirrorsCache>,
+    connects: ByCluster<connect::ConnectCache>,
     /// How users, topics and the fencing poll reach a cluster.
     handles: ByCluster<Arc<ClusterHandle>>,
     /// What the cluster's status says about its users.
@@ -51,6 +52,7 @@ impl Reconcilers {
             users: ByCluster::default(),
             topics: ByCluster::default(),
             mirrors: ByCluster::default(),
+            connects: ByCluster::default(),
             handles: ByCluster::default(),
             reports: ByCluster::default(),
             counted: Mutex::default(),
@@ -84,6 +86,7 @@ impl Reconcilers {
             WorkItem::Users(key) => Box::pin(self.users(key)).await,
             WorkItem::Topics(key) => Box::pin(self.topics(key)).await,
             WorkItem::Mirrors(key) => Box::pin(self.mirrors(key)).await,
+            WorkItem::Connect(key) => Box::pin(self.connect(key)).await,
         };
         if ended.is_none() {
             lock(&self.counted).remove(item);
@@ -168,6 +171,16 @@ impl Reconcilers {
         let ended = mirror::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
         if ended.is_some() {
             self.mirrors.set(key, cache);
+        }
+        ended
+    }
+
+    async fn connect(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
+        let mut cache = self.connects.take(key).unwrap_or_default();
+        let cluster_of = |cluster: &ClusterKey| Some(Arc::clone(&self.serving(cluster)?.cluster));
+        let ended = connect::reconcile(&self.context, key, cluster_of, &mut cache).await;
+        if ended.is_some() {
+            self.connects.set(key, cache);
         }
         ended
     }

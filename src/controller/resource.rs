@@ -1,9 +1,12 @@
-//! What users and topics have in common: their state, its conditions, and the reasons why they wait.
+//! What the resources of a cluster have in common: their state, its conditions, and the reasons why they wait.
 
+use super::context::Context;
 use super::error::ReconcileError;
+use super::requeue::{PENDING, Requeue, SOON};
 use crate::api::conditions::{self, condition, merge};
 use crate::api::{Condition, ConditionStatus, ConditionType};
 use crate::model::names::ClusterKey;
+use crate::model::validate::findings::Findings;
 use std::fmt::Debug;
 use std::time::Duration;
 
@@ -49,6 +52,23 @@ impl ReadyState {
         }
     }
 
+    /// A request of the operator has failed.
+    pub fn failed(error: &ReconcileError) -> Self {
+        if error.is_rejection() || error.category() == "foreign" {
+            return Self::refused("Rejected", &error.chain());
+        }
+        Self::waiting("Failed", &error.chain())
+    }
+
+    /// Fails with the state of a resource that has findings.
+    pub fn check(findings: &Findings) -> Result<(), Self> {
+        match findings.0.as_slice() {
+            [] => Ok(()),
+            _ if findings.are_awaited() => Err(Self::waiting("SecretMissing", &findings.summary(2_000))),
+            _ => Err(Self::refused("InvalidSpec", &findings.summary(2_000))),
+        }
+    }
+
     pub const fn reason(&self) -> &'static str {
         self.reason
     }
@@ -84,6 +104,12 @@ impl ReadyState {
     }
 }
 
+impl From<ReconcileError> for ReadyState {
+    fn from(error: ReconcileError) -> Self {
+        Self::failed(&error)
+    }
+}
+
 /// Reason of a resource that is over the limit of its namespace.
 pub const OVER_LIMIT: &str = "OperatorMemoryExhausted";
 
@@ -94,30 +120,61 @@ pub fn owner_unknown() -> ReadyState {
     ReadyState::waiting("OwnerUnknown", message)
 }
 
-/// State of a resource whose cluster doesn't exist, or has no broker that answers.
-pub fn without_cluster(key: &ClusterKey, is_there: bool) -> ReadyState {
-    let message = if is_there {
-        format!("no broker of ProductionKafka {} answers yet", key.name)
-    } else {
-        format!("there is no ProductionKafka {} in this namespace", key.name)
-    };
-    ReadyState::waiting("ClusterNotReady", &message)
-}
-
 /// Reason of a resource whose cluster is hibernated.
 pub const HIBERNATED: &str = "ClusterHibernated";
 
-/// State of such a resource. What was ready stays ready, because Kafka keeps it.
-pub fn hibernated(key: &ClusterKey, is_ready: bool) -> ReadyState {
-    let (stage, then) = if is_ready {
-        (Stage::Ready, "everything that Kafka has for this resource is kept")
-    } else {
-        (Stage::Waiting, "the resource is applied once the cluster runs again")
-    };
-    ReadyState {
-        stage,
-        reason: HIBERNATED,
-        message: format!("ProductionKafka {} is hibernated; {then}", key.name),
+/// Why no broker of a cluster answers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Absence {
+    NotFound,
+    Hibernated,
+    Unreachable,
+}
+
+impl Absence {
+    pub fn of(context: &Context, key: &ClusterKey) -> Self {
+        match context.stores.clusters.get(&key.namespace, &key.name) {
+            None => Self::NotFound,
+            Some(cluster) if cluster.spec.maintenance.hibernated => Self::Hibernated,
+            Some(_) => Self::Unreachable,
+        }
+    }
+
+    /// State of a resource that can do nothing without its cluster.
+    pub fn waiting(self, key: &ClusterKey) -> ReadyState {
+        let name = &key.name;
+        let (reason, message) = match self {
+            Self::NotFound => (
+                "ClusterNotReady",
+                format!("there is no ProductionKafka {name} in this namespace"),
+            ),
+            Self::Unreachable => (
+                "ClusterNotReady",
+                format!("no broker of ProductionKafka {name} answers yet"),
+            ),
+            Self::Hibernated => (
+                HIBERNATED,
+                format!("ProductionKafka {name} is hibernated; the resource is applied once the cluster runs again"),
+            ),
+        };
+        ReadyState::waiting(reason, &message)
+    }
+
+    /// State of a user or topic. What was ready stays ready while the cluster exists, because Kafka keeps it. `None`: the status
+    /// stays as it is.
+    pub fn stored(self, key: &ClusterKey, is_ready: bool) -> Option<ReadyState> {
+        match self {
+            Self::Unreachable if is_ready => None,
+            Self::Hibernated if is_ready => Some(ReadyState {
+                stage: Stage::Ready,
+                reason: HIBERNATED,
+                message: format!(
+                    "ProductionKafka {} is hibernated; everything that Kafka has for this resource is kept",
+                    key.name
+                ),
+            }),
+            _ => Some(self.waiting(key)),
+        }
     }
 }
 
@@ -136,8 +193,20 @@ const BRIEF: Duration = Duration::from_secs(5);
 pub struct ClusterMissing(Option<jiff::Timestamp>);
 
 impl ClusterMissing {
-    /// Whether to report it: at once if the cluster doesn't exist, otherwise after [`BRIEF`].
-    pub fn lasts(&mut self, is_there: bool, now: jiff::Timestamp) -> bool {
+    /// What to report: at once if the cluster doesn't exist, otherwise after [`BRIEF`].
+    pub fn note(&mut self, context: &Context, key: &ClusterKey, requeue: &mut Requeue) -> Option<Absence> {
+        let (absence, now) = (Absence::of(context, key), context.now());
+        if !self.lasts(absence != Absence::NotFound, now) {
+            requeue.wait(PENDING);
+            return None;
+        }
+        if absence != Absence::Hibernated {
+            requeue.wait(SOON);
+        }
+        Some(absence)
+    }
+
+    fn lasts(&mut self, is_there: bool, now: jiff::Timestamp) -> bool {
         let since = *self.0.get_or_insert(now);
         !is_there || is_older(Some(since), BRIEF, now)
     }
@@ -147,10 +216,22 @@ impl ClusterMissing {
     }
 }
 
-/// State of a resource whose finalizer can't be set. Nothing is created for it in Kafka, because that would stay behind
-/// if the resource were deleted.
-pub fn without_finalizer(problem: &ReconcileError) -> ReadyState {
-    ReadyState::waiting("NotHeld", &format!("can't set the finalizer: {}", problem.chain()))
+/// Follows up on a write of a finalizer. Returns the state of the resource if that has failed. Nothing is created for it in Kafka
+/// then, because that would stay behind if the resource were deleted.
+pub fn after_finalizer(written: &Result<(), ReconcileError>, requeue: &mut Requeue) -> Option<ReadyState> {
+    match written {
+        Ok(()) => requeue.sooner(Duration::ZERO),
+        // The watch is behind, and will deliver the change that caused the conflict.
+        Err(problem) if problem.category() == "conflict" => requeue.sooner(PENDING),
+        Err(problem) => {
+            requeue.wait(SOON);
+            return Some(ReadyState::waiting(
+                "NotHeld",
+                &format!("can't set the finalizer: {}", problem.chain()),
+            ));
+        }
+    }
+    None
 }
 
 /// Whether the status reports `Ready` for the current generation of the resource.

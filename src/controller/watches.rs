@@ -4,7 +4,7 @@
 use super::watch_cache::WatchCache;
 use super::work_item::WorkItem;
 use super::work_queue::WorkQueue;
-use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::k8s::object_cache::WatchNamespace;
 use crate::k8s::resource_cache::{Limited, ResourceCache, RowState};
 use crate::k8s::watch_backoff::WatchBackoff;
@@ -95,6 +95,14 @@ pub fn start(
                 vec![WorkItem::Mirrors(cluster.clone()), WorkItem::Users(cluster)]
             },
         );
+        watching.resources::<KafkaConnect>(
+            |stores| &stores.connects,
+            |connect| vec![WorkItem::Connect(key_of(connect, connect.name_any()))],
+        );
+        watching.resources::<KafkaConnector>(
+            |stores| &stores.connectors,
+            |connector| vec![WorkItem::Connect(key_of(connector, connector.spec.connect.clone()))],
+        );
         watching.resources::<KafkaUser>(
             |stores| &stores.users,
             |user| vec![WorkItem::Users(key_of(user, user.spec.cluster.clone()))],
@@ -162,7 +170,7 @@ fn is_forbidden(error: &watcher::Error) -> bool {
 
 /// Kinds that came with a later release. The operator works without them if their definition isn't installed yet, or if
 /// its own permissions are older.
-const OPTIONAL: [&str; 1] = ["KafkaMirror"];
+const OPTIONAL: [&str; 3] = ["KafkaConnect", "KafkaConnector", "KafkaMirror"];
 
 fn is_unavailable(error: &watcher::Error) -> bool {
     let watcher::Error::InitialListFailed(kube::Error::Api(status)) = error else {

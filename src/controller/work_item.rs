@@ -9,6 +9,8 @@ pub enum WorkItem {
     Users(ClusterKey),
     Topics(ClusterKey),
     Mirrors(ClusterKey),
+    /// A `KafkaConnect` with its connectors. The key has its own name.
+    Connect(ClusterKey),
 }
 
 impl WorkItem {
@@ -18,12 +20,17 @@ impl WorkItem {
             Self::Users(_) => "KafkaUser",
             Self::Topics(_) => "KafkaTopic",
             Self::Mirrors(_) => "KafkaMirror",
+            Self::Connect(_) => "KafkaConnect",
         }
     }
 
     pub fn cluster(&self) -> &ClusterKey {
         match self {
-            Self::Cluster(cluster) | Self::Users(cluster) | Self::Topics(cluster) | Self::Mirrors(cluster) => cluster,
+            Self::Cluster(cluster)
+            | Self::Users(cluster)
+            | Self::Topics(cluster)
+            | Self::Mirrors(cluster)
+            | Self::Connect(cluster) => cluster,
         }
     }
 }

@@ -94,7 +94,7 @@ pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: S
 fn debounce(item: &WorkItem) -> Duration {
     match item {
         WorkItem::Cluster(_) | WorkItem::Mirrors(_) => DEBOUNCE,
-        WorkItem::Users(_) | WorkItem::Topics(_) => GATHERED,
+        WorkItem::Users(_) | WorkItem::Topics(_) | WorkItem::Connect(_) => GATHERED,
     }
 }
 

@@ -137,7 +137,7 @@ pub async fn settle(
 }
 
 /// Applies a merge patch to exactly the version that was read.
-async fn correct(
+pub async fn correct(
     kubernetes: &Kubernetes,
     key: &ObjectKey,
     live: &DynamicObject,

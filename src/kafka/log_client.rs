@@ -194,7 +194,7 @@ impl KafkaClient {
     }
 
     /// The first partition of a topic; `None` if there's no such topic.
-    async fn first_log(&self, topic: &str) -> Result<Option<Log>, KafkaError> {
+    pub async fn first_log(&self, topic: &str) -> Result<Option<Log>, KafkaError> {
         let mut layout = self.layout(Some(vec![topic.to_owned()])).await?;
         let failed = |error| KafkaError::Broker {
             api: "Metadata",
@@ -246,9 +246,17 @@ impl KafkaClient {
 
     /// Writes a record to a topic with one partition, and returns its offset.
     pub async fn append(&self, topic: &str, value: &[u8], origin: Option<Origin>) -> Result<i64, KafkaError> {
+        self.append_batch(
+            topic,
+            Batch::of_value(value, Timestamp::now().as_millisecond()).encode(origin),
+        )
+        .await
+    }
+
+    /// The same for an encoded batch.
+    pub async fn append_batch(&self, topic: &str, batch: Bytes) -> Result<i64, KafkaError> {
         let log = self.first_log(topic).await?;
         let log = log.ok_or_else(|| KafkaError::missing("Metadata", &topic))?;
-        let batch = Batch::of_value(value, Timestamp::now().as_millisecond()).encode(origin);
         let written = self.produce(log.leader.id, vec![(log.partition, batch)], None).await?;
         let offset = written.into_values().next();
         let offset = offset.ok_or_else(|| KafkaError::missing("Produce", &topic))?;

@@ -7,6 +7,7 @@
 mod clients;
 mod credentials;
 mod divergence;
+mod mirror_maker;
 mod notices;
 mod offset_map;
 mod overrides;

@@ -70,6 +70,16 @@ impl OffsetMap {
         Some(self.0.first()?.from)
     }
 
+    /// The last record whose offsets are known.
+    pub fn last_record(&self) -> Option<Run> {
+        let run = self.0.iter().rfind(|run| run.count > 0)?;
+        Some(Run {
+            from: run.from + run.count - 1,
+            to: run.to + run.count - 1,
+            count: 1,
+        })
+    }
+
     pub fn ends_with_records(&self) -> bool {
         self.0.last().is_some_and(|last| last.count > 0)
     }

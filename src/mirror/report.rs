@@ -36,6 +36,7 @@ pub struct Report {
     pub accepted_divergence: Option<i64>,
     /// `startAt: Newest` still has to be applied.
     pub is_new: bool,
+    pub engine: Engine,
     pub phase: MirrorPhase,
     /// Applications may write here.
     pub open: bool,
@@ -62,6 +63,14 @@ pub struct Report {
     pub more_lost: usize,
     /// What the mirror waits for, or what somebody has to do.
     pub next: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Engine {
+    #[default]
+    BuiltIn,
+    /// MirrorMaker may be copying, or be ahead of the stored positions.
+    MirrorMaker,
 }
 
 /// Why the mirror doesn't copy until somebody decides.

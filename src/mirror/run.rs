@@ -1,11 +1,12 @@
 //! The mirror's process: follows its role, starts and stops the work that belongs to it, and reports.
 
 use super::clients::Clients;
+use super::mirror_maker;
 use super::notices::{self, Said};
 use super::overrides;
 use super::peer::{Mirrors, Observation, PeerWatch};
 use super::problems::{Problem, SOURCE, Severity};
-use super::report::Undecided;
+use super::report::{Engine, Undecided};
 use super::report_topic::ReportError;
 use super::reporter::Reporter;
 use super::roles::{self, Mark, Notice, Peer, Situation, State, Step};
@@ -232,6 +233,9 @@ impl Mirror {
             self.work.stop().await;
             self.reporter.update(Summary::default(), Vec::new());
         }
+        if !matches!(self.work, Work::Copying(_)) && !self.fence_mirror_maker().await? {
+            return Ok(());
+        }
         if mark.state == State::Leads
             && let Err(error) = self.prepare_for_writes().await
         {
@@ -288,6 +292,9 @@ impl Mirror {
         };
         if !matches!(&self.work, Work::Idle(idle) if idle.reason == reason) {
             self.work.stop().await;
+            if !self.fence_mirror_maker().await? {
+                return Ok(());
+            }
             self.interruption = None;
             self.work = Work::Idle(Idle::start(Arc::clone(&self.clients), reason));
         }
@@ -300,9 +307,15 @@ impl Mirror {
             return Ok(());
         }
         self.work.stop().await;
+        if !self.fence_mirror_maker().await? {
+            return Ok(());
+        }
         let clients = Arc::clone(&self.clients);
         match clients.target.start_producer(&clients.settings.own_name()).await {
             Ok(producer) => {
+                if clients.settings.mirror_maker.is_some() {
+                    self.reporter.report.engine = Engine::MirrorMaker;
+                }
                 // A pod that was replaced finds that out here, and ends before it copies anything.
                 self.reporter.write().await?;
                 self.work = Work::Copying(Session::start(clients, producer, terms, &self.reporter.report));
@@ -310,6 +323,42 @@ impl Mirror {
             Err(error) => self.interrupt(&error.explain()),
         }
         Ok(())
+    }
+
+    /// Makes sure that MirrorMaker doesn't copy, and that the positions say how far it has. Returns false if that has to be tried again.
+    async fn fence_mirror_maker(&mut self) -> Result<bool, ReportError> {
+        if self.reporter.report.engine == Engine::BuiltIn {
+            return Ok(true);
+        }
+        // Each report shows that this pod wasn't replaced. The second one also saves the losses.
+        self.reporter.write().await?;
+        let clients = Arc::clone(&self.clients);
+        let fenced = async {
+            Ok((
+                clients.target.start_producer(&clients.settings.own_name()).await?,
+                mirror_maker::fence(&clients).await?,
+            ))
+        };
+        let fenced = fenced.await;
+        self.reporter.write().await?;
+        let stored = match fenced {
+            Ok((mut producer, positions)) => mirror_maker::commit(&clients, &mut producer, &positions, None).await,
+            Err(error) => Err(error),
+        };
+        if let Err(error) = &stored {
+            let problem = Problem::new(
+                Severity::Missing,
+                "copying",
+                format!("MirrorMaker can't be stopped safely yet: {}", error.explain()),
+            );
+            self.reporter.report.next = format!("retry: {}", problem.text);
+            self.reporter.update(Summary::default(), vec![problem.clone()]);
+            self.interruption = Some((problem, Instant::now()));
+            sleep(PAUSE).await;
+            return Ok(false);
+        }
+        self.reporter.report.engine = Engine::BuiltIn;
+        Ok(true)
     }
 
     fn interrupt(&mut self, why: &str) {

@@ -1,7 +1,10 @@
 //! What the operator passes to the mirror's pod.
 
 use crate::api::KafkaMirrorSpec;
+use crate::connect::Worker;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// Beginning of the names of the topic with the mirror's report, of its groups and of its transactional ids.
@@ -28,6 +31,18 @@ pub struct Settings {
     /// `offsets.retention.minutes` of the cluster that gets the copies, if it isn't Kafka's default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offsets_retention_minutes: Option<u32>,
+    /// With these, MirrorMaker copies the records.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mirror_maker: Option<WorkerSettings>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkerSettings {
+    pub workers: Vec<Worker>,
+    /// Directory with the certificate for their REST API.
+    pub tls: PathBuf,
+    /// The settings `source.cluster.*` and `target.cluster.*` of the connector. They refer to files that the workers have.
+    pub logins: BTreeMap<String, String>,
 }
 
 /// The version of the `KafkaMirror` that the settings come from.
@@ -47,6 +62,17 @@ pub fn own_prefix(mirror: &str) -> String {
     format!("{PREFIX}{mirror}:")
 }
 
+/// The group of the mirror's workers, and the beginning of their topics and transactional ids. No name of a resource has an
+/// underscore.
+pub fn workers_prefix(mirror: &str) -> String {
+    format!("__productionkafka-mm2-{mirror}_")
+}
+
+/// The topic in which MirrorMaker notes which offsets records have got. It chooses the name itself.
+pub fn offset_syncs_topic(mirror: &str) -> String {
+    format!("mm2-offset-syncs.{}.internal", workers_prefix(mirror))
+}
+
 impl Settings {
     pub fn own_name(&self) -> String {
         own_name(&self.name)
@@ -54,7 +80,11 @@ impl Settings {
 
     /// Name of the copy of this topic of the source; `None` if it isn't copied. Internal topics never are.
     pub fn copy_of(&self, topic: &str) -> Option<String> {
-        let is_named = !topic.starts_with("__") && self.spec.topics.iter().any(|pattern| pattern.matches(topic));
+        let is_internal = topic
+            .strip_prefix("mm2-offset-syncs.")
+            .unwrap_or(topic)
+            .starts_with("__");
+        let is_named = !is_internal && self.spec.topics.iter().any(|pattern| pattern.matches(topic));
         is_named.then(|| format!("{}{topic}", self.prefix()))
     }
 
@@ -64,7 +94,7 @@ impl Settings {
         self.copy_of(original).map(|_| original)
     }
 
-    fn prefix(&self) -> &str {
+    pub fn prefix(&self) -> &str {
         self.spec.topic_prefix.as_deref().unwrap_or_default()
     }
 

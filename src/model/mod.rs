@@ -9,6 +9,7 @@ pub(crate) mod client_tuning;
 pub mod cluster;
 pub mod cluster_state;
 pub mod config_values;
+pub mod connect;
 pub mod dynamic_config;
 pub mod encryption_at_rest;
 pub mod kafka_uuid;

@@ -66,7 +66,7 @@ const fn mechanism(second: bool) -> &'static str {
     if second { "SCRAM-SHA-256" } else { "SCRAM-SHA-512" }
 }
 
-fn java(bootstrap_servers: &str, ca: &str, credentials: ClientCredentials<'_>) -> BTreeMap<String, String> {
+pub(super) fn java(bootstrap_servers: &str, ca: &str, credentials: ClientCredentials<'_>) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     let mut set = |key: &str, value: String| all.insert(key.to_owned(), value);
     set("bootstrap.servers", bootstrap_servers.to_owned());
@@ -96,8 +96,18 @@ fn java(bootstrap_servers: &str, ca: &str, credentials: ClientCredentials<'_>) -
     all
 }
 
+/// A value in a JAAS configuration.
+pub(super) fn quoted(text: &str) -> String {
+    format!(
+        "\"{}\"",
+        text.replace('\\', "\\\\")
+            .replace('"', "\\\"")
+            .replace('\n', "\\n")
+            .replace('\r', "\\r")
+    )
+}
+
 fn login_module(username: &str, password: &str) -> String {
-    let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
     format!(
         "org.apache.kafka.common.security.scram.ScramLoginModule required username={} password={};",
         quoted(username),

@@ -20,7 +20,7 @@ const INPUT: &str = "input";
 /// Any user id works: these pods write only to their own volumes.
 const USER: i64 = 10_001;
 
-fn template(cluster: &Cluster) -> PodTemplate {
+pub fn template(cluster: &Cluster) -> PodTemplate {
     let brokers = cluster.pools.iter().find(|pool| pool.roles.broker);
     brokers.map(|pool| pool.template.clone()).unwrap_or_default()
 }
@@ -28,11 +28,15 @@ fn template(cluster: &Cluster) -> PodTemplate {
 /// Labels and annotations of the brokers' pods, overridden by the operator's. Sidecars are disabled, because they
 /// would keep a Job from completing.
 pub fn metadata(cluster: &Cluster, own: BTreeMap<String, String>) -> ObjectMeta {
+    metadata_from(template(cluster), own)
+}
+
+pub fn metadata_from(template: PodTemplate, own: BTreeMap<String, String>) -> ObjectMeta {
     let PodTemplate {
         mut labels,
         mut annotations,
         ..
-    } = template(cluster);
+    } = template;
     labels.insert(ISTIO_SIDECAR.into(), "false".into());
     labels.extend(own);
     annotations.insert(LINKERD_SIDECAR.into(), "disabled".into());
@@ -44,7 +48,10 @@ pub fn metadata(cluster: &Cluster, own: BTreeMap<String, String>) -> ObjectMeta 
 }
 
 pub fn spec(cluster: &Cluster, container: Container, volumes: Vec<Volume>) -> PodSpec {
-    let template = template(cluster);
+    spec_from(template(cluster), cluster, container, volumes)
+}
+
+pub fn spec_from(template: PodTemplate, cluster: &Cluster, container: Container, volumes: Vec<Volume>) -> PodSpec {
     let places = template.affinity.and_then(|affinity| affinity.node_affinity);
     PodSpec {
         automount_service_account_token: Some(false),

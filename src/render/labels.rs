@@ -16,6 +16,10 @@ pub const COMPONENT: &str = "productionkafka.dev/component";
 /// Label of the objects of a `KafkaMirror`: the cluster that gets the copies. They don't have [`CLUSTER`], because they
 /// aren't part of the cluster.
 pub const MIRRORS_TO: &str = "productionkafka.dev/mirrors-to";
+/// Label: the `KafkaConnect` that an object belongs to.
+pub const CONNECT: &str = "productionkafka.dev/connect";
+/// Value of `app.kubernetes.io/name` for Connect workers.
+pub const WORKER: &str = "kafka-connect";
 /// Label: the `KafkaUser` that a credentials Secret belongs to.
 pub const USER: &str = "productionkafka.dev/user";
 /// Annotation of a pod: hash of everything in its template that only a restart can change.
@@ -49,7 +53,7 @@ pub const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
 pub const OPERATOR: &str = "productionkafka";
 
 const NAME: &str = "app.kubernetes.io/name";
-const INSTANCE: &str = "app.kubernetes.io/instance";
+pub const INSTANCE: &str = "app.kubernetes.io/instance";
 const APP_COMPONENT: &str = "app.kubernetes.io/component";
 
 /// Purpose of an object.
@@ -115,9 +119,21 @@ pub fn mirror_labels(names: &ClusterNames, mirror: &str) -> Labels {
     labels
 }
 
-/// Labels of the objects of a group of Connect workers. They also select its pods.
-pub fn worker_labels(group: &str) -> Labels {
-    map([(NAME, "kafka-connect"), (INSTANCE, group), (MANAGED_BY, OPERATOR)])
+/// Labels of the objects of a `KafkaConnect`. They also select its pods.
+pub fn connect_labels(connect: &str) -> Labels {
+    map([
+        (NAME, WORKER),
+        (INSTANCE, connect),
+        (MANAGED_BY, OPERATOR),
+        (CONNECT, connect),
+    ])
+}
+
+/// The same for the MirrorMaker workers of a `KafkaMirror`.
+pub fn mirror_maker_labels(names: &ClusterNames, mirror: &str) -> Labels {
+    let mut labels = mirror_labels(names, mirror);
+    labels.insert(NAME.into(), WORKER.into());
+    labels
 }
 
 /// Selects the pods of all mirrors that copy to the cluster.

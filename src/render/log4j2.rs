@@ -7,6 +7,43 @@ use crate::api::Audit;
 /// Pattern of a log line. The operator also parses it for the status.
 const LINE: &str = "%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z'}{UTC} %p %m (%c)%n";
 
+/// The file of a Connect worker. Each line names its connector and task. Classes that log all their settings are silent,
+/// because the references to Secrets are resolved in them.
+pub fn of_worker() -> String {
+    let line = LINE.replace("%m", "%X{connector.context}%m");
+    format!(
+        r#"Configuration:
+  status: WARN
+  Appenders:
+    Console:
+      name: STDOUT
+      target: SYSTEM_OUT
+      StringMatchFilter: {{text: "Config values:", onMatch: DENY, onMismatch: NEUTRAL}}
+      PatternLayout:
+        pattern: "{line}"
+    File:
+      name: TERMINATION
+      fileName: /dev/termination-log
+      createOnDemand: true
+      PatternLayout:
+        pattern: "{LINE}%ex{{2}}"
+  Loggers:
+    Root:
+      level: INFO
+      AppenderRef:
+      - ref: STDOUT
+    Logger:
+    - name: org.apache.kafka.connect.cli
+      level: INFO
+      AppenderRef:
+      - ref: TERMINATION
+        level: ERROR
+    - name: org.apache.kafka.connect.runtime.rest.RestServer
+      level: WARN
+"#
+    )
+}
+
 /// Text of the file. The authorizer logs denied requests at INFO and allowed ones at DEBUG.
 pub fn log4j2(audit: Audit) -> String {
     let authorizer = match audit {

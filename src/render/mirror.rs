@@ -3,7 +3,7 @@
 use super::hashes::hash_of;
 use super::helper_pod::{self, File, MOUNT};
 use super::labels::{self, CERTIFICATE};
-use super::{DesiredObject, ObjectKind, file_paths, network_policies, security_context};
+use super::{DesiredObject, ObjectKind, file_paths, network_policies, security_context, volumes};
 use crate::api::{KafkaMirror, Resources};
 use crate::model::Cluster;
 use k8s_openapi::ByteString;
@@ -20,6 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const SETTINGS: &str = "settings.json";
 /// Where the pod finds the credentials for the other cluster.
 const SOURCE: &str = "/etc/source";
+/// Where it finds the certificate for its workers.
+pub const WORKERS: &str = "/etc/workers";
 /// Seconds that the pod has to finish its transactions when it's deleted.
 const GRACE: i64 = 30;
 /// Taints of a Kubernetes node that is lost, and the seconds after which the pod leaves it. Kubernetes' default is 300.
@@ -35,6 +37,8 @@ pub struct MirrorInput<'a> {
     pub settings: String,
     /// Serial number of the pod's certificate.
     pub certificate: &'a str,
+    /// The Secret with the certificate for the REST API of its MirrorMaker workers.
+    pub workers: Option<String>,
 }
 
 /// Name of all objects of a mirror.
@@ -80,7 +84,11 @@ pub fn objects(input: &MirrorInput<'_>) -> Vec<DesiredObject> {
     };
     let policy = cluster.security.network_policy.then(|| {
         let metadata = metadata(mirror, cluster, &name);
-        network_policies::mirror(cluster, metadata, &ports(mirror))
+        let workers = input
+            .workers
+            .as_ref()
+            .map(|_| labels::mirror_maker_labels(&cluster.names, &mirror.name_any()));
+        network_policies::mirror(cluster, metadata, workers, &ports(mirror))
     });
     let pod = StatefulSet {
         metadata: metadata(mirror, cluster, &name),
@@ -102,7 +110,7 @@ pub fn objects(input: &MirrorInput<'_>) -> Vec<DesiredObject> {
 }
 
 /// Ports of the other cluster: those of the bootstrap servers, and of the OAuth provider.
-fn ports(mirror: &KafkaMirror) -> BTreeSet<i32> {
+pub(super) fn ports(mirror: &KafkaMirror) -> BTreeSet<i32> {
     let source = &mirror.spec.source;
     let port = |address: &str| address.rsplit_once(':')?.1.parse().ok();
     let brokers = source.bootstrap_servers.iter().filter_map(|address| port(address));
@@ -137,7 +145,15 @@ fn template(input: &MirrorInput<'_>) -> PodTemplateSpec {
         path: SETTINGS.to_owned(),
     };
     let own = helper_pod::input(std::iter::once(settings), name);
-    let pod = helper_pod::spec(cluster, container(input), std::iter::once(own).chain(source).collect());
+    let workers = input
+        .workers
+        .iter()
+        .map(|secret| volumes::some_keys("workers", secret, &["ca.crt", "tls.crt", "tls.key"]));
+    let pod = helper_pod::spec(
+        cluster,
+        container(input),
+        std::iter::once(own).chain(source).chain(workers).collect(),
+    );
     PodTemplateSpec {
         metadata: Some(metadata),
         spec: Some(PodSpec {
@@ -195,6 +211,7 @@ fn container(input: &MirrorInput<'_>) -> Container {
         read_only: Some(true),
         ..VolumeMount::default()
     });
+    let workers = input.workers.iter().map(|_| volumes::mount("workers", WORKERS, true));
     Container {
         name: "mirror".into(),
         image: Some(input.operator_image.to_owned()),
@@ -202,7 +219,12 @@ fn container(input: &MirrorInput<'_>) -> Container {
         command: Some(words.map(str::to_owned).to_vec()),
         resources: Some(resources(input.mirror.spec.resources.as_ref())),
         security_context: Some(security_context::container()),
-        volume_mounts: Some(std::iter::once(helper_pod::mount_input()).chain(source).collect()),
+        volume_mounts: Some(
+            std::iter::once(helper_pod::mount_input())
+                .chain(source)
+                .chain(workers)
+                .collect(),
+        ),
         ..Container::default()
     }
 }
@@ -243,6 +265,7 @@ mod tests {
             pool.template.tolerations.clone_from(&tolerations);
         }
         let input = MirrorInput {
+            workers: None,
             mirror: &mirror,
             cluster: &cluster,
             operator_image: "operator:1",

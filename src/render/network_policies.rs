@@ -21,7 +21,7 @@
 use super::labels::{self, Component};
 use super::listener_properties::by_name;
 use super::{DesiredObject, ObjectKind};
-use crate::api::{NetworkPeer, OAuth};
+use crate::api::{EgressRule, NetworkPeer, OAuth};
 use crate::model::{ClientAuth, ClientListener, Cluster, ClusterNames, ports};
 use k8s_openapi::api::networking::v1::{
     NetworkPolicy, NetworkPolicyEgressRule, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicyPort,
@@ -29,7 +29,7 @@ use k8s_openapi::api::networking::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// In an ambient mesh, all traffic between pods arrives at this port of the pod, whatever its destination port.
 /// Without a mesh, nothing listens there.
@@ -124,28 +124,55 @@ fn acl_sync(cluster: &Cluster) -> DesiredObject {
     policy(cluster, "acl-sync", spec)
 }
 
-/// Lets the pod of a mirror connect to the cluster's brokers, and to these ports of any address.
-pub(super) fn mirror(cluster: &Cluster, metadata: ObjectMeta, others: &BTreeSet<i32>) -> DesiredObject {
-    let own = to(&[ports::REPLICATION], own_nodes(&cluster.names));
-    for_helper(metadata, Vec::new(), vec![own], others)
+/// Lets the pod of a mirror connect to the cluster's brokers, to the workers with these labels, and to these ports of any
+/// address.
+pub(super) fn mirror(
+    cluster: &Cluster,
+    metadata: ObjectMeta,
+    workers: Option<BTreeMap<String, String>>,
+    others: &BTreeSet<i32>,
+) -> DesiredObject {
+    let mut egress = vec![to(&[ports::REPLICATION], own_nodes(&cluster.names))];
+    egress.extend(workers.map(|labels| to(&[ports::CONNECT], pods(labels))));
+    for_helper(metadata, Vec::new(), egress, others)
 }
 
-/// Opens the REST API of Connect workers to the operator and to each other. They may connect to the cluster's client
-/// listeners, and to these ports of any address.
+/// Who manages the connectors of a group of workers.
+pub enum Manager<'a> {
+    /// The operator, in this namespace. The workers use a client listener.
+    Operator(Option<&'a str>),
+    /// The pod of the mirror with this name. The workers log in as it does.
+    Mirror(&'a str),
+}
+
+/// Opens the REST API of Connect workers to their manager and to each other. They may connect to the brokers, and as `rules` say.
 pub(super) fn workers(
     cluster: &Cluster,
     metadata: ObjectMeta,
-    operator_namespace: Option<&str>,
-    others: &BTreeSet<i32>,
+    manager: &Manager<'_>,
+    rules: &[EgressRule],
 ) -> DesiredObject {
     let group = pods(metadata.labels.clone().unwrap_or_default());
-    let listeners: Vec<i32> = by_name(cluster).into_iter().flat_map(pod_ports).collect();
-    let ingress = vec![from(ports::CONNECT, vec![group.clone(), operator(operator_namespace)])];
-    let egress = vec![
+    let (manager, listeners) = match manager {
+        Manager::Operator(namespace) => (
+            operator(*namespace),
+            by_name(cluster).into_iter().flat_map(pod_ports).collect(),
+        ),
+        Manager::Mirror(name) => (
+            pods(labels::mirror_labels(&cluster.names, name)),
+            vec![ports::REPLICATION],
+        ),
+    };
+    let ingress = vec![from(ports::CONNECT, vec![group.clone(), manager])];
+    let mut egress = vec![
         to(&listeners, behind_service(&cluster.names, labels::BROKER)),
         to(&[ports::CONNECT], group),
     ];
-    for_helper(metadata, ingress, egress, others)
+    egress.extend(rules.iter().map(|rule| NetworkPolicyEgressRule {
+        to: (!rule.to.is_empty()).then(|| rule.to.iter().map(peer).collect()),
+        ports: Some(rule.ports.iter().copied().map(tcp).collect()),
+    }));
+    for_helper(metadata, ingress, egress, &BTreeSet::new())
 }
 
 /// A policy for the pods with the labels of `metadata`. Besides these rules it allows DNS, and `others` at any address.
@@ -274,7 +301,7 @@ fn both_directions() -> Vec<String> {
     vec!["Ingress".into(), "Egress".into()]
 }
 
-fn pods(selector: std::collections::BTreeMap<String, String>) -> NetworkPolicyPeer {
+fn pods(selector: BTreeMap<String, String>) -> NetworkPolicyPeer {
     NetworkPolicyPeer {
         pod_selector: Some(labels::matching(selector)),
         ..NetworkPolicyPeer::default()

@@ -92,6 +92,18 @@ pub fn keys(volume: &str, secret: &str) -> Volume {
     }
 }
 
+/// A volume with only these keys of a Secret.
+pub fn some_keys(volume: &str, secret: &str, names: &[&str]) -> Volume {
+    let item = |name: &&str| KeyToPath {
+        key: (*name).to_owned(),
+        path: (*name).to_owned(),
+        mode: None,
+    };
+    let mut volume = keys(volume, secret);
+    volume.secret.get_or_insert_default().items = Some(names.iter().map(item).collect());
+    volume
+}
+
 /// Secrets for the authentication on a broker's listeners, and for delegation tokens on every node, as volume name,
 /// mount path and source.
 fn of_authentication(input: &Input<'_>, node: &Node<'_>) -> Vec<(String, String, SecretVolumeSource)> {

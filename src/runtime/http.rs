@@ -20,9 +20,17 @@ pub async fn connect_tls(
     host: &str,
     config: Arc<ClientConfig>,
 ) -> io::Result<TlsStream<TcpStream>> {
+    start_tls(TcpStream::connect(address).await?, host, config).await
+}
+
+/// The same on an open stream.
+pub async fn start_tls<S: AsyncRead + AsyncWrite + Unpin>(
+    stream: S,
+    host: &str,
+    config: Arc<ClientConfig>,
+) -> io::Result<TlsStream<S>> {
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-    let tcp = TcpStream::connect(address).await?;
-    TlsConnector::from(config).connect(name, tcp).await
+    TlsConnector::from(config).connect(name, stream).await
 }
 
 /// Sends the request and reads the whole response. Fails if its body has more than `largest` bytes.

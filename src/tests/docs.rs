@@ -2,9 +2,7 @@
 //! files, links and permissions that pages name must exist.
 
 use super::simulation::Rights;
-use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::cli::yaml;
-use kube::CustomResourceExt;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -69,12 +67,10 @@ fn blocks(text: &str) -> Vec<String> {
 }
 
 fn schema(kind: &str) -> Value {
-    let crd = match kind {
-        "KafkaTopic" => KafkaTopic::crd(),
-        "KafkaUser" => KafkaUser::crd(),
-        "KafkaMirror" => KafkaMirror::crd(),
-        _ => ProductionKafka::crd(),
-    };
+    let crd = crate::cli::crd::all()
+        .into_iter()
+        .find(|crd| crd.spec.names.kind == kind)
+        .unwrap();
     serde_json::to_value(crd).unwrap()["spec"]["versions"][0]["schema"]["openAPIV3Schema"].clone()
 }
 
@@ -116,8 +112,8 @@ fn problem(block: &str) -> Option<String> {
     };
     let value = value.get("spec").cloned().unwrap_or(value);
     let mut candidates = vec![values()];
-    for kind in ["ProductionKafka", "KafkaUser", "KafkaTopic"] {
-        candidates.push(schema(kind)["properties"]["spec"].clone());
+    for crd in crate::cli::crd::all() {
+        candidates.push(schema(&crd.spec.names.kind)["properties"]["spec"].clone());
     }
     // A list without its field is a list of listeners.
     candidates.push(schema("ProductionKafka")["properties"]["spec"]["properties"]["listeners"].clone());

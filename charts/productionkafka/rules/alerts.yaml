@@ -251,3 +251,38 @@ groups:
       summary: "the cluster that mirror {{ $labels.mirror }} of {{ $labels.namespace }}/{{ $labels.name }} copies doesn't answer"
       description: "If it is lost, decide on a failover."
       runbook_url: RUNBOOKS/mirror.md
+- name: kafka-connect
+  rules:
+  # A task that was just restarted runs for a moment.
+  - alert: KafkaConnectorFailed
+    expr: max_over_time(productionkafka_connector_failed_tasks[2m]) > 0 and productionkafka_connector_ready == 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "connector {{ $labels.namespace }}/{{ $labels.connector }} has failed, and restarts don't help"
+      description: "Its records wait. status.nextAction of the KafkaConnector has the error."
+      runbook_url: RUNBOOKS/connector.md
+  - alert: KafkaConnectorNotReady
+    expr: productionkafka_connector_ready == 0 and max_over_time(productionkafka_connector_failed_tasks[2m]) == 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "connector {{ $labels.namespace }}/{{ $labels.connector }} doesn't run as its spec says"
+      description: "A change was rejected, or its tasks don't start. status.nextAction says why."
+      runbook_url: RUNBOOKS/connector.md
+  - alert: KafkaConnectDown
+    expr: productionkafka_connect_ready_workers == 0 and productionkafka_connect_desired_workers > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "no worker of KafkaConnect {{ $labels.namespace }}/{{ $labels.connect }} is ready"
+      description: "None of its connectors runs. status.nextAction says why."
+      runbook_url: RUNBOOKS/connector.md
+  - alert: KafkaConnectNotReady
+    expr: productionkafka_connect_ready == 0 and productionkafka_connect_ready_workers > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "KafkaConnect {{ $labels.namespace }}/{{ $labels.connect }} doesn't run as its spec says"
+      description: "A worker is down, or a change was rejected. status.nextAction says why."
+      runbook_url: RUNBOOKS/connector.md

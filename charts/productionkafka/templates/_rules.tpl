@@ -43,8 +43,8 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [list, watch]
-# StatefulSets: one per Kafka node, and one per mirror. That of a decommissioned broker is deleted once the broker has no
-# replicas.
+# StatefulSets: one per Kafka node, mirror and group of workers. That of a decommissioned broker is deleted once the
+# broker has no replicas.
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [create, delete, get, list, patch, watch]
@@ -72,15 +72,20 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
   verbs: [create, delete, get, list, patch, watch]
 # The custom resources. The operator patches them to add and remove its finalizer; an admission policy rejects changes
 # of the spec. It reads a cluster live before a restart, and a user live when it starts to manage it.
+# It creates one KafkaUser for the workers of each KafkaConnect, and reads a KafkaConnector live before it deletes its
+# connector.
 - apiGroups: [productionkafka.dev]
-  resources: [kafkamirrors]
+  resources: [kafkaconnectors]
+  verbs: [get, list, watch]
+- apiGroups: [productionkafka.dev]
+  resources: [kafkaconnects, kafkamirrors]
   verbs: [list, watch]
 - apiGroups: [productionkafka.dev]
   resources: [kafkatopics]
   verbs: [list, patch, watch]
 - apiGroups: [productionkafka.dev]
   resources: [kafkausers]
-  verbs: [get, list, patch, watch]
+  verbs: [create, get, list, patch, watch]
 - apiGroups: [productionkafka.dev]
   resources: [productionkafkas]
   verbs: [get, list, patch, watch]
@@ -88,10 +93,10 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
 # plugin OwnerReferencesPermissionEnforcement, which OpenShift enables, requires permission to update the finalizers of
 # the custom resource for this.
 - apiGroups: [productionkafka.dev]
-  resources: [kafkamirrors/finalizers, kafkatopics/finalizers, kafkausers/finalizers, productionkafkas/finalizers]
+  resources: [kafkaconnects/finalizers, kafkamirrors/finalizers, kafkatopics/finalizers, kafkausers/finalizers, productionkafkas/finalizers]
   verbs: [update]
 # Status of the custom resources.
 - apiGroups: [productionkafka.dev]
-  resources: [kafkamirrors/status, kafkatopics/status, kafkausers/status, productionkafkas/status]
+  resources: [kafkaconnectors/status, kafkaconnects/status, kafkamirrors/status, kafkatopics/status, kafkausers/status, productionkafkas/status]
   verbs: [patch]
 {{- end -}}

@@ -35,13 +35,14 @@ spec:
     {{- with .Values.networkPolicy.dnsPeers }}
     to: {{- toYaml . | nindent 4 }}
     {{- end }}
-  # Kafka nodes of this operator. Their own policies limit the ports. Client listeners would need a range of ports here,
-  # which some network plugins ignore.
+  # Kafka nodes and Connect workers. Their own policies limit the ports. Client listeners would need a range of ports
+  # here, which some network plugins ignore.
   - to:
     - podSelector:
         matchLabels:
           app.kubernetes.io/managed-by: productionkafka
-          app.kubernetes.io/name: kafka
+        matchExpressions:
+        - {key: app.kubernetes.io/name, operator: In, values: [kafka, kafka-connect]}
       {{- if .Values.watchNamespaces }}
       namespaceSelector:
         matchExpressions:

@@ -216,10 +216,11 @@ spec:
     message: the operator's account may not mount files of the Kubernetes node (hostPath)
   - expression: >-
       has(variables.pod.automountServiceAccountToken) && !variables.pod.automountServiceAccountToken &&
-      (!has(variables.pod.serviceAccountName) || variables.pod.serviceAccountName in ["", "default"]) &&
+      (!has(variables.pod.serviceAccountName) || variables.pod.serviceAccountName in ["", "default"] ||
+      request.namespace + "/" + variables.pod.serviceAccountName in {{ toJson (.Values.admissionPolicies.serviceAccounts | default list) }}) &&
       variables.volumes.all(volume, !has(volume.projected) || !has(volume.projected.sources) ||
       volume.projected.sources.all(source, !has(source.serviceAccountToken)))
-    message: the operator's account may not run pods under a service account
+    message: the operator's account may not run pods under a service account, unless admissionPolicies.serviceAccounts lists it
   - expression: >-
       variables.containers.all(container, has(container.securityContext) &&
       has(container.securityContext.allowPrivilegeEscalation) && !container.securityContext.allowPrivilegeEscalation &&
@@ -283,12 +284,12 @@ spec:
     expression: >-
       oldObject == null || (has(oldObject.metadata.labels) && "app.kubernetes.io/managed-by" in oldObject.metadata.labels &&
       oldObject.metadata.labels["app.kubernetes.io/managed-by"] == "productionkafka")
-  # Whether the selector contains the label of a cluster or of its mirrors, in the new and in the old object.
+  # Whether the selector contains the label of a cluster, mirror or KafkaConnect, in the new and in the old object.
   - name: selects
     expression: >-
       !(request.resource.resource in ["services", "networkpolicies", "poddisruptionbudgets"]) ? [] :
       [object, oldObject].filter(one, one != null).map(one, ["productionkafka.dev/cluster",
-      "productionkafka.dev/mirrors-to"].exists(label, label in (
+      "productionkafka.dev/mirrors-to", "productionkafka.dev/connect"].exists(label, label in (
       request.resource.resource == "services" ? dyn(one).spec.?selector.orValue({}) :
       request.resource.resource == "networkpolicies" ? dyn(one).spec.?podSelector.?matchLabels.orValue({}) :
       dyn(one).spec.?selector.?matchLabels.orValue({}))))
@@ -325,7 +326,8 @@ spec:
   policyName: {{ printf "%s-objects" $clusterName }}
   validationActions: [Deny]
 ---
-# Rejects changes of a custom resource's spec by the operator. It only changes the finalizer and the status.
+# Rejects changes of a custom resource's spec by the operator. It only changes the finalizer and the status, and
+# writes the KafkaUser of each KafkaConnect.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -338,12 +340,15 @@ spec:
     - apiGroups: [productionkafka.dev]
       apiVersions: ["*"]
       resources: [productionkafkas, kafkausers, kafkatopics, kafkamirrors]
-      operations: [UPDATE]
+      operations: [CREATE, UPDATE]
   matchConditions:
   - name: by-the-operator
     expression: request.userInfo.username == {{ $account | quote }}
   validations:
-  - expression: object.spec == oldObject.spec
+  - expression: >-
+      (oldObject != null && object.spec == oldObject.spec) || (request.resource.resource == "kafkausers" &&
+      [object, oldObject].all(one, one == null ||
+      one.metadata.name == "connect-" + one.metadata.?labels[?"productionkafka.dev/connect"].orValue("")))
     message: the operator's account may not change the spec of a resource
 ---
 apiVersion: admissionregistration.k8s.io/v1

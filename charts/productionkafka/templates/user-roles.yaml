@@ -22,6 +22,11 @@ rules:
 # The status contains no credentials. They are in Secrets, which `view` can't read.
 - apiGroups: [productionkafka.dev]
   resources:
+  - kafkaconnectors
+  - kafkaconnectors/status
+  - kafkaconnects
+  - kafkaconnects/scale
+  - kafkaconnects/status
   - kafkamirrors
   - kafkamirrors/status
   - kafkatopics
@@ -41,9 +46,9 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
-# For application teams: topics and users.
+# For application teams: connectors, topics and users.
 - apiGroups: [productionkafka.dev]
-  resources: [kafkatopics, kafkausers]
+  resources: [kafkaconnectors, kafkatopics, kafkausers]
   verbs: [create, delete, deletecollection, patch, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -54,9 +59,9 @@ metadata:
     {{- include "productionkafka.commonLabels" . | nindent 4 }}
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
-# For platform teams: clusters and mirrors. Without deletecollection, they can only be deleted by name.
+# For platform teams: clusters, workers and mirrors. Without deletecollection, they can only be deleted by name.
 - apiGroups: [productionkafka.dev]
-  resources: [kafkamirrors, productionkafkas]
+  resources: [kafkaconnects, kafkaconnects/scale, kafkamirrors, productionkafkas]
   verbs: [create, delete, patch, update]
 {{- end }}
 {{- end }}

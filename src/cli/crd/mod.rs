@@ -4,7 +4,7 @@ mod reference;
 
 use super::output;
 use super::yaml;
-use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::CustomResourceExt;
 use std::path::PathBuf;
@@ -37,12 +37,14 @@ pub fn definitions() -> Result<Vec<(String, String)>, yaml::YamlError> {
     all().iter().map(document).collect()
 }
 
-fn all() -> [CustomResourceDefinition; 4] {
+pub(crate) fn all() -> [CustomResourceDefinition; 6] {
     [
         ProductionKafka::crd(),
         KafkaTopic::crd(),
         KafkaUser::crd(),
         KafkaMirror::crd(),
+        KafkaConnect::crd(),
+        KafkaConnector::crd(),
     ]
 }
 

@@ -5,8 +5,8 @@ pub(crate) mod report;
 
 use super::{output, resource_file};
 use crate::api::ProductionKafka;
+use crate::controller::connections::{Connections, Network};
 use crate::controller::dry_run::{self, Plan, Verdict};
-use crate::controller::kafka_connector::{KafkaConnector, RealConnector};
 use crate::controller::watch_cache::WatchCache;
 use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::{Kubernetes, MANAGER};
@@ -100,7 +100,7 @@ async fn report_of(args: &Args) -> Result<(String, Verdict), PlanError> {
     let context = context(
         client,
         settings,
-        Arc::new(RealConnector(Metrics::new(env!("CARGO_PKG_VERSION")))),
+        Arc::new(Network(Metrics::new(env!("CARGO_PKG_VERSION")))),
         Environment::real(),
     );
     let plan = draft(&context, &resource, args.operator_image.as_deref()).await?;
@@ -125,7 +125,7 @@ fn json(plan: &Plan) -> Result<String, PlanError> {
 pub(crate) fn context(
     client: kube::Client,
     settings: Settings,
-    connector: Arc<dyn KafkaConnector>,
+    connections: Arc<dyn Connections>,
     environment: Environment,
 ) -> Context {
     let client = client::read_only(client);
@@ -136,7 +136,7 @@ pub(crate) fn context(
     let stores = Arc::new(WatchCache::default());
     Context {
         settings,
-        connector,
+        connections,
         recorder: Recorder::new(client.clone(), reporter),
         environment,
         kubernetes: Kubernetes {

@@ -103,7 +103,7 @@ async fn a_rejection_quotes_the_worker() {
 #[tokio::test]
 async fn time_and_size_of_a_response_are_limited() {
     let worker = ScriptedWorker::start().await;
-    worker.respond(200, &format!("{}{{}}", " ".repeat(client::LARGEST)));
+    worker.respond(200, &format!("{}{{}}", " ".repeat(LARGEST)));
     let error = worker.client().health().await.unwrap_err();
     assert!(matches!(error.failure, Failure::Connection(_)), "{error:?}");
     let tls = worker.ca.client().client_config().unwrap();

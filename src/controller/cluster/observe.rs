@@ -21,7 +21,7 @@ impl KafkaReconcile<'_> {
         cache: &mut Observations,
     ) -> Snapshot {
         let access = KafkaAccess::open(
-            self.context.connector.as_ref(),
+            self.context.connections.as_ref(),
             self.nodes(identity),
             self.certs,
             &mut cache.client,

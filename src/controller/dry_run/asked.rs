@@ -50,7 +50,7 @@ async fn answers(draft: &Draft<'_>) -> Result<Asked, String> {
         state: &draft.identity,
         pods: &draft.pods,
     };
-    let access = KafkaAccess::open(draft.context.connector.as_ref(), nodes, certs, &mut None);
+    let access = KafkaAccess::open(draft.context.connections.as_ref(), nodes, certs, &mut None);
     let access = access.ok_or("no pod has an address, or the operator's certificate can't be used")?;
     let first = tokio::time::timeout(REACHED, access.admin.describe_quorum(access.target())).await;
     let late = |bound: Duration| format!("no answer within {} s", bound.as_secs());

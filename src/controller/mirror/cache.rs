@@ -1,7 +1,9 @@
 //! What is remembered of a cluster's mirrors between reconciliations. All of it can be lost.
 
 use crate::controller::cluster::certificates::keys::StoredLeaf;
+use crate::controller::workers::{Certificate, Secrets};
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 #[derive(Default)]
 pub struct MirrorsCache {
@@ -16,6 +18,9 @@ pub struct MirrorsCache {
 #[derive(Default)]
 pub(super) struct MirrorCache {
     pub certificate: Option<StoredLeaf>,
+    /// Of its MirrorMaker workers.
+    pub rest_certificate: Option<Arc<Certificate>>,
+    pub mounted: Secrets,
     /// When the numbers in the status were last written.
     pub numbers: Option<jiff::Timestamp>,
 }

@@ -7,7 +7,7 @@ pub(crate) mod cache;
 mod certificate;
 mod conditions;
 mod gauges;
-mod lost_pod;
+mod mirror_maker;
 mod ownership;
 mod permissions;
 mod pod_settings;

@@ -45,10 +45,19 @@ fn allowed(one: &Ownership, principal: &str) -> Vec<AclBinding> {
         add(AclResourceType::Topic, topic, &operations);
     }
     add(AclResourceType::Topic, &own, &[Read, Write, Create, Alter]);
-    for group in one.mirror.spec.groups.iter().chain([&own, &more]) {
+    // Also without `spec.mirrorMaker`: after that is removed, the pod reads how far the workers have copied.
+    let workers = Pattern {
+        name: settings::workers_prefix(&name),
+        pattern_type: PatternType::Prefixed,
+    };
+    let leader = literal(format!("connect-cluster-{}", workers.name));
+    for topic in [&workers, &literal(settings::offset_syncs_topic(&name))] {
+        add(AclResourceType::Topic, topic, &[Read, Write, Create, DescribeConfigs]);
+    }
+    for group in one.mirror.spec.groups.iter().chain([&own, &more, &workers]) {
         add(AclResourceType::Group, group, &[Read]);
     }
-    for id in [&own, &more] {
+    for id in [&own, &more, &workers, &leader] {
         add(AclResourceType::TransactionalId, id, &[Write, Describe]);
     }
     all

@@ -11,6 +11,7 @@ pub fn of(mirror: &KafkaMirror, cluster: &Cluster, state: &ClusterState) -> Sett
     let brokers = nodes.iter().filter(|node| node.roles.broker).take(5);
     let mut spec = mirror.spec.clone();
     let resources = spec.resources.take();
+    spec.mirror_maker = None;
     spec.source.more_ports.clear();
     let retention = cluster.config.get("offsets.retention.minutes");
     Settings {
@@ -19,6 +20,7 @@ pub fn of(mirror: &KafkaMirror, cluster: &Cluster, state: &ClusterState) -> Sett
             .map(|node| format!("{}:{}", node.names.host, ports::REPLICATION))
             .collect(),
         spec,
+        mirror_maker: None,
         revision: revision(mirror),
         memory: resources.and_then(|resources| quantities::bytes(resources.limits.get("memory")?)),
         offsets_retention_minutes: retention.and_then(|minutes| minutes.trim().parse().ok()),

@@ -4,27 +4,29 @@ use super::cache::{LastReport, MirrorCache, MirrorsCache};
 use super::ownership::{self, Ownership};
 use super::seen::Seen;
 use super::write_access::{still_denied, writers};
-use super::{certificate, gauges, lost_pod, permissions, pod_settings, read_only_topics, reports, status};
+use super::{certificate, gauges, mirror_maker, permissions, pod_settings, read_only_topics, reports, status};
 use crate::api::{KafkaMirror, MirrorRole, MirrorWrites};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
-use crate::controller::internal_acls;
 use crate::controller::requeue::Requeue;
-use crate::controller::resource::{self, ReadyState};
+use crate::controller::resource::{Absence, ReadyState};
 use crate::controller::topic::decide::name_of;
+use crate::controller::{internal_acls, lost_pod};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::request;
 use crate::k8s::resource_cache::Completeness;
+use crate::k8s::secrets::{self, SecretData};
+use crate::mirror::report::Report;
 use crate::mirror::roles::State;
 use crate::model::names::ClusterKey;
 use crate::model::principals::MIRROR;
 use crate::render::ObjectKind;
 use crate::render::mirror::{self as render, MirrorInput};
 use crate::runtime::metrics::{MirrorGauges, Outcome};
-use kube::ResourceExt;
-use std::collections::BTreeSet;
+use kube::{Resource, ResourceExt};
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
@@ -88,10 +90,7 @@ async fn run(
     mirrors: &[Ownership],
     cache: &mut MirrorsCache,
 ) -> Result<Requeue, ReconcileError> {
-    let mut requeue = Requeue {
-        outcome: Outcome::Completed,
-        again: CALM,
-    };
+    let mut requeue = Requeue::after(CALM);
     let granted = match cluster {
         Some(handle) => grant(context, handle, mirrors, cache).await,
         None => Ok(()),
@@ -104,15 +103,14 @@ async fn run(
     for owner in mirrors {
         let mirror = owner.mirror.as_ref();
         let cached = cache.mirrors.entry(mirror.name_any()).or_default();
-        let stuck = lost_pod::replace(context, mirror).await;
+        let stuck = lost_pod::replace(context, &mirror.object_ref(&()), &render::pod_name(&mirror.name_any())).await;
         let mut seen = observe(context, key, cluster, owner, cached).await;
         seen.problems = [stuck, owner.problem.clone(), without_acls.clone()]
             .into_iter()
             .flatten()
             .collect();
         if seen.is_changing(mirror) {
-            requeue.again = SOON;
-            requeue.outcome = Outcome::Waiting;
+            requeue.wait(SOON);
         }
         gauges::set(context, key, mirror, &seen);
         written = written.and(status::write(context, owner, &seen, cached).await);
@@ -174,7 +172,7 @@ async fn observe(
         return Seen::waiting(ReadyState::refused("TopicTaken", message));
     }
     let Some(handle) = cluster else {
-        return Seen::waiting(resource::without_cluster(key, exists(context, key)));
+        return Seen::waiting(Absence::of(context, key).waiting(key));
     };
     let seen = one(context, handle, &owner.mirror, cached).await;
     seen.unwrap_or_else(|error| Seen::waiting(ReadyState::waiting("Failed", &error.chain())))
@@ -186,9 +184,10 @@ async fn one(
     mirror: &KafkaMirror,
     cached: &mut MirrorCache,
 ) -> Result<Seen, ReconcileError> {
-    if let Some(refusal) = without_consent(context, mirror).await? {
-        return Ok(Seen::waiting(refusal));
-    }
+    let source = match source_secret(context, mirror).await? {
+        Ok(source) => source,
+        Err(refusal) => return Ok(Seen::waiting(refusal)),
+    };
     let report = reports::read(handle, &mirror.name_any()).await?;
     let leads = report.as_ref().is_some_and(|report| report.mark.state == State::Leads);
     let hands_over = mirror.spec.role == MirrorRole::Standby && leads;
@@ -207,16 +206,44 @@ async fn one(
             "the certificate of the mirror's pod isn't issued yet",
         )));
     };
-    let settings = pod_settings::of(mirror, &handle.cluster, &handle.identity);
+    let mut settings = pod_settings::of(mirror, &handle.cluster, &handle.identity);
+    let input = mirror_maker::Input {
+        mirror,
+        cluster: &handle.cluster,
+        bootstrap: &settings.bootstrap,
+        source: &source,
+        is_idle: leads && !hands_over,
+    };
+    let workers = mirror_maker::apply(context, &input, cached).await?;
+    settings.mirror_maker = workers.as_ref().map(|workers| workers.settings.clone());
     let input = MirrorInput {
         mirror,
         cluster: &handle.cluster,
         operator_image: &context.settings.operator_image,
         settings: serde_json::to_string(&settings).unwrap_or_default(),
         certificate: &serial,
+        workers: workers.as_ref().map(|workers| workers.tls_secret.clone()),
     };
     let objects: Vec<HashedObject> = render::objects(&input).into_iter().map(HashedObject::from).collect();
     apply::all(context, &handle.key.namespace, &objects).await?;
+    let mut seen = with_writes(context, handle, mirror, report, hands_over).await?;
+    if let Some(problem) = workers
+        .and_then(|workers| workers.problem)
+        .filter(|_| mirror.spec.role == MirrorRole::Standby)
+    {
+        seen.state = problem;
+    }
+    Ok(seen)
+}
+
+/// Adds to the report whether applications may write. `hands_over`: Kafka is known to reject their writes.
+async fn with_writes(
+    context: &Context,
+    handle: &ClusterHandle,
+    mirror: &KafkaMirror,
+    report: Option<Report>,
+    hands_over: bool,
+) -> Result<Seen, ReconcileError> {
     let was_open = mirror.status.as_ref().and_then(|status| status.writes) == Some(MirrorWrites::Allowed);
     if !was_open && mirror.spec.role == MirrorRole::Primary && report.as_ref().is_some_and(|report| report.open) {
         let denied = still_denied(context, handle, mirror).await?;
@@ -241,21 +268,24 @@ async fn one(
     })
 }
 
-/// The Secret of somebody else must not be sent to a server that the mirror names.
-async fn without_consent(context: &Context, mirror: &KafkaMirror) -> Result<Option<ReadyState>, ReconcileError> {
+/// The credentials for the other cluster. The Secret of somebody else must not be sent to a server that the mirror names.
+async fn source_secret(
+    context: &Context,
+    mirror: &KafkaMirror,
+) -> Result<Result<SecretData, ReadyState>, ReconcileError> {
     let (namespace, name) = (mirror.namespace().unwrap_or_default(), mirror.name_any());
     let Some(secret) = &mirror.spec.source.authentication.secret_name else {
-        return Ok(None);
+        return Ok(Ok(SecretData(BTreeMap::new())));
     };
     let field = "spec.source.authentication.secretName";
     let Some(found) = request::get(context, &ObjectKey::new(ObjectKind::Secret, &namespace, secret)).await? else {
         let message =
             format!("{field}: there's no Secret {secret}: create it with the credentials for the other cluster");
-        return Ok(Some(ReadyState::waiting("SecretMissing", &message)));
+        return Ok(Err(ReadyState::waiting("SecretMissing", &message)));
     };
     let allowed = found.annotations().get(CREDENTIALS_OF);
     let is_allowed = allowed.is_some_and(|names| names.split(',').any(|one| one.trim() == name));
-    Ok((!is_allowed).then(|| {
+    Ok(is_allowed.then(|| secrets::texts(&found)).ok_or_else(|| {
         let message = format!(
             "{field}: Secret {secret} doesn't allow this mirror to use it: run `kubectl -n {namespace} annotate secret {secret} \
              {CREDENTIALS_OF}={name}`"

@@ -69,10 +69,10 @@ impl Reconciliation<'_> {
         for topic in self.with_finalizer() {
             match self.end(&topic, &claimed) {
                 End::Stays => free.push(topic),
-                End::Wait => self.wait(PENDING),
+                End::Wait => self.requeue.wait(PENDING),
                 End::Delete(_) if asked.len() == AT_MOST => {
                     self.known.pending = true;
-                    self.sooner(Duration::ZERO);
+                    self.requeue.sooner(Duration::ZERO);
                 }
                 End::Delete(id) => drop(asked.insert(id, topic)),
             }
@@ -84,7 +84,7 @@ impl Reconciliation<'_> {
         let live = Live::read(self.context, self.key).await?;
         asked.retain(|_, topic| live.allows(topic));
         self.known.pending = true;
-        self.wait(PENDING);
+        self.requeue.wait(PENDING);
         self.delete(handle, asked).await
     }
 
@@ -138,7 +138,7 @@ impl Reconciliation<'_> {
                     );
                     let ready_state = ReadyState::refused("KafkaRefused", &message);
                     super::status::write(self.context, topic, &ready_state, &self.known.applied(topic)).await?;
-                    self.wait(SOON);
+                    self.requeue.wait(SOON);
                 }
             }
         }

@@ -162,7 +162,7 @@ impl Reconciliation<'_> {
                     continue;
                 }
                 Some(_) if steps.of.len() >= AT_MOST => {
-                    self.again = Duration::ZERO;
+                    self.requeue.sooner(Duration::ZERO);
                     continue;
                 }
                 // The topic would stay behind if the resource were deleted before it has its finalizer.
@@ -180,7 +180,7 @@ impl Reconciliation<'_> {
             return Err(ReconcileError::NotLeading);
         }
         self.known.pending = true;
-        self.wait(PENDING);
+        self.requeue.wait(PENDING);
         Ok(steps)
     }
 
@@ -203,7 +203,7 @@ impl Reconciliation<'_> {
         }
         if !learnt && known.asked {
             self.known.pending = true;
-            self.wait(PENDING);
+            self.requeue.wait(PENDING);
             return None;
         }
         let found = self.known.snapshot.topics.get(&decide::name_of(topic));

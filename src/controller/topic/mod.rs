@@ -11,18 +11,13 @@ pub(crate) mod status;
 
 use super::cluster::handle::ClusterHandle;
 use super::context::Context;
+use super::requeue::{PENDING, Requeue, SOON};
 use crate::api::KafkaTopic;
 use crate::k8s::resource_cache::Completeness;
 use crate::model::names::ClusterKey;
 use cache::TopicsCache;
 use std::sync::Arc;
 use std::time::Duration;
-
-/// Wait before the next reconciliation while something isn't in place.
-pub(crate) const SOON: Duration = Duration::from_secs(3);
-
-/// The same while Kafka is carrying out a request.
-pub(crate) const PENDING: Duration = Duration::from_secs(1);
 
 /// Statuses and finalizers that one reconciliation writes at most. The rest follows at once in the next one.
 pub(crate) const CHUNK: usize = 400;
@@ -48,8 +43,5 @@ pub(crate) struct Reconciliation<'a> {
     pub(crate) leaving: Vec<Arc<KafkaTopic>>,
     /// Whether these are all topics.
     pub(crate) completeness: Completeness,
-    /// Wait before the next reconciliation.
-    pub(crate) again: Duration,
-    /// Something isn't in place yet.
-    pub(crate) is_waiting: bool,
+    pub(crate) requeue: Requeue,
 }

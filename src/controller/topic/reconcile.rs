@@ -7,7 +7,7 @@
 use super::cache::TopicsCache;
 use super::decide::{self, FINALIZER, has_finalizer, is_deleted, is_deleted_with_resource, name_of};
 use super::snapshot::Interest;
-use super::{CHUNK, HELD, PENDING, Reconciliation, SOON, status};
+use super::{CHUNK, HELD, Reconciliation, status};
 use crate::api::KafkaTopic;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -18,7 +18,6 @@ pub(crate) use crate::controller::resource::ReadyState;
 use crate::k8s::finalizers::{self, Finalizer};
 use crate::k8s::resource_cache::Selection;
 use crate::model::names::ClusterKey;
-use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -50,19 +49,10 @@ pub async fn reconcile(
         staying,
         leaving,
         completeness,
-        again: CALM,
-        is_waiting: false,
+        requeue: Requeue::after(CALM),
     };
     let result = reconciliation.run().await;
-    let ended = result.map(|()| Requeue {
-        outcome: if reconciliation.is_waiting {
-            Outcome::Waiting
-        } else {
-            Outcome::Completed
-        },
-        again: reconciliation.again,
-    });
-    Some(ended)
+    Some(result.map(|()| reconciliation.requeue))
 }
 
 impl Reconciliation<'_> {
@@ -110,16 +100,6 @@ impl Reconciliation<'_> {
         self.write_statuses(ready_states).await.and(unsaid)
     }
 
-    pub(super) fn sooner(&mut self, after: Duration) {
-        self.again = self.again.min(after);
-    }
-
-    /// Notes that something isn't in place yet, and reconciles again after this time at the latest.
-    pub(super) fn wait(&mut self, after: Duration) {
-        self.is_waiting = true;
-        self.sooner(after);
-    }
-
     /// Forgets resources that don't exist any more, or that were deleted and created again. Also forgets finalizer
     /// changes that the watch has delivered.
     fn forget(&mut self) {
@@ -142,13 +122,10 @@ impl Reconciliation<'_> {
 
     /// Resources whose finalizer has to be added or removed, a limited number of them. A resource has a finalizer only
     /// if its topic is deleted with it: the resource must not disappear first.
-    fn missing_finalizers(&mut self) -> Vec<(Arc<KafkaTopic>, Finalizer)> {
+    fn missing_finalizers(&self) -> Vec<(Arc<KafkaTopic>, Finalizer)> {
         let wrong = self.staying.iter().filter(|topic| !self.is_held(topic));
         let failed = |topic: &KafkaTopic| self.known.resources.get(&topic.name_any())?.finalizer_failed_at;
         let some = finalizers::next(wrong.map(|topic| (failed(topic), Arc::clone(topic))), CHUNK);
-        if !some.is_empty() {
-            self.sooner(Duration::ZERO);
-        }
         let with = |topic: Arc<KafkaTopic>| {
             let change = if is_deleted_with_resource(&topic) {
                 Finalizer::Add
@@ -175,15 +152,11 @@ impl Reconciliation<'_> {
         let mut ready_states = BTreeMap::new();
         for (topic, result) in ended {
             self.known.of(topic).finalizer_failed_at = result.is_err().then_some(now);
-            match result {
-                Ok(()) => self.known.of(topic).finalizer = Some((is_deleted_with_resource(topic), now)),
-                // The watch is behind, and will deliver the change that caused the conflict.
-                Err(problem) if problem.category() == "conflict" => self.sooner(PENDING),
-                Err(problem) => {
-                    self.again = SOON;
-                    ready_states.insert(topic.name_any(), resource::without_finalizer(problem));
-                }
+            if result.is_ok() {
+                self.known.of(topic).finalizer = Some((is_deleted_with_resource(topic), now));
             }
+            ready_states
+                .extend(resource::after_finalizer(result, &mut self.requeue).map(|state| (topic.name_any(), state)));
         }
         ready_states
     }
@@ -191,24 +164,17 @@ impl Reconciliation<'_> {
     /// Reports topics whose cluster doesn't exist or can't be reached. Topics that are ready aren't reported while the
     /// cluster exists, because they stay as they are.
     async fn report_missing_cluster(&mut self) -> Result<(), ReconcileError> {
-        let (key, now) = (self.key, self.context.now());
-        let is_there = self.context.stores.clusters.get(&key.namespace, &key.name).is_some();
-        if !self.known.cluster_missing.lasts(is_there, now) {
-            self.wait(PENDING);
+        let Some(absence) = self
+            .known
+            .cluster_missing
+            .note(self.context, self.key, &mut self.requeue)
+        else {
             return Ok(());
-        }
-        let finalizer = self.staying.iter().filter(|topic| self.is_held(topic));
-        let all = if self.context.stores.is_hibernated(key) {
-            finalizer
-                .map(|topic| (topic.name_any(), resource::hibernated(key, status::is_ready(topic))))
-                .collect()
-        } else {
-            let ready_state = resource::without_cluster(key, is_there);
-            let affected = finalizer.filter(|topic| !(is_there && status::is_ready(topic)));
-            let all = affected.map(|topic| (topic.name_any(), ready_state.clone())).collect();
-            self.wait(SOON);
-            all
         };
+        let topics = self.staying.iter().filter(|topic| self.is_held(topic));
+        let all = topics
+            .filter_map(|topic| Some((topic.name_any(), absence.stored(self.key, status::is_ready(topic))?)))
+            .collect();
         let written = self.write_statuses(all).await;
         for known in self.known.resources.values_mut() {
             known.settled = None;

@@ -70,7 +70,7 @@ impl Reconciliation<'_> {
             }
             if statuses.len() == CHUNK {
                 self.known.of(&topic).settled = None;
-                self.again = Duration::ZERO;
+                self.requeue.sooner(Duration::ZERO);
                 continue;
             }
             statuses.push(Told { topic, status, hash });
@@ -85,7 +85,7 @@ impl Reconciliation<'_> {
         known.asked &= !ready_state.is_ready();
         if !ready_state.is_ready() && !ready_state.is_refused() {
             self.known.pending = true;
-            self.wait(SOON);
+            self.requeue.wait(SOON);
         }
     }
 

@@ -110,16 +110,16 @@ impl Reconciliation<'_> {
             .extend(self.orphaned_acls(handle, snapshot, &missing.kept));
         if self.cache.job_delays < MOST_DELAYS && self.can_wait_for_more_users(&missing, snapshot) {
             self.cache.job_delays += 1;
-            self.wait(Duration::ZERO);
+            self.requeue.wait(Duration::ZERO);
             return Ok(());
         }
         self.cache.job_delays = 0;
         if let Some(again) = run_acl_jobs(self.context, handle, self.cache, &missing).await? {
-            self.wait(again);
+            self.requeue.wait(again);
         }
         let now = self.context.now();
         if let Some(snapshot) = self.cache.snapshot.as_ref().filter(|_| self.cache.expects_acls(now)) {
-            self.sooner(snapshot.pause());
+            self.requeue.sooner(snapshot.pause());
         }
         let trouble = missing
             .principals

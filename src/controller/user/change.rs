@@ -79,7 +79,7 @@ impl Reconciliation<'_> {
             change.scram.deletions.extend(more.deletions);
             change.quotas.extend(quota_changes(user, cached, snapshot));
             if change.scram.writes.len() >= scram::BATCH {
-                self.again = Duration::ZERO;
+                self.requeue.sooner(Duration::ZERO);
                 break;
             }
         }

@@ -25,19 +25,13 @@ mod validation;
 
 use super::cluster::handle::ClusterHandle;
 use super::context::Context;
+use super::requeue::{Requeue, SOON};
 use crate::api::KafkaUser;
 use crate::k8s::resource_cache::Completeness;
 use cache::UsersCache;
 pub(crate) use foreign_access::was_applied;
 pub(crate) use principals::has_finalizer;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// Wait before the next reconciliation while something isn't in place.
-pub(crate) const SOON: Duration = Duration::from_secs(3);
-
-/// The same while the cluster hasn't been reconciled yet.
-pub(crate) const PENDING: Duration = Duration::from_secs(1);
 
 /// Secrets that one reconciliation writes at most, and finalizers that it adds. The rest follows at once in the next
 /// one.
@@ -56,8 +50,5 @@ pub(crate) struct Reconciliation<'a> {
     pub(crate) leaving: Vec<Arc<KafkaUser>>,
     /// Whether these are all users, as far as that was known when they were taken from the cache.
     pub(crate) completeness: Completeness,
-    /// Wait before the next reconciliation.
-    pub(crate) again: Duration,
-    /// Something isn't in place yet.
-    pub(crate) is_waiting: bool,
+    pub(crate) requeue: Requeue,
 }

@@ -5,7 +5,7 @@
 
 use super::cache::UsersCache;
 use super::principals::{FINALIZER, has_finalizer};
-use super::{CHUNK, PENDING, Reconciliation, SOON, acl_job_state, deletion, refresh, validation};
+use super::{CHUNK, Reconciliation, SOON, acl_job_state, deletion, refresh, validation};
 use crate::api::KafkaUser;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -15,7 +15,6 @@ use crate::controller::resource::{self, ReadyState};
 use crate::k8s::finalizers::{self, Finalizer};
 use crate::k8s::resource_cache::{Completeness, Selection};
 use crate::model::names::ClusterKey;
-use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -52,19 +51,10 @@ pub async fn reconcile(
         staying,
         leaving,
         completeness,
-        again: CALM,
-        is_waiting: false,
+        requeue: Requeue::after(CALM),
     };
     let result = reconciliation.run(key).await;
-    let ended = result.map(|()| Requeue {
-        outcome: if reconciliation.is_waiting {
-            Outcome::Waiting
-        } else {
-            Outcome::Completed
-        },
-        again: reconciliation.again,
-    });
-    Some(ended)
+    Some(result.map(|()| reconciliation.requeue))
 }
 
 impl Reconciliation<'_> {
@@ -117,19 +107,9 @@ impl Reconciliation<'_> {
         self.write_acls(handle, &refused, is_full).await?;
         let in_use = self.names_in_use();
         if !deletion::remove_finalizers(self.context, self.cache, &self.leaving, &in_use).await? {
-            self.sooner(SOON);
+            self.requeue.sooner(SOON);
         }
         Ok((ready_states, is_full))
-    }
-
-    pub(super) fn sooner(&mut self, after: Duration) {
-        self.again = self.again.min(after);
-    }
-
-    /// Notes that something isn't in place yet, and reconciles again after this time at the latest.
-    pub(super) fn wait(&mut self, after: Duration) {
-        self.is_waiting = true;
-        self.sooner(after);
     }
 
     /// Forgets users that don't exist any more, or that were deleted and created again.
@@ -171,14 +151,7 @@ impl Reconciliation<'_> {
         for (user, result) in ended {
             let name = user.name_any();
             self.cache.users.entry(name.clone()).or_default().finalizer_failed_at = result.is_err().then_some(now);
-            if let Err(problem) = result {
-                ready_states.insert(name, resource::without_finalizer(problem));
-            }
-        }
-        if !ready_states.is_empty() {
-            self.wait(SOON);
-        } else if !ended.is_empty() {
-            self.sooner(Duration::ZERO);
+            ready_states.extend(resource::after_finalizer(result, &mut self.requeue).map(|state| (name, state)));
         }
         ready_states
     }
@@ -189,22 +162,13 @@ impl Reconciliation<'_> {
         if self.staying.is_empty() && self.leaving.is_empty() {
             return BTreeMap::new();
         }
-        let is_there = self.context.stores.clusters.get(&key.namespace, &key.name).is_some();
-        if !self.cache.cluster_missing.lasts(is_there, self.context.now()) {
-            self.wait(PENDING);
+        let Some(absence) = self.cache.cluster_missing.note(self.context, key, &mut self.requeue) else {
             return BTreeMap::new();
-        }
-        let all = if self.context.stores.is_hibernated(key) {
-            let states = self.staying.iter();
-            states
-                .map(|user| (user.name_any(), resource::hibernated(key, is_ready(user))))
-                .collect()
-        } else {
-            self.wait(SOON);
-            let ready_state = resource::without_cluster(key, is_there);
-            let affected = self.staying.iter().filter(|user| !(is_there && is_ready(user)));
-            affected.map(|user| (user.name_any(), ready_state.clone())).collect()
         };
+        let users = self.staying.iter();
+        let all = users
+            .filter_map(|user| Some((user.name_any(), absence.stored(key, is_ready(user))?)))
+            .collect();
         for cached in self.cache.users.values_mut() {
             cached.settled = false;
             cached.mark = None;

@@ -52,7 +52,7 @@ impl Reconciliation<'_> {
         let leaving = self.leaving.iter().filter(|user| has_finalizer(user));
         for user in leaving.filter(|user| !mine.contains(&name_of(user))) {
             if change.scram.deletions.len().max(revocations.len()) >= quotas::BATCH {
-                self.again = Duration::ZERO;
+                self.requeue.sooner(Duration::ZERO);
                 break;
             }
             let cached = self.cache.users.get(&user.name_any());

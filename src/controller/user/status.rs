@@ -89,13 +89,13 @@ impl Reconciliation<'_> {
         for (user, mut cached, ready_state, said) in ended {
             cached.settled = ready_state.is_ready() && said.is_ok() && !changes(&cached);
             if !ready_state.is_ready() && !ready_state.is_refused() {
-                self.wait(SOON);
+                self.requeue.wait(SOON);
             }
             if let Some(own) = cached.own.as_ref().filter(|_| changes(&cached)) {
                 let waits = own
                     .rotation
                     .wait(credentials::overlap(&user), cached.in_place_since, context.now());
-                self.sooner(waits.max(Duration::from_secs(1)));
+                self.requeue.sooner(waits.max(Duration::from_secs(1)));
             }
             self.cache.users.insert(user.name_any(), cached);
             problem = problem.or(said.err());
@@ -119,12 +119,12 @@ impl Reconciliation<'_> {
             }
             let ready_state = given.unwrap_or_else(|| grants(self.cache, user, cached));
             // The status of a new user already reports that its ACLs aren't in Kafka yet.
-            if self.again.is_zero() && ready_state.reason() == PENDING && !was_ready(user) {
-                self.is_waiting = true;
+            if self.requeue.again.is_zero() && ready_state.reason() == PENDING && !was_ready(user) {
+                self.requeue.wait(Duration::ZERO);
                 continue;
             }
             if work.len() == CHUNK * 2 {
-                self.again = Duration::ZERO;
+                self.requeue.sooner(Duration::ZERO);
                 break;
             }
             work.push((Arc::clone(user), ready_state));

@@ -68,13 +68,30 @@ impl Batch {
 
     /// A batch with one record that has only a value.
     pub fn of_value(value: &[u8], time: i64) -> Self {
-        let record = Record {
-            offset: 0,
-            time,
-            content: &varint::content(None, Some(value)),
-        };
+        Self::of_contents([varint::content(None, Some(value))], time)
+    }
+
+    /// A batch of records with these keys and values. One without a value is a tombstone.
+    pub fn of_entries(entries: &[(String, Option<&str>)], time: i64) -> Self {
+        let contents = entries
+            .iter()
+            .map(|(key, value)| varint::content(Some(key.as_bytes()), value.map(str::as_bytes)));
+        Self::of_contents(contents, time)
+    }
+
+    fn of_contents(contents: impl IntoIterator<Item = Vec<u8>>, time: i64) -> Self {
         let mut builder = Builder::default();
-        builder.add(&record, None, compression::NONE);
+        for (offset, content) in (0..).zip(contents) {
+            builder.add(
+                &Record {
+                    offset,
+                    time,
+                    content: &content,
+                },
+                None,
+                compression::NONE,
+            );
+        }
         let plain = std::mem::take(&mut builder.plain);
         builder.with_body(plain.into())
     }

@@ -30,6 +30,11 @@ pub struct Record<'a> {
 }
 
 impl Record<'_> {
+    pub fn key(&self) -> Option<&[u8]> {
+        let mut rest = self.content;
+        varint::read_field(&mut rest)
+    }
+
     pub fn value(&self) -> Option<&[u8]> {
         let mut rest = self.content;
         varint::read_field(&mut rest)?;

@@ -61,6 +61,7 @@ async fn find_gaps(shared: &Shared) -> Vec<Problem> {
     let ranges = shared.clients.target.log_ranges(&leaders).await;
     let (mut state, mut problems) = (shared.state(), Vec::new());
     for ((id, before), range) in before.into_iter().zip(ranges.into_values()) {
+        let is_delegated = state.delegated.contains(&id.topic);
         let Some(partition) = state.partitions.get_mut(&id).filter(|it| it.serial == before.serial) else {
             continue;
         };
@@ -68,7 +69,7 @@ async fn find_gaps(shared: &Shared) -> Vec<Problem> {
             Ok(range) => {
                 partition.copy.start = range.start;
                 // Otherwise the next write shows the gap.
-                if !partition.is_writing && partition.audited.until == before.until {
+                if !is_delegated && !partition.is_writing && partition.audited.until == before.until {
                     note_end(partition, range.end);
                 }
             }
@@ -78,7 +79,7 @@ async fn find_gaps(shared: &Shared) -> Vec<Problem> {
     problems
 }
 
-fn note_end(partition: &mut Partition, end: i64) {
+pub fn note_end(partition: &mut Partition, end: i64) {
     let audited = &mut partition.audited;
     if end < audited.until {
         partition.restart = Some(Restart::Shortened(end));

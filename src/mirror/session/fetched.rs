@@ -137,7 +137,7 @@ fn diverge(shared: &Shared, id: &TopicPartition, partition: &mut Partition, at: 
     shared.wake.writer.notify_one();
 }
 
-fn rejected(shared: &Shared, partition: &mut Partition, leader: i32, error: &BrokerError) {
+pub fn rejected(shared: &Shared, partition: &mut Partition, leader: i32, error: &BrokerError) {
     let is_transient = error.code.is_transient() || error.code == ErrorCode::OFFSET_OUT_OF_RANGE;
     let cause = format!("broker {leader} of the other cluster doesn't let the mirror read it: {error}");
     partition.fail(Step::Read, cause.into(), is_transient);

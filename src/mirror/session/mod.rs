@@ -4,6 +4,7 @@
 //! - `topics` creates the copies, and lets their settings follow;
 //! - `starter` finds out where each partition continues;
 //! - `reader` fetches from each broker of the source, and `writer` commits what has arrived;
+//! - `supervisor` replaces those two if MirrorMaker copies;
 //! - `groups` and `deletions` let positions of consumer groups and deletions of records follow;
 //! - `audit` looks for records in the copies that the mirror didn't write.
 //!
@@ -21,6 +22,7 @@ mod search;
 mod starter;
 mod state;
 mod summary;
+mod supervisor;
 mod topics;
 mod transaction;
 mod writer;
@@ -53,21 +55,23 @@ impl Session {
     pub fn start(clients: Arc<Clients>, producer: Transactional, terms: Terms, report: &Report) -> Self {
         let shared = Arc::new(Shared::new(clients, terms, report));
         let part = || Arc::clone(&shared);
-        Self {
-            writer: Task::spawn(writer::run(part(), producer)),
-            others: vec![
-                Task::spawn(discovery::watch_target(part())),
-                Task::spawn(discovery::watch_source(part())),
-                Task::spawn(topics::run(part())),
-                Task::spawn(starter::run(part())),
-                Task::spawn(reader::run(part())),
-                Task::spawn(reader::count_unread(part())),
-                Task::spawn(groups::run(part())),
-                Task::spawn(deletions::run(part())),
-                Task::spawn(audit::run(part())),
-            ],
-            shared,
-        }
+        let mut others = vec![
+            Task::spawn(discovery::watch_target(part())),
+            Task::spawn(discovery::watch_source(part())),
+            Task::spawn(topics::run(part())),
+            Task::spawn(starter::run(part())),
+            Task::spawn(reader::count_unread(part())),
+            Task::spawn(groups::run(part())),
+            Task::spawn(deletions::run(part())),
+            Task::spawn(audit::run(part())),
+        ];
+        let writer = if let Some(workers) = shared.clients.settings.mirror_maker.clone() {
+            Task::spawn(supervisor::run(part(), workers, producer))
+        } else {
+            others.push(Task::spawn(reader::run(part())));
+            Task::spawn(writer::run(part(), producer))
+        };
+        Self { shared, writer, others }
     }
 
     pub fn terms(&self) -> &Terms {

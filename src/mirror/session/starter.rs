@@ -124,10 +124,14 @@ impl Starter {
         let State {
             partitions,
             known_until,
+            delegated,
             ..
         } = state;
         partitions.retain(|id, partition| {
-            let Some(restart) = partition.restart.filter(|_| !partition.is_writing) else {
+            let Some(restart) = partition
+                .restart
+                .filter(|_| !partition.is_writing && !delegated.contains(&id.topic))
+            else {
                 return true;
             };
             let until = partition
@@ -156,6 +160,7 @@ impl Starter {
                     .is_some_and(|limits| limits.copy == copy.topic)
             };
             match listing.log(&id) {
+                _ if state.delegated.contains(&id.topic) => round.wait(&id, "MirrorMaker has to stop first"),
                 Some(source) => waiting.push((id.clone(), source, copies.log(&id).filter(has_settings))),
                 None => round.wait(&id, NO_LEADER),
             }

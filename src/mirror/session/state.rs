@@ -193,6 +193,8 @@ pub struct State {
     /// Topics for which `lifts` has something new.
     pub newly_lifted: BTreeSet<String>,
     pub partitions: BTreeMap<TopicPartition, Partition>,
+    /// Topics that MirrorMaker may be writing to. Their copies aren't created, and their partitions don't start again.
+    pub delegated: BTreeSet<String>,
     /// Partitions that aren't being copied, with the number of their records in the source.
     pub uncopied: BTreeMap<TopicPartition, i64>,
     /// Until when partitions are complete that have no time of their own yet.

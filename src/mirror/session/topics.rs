@@ -117,6 +117,7 @@ impl Topics {
         };
         let topics = listing.topics.iter();
         let topics = topics.filter(|(name, topic)| is_full || lifted.contains(*name) || is_due(name, topic));
+        let topics = topics.filter(|(name, _)| copies.0.contains_key(*name) || !state.delegated.contains(*name));
         topics.map(|(name, _)| name.clone()).collect()
     }
 

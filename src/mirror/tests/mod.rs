@@ -55,6 +55,7 @@ impl Sites {
             "topics": [{"name": "*"}],
         });
         let settings = Settings {
+            mirror_maker: None,
             name: "east".into(),
             bootstrap: vec![self.west.address()],
             spec: serde_json::from_value(spec).unwrap(),

@@ -3,12 +3,16 @@
 use super::findings::Findings;
 
 pub fn check(image: Option<&str>, findings: &mut Findings) {
+    check_at(image, "spec.image", findings);
+}
+
+pub fn check_at(image: Option<&str>, path: &str, findings: &mut Findings) {
     let names_something = |image: &str| is_reference(image) && image.contains(['/', ':', '@']);
     let Some(image) = image.filter(|image| !names_something(image)) else {
         return;
     };
     findings.add(
-        "spec.image",
+        path,
         format!("{image:?} isn't an image: write registry/path:tag or registry/path@sha256:…, the path in lower case"),
     );
 }

@@ -32,6 +32,7 @@ mod sysctls;
 mod unsupported_fields;
 mod upgrade;
 mod volumes;
+pub mod workers;
 
 #[cfg(test)]
 pub mod tests;

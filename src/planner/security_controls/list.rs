@@ -1,8 +1,8 @@
-//! The 47 controls, in the order and with the numbers that reviews use. The meaning of a number never changes.
+//! The 50 controls, in the order and with the numbers that reviews use. The meaning of a number never changes.
 
 use super::live_objects::LiveObjects;
 use super::verdict::Judged;
-use super::{environment, kafka_configuration, keys, operator, pods, resources};
+use super::{environment, kafka_configuration, keys, operator, pods, resources, workers};
 
 type Check = fn(&LiveObjects) -> Judged;
 
@@ -25,7 +25,7 @@ const fn by_hand(id: u8, title: &'static str, advice: &'static str) -> Control {
     }
 }
 
-pub const CONTROLS: [Control; 47] = [
+pub const CONTROLS: [Control; 50] = [
     control(
         1,
         "the namespace enforces the restricted profile",
@@ -301,11 +301,29 @@ pub const CONTROLS: [Control; 47] = [
         resources::sources_of_mirrors,
         "set spec.source.tls and spec.source.authentication of the KafkaMirror, or delete it once its migration is over",
     ),
+    control(
+        48,
+        "the REST API of Connect workers is closed",
+        workers::closed_rest_api,
+        "turn on security.networkPolicy of the cluster, and let the operator restore the workers' ConfigMap",
+    ),
+    control(
+        49,
+        "connectors reach only what their workers are granted",
+        workers::confined_connectors,
+        "turn on security.networkPolicy of the cluster, and let the operator restore the workers' ConfigMap",
+    ),
+    control(
+        50,
+        "Connect workers run with the restricted profile",
+        workers::restricted,
+        "remove what a webhook adds to the workers' pods",
+    ),
 ];
 
 #[derive(Clone, Copy)]
 pub struct Control {
-    /// Stable number, from 1 to 47.
+    /// Stable number, from 1 to 50.
     pub id: u8,
     pub title: &'static str,
     /// `None` if objects can't show the result.

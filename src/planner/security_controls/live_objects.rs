@@ -37,6 +37,8 @@ pub struct LiveObjects {
     pub users: Answer<Vec<Value>>,
     /// The `KafkaMirror` resources of the namespace.
     pub mirrors: Answer<Vec<Value>>,
+    /// The pods, files and NetworkPolicies of the Connect workers in the namespace.
+    pub workers: Answer<Box<Self>>,
 }
 
 /// A permission of an account.

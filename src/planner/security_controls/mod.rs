@@ -1,4 +1,4 @@
-//! Checks a running cluster as a security reviewer would: 47 controls, each with what was checked, what was found and
+//! Checks a running cluster as a security reviewer would: 50 controls, each with what was checked, what was found and
 //! what to do. The checks use live objects, never what the operator intended to write. If objects can't show the
 //! result, the control says how to check it by hand; it is never skipped silently. Pure: the caller reads the objects.
 
@@ -14,6 +14,7 @@ mod resources;
 #[cfg(test)]
 mod tests;
 pub(crate) mod verdict;
+mod workers;
 
 pub use answer::Answer;
 pub use keys::{public_part, secrets};

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 /// The permissions that the operator uses: API group, resource, verbs. The chart grants exactly these, each with its
 /// reason (`templates/_rules.tpl`, `templates/rbac.yaml`).
-pub(crate) const USED: [(&str, &str, &[&str]); 31] = [
+pub(crate) const USED: [(&str, &str, &[&str]); 36] = [
     (
         "",
         "configmaps",
@@ -52,13 +52,22 @@ pub(crate) const USED: [(&str, &str, &[&str]); 31] = [
         "poddisruptionbudgets",
         &["create", "delete", "get", "list", "patch", "watch"],
     ),
+    ("productionkafka.dev", "kafkaconnectors", &["get", "list", "watch"]),
+    ("productionkafka.dev", "kafkaconnectors/status", &["patch"]),
+    ("productionkafka.dev", "kafkaconnects", &["list", "watch"]),
+    ("productionkafka.dev", "kafkaconnects/finalizers", &["update"]),
+    ("productionkafka.dev", "kafkaconnects/status", &["patch"]),
     ("productionkafka.dev", "kafkamirrors", &["list", "watch"]),
     ("productionkafka.dev", "kafkamirrors/finalizers", &["update"]),
     ("productionkafka.dev", "kafkamirrors/status", &["patch"]),
     ("productionkafka.dev", "kafkatopics", &["list", "patch", "watch"]),
     ("productionkafka.dev", "kafkatopics/finalizers", &["update"]),
     ("productionkafka.dev", "kafkatopics/status", &["patch"]),
-    ("productionkafka.dev", "kafkausers", &["get", "list", "patch", "watch"]),
+    (
+        "productionkafka.dev",
+        "kafkausers",
+        &["create", "get", "list", "patch", "watch"],
+    ),
     ("productionkafka.dev", "kafkausers/finalizers", &["update"]),
     ("productionkafka.dev", "kafkausers/status", &["patch"]),
     (

@@ -208,6 +208,7 @@ fn sound() -> LiveObjects {
         }])),
         users: Answer(Ok(vec![user])),
         mirrors: Answer(Ok(Vec::new())),
+        workers: workers("", ""),
     }
 }
 
@@ -223,7 +224,7 @@ fn failed(seen: &LiveObjects) -> BTreeSet<u8> {
 fn what_the_operator_writes_passes_and_no_control_is_skipped() {
     let outcomes = judge(&sound());
     let ids: Vec<u8> = outcomes.iter().map(|one| one.id).collect();
-    assert_eq!(ids, (1..=47).collect::<Vec<u8>>());
+    assert_eq!(ids, (1..=50).collect::<Vec<u8>>());
     for one in &outcomes {
         let expected = match CONTROLS[usize::from(one.id) - 1].check {
             Some(_) if one.id == 5 => Verdict::NotApplicable,
@@ -504,7 +505,33 @@ const SABOTAGES: &[Sabotage] = &[
         mirror(seen, &json!({"tls": "Disabled", "authentication": {"type": "Plain"}}))
     }),
     (47, |seen| mirror(seen, &json!({"authentication": {"type": "None"}}))),
+    (48, |seen| {
+        seen.workers = workers("client.auth=required", "client.auth=requested")
+    }),
+    (49, |seen| seen.workers = workers("policy=Allowlist", "policy=All")),
+    (49, |seen| {
+        seen.workers = workers("paths=/etc/connect/secrets", "paths=/")
+    }),
+    (50, |seen| {
+        seen.workers = workers("Filesystem\":true", "Filesystem\":false")
+    }),
 ];
+
+/// Rendered workers, with a replacement in the text of their objects.
+fn workers(old: &str, new: &str) -> Answer<Box<LiveObjects>> {
+    let rendered = crate::render::tests::workers::rendered("", |_| {});
+    let changed = |body: &Value| serde_json::from_str::<Value>(&body.to_string().replace(old, new)).unwrap();
+    let files = serde_json::from_value(changed(&rendered.prerequisites[0].body["data"])).unwrap();
+    Answer(Ok(Box::new(LiveObjects {
+        pods: vec![pods::of_workload(
+            "connect-pipes-0",
+            &changed(&rendered.stateful_set.body),
+        )],
+        files: [("connect-pipes".into(), files)].into(),
+        policies: vec![rendered.prerequisites[3].body.clone()],
+        ..LiveObjects::default()
+    })))
+}
 
 /// Gives the cluster a mirror with this source.
 fn mirror(seen: &mut LiveObjects, source: &Value) {

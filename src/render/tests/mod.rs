@@ -7,7 +7,7 @@ mod pod_additions;
 mod posture;
 mod restricted;
 mod revision;
-mod workers;
+pub mod workers;
 
 use super::*;
 use crate::model::Cluster;

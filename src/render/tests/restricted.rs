@@ -73,7 +73,7 @@ fn every_pod_complies_with_the_restricted_standard() {
     let mut all = demo().children();
     all.extend(combined().children());
     all.extend(demo_acl_job());
-    all.extend(super::workers::rendered("chain", |_| {}));
+    all.push(super::workers::rendered("", |_| {}).stateful_set);
     let pods = pod_specs(&all);
     assert_eq!(pods.len(), 9);
     for pod in pods {

@@ -1,68 +1,104 @@
 //! The objects of Connect workers.
 
 use super::*;
-use crate::model::properties::Properties;
-use crate::render::workers::{WorkerCertificate, Workers, objects};
-use crate::secret::{Secret, SecretPem};
+use crate::api::{KafkaConnect, KafkaMirror};
+use crate::render::workers::mirror_maker::{self, Logins};
+use crate::render::workers::{Rendered, connect, objects};
+use serde_json::json;
 
-/// Two workers beside the example cluster.
-pub fn rendered(chain: &str, change: impl FnOnce(&mut Workers<'_>)) -> Vec<DesiredObject> {
-    let mut workers = Workers {
-        name: "exports",
-        owner: labels::owner("ProductionKafka", "orders", "1"),
-        cluster: &demo().cluster,
-        image: "kafka:4",
-        operator_image: "operator:1",
-        operator_namespace: Some("operators"),
-        replicas: 2,
-        resources: &serde_json::from_str(r#"{"limits": {"memory": "1Gi"}}"#).unwrap(),
-        credentials_secret: "exports-kafka-credentials",
-        credentials_revision: "1",
-        certificate: &WorkerCertificate {
-            ca: "ca".into(),
-            chain: chain.into(),
-            key: SecretPem::new("key"),
-            store: Secret::new("store"),
-        },
-        config: BTreeMap::new(),
-        egress_ports: [5432].into(),
-    };
-    change(&mut workers);
-    objects(&workers)
+/// The workers of `examples/connect.yaml`, beside the example cluster.
+pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> Rendered {
+    let example = include_str!("../../../examples/connect.yaml")
+        .split("\n---\n")
+        .next()
+        .unwrap();
+    let mut resource: KafkaConnect = crate::cli::yaml::from_str(example).unwrap();
+    change(&mut resource);
+    objects(
+        &connect::workers(&resource, &demo().cluster, Some("operators")),
+        "operator:1",
+        secrets,
+    )
 }
 
 #[test]
 fn the_objects_of_two_workers() {
-    let all: Vec<Value> = rendered("chain", |_| {}).into_iter().map(|one| one.body).collect();
+    let Rendered {
+        prerequisites,
+        stateful_set,
+        ..
+    } = rendered("a", |_| {});
+    let all: Vec<Value> = prerequisites
+        .into_iter()
+        .chain([stateful_set])
+        .map(|one| one.body)
+        .collect();
     insta::assert_snapshot!("workers", crate::cli::yaml::to_string(&all).unwrap());
 }
 
 #[test]
 fn workers_restart_only_for_what_they_read_at_their_start() {
-    let template = |all: Vec<DesiredObject>| all.last().unwrap().body["spec"]["template"].clone();
-    let before = template(rendered("a", |_| {}));
-    assert_eq!(before, template(rendered("a", |workers| workers.replicas = 3)));
-    assert_ne!(before, template(rendered("b", |_| {})));
-    assert_ne!(
+    let before = rendered("a", |_| {}).revision;
+    assert_eq!(
         before,
-        template(rendered("a", |workers| workers.credentials_revision = "2"))
+        rendered("a", |it| (it.spec.pods.replicas, it.spec.egress, it.spec.roles) =
+            Default::default())
+        .revision
     );
-    assert_ne!(
-        before,
-        template(rendered("a", |workers| workers.config = [("k".into(), "v".into())].into()))
-    );
+    assert_ne!(before, rendered("b", |_| {}).revision);
+    assert_ne!(before, rendered("a", |it| it.spec.config.clear()).revision);
+    assert_ne!(before, rendered("a", |it| it.spec.plugins.clear()).revision);
+}
+
+fn mirror() -> KafkaMirror {
+    let source = json!({"bootstrapServers": ["east:9094"], "authentication": {"type": "Plain"}});
+    let spec = json!({"cluster": "orders", "source": source, "topics": [], "mirrorMaker": {}});
+    KafkaMirror::new("east", serde_json::from_value(spec).unwrap())
 }
 
 #[test]
-fn more_settings_replace_defaults_but_do_not_open_the_rest_api() {
-    for (key, expected) in [
-        ("offset.flush.interval.ms", Some("given")),
-        ("listeners", Some("https://:9443")),
-        ("listeners.https.ssl.client.auth", Some("required")),
-        ("admin.listeners", None),
-    ] {
-        let all = rendered("a", |workers| workers.config = [(key.into(), "given".into())].into());
-        let file = Properties::parse(all[0].body["data"]["worker.properties"].as_str().unwrap());
-        assert_eq!(file.get(key), expected);
+fn the_fault_tests_give_mirror_maker_the_rendered_settings() {
+    let (mirror, cluster) = (mirror(), demo().cluster);
+    let workers = mirror_maker::workers(
+        &mirror,
+        mirror.spec.mirror_maker.as_ref().unwrap(),
+        &cluster,
+        "PREFIX".into(),
+    );
+    let map = objects(&workers, "operator:1", "").prerequisites.remove(0).body;
+    let (text, path) = (
+        map["data"]["worker.properties"].as_str().unwrap(),
+        concat!(env!("CARGO_MANIFEST_DIR"), "/e2e/mirror/worker.properties"),
+    );
+    if std::env::var("INSTA_UPDATE").as_deref() == Ok("always") {
+        std::fs::write(path, text).unwrap();
     }
+    assert_eq!(std::fs::read_to_string(path).unwrap(), text);
+}
+
+#[test]
+fn a_password_of_the_source_stays_text_and_is_not_in_the_connector() {
+    let (mirror, cluster) = (mirror(), demo().cluster);
+    let files = json!({"ca.crt": "ca", "tls.crt": "c", "tls.key": "k", "username": "me\n", "password": "a\";\\\nb\n"});
+    let (files, group) = (
+        serde_json::from_value(files).unwrap(),
+        mirror_maker::group(&mirror, &cluster),
+    );
+    let logins = Logins::new(&mirror.spec.source, &files, &[], &files).unwrap();
+    let secret: k8s_openapi::api::core::v1::Secret = serde_json::from_value(logins.secret(&group).body).unwrap();
+    assert!(
+        secret.data.unwrap()["source.cluster.sasl.jaas.config"]
+            .0
+            .ends_with(br#" password="a\";\\\nb" username="me";"#)
+    );
+    assert!(
+        logins
+            .references(&group)
+            .values()
+            .all(|value| value.starts_with("${secret:/etc/connect/secrets/"))
+    );
+    assert_eq!(
+        Logins::new(&mirror.spec.source, &BTreeMap::new(), &[], &files).err(),
+        Some("username")
+    );
 }

@@ -1,9 +1,12 @@
 //! The objects of a group of Kafka Connect workers. Their REST API accepts only certificates of the group's own CA.
 
+pub mod connect;
 mod group;
+pub mod mirror_maker;
 mod objects;
+mod plugins;
 mod pod;
 mod properties;
 
-pub use group::{STORE_PASSWORD, WorkerCertificate, Workers};
-pub use objects::objects;
+pub use group::{Group, STORE, STORE_PASSWORD, Workers};
+pub use objects::{Rendered, objects};

@@ -1,74 +1,66 @@
 //! The StatefulSet of the workers, and the objects around it.
 
-use super::group::{STORE, Workers};
+use super::group::Workers;
 use super::{pod, properties};
-use crate::api::Audit;
 use crate::model::ports;
 use crate::render::desired_object::{DesiredObject, ObjectKind};
+use crate::render::hashes::hash_of;
 use crate::render::{disruption_budgets, labels, log4j2, network_policies};
-use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
-use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service, ServicePort, ServiceSpec};
+use k8s_openapi::api::core::v1::{ConfigMap, PodTemplateSpec, Service, ServicePort, ServiceSpec};
+use serde_json::json;
 use std::collections::BTreeMap;
 
-/// The objects in the order in which they're applied.
-pub fn objects(workers: &Workers<'_>) -> Vec<DesiredObject> {
+pub struct Rendered {
+    /// They must be in place before the pods.
+    pub prerequisites: Vec<DesiredObject>,
+    pub stateful_set: DesiredObject,
+    /// The annotation of pods that are up to date.
+    pub revision: String,
+}
+
+/// `secrets`: a text that changes with the content of the mounted Secrets. Workers read them only when they start.
+pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Rendered {
+    let (group, cluster) = (&workers.group, workers.cluster);
     let files = BTreeMap::from([
         (pod::PROPERTIES.to_owned(), properties::text(workers)),
-        (pod::LOGGING.to_owned(), log4j2::log4j2(Audit::Denied)),
+        (pod::LOGGING.to_owned(), log4j2::of_worker()),
     ]);
-    let pods = stateful_set(workers, &files);
+    let mut template = pod::template(workers, operator_image);
+    let revision = hash_of(json!([template, files, secrets]).to_string().as_bytes());
+    let annotations = template
+        .metadata
+        .get_or_insert_default()
+        .annotations
+        .get_or_insert_default();
+    annotations.insert(labels::REVISION.into(), revision.clone());
     let config = ConfigMap {
-        metadata: workers.metadata(),
+        metadata: group.metadata(),
         data: Some(files),
         ..ConfigMap::default()
     };
-    let mut all = vec![
-        DesiredObject::new(ObjectKind::ConfigMap, workers.name, &config),
-        DesiredObject::new(ObjectKind::Secret, workers.name, &certificate(workers)),
-        DesiredObject::new(ObjectKind::Service, workers.name, &service(workers)),
-        disruption_budgets::for_pods(workers.metadata(), true, workers.labels()),
+    let mut prerequisites = vec![
+        DesiredObject::new(ObjectKind::ConfigMap, &group.name, &config),
+        DesiredObject::new(ObjectKind::Service, &group.name, &service(workers)),
+        disruption_budgets::for_pods(group.metadata(), true, group.labels.clone()),
     ];
-    all.extend(workers.cluster.security.network_policy.then(|| {
-        network_policies::workers(
-            workers.cluster,
-            workers.metadata(),
-            workers.operator_namespace,
-            &workers.egress_ports,
-        )
-    }));
-    all.push(DesiredObject::new(ObjectKind::StatefulSet, workers.name, &pods));
-    all
-}
-
-fn certificate(workers: &Workers<'_>) -> Secret {
-    let certificate = workers.certificate;
-    let files = [
-        ("ca.crt", certificate.ca.as_bytes()),
-        ("tls.crt", certificate.chain.as_bytes()),
-        ("tls.key", certificate.key.expose().as_bytes()),
-        (STORE, certificate.store.expose()),
-    ];
-    Secret {
-        metadata: workers.metadata(),
-        type_: Some("Opaque".into()),
-        data: Some(
-            files
-                .map(|(key, bytes)| (key.to_owned(), ByteString(bytes.to_vec())))
-                .into(),
-        ),
-        ..Secret::default()
+    let policy = || network_policies::workers(cluster, group.metadata(), &workers.manager, &workers.egress);
+    prerequisites.extend(cluster.security.network_policy.then(policy));
+    Rendered {
+        prerequisites,
+        stateful_set: DesiredObject::new(ObjectKind::StatefulSet, &group.name, &stateful_set(workers, template)),
+        revision,
     }
 }
 
 fn service(workers: &Workers<'_>) -> Service {
     Service {
-        metadata: workers.metadata(),
+        metadata: workers.group.metadata(),
         spec: Some(ServiceSpec {
             cluster_ip: Some("None".into()),
             // A worker can lead the group before its pod is ready.
             publish_not_ready_addresses: Some(true),
-            selector: Some(workers.labels()),
+            selector: Some(workers.group.labels.clone()),
             ports: Some(vec![ServicePort {
                 name: Some("https".into()),
                 port: ports::CONNECT,
@@ -81,17 +73,16 @@ fn service(workers: &Workers<'_>) -> Service {
     }
 }
 
-fn stateful_set(workers: &Workers<'_>, files: &BTreeMap<String, String>) -> StatefulSet {
-    let is_hibernated = workers.cluster.maintenance.hibernated;
+fn stateful_set(workers: &Workers<'_>, template: PodTemplateSpec) -> StatefulSet {
     StatefulSet {
-        metadata: workers.metadata(),
+        metadata: workers.group.metadata(),
         spec: Some(StatefulSetSpec {
-            replicas: Some(if is_hibernated { 0 } else { workers.replicas }),
-            service_name: Some(workers.name.to_owned()),
-            selector: labels::matching(workers.labels()),
+            replicas: Some(workers.replicas),
+            service_name: Some(workers.group.name.clone()),
+            selector: labels::matching(workers.group.labels.clone()),
             // One pod that isn't ready must not keep the others from starting. Updates still go one by one.
             pod_management_policy: Some("Parallel".into()),
-            template: pod::template(workers, files),
+            template,
             revision_history_limit: Some(1),
             ..StatefulSetSpec::default()
         }),

@@ -1,104 +1,207 @@
 //! The pod of a worker: an unmodified Kafka image, and the operator's binary for the readiness probe.
 
-use super::group::{TLS, Workers};
+use super::group::{STORE, TLS, Workers};
+use super::plugins;
+use crate::api::{PodTemplate, Quantity, Resources};
+use crate::model::connect::SECRETS;
 use crate::model::ports;
-use crate::render::client_properties::MOUNT as CREDENTIALS;
 use crate::render::environment::{NO_CONFIG_PROVIDERS, SCRAM_MODULE, variable};
-use crate::render::hashes::{content_hash, hash_of};
-use crate::render::volumes::{files, keys, mount, scratch, tools};
-use crate::render::{containers, helper_pod, labels, probes};
+use crate::render::volumes::{files, keys, mount, scratch, some_keys, tools};
+use crate::render::{containers, helper_pod, labels, pod_additions, probes};
 use k8s_openapi::api::core::v1::{
-    Container, ContainerPort, ExecAction, PodSpec, PodTemplateSpec, Probe, TopologySpreadConstraint,
+    Container, ContainerPort, EnvVar, ExecAction, PodSpec, PodTemplateSpec, Probe, TopologySpreadConstraint, Volume,
+    VolumeMount,
 };
-use std::collections::BTreeMap;
 
 const CONFIG: &str = "/etc/connect/config";
+const CREDENTIALS: &str = "/etc/connect/credentials";
 pub const PROPERTIES: &str = "worker.properties";
 pub const LOGGING: &str = "log4j2.yaml";
+pub const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
+pub const OAUTH_MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
 /// Seconds. Tasks get 20 of them to commit their offsets.
 const GRACE_PERIOD: i64 = 60;
+/// For plugins, and for the files that connectors buffer.
+const LOCAL_STORAGE: &str = "8Gi";
 
-/// Changes with everything that a worker reads when it starts, so that Kubernetes replaces the pods one by one.
-pub fn template(workers: &Workers<'_>, config: &BTreeMap<String, String>) -> PodTemplateSpec {
-    let certificate = workers.certificate;
-    let inputs = [
-        &content_hash(config),
-        &certificate.chain,
-        &certificate.ca,
-        workers.credentials_revision,
-    ];
-    let mut metadata = helper_pod::metadata(workers.cluster, workers.labels());
-    let annotations = metadata.annotations.get_or_insert_default();
-    annotations.insert(labels::REVISION.into(), hash_of(inputs.join("\n").as_bytes()));
-    let volumes = vec![
-        files("config", workers.name),
-        keys("tls", workers.name),
-        keys("credentials", workers.credentials_secret),
-        scratch("tmp", "256Mi"),
-        scratch("tools", "128Mi"),
-    ];
-    let spread = |key: &str| TopologySpreadConstraint {
-        topology_key: key.to_owned(),
-        max_skew: 1,
-        when_unsatisfiable: "ScheduleAnyway".into(),
-        label_selector: Some(labels::matching(workers.labels())),
-        ..TopologySpreadConstraint::default()
-    };
-    let spec = PodSpec {
-        init_containers: Some(vec![containers::prepare(workers.operator_image, workers.resources)]),
-        termination_grace_period_seconds: Some(GRACE_PERIOD),
-        topology_spread_constraints: Some(
-            ["topology.kubernetes.io/zone", "kubernetes.io/hostname"]
-                .map(spread)
-                .into(),
+pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec {
+    let given = workers.pods.template.as_ref();
+    let base = given.cloned().unwrap_or_else(|| helper_pod::template(workers.cluster));
+    let resources = resources(workers);
+    let plugins = workers
+        .plugins
+        .iter()
+        .map(|plugin| plugins::container(plugin, operator_image, &resources));
+    let mut spec = PodSpec {
+        init_containers: Some(
+            std::iter::once(containers::prepare(operator_image, &resources))
+                .chain(plugins)
+                .collect(),
         ),
-        ..helper_pod::spec(workers.cluster, worker(workers), volumes)
+        service_account_name: workers.service_account.clone(),
+        termination_grace_period_seconds: Some(GRACE_PERIOD),
+        topology_spread_constraints: Some(spread(workers)),
+        ..helper_pod::spec_from(
+            base.clone(),
+            workers.cluster,
+            worker(workers, &resources),
+            volumes(workers),
+        )
     };
+    if let Some(given) = given {
+        add(given, &mut spec);
+    }
     PodTemplateSpec {
-        metadata: Some(metadata),
+        metadata: Some(helper_pod::metadata_from(base, workers.group.labels.clone())),
         spec: Some(spec),
     }
 }
 
-fn worker(workers: &Workers<'_>) -> Container {
+/// Adds what other helper pods don't take from a template. Init containers get the variables and mounts, too, for a proxy or a
+/// private CA.
+fn add(template: &PodTemplate, spec: &mut PodSpec) {
+    for container in spec
+        .containers
+        .iter_mut()
+        .chain(spec.init_containers.iter_mut().flatten())
+    {
+        for variable in pod_additions::environment(template) {
+            container.env.get_or_insert_default().push(variable);
+        }
+        container
+            .volume_mounts
+            .get_or_insert_default()
+            .extend(pod_additions::mounts(template));
+    }
+    spec.volumes
+        .get_or_insert_default()
+        .extend(pod_additions::volumes(template));
+    spec.affinity.clone_from(&template.affinity);
+    spec.host_aliases = Some(template.host_aliases.clone()).filter(|all| !all.is_empty());
+    spec.dns_config = pod_additions::resolver(template);
+    spec.termination_grace_period_seconds = template.termination_grace_period_seconds.or(Some(GRACE_PERIOD));
+}
+
+/// The user's constraints, and a preference for different zones and Kubernetes nodes.
+fn spread(workers: &Workers<'_>) -> Vec<TopologySpreadConstraint> {
+    let templates = workers.pods.template.iter();
+    let mut all: Vec<_> = templates
+        .flat_map(|template| template.topology_spread_constraints.clone())
+        .collect();
+    for key in ["topology.kubernetes.io/zone", "kubernetes.io/hostname"] {
+        if all.iter().all(|given| given.topology_key != key) {
+            all.push(TopologySpreadConstraint {
+                topology_key: key.to_owned(),
+                max_skew: 1,
+                when_unsatisfiable: "ScheduleAnyway".into(),
+                ..TopologySpreadConstraint::default()
+            });
+        }
+    }
+    for constraint in &mut all {
+        constraint
+            .label_selector
+            .get_or_insert_with(|| labels::matching(workers.group.labels.clone()));
+    }
+    all
+}
+
+fn resources(workers: &Workers<'_>) -> Resources {
+    let amount = |name: &str, text: &str| (name.to_owned(), Quantity(text.to_owned()));
+    let mut resources = workers.pods.resources.clone().unwrap_or_else(|| Resources {
+        requests: [amount("cpu", "250m"), amount("memory", "2Gi")].into(),
+        limits: [amount("memory", "2Gi")].into(),
+    });
+    let storage = "ephemeral-storage";
+    if !resources.limits.contains_key(storage) && !resources.requests.contains_key(storage) {
+        resources.requests.extend([amount(storage, "512Mi")]);
+        resources.limits.extend([amount(storage, LOCAL_STORAGE)]);
+    }
+    resources
+}
+
+fn volumes(workers: &Workers<'_>) -> Vec<Volume> {
+    let mut all = vec![
+        files("config", &workers.group.name),
+        some_keys(
+            "tls",
+            &workers.group.tls_secret(),
+            &["ca.crt", "tls.crt", "tls.key", STORE],
+        ),
+        some_keys("connect-credentials", &workers.credentials, &["client.properties"]),
+        scratch("tmp", LOCAL_STORAGE),
+        scratch("tools", "128Mi"),
+        scratch(plugins::VOLUME, LOCAL_STORAGE),
+    ];
+    let secrets = workers.secrets.iter().enumerate();
+    all.extend(secrets.map(|(index, name)| keys(&format!("connect-secret-{index}"), name)));
+    all
+}
+
+fn mounts(workers: &Workers<'_>) -> Vec<VolumeMount> {
+    let mut all = vec![
+        mount("config", CONFIG, true),
+        mount("tls", TLS, true),
+        mount("connect-credentials", CREDENTIALS, true),
+        mount("tmp", "/tmp", false),
+        tools(true),
+        mount(plugins::VOLUME, plugins::DIRECTORY, true),
+    ];
+    let secrets = workers.secrets.iter().enumerate();
+    all.extend(
+        secrets.map(|(index, name)| mount(&format!("connect-secret-{index}"), &format!("{SECRETS}/{name}"), true)),
+    );
+    all
+}
+
+fn environment(workers: &Workers<'_>) -> Vec<EnvVar> {
+    let jvm = &workers.pods.jvm;
+    let heap = jvm.heap.as_deref().filter(|heap| *heap != "auto");
+    let heap = heap.map_or_else(|| "-XX:MaxRAMPercentage=50".to_owned(), |size| format!("-Xmx{size}"));
+    let options: Vec<&str> = std::iter::once("-XX:+ExitOnOutOfMemoryError")
+        .chain(jvm.options.iter().map(String::as_str))
+        .collect();
+    // A connector's settings must not read the worker's files, or load code with a login module (CVE-2023-25194).
+    let limits = format!(
+        "{NO_CONFIG_PROVIDERS} -Dorg.apache.kafka.allowed.login.modules={SCRAM_MODULE},{PLAIN_MODULE},{OAUTH_MODULE} \
+         -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={}",
+        workers.token_endpoint.unwrap_or_default().replace('$', "$$")
+    );
+    vec![
+        variable("KAFKA_HEAP_OPTS", &heap),
+        // Without a value, Kafka's script enables JMX.
+        variable("KAFKA_JMX_OPTS", " "),
+        variable("KAFKA_JVM_PERFORMANCE_OPTS", &options.join(" ")),
+        variable(
+            "KAFKA_LOG4J_OPTS",
+            &format!("-Dlog4j2.configurationFile={CONFIG}/{LOGGING}"),
+        ),
+        variable("KAFKA_OPTS", &limits),
+        variable("LOG_DIR", "/tmp/logs"),
+    ]
+}
+
+fn worker(workers: &Workers<'_>, resources: &Resources) -> Container {
     let probe = [
         containers::TOOL,
         "worker-probe",
         "--tls",
         TLS,
         "--host",
-        &workers.host("probe"),
+        &workers.group.host("probe"),
     ];
+    let image = workers.pods.image.clone();
+    let image = image.unwrap_or_else(|| format!("docker.io/apache/kafka:{}", workers.version));
     Container {
         command: Some(containers::command(&["sh", "-ec", &start(workers)])),
-        env: Some(vec![
-            variable("KAFKA_HEAP_OPTS", "-XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError"),
-            // Without a value, Kafka's script enables JMX.
-            variable("KAFKA_JMX_OPTS", " "),
-            variable(
-                "KAFKA_LOG4J_OPTS",
-                &format!("-Dlog4j2.configurationFile={CONFIG}/{LOGGING}"),
-            ),
-            // A connector's settings must not read the worker's files, or load code with a login module (CVE-2023-25194).
-            variable(
-                "KAFKA_OPTS",
-                &format!("{NO_CONFIG_PROVIDERS} -Dorg.apache.kafka.allowed.login.modules={SCRAM_MODULE}"),
-            ),
-            variable("LOG_DIR", "/tmp/logs"),
-        ]),
+        env: Some(environment(workers)),
         ports: Some(vec![ContainerPort {
             name: Some("https".into()),
             container_port: ports::CONNECT,
             protocol: Some("TCP".into()),
             ..ContainerPort::default()
         }]),
-        volume_mounts: Some(vec![
-            mount("config", CONFIG, true),
-            mount("tls", TLS, true),
-            mount("credentials", CREDENTIALS, true),
-            mount("tmp", "/tmp", false),
-            tools(true),
-        ]),
+        volume_mounts: Some(mounts(workers)),
         // There's no liveness probe: a worker is also unhealthy while Kafka is down, and a restart wouldn't help.
         readiness_probe: Some(Probe {
             exec: Some(ExecAction {
@@ -106,14 +209,14 @@ fn worker(workers: &Workers<'_>) -> Container {
             }),
             ..probes::readiness()
         }),
-        ..containers::container("worker", workers.image, workers.resources)
+        ..containers::container("worker", &image, resources)
     }
 }
 
 /// Copies the login into the settings, for the worker and each kind of client. With a config provider instead, connectors
 /// could refer to the password, too.
 fn start(workers: &Workers<'_>) -> String {
-    let host = workers.host("$HOSTNAME");
+    let host = workers.group.host("$HOSTNAME");
     format!(
         r#"umask 077
 {{

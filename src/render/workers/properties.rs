@@ -1,22 +1,36 @@
 //! The settings that all workers of a group share. Each pod adds its own name and the login when it starts.
 
 use super::group::{STORE, STORE_PASSWORD, TLS, Workers};
+use super::plugins;
+use crate::model::connect::{PROVIDER, SECRETS};
 use crate::model::{ports, properties};
 use std::collections::BTreeMap;
 
-const BYTES: &str = "org.apache.kafka.connect.converters.ByteArrayConverter";
+const DIRECTORY_PROVIDER: &str = "org.apache.kafka.common.config.provider.DirectoryConfigProvider";
+const JSON: &str = "org.apache.kafka.connect.json.JsonConverter";
 
-const DEFAULTS: [(&str, &str); 7] = [
-    ("key.converter", BYTES),
-    ("value.converter", BYTES),
+const DEFAULTS: [(&str, &str); 11] = [
+    ("key.converter", JSON),
+    ("value.converter", JSON),
     ("exactly.once.source.support", "enabled"),
-    // Kafka leaves the tasks of a stopped worker idle for five minutes.
+    ("consumer.isolation.level", "read_committed"),
+    // Kafka leaves the tasks of a stopped worker idle for five minutes, and the partitions of its sinks for 45 seconds.
     ("scheduled.rebalance.max.delay.ms", "0"),
+    ("consumer.session.timeout.ms", "10000"),
     ("offset.flush.interval.ms", "5000"),
     ("task.shutdown.graceful.timeout.ms", "20000"),
-    // Otherwise a connector could send the workers' password to a server of its choice.
-    ("connector.client.config.override.policy", "None"),
+    // The cluster's default.
+    ("config.storage.replication.factor", "-1"),
+    ("offset.storage.replication.factor", "-1"),
+    ("status.storage.replication.factor", "-1"),
 ];
+
+/// The client settings that a connector may override. With an address or a login, it could send the workers' credentials to a
+/// server of its choice.
+const OVERRIDES: &str = "auto.offset.reset,batch.size,buffer.memory,client.id,compression.type,delivery.timeout.ms,\
+fetch.max.bytes,fetch.max.wait.ms,fetch.min.bytes,group.id,heartbeat.interval.ms,isolation.level,linger.ms,\
+max.partition.fetch.bytes,max.poll.interval.ms,max.poll.records,max.request.size,request.timeout.ms,session.timeout.ms,\
+transaction.timeout.ms";
 
 pub fn text(workers: &Workers<'_>) -> String {
     let mut all = BTreeMap::from(DEFAULTS.map(|(key, value)| (key.to_owned(), value.to_owned())));
@@ -24,11 +38,18 @@ pub fn text(workers: &Workers<'_>) -> String {
     // A second listener would have its own TLS settings, or none.
     all.remove("admin.listeners");
     let mut set = |key: &str, value: &str| all.insert(key.to_owned(), value.to_owned());
-    set("group.id", workers.name);
+    set("group.id", &workers.group_id);
     for topic in ["config", "offset", "status"] {
-        set(&format!("{topic}.storage.topic"), &format!("{}-{topic}", workers.name));
-        // The cluster's default.
-        set(&format!("{topic}.storage.replication.factor"), "-1");
+        set(&format!("{topic}.storage.topic"), &format!("{}{topic}", workers.topics));
+    }
+    set("plugin.path", plugins::DIRECTORY);
+    set("connector.client.config.override.policy", "Allowlist");
+    set("connector.client.config.override.allowlist", OVERRIDES);
+    // The provider fails if its directory doesn't exist.
+    if !workers.secrets.is_empty() {
+        set("config.providers", PROVIDER);
+        set(&format!("config.providers.{PROVIDER}.class"), DIRECTORY_PROVIDER);
+        set(&format!("config.providers.{PROVIDER}.param.allowed.paths"), SECRETS);
     }
     set("listeners", &format!("https://:{}", ports::CONNECT));
     set("rest.advertised.listener", "https");

@@ -1,9 +1,7 @@
 //! Gauges of mirrors. A value that isn't known has no series.
 
+use super::gauge_table::Row;
 use prometheus_client::encoding::EncodeLabelSet;
-use prometheus_client::metrics::family::Family;
-use prometheus_client::metrics::gauge::Gauge;
-use prometheus_client::registry::Registry;
 
 /// The `KafkaMirror` resource that a series belongs to, and the cluster that gets the copies.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -31,10 +29,7 @@ pub struct MirrorGauges {
     pub problems: Option<i64>,
 }
 
-type Read = fn(&MirrorGauges) -> Option<i64>;
-
-/// Name after the prefix `productionkafka_`, help text, and source of the value.
-const GAUGES: [(&str, &str, Read); 6] = [
+pub const GAUGES: [Row<MirrorGauges>; 6] = [
     (
         "mirror_complete_until_timestamp_seconds",
         "Everything that was written to the other cluster before this time is copied",
@@ -64,26 +59,3 @@ const GAUGES: [(&str, &str, Read); 6] = [
         |mirror| mirror.problems,
     ),
 ];
-
-#[derive(Clone)]
-pub(crate) struct MirrorMetrics(Vec<Family<MirrorLabels, Gauge>>);
-
-impl MirrorMetrics {
-    pub(crate) fn register(registry: &mut Registry) -> Self {
-        let family = |(name, help, _): &(&str, &str, Read)| {
-            let family = Family::<MirrorLabels, Gauge>::default();
-            registry.register(*name, *help, family.clone());
-            family
-        };
-        Self(GAUGES.iter().map(family).collect())
-    }
-
-    pub(crate) fn set(&self, mirror: &MirrorLabels, gauges: &MirrorGauges) {
-        for (family, (_, _, read)) in self.0.iter().zip(&GAUGES) {
-            match read(gauges) {
-                Some(value) => drop(family.get_or_create(mirror).set(value)),
-                None => drop(family.remove(mirror)),
-            }
-        }
-    }
-}

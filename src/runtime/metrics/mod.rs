@@ -17,12 +17,15 @@ use prometheus_client::registry::{Registry, Unit};
 
 use cluster::ClusterMetrics;
 pub use cluster::{ClusterLabels, ClusterReport, Thresholds};
+pub use connect::{ConnectGauges, ConnectLabels, ConnectorGauges, ConnectorLabels};
 use consumer_lag::LagMetrics;
-use mirror::MirrorMetrics;
+use gauge_table::GaugeTable;
 pub use mirror::{MirrorGauges, MirrorLabels};
 
 mod cluster;
+mod connect;
 mod consumer_lag;
+mod gauge_table;
 mod mirror;
 
 /// Result of a reconciliation.
@@ -115,7 +118,9 @@ pub struct Metrics {
     unreadable: Family<OwnedKindLabels, Gauge>,
     clusters: ClusterMetrics,
     lags: LagMetrics,
-    mirrors: MirrorMetrics,
+    mirrors: GaugeTable<MirrorLabels, MirrorGauges>,
+    pub connects: GaugeTable<ConnectLabels, ConnectGauges>,
+    pub connectors: GaugeTable<ConnectorLabels, ConnectorGauges>,
 }
 
 impl Metrics {
@@ -132,7 +137,9 @@ impl Metrics {
             unreadable: Family::default(),
             clusters: ClusterMetrics::register(&mut registry),
             lags: LagMetrics::register(&mut registry),
-            mirrors: MirrorMetrics::register(&mut registry),
+            mirrors: GaugeTable::register(&mut registry, &mirror::GAUGES),
+            connects: GaugeTable::register(&mut registry, &connect::OF_CONNECT),
+            connectors: GaugeTable::register(&mut registry, &connect::OF_CONNECTOR),
             registry: Arc::default(),
         };
         metrics.register(&mut registry, version);

@@ -43,6 +43,7 @@ impl World {
             .stay_quiet()
             .await
             .map_err(|writes| format!("not idle: {writes}"))?;
+        super::connect::check(&self.simulation)?;
         self.checker().at_the_end(&self.simulation)
     }
 
@@ -70,6 +71,7 @@ impl World {
             self.set_image("corrected");
         }
         self.resource(&ResourceEvent::DeleteUser("twin"));
+        super::connect::correct(&self.simulation);
         self.until("never settles", Self::is_settled).await
     }
 
@@ -125,9 +127,15 @@ impl World {
 
     fn unready(&self) -> Option<String> {
         let state = self.simulation.api.state();
-        let mut all = [CLUSTER.0, "kafkausers", "kafkatopics"]
-            .into_iter()
-            .flat_map(|plural| state.of_kind(plural));
+        let mut all = [
+            CLUSTER.0,
+            "kafkausers",
+            "kafkatopics",
+            "kafkaconnects",
+            "kafkaconnectors",
+        ]
+        .into_iter()
+        .flat_map(|plural| state.of_kind(plural));
         all.find_map(|(key, resource)| {
             let mut conditions = resource["status"]["conditions"].as_array().into_iter().flatten();
             let ready = conditions.find(|one| one["type"] == "Ready").unwrap_or(&Value::Null);

@@ -38,6 +38,7 @@ pub enum Event {
     /// A third listener with the external addresses of the Kubernetes nodes is added, or removed again.
     ToggleNodePort,
     Resource(ResourceEvent),
+    Connect(super::connect::ConnectEvent),
     Trouble(Trouble),
     /// The resource is deleted and created again.
     Recreate(Restore),

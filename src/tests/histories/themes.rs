@@ -36,7 +36,7 @@ type Events = BoxedStrategy<Event>;
 /// The theme follows from the number of the history.
 pub fn history(number: u64) -> History {
     let mostly = |theme: Events| prop_oneof![8 => theme, 1 => troubles(), 1 => settings()].boxed();
-    let theme = number % 12;
+    let theme = if number % 13 == 12 { 12 } else { number % 12 };
     let events = match theme {
         0 => prop_oneof![
             settings(),
@@ -56,6 +56,7 @@ pub fn history(number: u64) -> History {
         8 => mostly(certificates()),
         9 => mostly(scaling()),
         10 => mostly(mistakes()),
+        12 => prop_oneof![6 => super::connect::events().prop_map(Event::Connect), 2 => troubles(), 1 => listeners(), 1 => hibernation()].boxed(),
         _ => everything(),
     };
     let wait = prop_oneof![

@@ -5,11 +5,8 @@
 
 use super::root;
 use super::schema::narrowed;
-use crate::api::KafkaMirror;
-use crate::api::{KafkaTopic, KafkaUser, ProductionKafka};
 use crate::cli::yaml;
 use crate::runtime::metrics::{ClusterLabels, ClusterReport, Metrics, Outcome, Thresholds, Verb};
-use kube::CustomResourceExt;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -61,12 +58,7 @@ fn without_prose(value: &Value) -> Value {
 /// Schemas of the custom resources and of the charts' values, by name.
 fn schemas() -> Map<String, Value> {
     let mut all = Map::new();
-    for crd in [
-        ProductionKafka::crd(),
-        KafkaTopic::crd(),
-        KafkaUser::crd(),
-        KafkaMirror::crd(),
-    ] {
+    for crd in crate::cli::crd::all() {
         let crd = serde_json::to_value(crd).unwrap();
         let kind = crd["spec"]["names"]["kind"].as_str().unwrap();
         for version in crd["spec"]["versions"].as_array().unwrap() {
@@ -83,12 +75,7 @@ fn schemas() -> Map<String, Value> {
 
 /// Short names of the custom resources, and their columns in `kubectl get`.
 fn columns() -> BTreeSet<String> {
-    let crds = [
-        ProductionKafka::crd(),
-        KafkaTopic::crd(),
-        KafkaUser::crd(),
-        KafkaMirror::crd(),
-    ];
+    let crds = crate::cli::crd::all();
     let mut all = BTreeSet::new();
     for crd in crds.map(|crd| serde_json::to_value(crd).unwrap()) {
         let names = &crd["spec"]["names"];

@@ -135,6 +135,15 @@ impl Simulation {
         self.api.state().put(Actor::Other, &Key::new(plural, name), object);
     }
 
+    /// Creates a resource of the operator, or replaces its spec.
+    pub fn put_spec(&self, kind: &str, name: &str, spec: &Value) {
+        let plural = format!("{}s", kind.to_lowercase());
+        let new = || json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": kind, "metadata": {}});
+        let mut resource = self.get(&plural, name).unwrap_or_else(new);
+        resource["spec"] = spec.clone();
+        self.put(&plural, name, resource);
+    }
+
     /// Creates an object with the spec of an existing one.
     pub fn put_like(&self, plural: &str, example: &str, name: &str) {
         let example = self.get(plural, example).unwrap();

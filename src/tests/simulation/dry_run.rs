@@ -2,7 +2,7 @@
 
 use super::clock;
 use super::driver::{CLUSTER, Simulation};
-use super::kafka_admin::SimulatedConnector;
+use super::kafka_admin::SimulatedNetwork;
 use crate::cli::plan::context;
 use crate::controller::dry_run::{Plan, draft};
 use crate::controller::{Environment, Settings};
@@ -34,7 +34,7 @@ impl Simulation {
             random: clock::random,
             keys_for: clock::keys_for(),
         };
-        let connector = Arc::new(SimulatedConnector(Arc::clone(&self.kafka)));
+        let connector = Arc::new(SimulatedNetwork(Arc::clone(&self.kafka)));
         let context = context(self.api.client(), settings, connector, world);
         let before = (self.writes(), self.end_state());
         let resource = serde_json::from_value(file).unwrap();

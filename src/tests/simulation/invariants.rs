@@ -96,7 +96,9 @@ impl Invariants {
         match key.plural.as_str() {
             "configmaps" if key.name == IDENTITY => self.identity(after, all),
             "secrets" if AUTHORITIES.contains(&key.name.as_str()) => self.authority(&key.name, after),
-            "statefulsets" if actor == Actor::Operator => self.stateful_set(key, before, after, all),
+            "statefulsets" if actor == Actor::Operator && !key.is_helper() => {
+                self.stateful_set(key, before, after, all)
+            }
             _ => {}
         }
     }
@@ -107,7 +109,7 @@ impl Invariants {
             return;
         }
         self.deleted.insert(key.clone());
-        if self.is_drained(key) {
+        if self.is_drained(key) || key.name.starts_with("mirrormaker-") {
             return;
         }
         let names_it = |set: &Value| {

@@ -26,6 +26,7 @@ pub fn step(api: &Apiserver, kafka: &Kafka) {
         kubelet(api, kafka, &key, pod, leads);
     }
     pods_of_stateful_sets(&mut api.state());
+    super::helper_pods::step(&mut api.state());
     bring_files(api, kafka);
     judge_trust(api, kafka);
     kafka.step();

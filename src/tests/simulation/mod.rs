@@ -4,10 +4,12 @@
 mod apiserver;
 
 pub mod clock;
+mod connect;
 mod driver;
 mod dry_run;
 mod end_state;
 mod faults;
+mod helper_pods;
 mod invariants;
 mod kafka;
 mod kafka_admin;

@@ -3,8 +3,8 @@
 use super::apiserver::{Apiserver, Change};
 use super::clock;
 use super::kafka::Kafka;
-use super::kafka_admin::SimulatedConnector;
-use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use super::kafka_admin::SimulatedNetwork;
+use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch_cache::WatchCache;
 use crate::controller::watches::{child_keys, pod_keys};
@@ -35,7 +35,7 @@ pub struct Operator {
     due: Vec<(WorkItem, i64, u32)>,
 }
 
-const WATCHED: [&str; 13] = [
+const WATCHED: [&str; 15] = [
     "configmaps",
     "services",
     "networkpolicies",
@@ -49,6 +49,8 @@ const WATCHED: [&str; 13] = [
     "kafkausers",
     "kafkatopics",
     "kafkamirrors",
+    "kafkaconnects",
+    "kafkaconnectors",
 ];
 
 impl Operator {
@@ -68,7 +70,7 @@ impl Operator {
                 may_delete_volumes: true,
                 protects: true,
             },
-            connector: Arc::new(SimulatedConnector(Arc::clone(kafka))),
+            connections: Arc::new(SimulatedNetwork(Arc::clone(kafka))),
             recorder: Recorder::new(client.clone(), reporter),
             environment: Environment {
                 now: clock::now,
@@ -97,9 +99,14 @@ impl Operator {
     }
 
     fn list(&mut self, plural: &str) {
-        let listed = self.api.state().list(plural);
+        let listed: Vec<Value> = self
+            .api
+            .state()
+            .with_helpers(plural)
+            .map(|(_, object)| object.clone())
+            .collect();
         self.event(plural, Event::Init);
-        for (_, object) in listed {
+        for object in listed {
             self.event(plural, Event::InitApply(object));
         }
         self.event(plural, Event::InitDone);
@@ -174,6 +181,20 @@ impl Operator {
                     vec![WorkItem::Topics(place(&topic, &topic.spec.cluster))]
                 });
                 stores.topics.event(&None, typed(event));
+                keys
+            }
+            "kafkaconnects" => {
+                let keys = named(&event, |connect: KafkaConnect| {
+                    vec![WorkItem::Connect(place(&connect, &connect.name_any()))]
+                });
+                stores.connects.event(&None, typed(event));
+                keys
+            }
+            "kafkaconnectors" => {
+                let keys = named(&event, |connector: KafkaConnector| {
+                    vec![WorkItem::Connect(place(&connector, &connector.spec.connect))]
+                });
+                stores.connectors.event(&None, typed(event));
                 keys
             }
             "kafkamirrors" => {

@@ -205,7 +205,7 @@ impl CertificateReload<'_> {
 
     async fn shown_by(&self, listener: &Listener<'_>) -> Option<String> {
         let address = format!("{}:{}", listener.pod.host()?, listener.port);
-        self.context.connector.certificate(address, LIMIT).await
+        self.context.connections.certificate(address, LIMIT).await
     }
 }
 

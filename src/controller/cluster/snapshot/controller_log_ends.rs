@@ -60,7 +60,7 @@ pub async fn observe(
         let address = format!("{}:{}", pod.host()?, ports::METRICS);
         let path = GAUGES.map(|gauge| format!("{PREFIX}{gauge}")).join("&name[]=");
         let answer = context
-            .connector
+            .connections
             .metrics(address, format!("/metrics?name[]={path}"), PATIENCE);
         Some(async move { read(node.id, &answer.await?) })
     });

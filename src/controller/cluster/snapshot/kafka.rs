@@ -2,7 +2,7 @@
 //! the time and, if something is missing, the reason. It must not change anything.
 
 use crate::controller::cluster::certificates::bundle::ClusterCertificates;
-use crate::controller::kafka_connector::KafkaConnector;
+use crate::controller::connections::Connections;
 use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
 use crate::k8s::age::is_recent;
 use crate::kafka::admin::KafkaAdmin;
@@ -82,7 +82,7 @@ impl KafkaAccess {
     /// `None` if no pod has an address, or the operator's certificate can't be used. `open`: the client of the last
     /// reconciliation.
     pub fn open(
-        connector: &dyn KafkaConnector,
+        connections: &dyn Connections,
         ClusterNodes {
             cluster,
             state: identity,
@@ -94,7 +94,7 @@ impl KafkaAccess {
         let endpoints = endpoints(cluster, identity, pods);
         let controllers = endpoints.controllers.iter().filter_map(|one| one.node_id).collect();
         Some(Self {
-            admin: client(connector, cluster, certs, endpoints, open)?,
+            admin: client(connections, cluster, certs, endpoints, open)?,
             brokers_up: brokers_up(cluster, identity, pods),
             controllers,
         })
@@ -174,7 +174,7 @@ fn brokers_up(cluster: &Cluster, identity: &ClusterState, pods: &[KafkaPod]) -> 
 /// Returns the cluster's client. It's opened again if the endpoints or the operator's certificate have changed. `None`
 /// without endpoints.
 fn client(
-    connector: &dyn KafkaConnector,
+    connections: &dyn Connections,
     cluster: &Cluster,
     certs: &ClusterCertificates,
     endpoints: Endpoints,
@@ -189,7 +189,7 @@ fn client(
     if let Some(known) = open.as_ref().filter(|known| known.opened_for == opened_for) {
         return Some(Arc::clone(&known.admin));
     }
-    match connector.open(&identity, endpoints) {
+    match connections.open(&identity, endpoints) {
         Ok(admin) => {
             *open = Some(CachedClient {
                 admin: Arc::clone(&admin),

@@ -151,7 +151,7 @@ async fn recovery(
     };
     let path = format!("/metrics?name[]={LOGS}");
     let text = context
-        .connector
+        .connections
         .metrics(format!("{host}:{}", ports::METRICS), path, PATIENCE)
         .await;
     text.map_or(Recovery::Unknown, |text| read(&text))

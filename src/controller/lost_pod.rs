@@ -1,19 +1,17 @@
-//! Replaces the pod of a mirror whose Kubernetes node is lost. Kubernetes marks it for deletion, and then waits for a kubelet
-//! that doesn't answer. Deleting it by force is safe: if the old process still runs, Kafka fences it.
+//! Replaces the pod of a mirror or worker whose Kubernetes node is lost. Kubernetes marks it for deletion, and waits for a
+//! kubelet that doesn't answer. Deleting it by force is safe: if the old process still runs, Kafka fences it.
 
-use crate::api::KafkaMirror;
 use crate::controller::cluster::status::writer::publish_event_of;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::k8s::eviction::{self, How, Removal};
 use crate::k8s::request::bounded;
-use crate::render::labels::MIRRORS_TO;
-use crate::render::mirror::pod_name;
+use crate::render::labels::{CLUSTER, INSTANCE};
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{ObjectReference, Pod};
+use kube::ResourceExt;
 use kube::api::Api;
 use kube::runtime::events::EventType;
-use kube::{Resource, ResourceExt};
 
 /// A kubelet that works has removed a pod this long after the end of its grace period.
 const OVERDUE: SignedDuration = SignedDuration::from_secs(15);
@@ -22,13 +20,13 @@ fn is_overdue(ends: Option<Timestamp>, now: Timestamp) -> bool {
     ends.is_some_and(|ends| now.duration_since(ends) >= OVERDUE)
 }
 
-/// Deletes the mirror's pod by force if it's overdue. Returns a problem for the status if that fails.
-pub async fn replace(context: &Context, mirror: &KafkaMirror) -> Option<String> {
-    let (namespace, name) = (mirror.namespace().unwrap_or_default(), pod_name(&mirror.name_any()));
-    if !is_overdue(context.stores.pod(&namespace, &name)?.ends, context.now()) {
+/// Deletes a pod of this resource by force if it's overdue. Returns a problem for the status if that fails.
+pub async fn replace(context: &Context, owner: &ObjectReference, name: &str) -> Option<String> {
+    let namespace = owner.namespace.as_deref()?;
+    if !is_overdue(context.stores.pod(namespace, name)?.ends, context.now()) {
         return None;
     }
-    let deleted = delete(context, mirror, &namespace, &name).await;
+    let deleted = delete(context, owner, namespace, name).await;
     let why = deleted.map_or_else(|error| Some(error.chain()), Removal::refusal)?;
     Some(format!(
         "pod {name} doesn't end, and the operator can't delete it: {why}; run `kubectl -n {namespace} delete pod {name} --force`"
@@ -37,13 +35,13 @@ pub async fn replace(context: &Context, mirror: &KafkaMirror) -> Option<String> 
 
 async fn delete(
     context: &Context,
-    mirror: &KafkaMirror,
+    owner: &ObjectReference,
     namespace: &str,
     name: &str,
 ) -> Result<Removal, ReconcileError> {
     let pods: Api<Pod> = Api::namespaced(context.client.clone(), namespace);
     let live = bounded("get", "Pod", namespace, name, pods.get_opt(name)).await?;
-    let Some(pod) = live.filter(|pod| waits_for_kubelet(pod, mirror, context.now())) else {
+    let Some(pod) = live.filter(|pod| waits_for_kubelet(pod, owner, context.now())) else {
         return Ok(Removal::Gone);
     };
     let uid = pod.uid().unwrap_or_default();
@@ -52,22 +50,16 @@ async fn delete(
         let node = pod.spec.and_then(|spec| spec.node_name).unwrap_or_default();
         let message =
             format!("deleted pod {name} by force, so that it's replaced: Kubernetes node {node} didn't end it in time");
-        publish_event_of(
-            context,
-            &mirror.object_ref(&()),
-            EventType::Warning,
-            "PodReplaced",
-            &message,
-        )
-        .await;
+        publish_event_of(context, owner, EventType::Warning, "PodReplaced", &message).await;
     }
     Ok(removal)
 }
 
 /// A pod without a grace period only waits for finalizers, and deleting it again changes nothing.
-fn waits_for_kubelet(pod: &Pod, mirror: &KafkaMirror, now: Timestamp) -> bool {
+fn waits_for_kubelet(pod: &Pod, owner: &ObjectReference, now: Timestamp) -> bool {
     let ends = pod.metadata.deletion_timestamp.as_ref().map(|time| time.0);
-    pod.labels().get(MIRRORS_TO) == Some(&mirror.spec.cluster)
+    pod.labels().get(INSTANCE) == owner.name.as_ref()
+        && !pod.labels().contains_key(CLUSTER)
         && pod.metadata.deletion_grace_period_seconds != Some(0)
         && is_overdue(ends, now)
 }

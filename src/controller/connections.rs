@@ -1,5 +1,6 @@
 //! How the operator reaches Kafka: admin clients, the certificates that listeners present, and the metrics of nodes.
 
+use crate::connect::{ConnectClient, Worker};
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::client::{ClientOptions, KafkaClient};
 use crate::kafka::endpoint::Endpoints;
@@ -14,8 +15,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Connects to Kafka. Tests replace it with an in-memory cluster.
-pub trait KafkaConnector: Send + Sync {
+pub trait Connections: Send + Sync {
     fn open(&self, identity: &ClientIdentity, endpoints: Endpoints) -> Result<Arc<dyn KafkaAdmin>, TlsError>;
+
+    /// A client for the REST API of a Connect worker.
+    fn worker(&self, worker: Worker, tls: Arc<rustls::ClientConfig>, limit: Duration) -> ConnectClient {
+        ConnectClient::new(worker, tls, limit)
+    }
 
     /// Serial number of the certificate that a server presents; `None` if it doesn't answer.
     fn certificate(&self, address: String, limit: Duration) -> BoxFuture<'_, Option<String>>;
@@ -25,7 +31,7 @@ pub trait KafkaConnector: Send + Sync {
 }
 
 /// Opens real clients, and counts their calls in the metrics.
-pub struct RealConnector(pub Metrics);
+pub struct Network(pub Metrics);
 
 impl Observer for Metrics {
     fn called(&self, api: &'static str, outcome: &'static str, took: Duration) {
@@ -33,7 +39,7 @@ impl Observer for Metrics {
     }
 }
 
-impl KafkaConnector for RealConnector {
+impl Connections for Network {
     fn open(&self, identity: &ClientIdentity, endpoints: Endpoints) -> Result<Arc<dyn KafkaAdmin>, TlsError> {
         let options = ClientOptions {
             client_id: "productionkafka".into(),

@@ -1,0 +1,55 @@
+//! Installs one Connect plugin, in an init container of a worker.
+
+mod download;
+mod error;
+mod installation;
+#[cfg(test)]
+mod tests;
+mod unpack;
+
+use download::Archive;
+use error::{PluginError, Problem};
+use installation::Installation;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Directory of the plugin. Its content is replaced.
+    #[arg(long, value_name = "DIR")]
+    to: PathBuf,
+    /// Directory to copy.
+    #[arg(long, value_name = "DIR")]
+    directory: Option<PathBuf>,
+    /// File to download.
+    #[arg(long = "archive", value_name = "SHA512=URL")]
+    archives: Vec<Archive>,
+    /// File with the CAs to trust instead of the public ones.
+    #[arg(long, env = "SSL_CERT_FILE", value_name = "FILE")]
+    ca: Option<PathBuf>,
+}
+
+pub fn run(args: &Args) -> Result<(), PluginError> {
+    let mut installation = Installation::new(&args.to).map_err(PluginError::of(args.to.display()))?;
+    if let Some(directory) = &args.directory {
+        unpack::directory(directory, Path::new(""), &mut installation).map_err(PluginError::of(directory.display()))?;
+    }
+    for archive in &args.archives {
+        install(args, archive, &mut installation).map_err(PluginError::of(archive.file_name()))?;
+    }
+    installation.finish().map_err(PluginError::of(args.to.display()))
+}
+
+fn install(args: &Args, archive: &Archive, installation: &mut Installation<'_>) -> Result<(), Problem> {
+    let path = args.to.with_extension("download");
+    let mut file = fs::File::options()
+        .read(true)
+        .write(true)
+        .create(true)
+        .truncate(true)
+        .open(&path)?;
+    // The open file stays readable.
+    fs::remove_file(&path)?;
+    archive.download(args.ca.as_deref(), &mut file)?;
+    unpack::archive(archive.file_name(), file, installation)
+}

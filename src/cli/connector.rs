@@ -1,0 +1,199 @@
+//! `connector`: shows and changes the offsets of a `KafkaConnector`. It reaches a worker through the API server, with the
+//! caller's own permissions.
+
+use super::{output, text};
+use crate::api::{ConnectorState, KafkaConnect, KafkaConnector};
+use crate::connect::{ConnectClient, ConnectError, LARGEST, Offset, Transport};
+use crate::controller::kafka_pods::KafkaPod;
+use crate::k8s::client::{ClientError, of_command};
+use crate::kafka::{ClientIdentity, Secret as Key, TlsError};
+use crate::model::connect::ConnectNames;
+use crate::model::ports;
+use crate::render::labels::CONNECT;
+use crate::render::workers::connect::group;
+use crate::runtime::http::{exchange, start_tls};
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use http::{Request, Response};
+use k8s_openapi::api::core::v1::{Pod, Secret};
+use kube::api::{Api, ListParams};
+use kube::core::NamespaceResourceScope;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Workers give up after 90 s themselves.
+const LIMIT: Duration = Duration::from_secs(100);
+
+/// Arguments of `connector`.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// How far the connector has read.
+    #[command(subcommand)]
+    Offsets(Offsets),
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Offsets {
+    /// Print the offsets as JSON.
+    Get(Place),
+    /// Change offsets of a stopped connector, and print the former ones.
+    Set {
+        #[command(flatten)]
+        place: Place,
+        /// JSON as `get` prints it, or `-` for standard input. Partitions that it doesn't name keep their offsets.
+        #[arg(short, long, value_name = "FILE")]
+        file: PathBuf,
+    },
+    /// Delete all offsets of a stopped connector, and print them. It starts from the beginning afterwards.
+    Reset(Place),
+}
+
+#[derive(Debug, clap::Args)]
+struct Place {
+    /// The KafkaConnector resource.
+    name: String,
+    /// Namespace of the resource. By default, that of the kubeconfig's context.
+    #[arg(short, long)]
+    namespace: Option<String>,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum ConnectorError {
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    #[error("read {0}")]
+    Read(String, #[source] Box<kube::Error>),
+    #[error("read the offsets in {}", .0.display())]
+    File(PathBuf, #[source] io::Error),
+    #[error("KafkaConnector {0} isn't stopped: set its spec.state to Stopped first")]
+    NotStopped(String),
+    #[error("no worker of KafkaConnect {0} is ready: see its status")]
+    NoWorker(String),
+    #[error("use the certificate of the workers")]
+    Tls(#[from] TlsError),
+    #[error(transparent)]
+    Connect(#[from] ConnectError),
+}
+
+pub async fn run(args: Args) -> Result<(), ConnectorError> {
+    // Fails if a provider is already installed, which is harmless: it's the same one.
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+    let Command::Offsets(command) = args.command;
+    let (Offsets::Get(place) | Offsets::Set { place, .. } | Offsets::Reset(place)) = &command;
+    let client = of_command(None).await?;
+    let namespace = place.namespace.as_deref().unwrap_or(client.default_namespace());
+    let connector: KafkaConnector = get(&client, namespace, &place.name).await?;
+    if !matches!(command, Offsets::Get(_)) && connector.spec.state != ConnectorState::Stopped {
+        return Err(ConnectorError::NotStopped(place.name.clone()));
+    }
+    let name = ConnectNames(&connector.spec.connect).connector(&place.name);
+    let worker = worker(&client, namespace, &connector.spec.connect).await?;
+    output::print(format_args!(
+        "{:#}\n",
+        serde_json::json!({"offsets": worker.offsets(&name).await?})
+    ));
+    match &command {
+        Offsets::Get(_) => return Ok(()),
+        Offsets::Set { file, .. } => {
+            let offsets = read(file).map_err(|error| ConnectorError::File(file.clone(), error))?;
+            worker.set_offsets(&name, &offsets).await?;
+        }
+        Offsets::Reset(_) => worker.reset_offsets(&name).await?,
+    }
+    eprintln!(
+        "changed the offsets of KafkaConnector {}; the former ones are printed above",
+        place.name
+    );
+    Ok(())
+}
+
+fn read(path: &Path) -> io::Result<Vec<Offset>> {
+    #[derive(Deserialize)]
+    struct Document {
+        offsets: Vec<Offset>,
+    }
+    let file: Box<dyn Read> = if path == "-" {
+        Box::new(io::stdin())
+    } else {
+        Box::new(std::fs::File::open(path)?)
+    };
+    let mut bytes = Vec::new();
+    if file.take(LARGEST as u64).read_to_end(&mut bytes)? == LARGEST {
+        return Err(io::ErrorKind::FileTooLarge.into());
+    }
+    let document: Document = serde_json::from_str(&text::decode(&bytes).map_err(io::Error::other)?)?;
+    Ok(document.offsets)
+}
+
+async fn get<K>(client: &kube::Client, namespace: &str, name: &str) -> Result<K, ConnectorError>
+where
+    K: kube::Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + std::fmt::Debug,
+{
+    let read = Api::namespaced(client.clone(), namespace).get(name).await;
+    read.map_err(|error| ConnectorError::Read(format!("{} {name}", K::kind(&())), error.into()))
+}
+
+async fn worker(client: &kube::Client, namespace: &str, connect: &str) -> Result<ConnectClient, ConnectorError> {
+    let group = group(&get::<KafkaConnect>(client, namespace, connect).await?);
+    let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
+    let listed = pods
+        .list(&ListParams::default().labels(&format!("{CONNECT}={connect}")))
+        .await;
+    let listed = listed.map_err(|error| ConnectorError::Read("the workers' pods".into(), error.into()))?;
+    let pod = listed
+        .iter()
+        .map(KafkaPod::of)
+        .find(|pod| pod.ready && !pod.terminating);
+    let pod = pod.ok_or_else(|| ConnectorError::NoWorker(connect.to_owned()))?.name;
+    let mut files = get::<Secret>(client, namespace, &group.tls_secret())
+        .await?
+        .data
+        .unwrap_or_default();
+    let mut file = |name: &str| files.remove(name).unwrap_or_default().0;
+    let identity = ClientIdentity {
+        ca: file("ca.crt"),
+        chain: file("tls.crt"),
+        key: Key::new(file("tls.key")),
+    };
+    let (host, tls) = (group.host(&pod), identity.client_config()?);
+    Ok(ConnectClient::over(
+        host.clone(),
+        Arc::new(PortForward { pods, pod, host, tls }),
+        LIMIT,
+    ))
+}
+
+struct PortForward {
+    pods: Api<Pod>,
+    pod: String,
+    host: String,
+    tls: Arc<rustls::ClientConfig>,
+}
+
+impl Transport for PortForward {
+    fn send(&self, request: Request<Bytes>) -> BoxFuture<'_, io::Result<Response<Bytes>>> {
+        Box::pin(async move {
+            let port = u16::try_from(ports::CONNECT).map_err(io::Error::other)?;
+            let forwarder = self.pods.portforward(&self.pod, &[port]).await;
+            let mut forwarder =
+                forwarder.map_err(|error| io::Error::other(format!("forward a port of the pod: {error}")))?;
+            let stream = forwarder.take_stream(port).ok_or(io::ErrorKind::NotConnected)?;
+            exchange(
+                start_tls(stream, &self.host, Arc::clone(&self.tls)).await?,
+                request,
+                LARGEST,
+            )
+            .await
+        })
+    }
+}

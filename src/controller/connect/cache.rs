@@ -1,0 +1,33 @@
+//! What is remembered of a `KafkaConnect` between reconciliations. All of it can be lost.
+
+use super::decide::History;
+use super::requests::Requests;
+use crate::api::InstalledPlugin;
+use crate::controller::resource::ClusterMissing;
+use crate::controller::workers::{Certificate, Secrets};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+#[derive(Default)]
+pub struct ConnectCache {
+    pub(super) workers: WorkersCache,
+    /// By the name of the resource.
+    pub(super) connectors: BTreeMap<String, History>,
+    pub(super) requests: Requests,
+    /// Why the connectors of deleted resources aren't deleted yet, by their names on the workers.
+    pub(super) undeleted: BTreeMap<String, String>,
+}
+
+#[derive(Default)]
+pub struct WorkersCache {
+    /// Of the resource.
+    pub uid: Option<String>,
+    pub cluster_missing: ClusterMissing,
+    pub certificate: Option<Arc<Certificate>>,
+    pub secrets: Secrets,
+    /// Uid of the `KafkaUser` that was found to be the workers' own.
+    pub user: Option<String>,
+    pub plugins: Vec<InstalledPlugin>,
+    /// Uid of the pod that has listed them.
+    pub plugins_of: String,
+}

@@ -1,0 +1,326 @@
+//! The status and the gauges of `KafkaConnector`s.
+
+use super::decide::{self, Action, History};
+use super::requests::Refusal;
+use crate::api::{KafkaConnector, KafkaConnectorStatus, TaskState, TaskStatus};
+use crate::connect::{Config, Connector, Failure, Instance, State, TargetState, cause};
+use crate::controller::cluster::status::writer::publish_event_of;
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::resource::{HIBERNATED, ReadyState};
+use crate::controller::workers::{Pods, Secrets};
+use crate::k8s::{bulk, resource_status};
+use crate::model::names::ClusterKey;
+use crate::model::validate::findings::Findings;
+use crate::runtime::metrics::{ConnectorGauges, ConnectorLabels};
+use http::StatusCode;
+use jiff::Timestamp;
+use kube::runtime::events::EventType;
+use kube::{Resource, ResourceExt};
+use std::sync::Arc;
+
+const LISTED_TASKS: usize = 20;
+/// Of these, only the first ones have their error. Tasks usually fail for the same reason.
+const LISTED_ERRORS: usize = 3;
+const APPLYING: &str = "Applying";
+const TASK_FAILED: &str = "TaskFailed";
+
+/// Texts in a plugin's error, and what to check then.
+const HINTS: [(&[&str], &str); 2] = [
+    (
+        &["AuthorizationException"],
+        "allow it in spec.roles or spec.acls of the KafkaConnect",
+    ),
+    (
+        &[
+            "Connection refused",
+            "onnect timed out",
+            "Connection timed out",
+            "connection attempt failed",
+        ],
+        "check that spec.egress of the KafkaConnect allows the address",
+    ),
+];
+
+fn with_hint(text: String) -> String {
+    match HINTS
+        .iter()
+        .find(|(signs, _)| signs.iter().any(|sign| text.contains(sign)))
+    {
+        Some((_, hint)) => format!("{text}; {hint}"),
+        None => text,
+    }
+}
+
+/// The state after a request has failed.
+pub fn refused(refusal: &Refusal, action: &Action, secrets: &Secrets) -> ReadyState {
+    let redacted = |text: &str| match action {
+        Action::Create(config, _) | Action::Configure(config) => secrets.redact(text, config),
+        Action::SetState(_) | Action::Restart | Action::Delete => text.to_owned(),
+    };
+    let invalid = |why: String| {
+        ReadyState::refused(
+            "InvalidConfig",
+            &with_hint(format!("the settings are rejected, so nothing was changed: {why}")),
+        )
+    };
+    match refusal {
+        Refusal::Invalid(problems) => {
+            let mut findings = Findings::default();
+            for problem in problems.iter().take(100) {
+                findings.add(
+                    format!("spec.config[{}]", problem.key),
+                    redacted(&problem.errors.join(" ")),
+                );
+            }
+            invalid(findings.summary(1_500))
+        }
+        Refusal::Request(error) => match &error.failure {
+            Failure::Rejected {
+                status: StatusCode::BAD_REQUEST,
+                message,
+            } => invalid(redacted(message)),
+            _ => ReadyState::waiting(
+                "RequestFailed",
+                &with_hint(format!("retry: {}", redacted(&error.explain()))),
+            ),
+        },
+    }
+}
+
+/// All that is known of one connector.
+pub struct Seen<'a> {
+    pub live: Option<&'a Connector>,
+    /// The desired settings, or why the operator rejects them.
+    pub config: Result<Config, ReadyState>,
+    pub history: &'a History,
+    pub pods: &'a Pods,
+    pub secrets: &'a Secrets,
+    pub now: Timestamp,
+}
+
+pub struct Report {
+    resource: Arc<KafkaConnector>,
+    ready: ReadyState,
+    state: Option<TaskState>,
+    tasks: Vec<TaskStatus>,
+    gauges: ConnectorGauges,
+}
+
+impl Report {
+    pub fn unknown(resource: Arc<KafkaConnector>, ready: ReadyState) -> Self {
+        let restarts = resource.status.as_ref().and_then(|status| status.restarts);
+        Self {
+            resource,
+            ready,
+            state: Some(TaskState::Unknown),
+            tasks: Vec::new(),
+            gauges: ConnectorGauges {
+                restarts,
+                ..ConnectorGauges::default()
+            },
+        }
+    }
+
+    /// Whether the next seconds should bring news.
+    pub fn is_changing(&self) -> bool {
+        self.ready.reason() == APPLYING
+    }
+}
+
+impl Seen<'_> {
+    pub fn report(&self, resource: Arc<KafkaConnector>) -> Report {
+        let running = |live: &Connector| {
+            live.tasks
+                .iter()
+                .filter(|task| self.state_of(&task.instance) == TaskState::Running)
+                .count()
+        };
+        let failed = |live: &Connector| live.instances().filter(|one| one.state == State::Failed).count();
+        Report {
+            ready: self
+                .check(decide::target(resource.spec.state))
+                .err()
+                .unwrap_or_else(|| ReadyState::ready("nothing to do")),
+            state: self
+                .live
+                .map(|live| self.state_of(live.failure().unwrap_or(&live.instance))),
+            tasks: self.live.map(|live| self.tasks(live)).unwrap_or_default(),
+            gauges: ConnectorGauges {
+                ready: None,
+                running_tasks: self.live.map_or(0, running).try_into().ok(),
+                failed_tasks: self.live.map_or(0, failed).try_into().ok(),
+                restarts: Some(self.history.restarts),
+            },
+            resource,
+        }
+    }
+
+    fn check(&self, target: TargetState) -> Result<(), ReadyState> {
+        let (config, history) = (self.config.as_ref().map_err(Clone::clone)?, self.history);
+        let applying = || ReadyState::waiting(APPLYING, "wait: the workers validate and apply the spec");
+        let Some(live) = self.live.filter(|live| live.config == *config) else {
+            return Err(history
+                .of_settings
+                .as_ref()
+                .map_or_else(applying, |setback| setback.state.clone()));
+        };
+        if history.is_propagating(self.now) {
+            return Err(applying());
+        }
+        if let Some(failed) = live.failure() {
+            return Err(self.failure(live, failed));
+        }
+        if decide::reached(live.instance.state).is_some_and(|reached| reached != target) {
+            return Err(history
+                .of_state
+                .as_ref()
+                .map_or_else(applying, |setback| setback.state.clone()));
+        }
+        let is_there =
+            |one: &Instance| decide::reached(one.state) == Some(target) && self.state_of(one) != TaskState::Unknown;
+        if let Some(other) = live.instances().find(|one| !is_there(one)) {
+            let message = format!(
+                "wait: the connector or a task is {:?} on worker {:.63}",
+                self.state_of(other),
+                other.pod()
+            );
+            return Err(ReadyState::waiting(APPLYING, &message));
+        }
+        if target == TargetState::Running && live.tasks.is_empty() {
+            let message = format!(
+                "wait: the connector has no tasks; if this lasts, see the log of worker {:.63}",
+                live.instance.pod()
+            );
+            return Err(ReadyState::waiting(APPLYING, &message));
+        }
+        if history.is_on_probation(self.now) {
+            return Err(ReadyState::waiting(
+                "Restarted",
+                "wait: failed tasks were restarted, and must keep running",
+            ));
+        }
+        Ok(())
+    }
+
+    fn failure(&self, live: &Connector, failed: &Instance) -> ReadyState {
+        let task = live.tasks.iter().find(|task| task.instance == *failed);
+        let what = task.map_or_else(|| "the connector".to_owned(), |task| format!("task {}", task.id));
+        let why = with_hint(self.error(live, failed).unwrap_or_else(|| "see its log".to_owned()));
+        let then = match &self.history.of_state {
+            Some(setback) => setback.state.message().to_owned(),
+            None => format!("next restart at {:.0}", self.history.next_restart().unwrap_or(self.now)),
+        };
+        ReadyState::waiting(
+            TASK_FAILED,
+            &format!("{what} has failed on worker {:.63}: {why}; {then}", failed.pod()),
+        )
+    }
+
+    fn error(&self, live: &Connector, instance: &Instance) -> Option<String> {
+        Some(cause(&self.secrets.redact(instance.trace.as_ref()?, &live.config)))
+    }
+
+    /// The last report of a worker stays after it has died.
+    fn state_of(&self, instance: &Instance) -> TaskState {
+        match instance.state {
+            State::Running if self.pods.ready().all(|pod| pod.name != instance.pod()) => TaskState::Unknown,
+            State::Running => TaskState::Running,
+            State::Unassigned => TaskState::Unassigned,
+            State::Paused => TaskState::Paused,
+            State::Stopped => TaskState::Stopped,
+            State::Restarting => TaskState::Restarting,
+            State::Failed => TaskState::Failed,
+            State::Unknown => TaskState::Unknown,
+        }
+    }
+
+    fn tasks(&self, live: &Connector) -> Vec<TaskStatus> {
+        let mut tasks: Vec<_> = live.tasks.iter().collect();
+        tasks.sort_by_key(|task| (task.instance.state != State::Failed, task.id));
+        let listed = tasks.into_iter().take(LISTED_TASKS).enumerate();
+        listed
+            .map(|(index, task)| TaskStatus {
+                id: task.id.into(),
+                state: self.state_of(&task.instance),
+                worker: format!("{:.63}", task.instance.pod()),
+                error: self.error(live, &task.instance).filter(|_| index < LISTED_ERRORS),
+            })
+            .collect()
+    }
+}
+
+fn labels(key: &ClusterKey, connector: String) -> ConnectorLabels {
+    ConnectorLabels {
+        namespace: key.namespace.clone(),
+        connect: key.name.clone(),
+        connector,
+    }
+}
+
+pub fn remove_gauges(context: &Context, key: &ClusterKey, connector: String) {
+    context
+        .metrics
+        .connectors
+        .set(&labels(key, connector), &ConnectorGauges::default());
+}
+
+/// Writes the statuses that have changed. Each is tried; returns the first error.
+pub async fn write(context: &Context, key: &ClusterKey, reports: Vec<Report>) -> Result<(), ReconcileError> {
+    let mut writes = Vec::new();
+    for Report {
+        resource,
+        ready,
+        state,
+        tasks,
+        mut gauges,
+    } in reports
+    {
+        gauges.ready = (ready.reason() != HIBERNATED).then_some(ready.is_ready().into());
+        context
+            .metrics
+            .connectors
+            .set(&labels(key, resource.name_any()), &gauges);
+        let (old, generation) = (
+            resource.status.clone().unwrap_or_default(),
+            resource.metadata.generation,
+        );
+        let new = KafkaConnectorStatus {
+            observed_generation: generation,
+            state,
+            tasks,
+            restarts: gauges.restarts,
+            conditions: ready.conditions(&old.conditions, generation, context.now()),
+            next_action: Some(ready.message().to_owned()),
+        };
+        if new != old {
+            writes.push(async move { Box::pin(write_one(context, &resource, &new, &ready)).await });
+        }
+    }
+    bulk::send(writes).await.into_iter().collect()
+}
+
+/// A failure is also an event, so that its cause can still be found after a restart has helped.
+async fn write_one(
+    context: &Context,
+    resource: &KafkaConnector,
+    status: &KafkaConnectorStatus,
+    ready: &ReadyState,
+) -> Result<(), ReconcileError> {
+    match resource_status::write_status(context, resource, status).await {
+        Err(deleted) if deleted.is_unknown_kind() => return Ok(()),
+        written => written?,
+    }
+    let mut before = resource.status.iter().flat_map(|old| &old.conditions);
+    if ready.reason() == TASK_FAILED && before.all(|old| old.reason != TASK_FAILED) {
+        publish_event_of(
+            context,
+            &resource.object_ref(&()),
+            EventType::Warning,
+            TASK_FAILED,
+            ready.message(),
+        )
+        .await;
+    }
+    Ok(())
+}

@@ -1,0 +1,224 @@
+//! Reconciles the `KafkaConnector`s of a `KafkaConnect`.
+//!
+//! They have no finalizer. The name of a connector on the workers shows that it belongs to a resource, so it's also deleted if that
+//! has disappeared while no worker ran.
+
+use super::cache::ConnectCache;
+use super::connector_status::{self as status, Report, Seen};
+use super::decide::{self, Action, History};
+use super::requests::Outcome;
+use crate::api::{InstalledPlugin, KafkaConnect, KafkaConnector};
+use crate::connect::{Config, ConnectClient, Connector};
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::over_limit;
+use crate::controller::requeue::{PENDING, Requeue};
+use crate::controller::resource::ReadyState;
+use crate::controller::workers::{Pods, Secrets};
+use crate::k8s::request::bounded;
+use crate::model::connect::ConnectNames;
+use crate::model::names::ClusterKey;
+use crate::model::validate::workers as validate;
+use kube::{Api, ResourceExt};
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Wait while requests run.
+const BUSY: Duration = Duration::from_millis(300);
+/// Connectors without a resource that one reconciliation checks.
+const ORPHANS: usize = 50;
+
+/// What a worker has reported.
+pub struct Observation<'a> {
+    pub connect: &'a KafkaConnect,
+    pub pods: &'a Pods,
+    /// All workers run as the spec says.
+    pub is_settled: bool,
+    pub plugins: Vec<InstalledPlugin>,
+    pub connectors: BTreeMap<String, Connector>,
+    pub client: ConnectClient,
+}
+
+/// The resources. What is remembered of deleted and edited ones is dropped.
+fn resources(context: &Context, key: &ClusterKey, cache: &mut ConnectCache) -> Vec<Arc<KafkaConnector>> {
+    let all = context
+        .stores
+        .connectors
+        .select(&key.namespace, |one| one.spec.connect == key.name)
+        .objects;
+    let (names, mut before) = (ConnectNames(&key.name), std::mem::take(&mut cache.connectors));
+    for resource in &all {
+        let (name, uid, generation) = (resource.name_any(), resource.uid(), resource.metadata.generation);
+        let history = before
+            .remove(&name)
+            .filter(|known| known.uid == uid && known.generation == generation);
+        let history = history.unwrap_or_else(|| {
+            cache.requests.cancel(&names.connector(&name));
+            let restarts = resource.status.as_ref().and_then(|status| status.restarts).unwrap_or(0);
+            History {
+                uid,
+                generation,
+                restarts,
+                ..History::default()
+            }
+        });
+        cache.connectors.insert(name, history);
+    }
+    for name in before.into_keys() {
+        cache.requests.cancel(&names.connector(&name));
+        status::remove_gauges(context, key, name);
+    }
+    all
+}
+
+/// Reports that the state of the connectors isn't known, and why.
+pub async fn report_unknown(
+    context: &Context,
+    key: &ClusterKey,
+    why: &ReadyState,
+    cache: &mut ConnectCache,
+) -> Result<(), ReconcileError> {
+    let reports = resources(context, key, cache)
+        .into_iter()
+        .map(|resource| Report::unknown(resource, why.clone()));
+    status::write(context, key, reports.collect()).await
+}
+
+pub fn note_outcomes(context: &Context, key: &ClusterKey, cache: &mut ConnectCache) {
+    for Outcome {
+        connector,
+        action,
+        result,
+    } in cache.requests.take_finished()
+    {
+        let result = result.map_err(|refusal| status::refused(&refusal, &action, &cache.workers.secrets));
+        match (
+            ConnectNames(&key.name)
+                .resource(&connector)
+                .and_then(|name| cache.connectors.get_mut(name)),
+            result,
+        ) {
+            (Some(history), result) => history.note(&action, result, context.now()),
+            (None, Err(state)) => note_undeleted(cache, &connector, state.message()),
+            (None, Ok(())) => {}
+        }
+    }
+}
+
+fn note_undeleted(cache: &mut ConnectCache, connector: &str, why: &str) {
+    let message = format!("connector {connector} has no KafkaConnector, and isn't deleted yet: {why}");
+    cache.undeleted.insert(connector.to_owned(), message);
+}
+
+pub async fn reconcile(
+    context: &Context,
+    key: &ClusterKey,
+    observation: &Observation<'_>,
+    cache: &mut ConnectCache,
+    requeue: &mut Requeue,
+) -> Result<(), ReconcileError> {
+    let (now, workers, mut reports) = (context.now(), observation.revision(), Vec::new());
+    for resource in resources(context, key, cache) {
+        let name = ConnectNames(&key.name).connector(&resource.name_any());
+        let (live, secrets) = (observation.connectors.get(&name), &cache.workers.secrets);
+        let config = observation.checked_config(&name, &resource, secrets);
+        let history = cache.connectors.entry(resource.name_any()).or_default();
+        history.observe(live, workers, now);
+        let action = history.next(config.as_ref().ok(), decide::target(resource.spec.state), live, now);
+        if let Some(action) = action.filter(|_| context.leads() && cache.requests.has_room_for(&name, now)) {
+            cache.requests.start(&observation.client, &name, action, now);
+        }
+        let report = Seen {
+            live,
+            config,
+            history,
+            pods: observation.pods,
+            secrets,
+            now,
+        }
+        .report(resource);
+        if history.is_propagating(now) {
+            requeue.sooner(BUSY * 2);
+        } else if cache.requests.has(&name) || report.is_changing() {
+            requeue.wait(PENDING);
+        }
+        reports.push(report);
+    }
+    delete_orphans(context, key, observation, cache).await;
+    if cache.requests.recent(now) > 0 && cache.undeleted.is_empty() {
+        requeue.sooner(BUSY);
+    }
+    status::write(context, key, reports).await
+}
+
+/// Deletes the connectors whose resource is gone, according to the API server itself.
+async fn delete_orphans(context: &Context, key: &ClusterKey, observation: &Observation<'_>, cache: &mut ConnectCache) {
+    let own = observation
+        .connectors
+        .keys()
+        .filter_map(|connector| Some((connector, ConnectNames(&key.name).resource(connector)?)));
+    let orphans = own
+        .filter(|(_, name)| !cache.connectors.contains_key(*name) && name.len() < 254 && name.split('.').all(is_name));
+    let orphans: BTreeMap<&String, &str> = orphans.take(ORPHANS).collect();
+    cache.undeleted.retain(|connector, _| orphans.contains_key(connector));
+    let api: Api<KafkaConnector> = Api::namespaced(context.client.clone(), &key.namespace);
+    for (connector, name) in orphans {
+        if !cache.requests.has_room_for(connector, context.now()) {
+            continue;
+        }
+        match bounded("get", "KafkaConnector", &key.namespace, name, api.get_opt(name)).await {
+            Ok(live) if context.leads() && live.as_ref().is_none_or(|live| live.spec.connect != key.name) => {
+                cache
+                    .requests
+                    .start(&observation.client, connector, Action::Delete, context.now());
+            }
+            Ok(_) => {}
+            Err(error) => return note_undeleted(cache, connector, &error.chain()),
+        }
+    }
+}
+
+/// Whether this can be a part of a resource's name. The workers' own texts must not become a path of the API server.
+fn is_name(part: &str) -> bool {
+    !part.is_empty()
+        && part
+            .chars()
+            .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-')
+}
+
+impl Observation<'_> {
+    /// Changes with the workers' spec and pods.
+    fn revision(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        (self.connect.metadata.generation, self.is_settled).hash(&mut hasher);
+        self.pods.ready().for_each(|pod| pod.uid.hash(&mut hasher));
+        hasher.finish()
+    }
+
+    fn checked_config(&self, name: &str, resource: &KafkaConnector, secrets: &Secrets) -> Result<Config, ReadyState> {
+        over_limit::state_of(resource).map_or(Ok(()), Err)?;
+        ReadyState::check(&validate::connector(&resource.spec, &self.connect.spec, &secrets.facts))?;
+        let (class, connect) = (&resource.spec.class, &resource.spec.connect);
+        let installed: Vec<&str> = self.plugins.iter().map(|plugin| plugin.class.as_str()).collect();
+        if installed.contains(&class.as_str()) {
+            return Ok(decide::config(name, resource));
+        }
+        let installed = if installed.is_empty() {
+            "none".to_owned()
+        } else {
+            installed.join(", ")
+        };
+        let message = format!(
+            "spec.class: KafkaConnect {connect} has no class {class}: add its plugin there; installed are {installed:.1000}"
+        );
+        // Workers that are being replaced may bring it.
+        let state = if self.is_settled {
+            ReadyState::refused
+        } else {
+            ReadyState::waiting
+        };
+        Err(state("UnknownClass", &message))
+    }
+}

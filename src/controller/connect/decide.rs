@@ -1,0 +1,179 @@
+//! What to do next for one connector. Pure.
+
+use crate::api::{ConnectorState, KafkaConnector};
+use crate::connect::{Config, Connector, State, TargetState};
+use crate::controller::resource::{ReadyState, is_older};
+use crate::model::backoff::{backoff, is_waiting};
+use crate::model::connect::with_secret_paths;
+use jiff::Timestamp;
+use std::time::Duration;
+
+/// Wait before failed tasks are restarted, or rejected settings are validated again. It doubles each time, and is forgotten after
+/// the longest wait without a failure.
+const FIRST_WAIT: Duration = Duration::from_secs(10);
+const LONGEST_WAIT: Duration = Duration::from_mins(10);
+/// Time until a change shows in what workers report.
+const PROPAGATION: Duration = Duration::from_secs(1);
+/// A restarted task reports that it runs before it has tried anything.
+const PROBATION: Duration = Duration::from_secs(15);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Action {
+    Create(Config, TargetState),
+    Configure(Config),
+    SetState(TargetState),
+    Restart,
+    Delete,
+}
+
+/// What has happened to one generation of a `KafkaConnector`.
+#[derive(Default)]
+pub struct History {
+    pub uid: Option<String>,
+    pub generation: Option<i64>,
+    /// Changes when the workers do. Waits end then, because their cause may be gone.
+    pub workers: u64,
+    /// The last failure to apply the settings, and that of any other request.
+    pub of_settings: Option<Setback>,
+    pub of_state: Option<Setback>,
+    /// The workers have accepted the desired state.
+    pub is_requested: bool,
+    pub changed: Option<Timestamp>,
+    pub failed_since: Option<Timestamp>,
+    pub restarted: Option<Timestamp>,
+    pub restarts_in_a_row: u32,
+    /// Of all generations.
+    pub restarts: i64,
+}
+
+pub struct Setback {
+    pub state: ReadyState,
+    earlier: u32,
+    retry: Timestamp,
+}
+
+/// The settings that the workers should have.
+pub fn config(name: &str, connector: &KafkaConnector) -> Config {
+    let spec = &connector.spec;
+    let own = [
+        ("name", name.to_owned()),
+        ("connector.class", spec.class.clone()),
+        ("tasks.max", spec.tasks.to_string()),
+    ];
+    let given = spec
+        .config
+        .iter()
+        .map(|(key, value)| (key.clone(), with_secret_paths(value)));
+    Config(given.chain(own.map(|(key, value)| (key.to_owned(), value))).collect())
+}
+
+pub const fn target(state: ConnectorState) -> TargetState {
+    match state {
+        ConnectorState::Running => TargetState::Running,
+        ConnectorState::Paused => TargetState::Paused,
+        ConnectorState::Stopped => TargetState::Stopped,
+    }
+}
+
+/// The requested state, if the reported one shows it.
+pub const fn reached(state: State) -> Option<TargetState> {
+    match state {
+        State::Running => Some(TargetState::Running),
+        State::Paused => Some(TargetState::Paused),
+        State::Stopped => Some(TargetState::Stopped),
+        State::Unassigned | State::Restarting | State::Failed | State::Unknown => None,
+    }
+}
+
+impl History {
+    pub fn observe(&mut self, live: Option<&Connector>, workers: u64, now: Timestamp) {
+        if std::mem::replace(&mut self.workers, workers) != workers {
+            self.restarts_in_a_row = 0;
+            for setback in self.of_settings.iter_mut().chain(&mut self.of_state) {
+                (setback.retry, setback.earlier) = (now, 0);
+            }
+        }
+        if live.and_then(Connector::failure).is_some() {
+            self.failed_since = self.failed_since.filter(|since| *since <= now).or(Some(now));
+            return;
+        }
+        self.failed_since = None;
+        if is_older(self.restarted, LONGEST_WAIT, now) {
+            self.restarts_in_a_row = 0;
+        }
+    }
+
+    /// `config`: `None` if the spec is invalid. A connector can always be paused or stopped, but it's only resumed with the settings
+    /// of its spec.
+    pub fn next(
+        &self,
+        config: Option<&Config>,
+        state: TargetState,
+        live: Option<&Connector>,
+        now: Timestamp,
+    ) -> Option<Action> {
+        if self.is_propagating(now) {
+            return None;
+        }
+        let is_due = |setback: &Option<Setback>| {
+            setback
+                .as_ref()
+                .is_none_or(|last| !is_waiting(last.retry, LONGEST_WAIT, now))
+        };
+        let due = config.filter(|_| is_due(&self.of_settings));
+        let Some(live) = live else {
+            return due.map(|config| Action::Create(config.clone(), state));
+        };
+        let is_configured = config == Some(&live.config);
+        let differs = reached(live.instance.state).map_or(!self.is_requested, |reached| reached != state);
+        if differs && is_due(&self.of_state) && (is_configured || state != TargetState::Running) {
+            return Some(Action::SetState(state));
+        }
+        if let Some(config) = due.filter(|_| !is_configured) {
+            return Some(Action::Configure(config.clone()));
+        }
+        (is_due(&self.of_state) && self.next_restart().is_some_and(|at| at <= now)).then_some(Action::Restart)
+    }
+
+    pub fn note(&mut self, action: &Action, result: Result<(), ReadyState>, now: Timestamp) {
+        let setback = match action {
+            Action::Create(..) | Action::Configure(_) => &mut self.of_settings,
+            Action::SetState(_) | Action::Restart | Action::Delete => &mut self.of_state,
+        };
+        let earlier = setback.take().map_or(0, |last| last.earlier + 1);
+        if let Err(state) = result {
+            let wait = if state.is_refused() {
+                backoff(FIRST_WAIT, earlier, LONGEST_WAIT)
+            } else {
+                backoff(PROPAGATION, earlier, FIRST_WAIT)
+            };
+            *setback = Some(Setback {
+                state,
+                earlier,
+                retry: now.checked_add(wait).unwrap_or(now),
+            });
+            return;
+        }
+        (self.changed, self.failed_since) = (Some(now), None);
+        self.is_requested |= matches!(action, Action::SetState(_));
+        if *action == Action::Restart {
+            self.restarted = Some(now);
+            self.restarts_in_a_row += 1;
+            self.restarts += 1;
+        }
+    }
+
+    pub fn next_restart(&self) -> Option<Timestamp> {
+        self.failed_since?
+            .checked_add(backoff(FIRST_WAIT, self.restarts_in_a_row, LONGEST_WAIT))
+            .ok()
+    }
+
+    pub fn is_propagating(&self, now: Timestamp) -> bool {
+        !is_older(self.changed, PROPAGATION, now)
+    }
+
+    pub fn is_on_probation(&self, now: Timestamp) -> bool {
+        !is_older(self.restarted, PROBATION, now)
+    }
+}

@@ -1,0 +1,13 @@
+//! A `KafkaConnect` and its `KafkaConnector`s, which are reconciled together: one request reads all connectors.
+
+mod cache;
+mod connector_status;
+mod connectors;
+mod decide;
+mod reconcile;
+mod requests;
+mod user;
+mod worker_status;
+
+pub use cache::ConnectCache;
+pub use reconcile::reconcile;

@@ -1,0 +1,215 @@
+//! Applies the workers of a `KafkaConnect`, and reads their connectors. If its spec is rejected, the workers run on as they are, and
+//! their connectors are still managed.
+
+use super::cache::{ConnectCache, WorkersCache};
+use super::connectors::{self, Observation};
+use super::{user, worker_status};
+use crate::api::KafkaConnect;
+use crate::connect::{ConnectError, Worker};
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::over_limit;
+use crate::controller::requeue::{PENDING, Requeue};
+use crate::controller::resource::{Absence, ReadyState};
+use crate::controller::workers::{self, Pods};
+use crate::model::names::{self, ClusterKey};
+use crate::model::validate::workers as validate;
+use crate::model::{Cluster, ports};
+use crate::render::workers::{Group, connect as render};
+use kube::{Resource, ResourceExt};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Time between two checks of the connectors.
+const IDLE: Duration = Duration::from_secs(5);
+/// Time for a request that only reads, and the number of workers that are tried.
+const READ: Duration = Duration::from_secs(5);
+const TRIED: usize = 2;
+
+/// Returns `None` if there's neither the resource nor a connector. `cluster_of` returns a cluster whose brokers answer.
+pub async fn reconcile(
+    context: &Context,
+    key: &ClusterKey,
+    cluster_of: impl Fn(&ClusterKey) -> Option<Arc<Cluster>>,
+    cache: &mut ConnectCache,
+) -> Option<Result<Requeue, ReconcileError>> {
+    let mut requeue = Requeue::after(IDLE);
+    let connect = context.stores.connects.get(&key.namespace, &key.name);
+    let Some(connect) = connect.filter(|connect| connect.metadata.deletion_timestamp.is_none()) else {
+        worker_status::remove_gauges(context, key);
+        let state = ReadyState::waiting(
+            "ConnectNotReady",
+            &format!("there is no KafkaConnect {} in this namespace", key.name),
+        );
+        let written = connectors::report_unknown(context, key, &state, cache).await;
+        return (!cache.connectors.is_empty()).then_some(written.map(|()| requeue));
+    };
+    if cache.workers.uid != connect.uid() {
+        cache.workers = WorkersCache {
+            uid: connect.uid(),
+            ..WorkersCache::default()
+        };
+    }
+    let group = render::group(&connect);
+    let pods = Pods::observe(context, &group, &connect.object_ref(&())).await;
+    let reconciliation = Reconciliation {
+        context,
+        key,
+        connect: &connect,
+        group,
+        pods,
+    };
+    let cluster = ClusterKey {
+        namespace: key.namespace.clone(),
+        name: connect.spec.cluster.clone(),
+    };
+    let written = match cluster_of(&cluster).filter(|_| !context.stores.is_hibernated(&cluster)) {
+        Some(cluster) => reconciliation.run(&cluster, cache, &mut requeue).await,
+        None => reconciliation.without_cluster(&cluster, cache, &mut requeue).await,
+    };
+    Some(written.map(|()| requeue))
+}
+
+struct Reconciliation<'a> {
+    context: &'a Context,
+    key: &'a ClusterKey,
+    connect: &'a KafkaConnect,
+    group: Group,
+    pods: Pods,
+}
+
+impl Reconciliation<'_> {
+    async fn without_cluster(
+        &self,
+        cluster: &ClusterKey,
+        cache: &mut ConnectCache,
+        requeue: &mut Requeue,
+    ) -> Result<(), ReconcileError> {
+        let (context, group) = (self.context, &self.group);
+        if Absence::of(context, cluster) == Absence::Hibernated {
+            workers::hibernate(context, &group.namespace, &group.name, &group.owner.uid).await?;
+        }
+        let Some(absence) = cache.workers.cluster_missing.note(context, cluster, requeue) else {
+            return Ok(());
+        };
+        let state = absence.waiting(cluster);
+        let written = connectors::report_unknown(context, self.key, &state, cache).await;
+        worker_status::write(context, self.connect, &self.pods, None, &state)
+            .await
+            .and(written)
+    }
+
+    async fn run(
+        &self,
+        cluster: &Cluster,
+        cache: &mut ConnectCache,
+        requeue: &mut Requeue,
+    ) -> Result<(), ReconcileError> {
+        let context = self.context;
+        cache.workers.cluster_missing.ended();
+        let applied = self.apply(cluster, &mut cache.workers).await;
+        // What has ended by now shows in the observation that follows.
+        connectors::note_outcomes(context, self.key, cache);
+        let observation = self.observe(applied.is_ok(), &mut cache.workers).await;
+        let written = match &observation {
+            Ok(observation) => connectors::reconcile(context, self.key, observation, cache, requeue).await,
+            Err(state) => connectors::report_unknown(context, self.key, state, cache).await,
+        };
+        let state = match (applied, &observation, cache.undeleted.values().next()) {
+            (Err(state), ..) => state,
+            _ if self.connect.spec.pods.replicas == 0 => ReadyState::ready("nothing to do: spec.replicas is 0"),
+            (_, Err(state), _) => state.clone(),
+            (.., Some(problem)) => ReadyState::waiting("ConnectorNotDeleted", problem),
+            _ => ReadyState::ready("nothing to do"),
+        };
+        if !state.is_ready() && !state.is_refused() {
+            requeue.wait(PENDING * 2);
+        }
+        worker_status::write(context, self.connect, &self.pods, observation.as_ref().ok(), &state)
+            .await
+            .and(written)
+    }
+
+    /// Succeeds if all workers run as the spec says.
+    async fn apply(&self, cluster: &Cluster, cache: &mut WorkersCache) -> Result<(), ReadyState> {
+        let (context, spec, group) = (self.context, &self.connect.spec, &self.group);
+        let credentials = names::credentials(&group.name);
+        let mounted = spec
+            .secrets
+            .iter()
+            .chain(validate::template_secrets(&spec.pods))
+            .chain([&credentials])
+            .collect();
+        let read = cache.secrets.refresh(context, &group.namespace, mounted).await;
+        let certificate = workers::certificate(context, cluster, group, &mut cache.certificate).await?;
+        over_limit::state_of(self.connect).map_or(Ok(()), Err)?;
+        let user = user::apply(context, self.connect, cluster, group, &mut cache.user).await?;
+        read?;
+        ReadyState::check(&validate::connect(spec, &cache.secrets.facts))?;
+        // A worker that starts without its ACLs ends, and is then delayed by Kubernetes.
+        if !user.is_ready() && self.pods.all.is_empty() {
+            return Err(user);
+        }
+        if cache
+            .secrets
+            .facts
+            .secrets
+            .as_ref()
+            .is_none_or(|all| !all.contains_key(&credentials))
+        {
+            return Err(ReadyState::waiting(
+                "UserNotReady",
+                &format!("wait: Secret {credentials} doesn't exist yet"),
+            ));
+        }
+        let desired = render::workers(self.connect, cluster, context.settings.operator_namespace.as_deref());
+        let revision = workers::apply(context, &desired, &certificate, &cache.secrets.hash).await?;
+        if !user.is_ready() {
+            return Err(user);
+        }
+        self.pods.check(group, desired.replicas, &revision)
+    }
+
+    /// Asks the newest workers, because they have the latest plugins and Secrets.
+    async fn observe(&self, is_settled: bool, cache: &mut WorkersCache) -> Result<Observation<'_>, ReadyState> {
+        let mut why = format!("no worker of KafkaConnect {} is ready: see its status", self.key.name);
+        let mut ready: Vec<_> = self.pods.ready().collect();
+        ready.sort_by_key(|pod| pod.created);
+        for pod in ready.into_iter().rev().take(TRIED) {
+            // Without the Secrets, their values couldn't be removed from errors.
+            let (Some(ip), Some(certificate), Some(_)) = (pod.host(), &cache.certificate, &cache.secrets.facts.secrets)
+            else {
+                continue;
+            };
+            let worker = Worker {
+                host: self.group.host(&pod.name),
+                address: format!("{ip}:{}", ports::CONNECT),
+            };
+            let client = self
+                .context
+                .connections
+                .worker(worker, Arc::clone(&certificate.tls), READ);
+            let read = async {
+                if cache.plugins_of != pod.uid {
+                    (cache.plugins, cache.plugins_of) =
+                        (worker_status::limited(client.plugins().await?), pod.uid.clone());
+                }
+                client.connectors().await
+            };
+            match read.await {
+                Ok(connectors) => {
+                    return Ok(Observation {
+                        connect: self.connect,
+                        pods: &self.pods,
+                        is_settled,
+                        plugins: cache.plugins.clone(),
+                        connectors,
+                        client,
+                    });
+                }
+                Err(error) => why = ConnectError::explain(&error),
+            }
+        }
+        Err(ReadyState::waiting("ConnectNotReady", &why))
+    }
+}

@@ -1,0 +1,123 @@
+//! The `KafkaUser` with which workers log in. So they get credentials, ACLs and new addresses like any application.
+
+use crate::api::{ConditionType, KafkaConnect, KafkaUser, UserAuthenticationType};
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::resource::{ReadyState, is_ready};
+use crate::k8s::request::bounded;
+use crate::model::{ClientAuth, Cluster};
+use crate::render::labels::CONNECT;
+use crate::render::workers::{Group, connect::acls};
+use crate::runtime::metrics::Verb;
+use kube::api::{Api, Patch, PatchParams};
+use kube::{Resource, ResourceExt};
+use serde_json::json;
+
+/// Not the operator's usual field manager: that applies the user's finalizer alone, which would remove the spec.
+const MANAGER: &str = "productionkafka-connect";
+
+/// Applies the user, and returns its state. `known`: the uid of the user that was found to be the workers' own. Fields that the
+/// operator doesn't set, such as quotas, stay.
+pub async fn apply(
+    context: &Context,
+    connect: &KafkaConnect,
+    cluster: &Cluster,
+    group: &Group,
+    known: &mut Option<String>,
+) -> Result<ReadyState, ReadyState> {
+    let (namespace, name, acls) = (&group.namespace, &group.name, acls(connect));
+    let is_current = |user: &KafkaUser| user.spec.acls == acls && user.spec.roles == connect.spec.roles;
+    if let Some(user) = context
+        .stores
+        .users
+        .get(namespace, name)
+        .filter(|user| user.uid() == *known && is_current(user))
+    {
+        return Ok(state(&user));
+    }
+    let api: Api<KafkaUser> = Api::namespaced(context.client.clone(), namespace);
+    let live = bounded("get", "KafkaUser", namespace, name, api.get_opt(name)).await?;
+    if let Some(user) = &live {
+        check_owner(user, group)?;
+        if is_current(user) && user.owner_references().contains(&group.owner) {
+            *known = user.uid();
+            return Ok(state(user));
+        }
+    }
+    let method = live.map_or_else(|| authentication(cluster), |user| Ok(user.spec.authentication.kind))?;
+    let body = json!({
+        "apiVersion": KafkaUser::api_version(&()), "kind": "KafkaUser", "metadata": group.metadata(),
+        "spec": {"cluster": connect.spec.cluster, "authentication": {"type": method}, "acls": acls, "roles": connect.spec.roles},
+    });
+    if !context.leads() {
+        return Err(ReconcileError::NotLeading.into());
+    }
+    let (parameters, patch) = (PatchParams::apply(MANAGER).force(), Patch::Apply(&body));
+    let user = bounded(
+        "apply",
+        "KafkaUser",
+        namespace,
+        name,
+        api.patch(name, &parameters, &patch),
+    )
+    .await?;
+    context.metrics.kube_write("KafkaUser", Verb::Apply);
+    *known = user.uid();
+    Ok(state(&user))
+}
+
+fn check_owner(user: &KafkaUser, group: &Group) -> Result<(), ReadyState> {
+    let name = &group.name;
+    if user.labels().get(CONNECT) != Some(&group.owner.name) {
+        let message = format!(
+            "KafkaUser {name} exists already, and the workers need that name: give this KafkaConnect another name"
+        );
+        return Err(ReadyState::refused("UserTaken", &message));
+    }
+    if user.metadata.deletion_timestamp.is_some() {
+        return Err(ReadyState::waiting(
+            "UserNotReady",
+            &format!("wait: KafkaUser {name} is being deleted, and is then created again"),
+        ));
+    }
+    Ok(())
+}
+
+/// That of a listener inside of Kubernetes, if there is one. A password comes first, because it needs no restart for a renewal.
+fn authentication(cluster: &Cluster) -> Result<UserAuthenticationType, ReadyState> {
+    let usable = cluster
+        .listeners
+        .iter()
+        .filter_map(|listener| match listener.authentication {
+            ClientAuth::ScramSha512 => Some((listener, UserAuthenticationType::ScramSha512)),
+            ClientAuth::Mtls => Some((listener, UserAuthenticationType::Mtls)),
+            _ => None,
+        });
+    let best = usable.min_by_key(|(listener, method)| (listener.is_exposed(), *method == UserAuthenticationType::Mtls));
+    best.map(|(_, method)| method).ok_or_else(|| {
+        let name = &cluster.names.cluster;
+        ReadyState::refused(
+            "NoListener",
+            &format!("ProductionKafka {name} has no listener with ScramSha512 or Mtls: add one for the workers"),
+        )
+    })
+}
+
+fn state(user: &KafkaUser) -> ReadyState {
+    let (status, generation) = (user.status.clone().unwrap_or_default(), user.metadata.generation);
+    if is_ready(status.observed_generation, generation, &status.conditions)
+        && user.metadata.deletion_timestamp.is_none()
+    {
+        return ReadyState::ready("");
+    }
+    let ready = status
+        .conditions
+        .iter()
+        .find(|one| one.is(ConditionType::Ready) && one.observed_generation == generation);
+    let why = ready.map_or("its credentials and ACLs are being applied", |ready| &ready.message);
+    let message = format!("the workers' KafkaUser {} isn't ready: {why}", user.name_any());
+    if ready.is_some() && crate::api::conditions::is_true(&status.conditions, ConditionType::Stalled) {
+        return ReadyState::refused("UserNotReady", &message);
+    }
+    ReadyState::waiting("UserNotReady", &message)
+}

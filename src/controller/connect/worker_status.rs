@@ -1,0 +1,70 @@
+//! The status and the gauges of a `KafkaConnect`.
+
+use super::connectors::Observation;
+use crate::api::{InstalledPlugin, KafkaConnect, KafkaConnectStatus};
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::resource::{HIBERNATED, ReadyState};
+use crate::controller::workers::Pods;
+use crate::k8s::resource_status::write_status;
+use crate::model::connect::ConnectNames;
+use crate::model::names::ClusterKey;
+use crate::render::labels::CONNECT;
+use crate::runtime::metrics::{ConnectGauges, ConnectLabels};
+use kube::ResourceExt;
+
+/// The plugins as the status lists them.
+pub fn limited(mut plugins: Vec<InstalledPlugin>) -> Vec<InstalledPlugin> {
+    plugins.retain(|plugin| plugin.class.len() + plugin.version.as_ref().map_or(0, String::len) <= 320);
+    plugins.sort_by(|one, other| (&one.class, &one.version).cmp(&(&other.class, &other.version)));
+    plugins.iter().take(200).cloned().collect()
+}
+
+pub fn remove_gauges(context: &Context, key: &ClusterKey) {
+    let labels = ConnectLabels {
+        namespace: key.namespace.clone(),
+        connect: key.name.clone(),
+    };
+    context.metrics.connects.set(&labels, &ConnectGauges::default());
+}
+
+pub async fn write(
+    context: &Context,
+    connect: &KafkaConnect,
+    pods: &Pods,
+    observation: Option<&Observation<'_>>,
+    state: &ReadyState,
+) -> Result<(), ReconcileError> {
+    let (name, old) = (connect.name_any(), connect.status.clone().unwrap_or_default());
+    let connectors = observation.iter().flat_map(|observation| observation.connectors.keys());
+    let others = connectors.filter(|connector| ConnectNames(&name).resource(connector).is_none());
+    let new = KafkaConnectStatus {
+        observed_generation: connect.metadata.generation,
+        replicas: pods.all.len().try_into().ok(),
+        ready_replicas: pods.ready().count().try_into().ok(),
+        selector: Some(format!("{CONNECT}={name}")),
+        plugins: observation
+            .map_or(&old.plugins, |observation| &observation.plugins)
+            .clone(),
+        other_connectors: others.take(20).map(|name| format!("{name:.200}")).collect(),
+        conditions: state.conditions(&old.conditions, connect.metadata.generation, context.now()),
+        next_action: Some(state.message().to_owned()),
+    };
+    let is_awake = state.reason() != HIBERNATED;
+    let gauges = ConnectGauges {
+        ready: is_awake.then_some(state.is_ready().into()),
+        desired_workers: is_awake.then_some(connect.spec.pods.replicas.into()),
+        ready_workers: new.ready_replicas.map(i64::from),
+    };
+    context.metrics.connects.set(
+        &ConnectLabels {
+            namespace: connect.namespace().unwrap_or_default(),
+            connect: name,
+        },
+        &gauges,
+    );
+    if new == old {
+        return Ok(());
+    }
+    write_status(context, connect, &new).await
+}

@@ -1,0 +1,126 @@
+//! The MirrorMaker workers of a mirror. The operator only runs them: the mirror's pod manages their connector.
+
+use super::cache::MirrorCache;
+use crate::api::{KafkaMirror, MirrorMaker};
+use crate::connect::Worker;
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::resource::ReadyState;
+use crate::controller::workers::{self, Pods};
+use crate::k8s::secrets::{self, SecretData};
+use crate::mirror::settings::{self, WorkerSettings};
+use crate::model::validate::workers as validate;
+use crate::model::{Cluster, ports};
+use crate::render::mirror::WORKERS;
+use crate::render::workers::Group;
+use crate::render::workers::mirror_maker::{self as render, Logins};
+use kube::{Resource, ResourceExt};
+
+pub struct Input<'a> {
+    pub mirror: &'a KafkaMirror,
+    pub cluster: &'a Cluster,
+    pub bootstrap: &'a [String],
+    /// The credentials for the other cluster.
+    pub source: &'a SecretData,
+    /// This cluster is the primary one, so there's nothing to copy.
+    pub is_idle: bool,
+}
+
+/// What the mirror's pod needs of its workers.
+pub struct Applied {
+    pub settings: WorkerSettings,
+    pub tls_secret: String,
+    /// Why the workers don't run as the spec says. That must not block a takeover.
+    pub problem: Option<ReadyState>,
+}
+
+/// Applies the workers, or deletes them if the mirror has none.
+pub async fn apply(
+    context: &Context,
+    input: &Input<'_>,
+    cached: &mut MirrorCache,
+) -> Result<Option<Applied>, ReconcileError> {
+    let (mirror, group) = (input.mirror, render::group(input.mirror, input.cluster));
+    let Some(spec) = &mirror.spec.mirror_maker else {
+        cached.rest_certificate = None;
+        return workers::delete(context, &group, &[group.tls_secret(), render::logins_secret(&group)])
+            .await
+            .map(|()| None);
+    };
+    workers::certificate(context, input.cluster, &group, &mut cached.rest_certificate).await?;
+    let ours = cached
+        .certificate
+        .as_ref()
+        .map(|leaf| leaf.data.0.clone())
+        .unwrap_or_default();
+    let logins = Logins::new(&mirror.spec.source, &input.source.0, input.bootstrap, &ours);
+    let problem = match &logins {
+        Ok(logins) => run(context, input, spec, logins, cached).await.err(),
+        Err(key) => Some(ReadyState::refused(
+            "SecretIncomplete",
+            &format!("the Secret in spec.source.authentication has no key {key}: add it"),
+        )),
+    };
+    let settings = WorkerSettings {
+        workers: (0..spec.pods.replicas).map(|number| address(&group, number)).collect(),
+        tls: WORKERS.into(),
+        logins: logins.map(|logins| logins.references(&group)).unwrap_or_default(),
+    };
+    Ok(Some(Applied {
+        settings,
+        tls_secret: group.tls_secret(),
+        problem,
+    }))
+}
+
+fn address(group: &Group, number: i32) -> Worker {
+    let host = group.host(&group.pod(number));
+    Worker {
+        address: format!("{host}:{}", ports::CONNECT),
+        host,
+    }
+}
+
+async fn run(
+    context: &Context,
+    input: &Input<'_>,
+    spec: &MirrorMaker,
+    logins: &Logins,
+    cached: &mut MirrorCache,
+) -> Result<(), ReadyState> {
+    let mut desired = render::workers(
+        input.mirror,
+        spec,
+        input.cluster,
+        settings::workers_prefix(&input.mirror.name_any()),
+    );
+    if input.is_idle {
+        desired.replicas = 0;
+    }
+    let group = &desired.group;
+    cached
+        .mounted
+        .refresh(
+            context,
+            &group.namespace,
+            validate::template_secrets(&spec.pods).collect(),
+        )
+        .await?;
+    ReadyState::check(&validate::pods(
+        &spec.version,
+        &spec.pods,
+        "spec.mirrorMaker",
+        &cached.mounted.facts,
+    ))?;
+    let secret = logins.secret(group);
+    let mounted = format!("{} {}", cached.mounted.hash, secret.body);
+    secrets::keep(context, &input.cluster.names, &secret.into()).await?;
+    let certificate = workers::certificate(context, input.cluster, group, &mut cached.rest_certificate).await?;
+    let revision = workers::apply(context, &desired, &certificate, &mounted).await?;
+    let pods = Pods::observe(context, group, &input.mirror.object_ref(&())).await;
+    if input.is_idle {
+        Ok(())
+    } else {
+        pods.check(group, desired.replicas, &revision)
+    }
+}

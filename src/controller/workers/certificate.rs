@@ -1,0 +1,134 @@
+//! The certificate with which the workers of a group serve their REST API, and with which they and their manager call it. The
+//! group's own CA signs nothing else, and no pod gets its key.
+
+use super::REREAD;
+use crate::controller::cluster::certificates::keys::{algorithm, off_thread};
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::resource::is_older;
+use crate::k8s::secrets::{self, SecretData};
+use crate::k8s::{apply, ownership, request};
+use crate::kafka::ClientIdentity;
+use crate::model::Cluster;
+use crate::pki::{
+    self, AuthorityRequest, CertificateAuthority, ExistingLeaf, LeafDecision, LeafRequest, PkiError, Renewal, Usages,
+};
+use crate::render::workers::{Group, STORE, STORE_PASSWORD};
+use crate::secret::{Secret, SecretPem};
+use jiff::Timestamp;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The CA is replaced by deleting its Secret.
+const CA_LIFETIME: Duration = Duration::from_hours(30 * 365 * 24);
+
+pub struct Certificate {
+    pub tls: Arc<rustls::ClientConfig>,
+    pub(super) key: Secret,
+    read: Timestamp,
+}
+
+/// The stored certificate, or a new one.
+pub async fn certificate(
+    context: &Context,
+    cluster: &Cluster,
+    group: &Group,
+    cached: &mut Option<Arc<Certificate>>,
+) -> Result<Arc<Certificate>, ReconcileError> {
+    let (name, now) = (group.tls_secret(), context.now());
+    if let Some(known) = cached.as_ref().filter(|known| !is_older(Some(known.read), REREAD, now)) {
+        return Ok(Arc::clone(known));
+    }
+    let key = secrets::secret_key(&group.namespace, &name);
+    let live = request::get(context, &key).await?;
+    if let Some(live) = &live {
+        ownership::refuse_foreign(&key, live, &group.secret(&name, []).body)?;
+    }
+    let stored = live.as_ref().map_or(SecretData(BTreeMap::new()), secrets::texts);
+    let mut files: BTreeMap<_, _> = stored
+        .0
+        .iter()
+        .map(|(key, text)| (key.clone(), text.clone().into_bytes()))
+        .collect();
+    let (wanted, before) = (leaf_request(cluster, group), cluster.security.renew_before);
+    if let Some(new) = off_thread(&name, move || renewed(&stored, &wanted, before, now)).await? {
+        apply::unwatched(context, &group.namespace, &group.secret(&name, new.clone()).into()).await?;
+        files = new;
+    }
+    let mut file = |key: &str| files.remove(key).unwrap_or_default();
+    let identity = ClientIdentity {
+        ca: file("ca.crt"),
+        chain: file("tls.crt"),
+        key: Secret::new(file("tls.key")),
+    };
+    let tls = identity.client_config().map_err(|error| ReconcileError::Content {
+        kind: "Secret",
+        namespace: group.namespace.clone(),
+        name,
+        problem: error.to_string(),
+    })?;
+    Ok(Arc::clone(cached.insert(Arc::new(Certificate {
+        tls,
+        key: identity.key,
+        read: now,
+    }))))
+}
+
+fn leaf_request(cluster: &Cluster, group: &Group) -> LeafRequest {
+    LeafRequest {
+        common_name: group.name.clone(),
+        organisation: None,
+        dns_names: vec![group.host("*")],
+        ip_addresses: Vec::new(),
+        usages: Usages::Both,
+        algorithm: algorithm(cluster.security.key_algorithm),
+        lifetime: cluster.security.node_leaf_lifetime,
+    }
+}
+
+/// The new files of the Secret; `None` if it can stay.
+fn renewed(
+    stored: &SecretData,
+    wanted: &LeafRequest,
+    before: Duration,
+    now: Timestamp,
+) -> Result<Option<BTreeMap<String, Vec<u8>>>, PkiError> {
+    let text = |key: &str| stored.0.get(key).map(String::as_str).unwrap_or_default();
+    let ca = CertificateAuthority::from_pem(text("ca.crt"), text("ca.key")).or_else(|_missing| {
+        let request = AuthorityRequest {
+            common_name: format!("{} CA", wanted.common_name),
+            organisation: None,
+            algorithm: wanted.algorithm,
+            lifetime: CA_LIFETIME,
+        };
+        CertificateAuthority::generate(&request, now)
+    })?;
+    let key_pem = &SecretPem::new(text("tls.key"));
+    let existing = stored.0.contains_key(STORE).then_some(ExistingLeaf {
+        cert_pem: text("tls.crt"),
+        key_pem,
+    });
+    if let LeafDecision::Keep { .. } = pki::decide(
+        &ca,
+        existing,
+        wanted,
+        Renewal {
+            before,
+            ..Renewal::default()
+        },
+        now,
+    ) {
+        return Ok(None);
+    }
+    let leaf = pki::issue(&ca, wanted, now)?;
+    let store = pki::pkcs12(&leaf, ca.cert_pem(), STORE_PASSWORD)?;
+    let files = [
+        ("ca.crt", ca.cert_pem().as_bytes()),
+        ("ca.key", ca.key_pem().expose().as_bytes()),
+        ("tls.crt", leaf.cert_pem.as_bytes()),
+        ("tls.key", leaf.key_pem.expose().as_bytes()),
+        (STORE, store.expose()),
+    ];
+    Ok(Some(files.map(|(key, bytes)| (key.to_owned(), bytes.to_vec())).into()))
+}

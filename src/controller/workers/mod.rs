@@ -1,0 +1,16 @@
+//! What the workers of a `KafkaConnect` and of a `KafkaMirror` have in common.
+
+mod certificate;
+mod objects;
+mod pods;
+mod secrets;
+
+pub use certificate::{Certificate, certificate};
+pub use objects::{apply, delete, hibernate};
+pub use pods::Pods;
+pub use secrets::Secrets;
+
+use std::time::Duration;
+
+/// Secrets aren't watched, so they're read again after this time.
+const REREAD: Duration = Duration::from_secs(30);

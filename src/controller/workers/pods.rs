@@ -1,0 +1,73 @@
+//! The pods of a group of workers, as the watch has delivered them.
+
+use crate::api::MOST_WORKERS;
+use crate::controller::context::Context;
+use crate::controller::kafka_pods::KafkaPod;
+use crate::controller::lost_pod;
+use crate::controller::resource::ReadyState;
+use crate::render::workers::Group;
+use k8s_openapi::api::core::v1::ObjectReference;
+
+#[derive(Default)]
+pub struct Pods {
+    pub all: Vec<KafkaPod>,
+    /// Why a pod on a lost Kubernetes node can't be replaced.
+    stuck: Option<String>,
+}
+
+impl Pods {
+    /// Also replaces pods whose Kubernetes node is lost.
+    pub async fn observe(context: &Context, group: &Group, owner: &ObjectReference) -> Self {
+        let all = (0..MOST_WORKERS).filter_map(|number| context.stores.pod(&group.namespace, &group.pod(number)));
+        let (all, mut stuck): (Vec<KafkaPod>, _) = (all.collect(), None);
+        for pod in &all {
+            stuck = stuck.or(lost_pod::replace(context, owner, &pod.name).await);
+        }
+        Self { all, stuck }
+    }
+
+    pub fn ready(&self) -> impl Iterator<Item = &KafkaPod> {
+        self.all.iter().filter(|pod| pod.ready && !pod.terminating)
+    }
+
+    /// Succeeds if exactly this many workers are ready with this revision.
+    pub fn check(&self, group: &Group, replicas: i32, revision: &str) -> Result<(), ReadyState> {
+        let waiting = |reason, message: String| Err(ReadyState::waiting(reason, &message));
+        let failure = |pod: &KafkaPod| {
+            Some(format!(
+                "worker {}: {}",
+                pod.name,
+                pod.trouble.as_ref().filter(|_| !pod.ready)?
+            ))
+        };
+        if let Some(failure) = self.stuck.clone().or_else(|| self.all.iter().find_map(failure)) {
+            return waiting("WorkerFailed", failure);
+        }
+        let wanted: Vec<String> = (0..replicas).map(|number| group.pod(number)).collect();
+        if let Some(name) = wanted.iter().find(|name| self.all.iter().all(|pod| pod.name != **name)) {
+            let set = &group.name;
+            return waiting(
+                "WorkersNotReady",
+                format!(
+                    "wait: Kubernetes hasn't created pod {name}; if this lasts, see the events of StatefulSet {set}"
+                ),
+            );
+        }
+        if let Some(KafkaPod { name, .. }) = self.all.iter().find(|pod| !pod.ready && !pod.terminating) {
+            return waiting(
+                "WorkersNotReady",
+                format!("wait: worker {name} isn't ready; if this lasts, see its log"),
+            );
+        }
+        match self
+            .all
+            .iter()
+            .rfind(|pod| pod.terminating || pod.revision.as_deref() != Some(revision) || !wanted.contains(&pod.name))
+        {
+            Some(KafkaPod { name, .. }) => {
+                waiting("Updating", format!("wait: worker {name} is being restarted or removed"))
+            }
+            None => Ok(()),
+        }
+    }
+}

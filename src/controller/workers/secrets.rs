@@ -1,0 +1,143 @@
+//! What is remembered of the Secrets that workers mount.
+
+use super::REREAD;
+use crate::connect::Config;
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::resource::is_older;
+use crate::k8s::request;
+use crate::k8s::secrets::{secret_key, texts};
+use crate::model::connect::{SECRETS, SecretReference};
+use crate::model::validate::facts::ValidationFacts;
+use crate::render::hash_of;
+use crate::render::labels::{COMPONENT, Component, MANAGED_BY, OPERATOR};
+use crate::secret::Redacted;
+use jiff::Timestamp;
+use kube::ResourceExt;
+use kube::core::DynamicObject;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Values with fewer bytes aren't hidden, because any text contains them.
+const SHORTEST: usize = 4;
+/// Bytes of the keys and values of one group that are remembered. Only the beginning of a long value is.
+const REMEMBERED: usize = 128 << 10;
+const BEGINNING: usize = 256;
+
+#[derive(Default)]
+pub struct Secrets {
+    /// Has the keys of those that exist and may be mounted.
+    pub facts: ValidationFacts,
+    /// Changes with their content.
+    pub hash: String,
+    /// By the name of the Secret and the key.
+    values: BTreeMap<String, BTreeMap<String, Redacted<String>>>,
+    bytes: usize,
+    read: Option<Timestamp>,
+}
+
+impl Secrets {
+    /// Reads the Secrets if the last time is a while ago, or one was missing then.
+    pub async fn refresh(
+        &mut self,
+        context: &Context,
+        namespace: &str,
+        names: BTreeSet<&String>,
+    ) -> Result<(), ReconcileError> {
+        let known: BTreeSet<&String> = self.values.keys().chain(&self.facts.own_secrets).collect();
+        if known == names && !is_older(self.read, REREAD, context.now()) {
+            return Ok(());
+        }
+        let mut new = Self {
+            read: Some(context.now()),
+            ..Self::default()
+        };
+        new.facts.secrets = Some(BTreeMap::new());
+        for name in names {
+            match request::get(context, &secret_key(namespace, name)).await? {
+                Some(secret) if is_privileged(&secret) => drop(new.facts.own_secrets.insert(name.clone())),
+                Some(secret) => new.add(&secret)?,
+                None => {}
+            }
+        }
+        *self = new;
+        Ok(())
+    }
+
+    fn add(&mut self, secret: &DynamicObject) -> Result<(), ReconcileError> {
+        let data = texts(secret).0;
+        self.bytes += data
+            .iter()
+            .map(|(key, value)| 2 * key.len() + value.len().min(BEGINNING) + 128)
+            .sum::<usize>();
+        if self.bytes > REMEMBERED {
+            return Err(ReconcileError::Content {
+                kind: "Secret",
+                namespace: secret.namespace().unwrap_or_default(),
+                name: secret.name_any(),
+                problem: "the Secrets of these workers have too many keys: use smaller ones, or several KafkaConnects"
+                    .into(),
+            });
+        }
+        self.hash = hash_of(
+            serde_json::json!([self.hash, secret.data.get("data")])
+                .to_string()
+                .as_bytes(),
+        );
+        self.facts
+            .secrets
+            .get_or_insert_default()
+            .insert(secret.name_any(), data.keys().cloned().collect());
+        let values = data
+            .into_iter()
+            .map(|(key, value)| (key, Redacted::new(format!("{:.BEGINNING$}", value.trim()))));
+        self.values.insert(secret.name_any(), values.collect());
+        Ok(())
+    }
+
+    /// Replaces the values that `config` refers to by their references. Plugins quote settings in their errors, and a status
+    /// can be read by people who can't read Secrets.
+    pub fn redact(&self, text: &str, config: &Config) -> String {
+        let references = config
+            .0
+            .values()
+            .flat_map(|value| SecretReference::all(value))
+            .flatten();
+        let mut values: Vec<_> = references
+            .filter_map(|SecretReference { secret, key }| {
+                let secret = secret.strip_prefix(SECRETS)?.strip_prefix('/')?;
+                Some((
+                    self.values.get(secret)?.get(key)?.expose(),
+                    SecretReference { secret, key },
+                ))
+            })
+            .filter(|(value, _)| value.len() >= SHORTEST)
+            .collect();
+        values.sort_by_key(|(value, _)| std::cmp::Reverse(value.len()));
+        replace(text, &values)
+    }
+}
+
+fn replace(text: &str, values: &[(&str, SecretReference<'_>)]) -> String {
+    let Some(((value, reference), others)) = values.split_first() else {
+        return text.to_owned();
+    };
+    match text.split_once(value) {
+        // Where a long value ends isn't known.
+        Some((before, _)) if value.len() >= BEGINNING => replace(before, others) + &reference.text(),
+        _ => text
+            .split(value)
+            .map(|part| replace(part, others))
+            .collect::<Vec<_>>()
+            .join(&reference.text()),
+    }
+}
+
+/// Tokens of ServiceAccounts, and all Secrets of the operator except the credentials of users.
+fn is_privileged(secret: &DynamicObject) -> bool {
+    let label = |name: &str| secret.labels().get(name).map(String::as_str);
+    secret
+        .data
+        .get("type")
+        .is_some_and(|kind| kind == "kubernetes.io/service-account-token")
+        || (label(MANAGED_BY) == Some(OPERATOR) && label(COMPONENT) != Some(Component::Credentials.as_str()))
+}

@@ -1,0 +1,32 @@
+//! One init container for each plugin. All run the operator's static binary, so a plugin's image needs no shell.
+
+use crate::api::{Plugin, Resources};
+use crate::render::containers::{self, TOOL};
+use crate::render::volumes::{mount, tools};
+use k8s_openapi::api::core::v1::Container;
+
+pub const VOLUME: &str = "connect-plugins";
+pub const DIRECTORY: &str = "/etc/connect/plugins";
+
+pub fn container(plugin: &Plugin, operator_image: &str, resources: &Resources) -> Container {
+    let mut command = containers::command(&[TOOL, "install-plugin", &format!("--to={DIRECTORY}/{}", plugin.name)]);
+    command.extend(
+        plugin
+            .directory
+            .iter()
+            .map(|directory| format!("--directory=/{}", directory.trim_start_matches('/'))),
+    );
+    command.extend(
+        plugin
+            .archives
+            .iter()
+            .map(|archive| format!("--archive={}={}", archive.sha512, archive.url)),
+    );
+    let image = plugin.image.as_deref().unwrap_or(operator_image);
+    Container {
+        // Kubernetes would replace `$(NAME)`.
+        command: Some(command.iter().map(|word| word.replace('$', "$$")).collect()),
+        volume_mounts: Some(vec![tools(true), mount(VOLUME, DIRECTORY, false)]),
+        ..containers::container(&format!("plugin-{}", plugin.name), image, resources)
+    }
+}

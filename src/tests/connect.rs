@@ -1,0 +1,206 @@
+//! `KafkaConnect` and `KafkaConnector` in the simulation.
+
+use super::simulation::{CLUSTER, Simulation, clock, on_one_thread};
+use base64::{Engine, engine::general_purpose::STANDARD};
+use serde_json::{Value, json};
+
+const CONNECTORS: &str = "kafkaconnectors";
+
+fn password(simulation: &Simulation, text: &str) {
+    simulation.put(
+        "secrets",
+        "db",
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": {}, "data": {"password": STANDARD.encode(text)}}),
+    );
+}
+
+fn put(simulation: &Simulation, name: &str, state: &str, config: &Value) {
+    simulation.put_spec(
+        "KafkaConnector",
+        name,
+        &json!({"connect": "pipes", "class": "Sink", "state": state, "config": config}),
+    );
+}
+
+/// Waits for this reason of the current generation, and returns its message.
+async fn says(simulation: &mut Simulation, plural: &str, name: &str, reason: &str) -> String {
+    let ready = |it: &Simulation| it.condition(plural, name, "Ready");
+    let generation = simulation.get(plural, name).unwrap()["metadata"]["generation"].take();
+    let is_said = simulation
+        .until(|it| ready(it)["reason"] == reason && ready(it)["observedGeneration"] == generation)
+        .await;
+    assert!(is_said, "{}", ready(simulation));
+    ready(simulation)["message"].as_str().unwrap().to_owned()
+}
+
+fn changes(simulation: &Simulation) -> Vec<String> {
+    std::mem::take(&mut simulation.kafka.state().connect.changes)
+}
+
+fn with_connector(test: impl AsyncFnOnce(&mut Simulation)) {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        password(&simulation, "hunter2");
+        simulation.put_spec(
+            "KafkaConnect",
+            "pipes",
+            &json!({"cluster": "orders", "secrets": ["db"]}),
+        );
+        put(&simulation, "one", "Running", &json!({}));
+        says(&mut simulation, CONNECTORS, "one", "Ready").await;
+        assert_eq!(changes(&simulation), ["POST /connectors"]);
+        test(&mut simulation).await;
+        simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn two_hundred_connectors_start_beside_hanging_validations_and_then_cause_no_writes() {
+    with_connector(async |simulation| {
+        (0..10).for_each(|number| put(simulation, &format!("a-{number}"), "Running", &json!({"hangs": true})));
+        (100..300).for_each(|number| put(simulation, &format!("b-{number}"), "Running", &json!({})));
+        says(simulation, CONNECTORS, "b-299", "Ready").await;
+        simulation.stay_quiet().await.unwrap();
+        assert_eq!(changes(simulation).len(), 200);
+    });
+}
+
+#[test]
+fn a_connector_with_rejected_settings_can_be_stopped_but_is_not_resumed() {
+    with_connector(async |simulation| {
+        let config = json!({"invalid": "hunter2 is wrong", "password": "${secret:db:password}"});
+        for state in ["Stopped", "Running"] {
+            put(simulation, "one", state, &config);
+            let message = says(simulation, CONNECTORS, "one", "InvalidConfig").await;
+            assert!(
+                message.ends_with("spec.config[invalid]: ${secret:db:password} is wrong"),
+                "{message}"
+            );
+        }
+        assert_eq!(changes(simulation), ["PUT /connectors/pipes.one/stop"]);
+    });
+}
+
+#[test]
+fn restarts_of_a_failing_task_are_further_and_further_apart() {
+    with_connector(async |simulation| {
+        let trace = "Outer\n\tat x\nCaused by: no login with hunter2";
+        put(
+            simulation,
+            "one",
+            "Running",
+            &json!({"fails": trace, "password": "${secret:db:password}"}),
+        );
+        let message = says(simulation, CONNECTORS, "one", "TaskFailed").await;
+        assert!(
+            message.contains("Outer; caused by no login with ${secret:db:password}; next restart at"),
+            "{message}"
+        );
+        changes(simulation);
+        for expected in [10, 20, 40, 80] {
+            let begun = clock::seconds();
+            while changes(simulation).is_empty() && clock::seconds() < begun + 100 {
+                simulation.tick().await;
+                assert_eq!(simulation.condition(CONNECTORS, "one", "Ready")["status"], "False");
+            }
+            let waited = clock::seconds() - begun;
+            assert!(
+                (expected - 4..expected + 10).contains(&waited),
+                "{waited} s instead of {expected}"
+            );
+        }
+    });
+}
+
+#[test]
+fn only_connectors_whose_resource_is_gone_are_deleted() {
+    with_connector(async |simulation| {
+        // The watch doesn't deliver this resource.
+        simulation.is_deaf = true;
+        put(simulation, "unseen", "Running", &json!({}));
+        for name in ["by-hand", "pipes.unseen", "pipes.gone"] {
+            let all = &mut simulation.kafka.state().connect.all;
+            all.insert(name.into(), all["pipes.one"].clone());
+        }
+        for _ in 0..10 {
+            simulation.tick().await;
+        }
+        assert_eq!(changes(simulation), ["DELETE /connectors/pipes.gone"]);
+        assert_eq!(
+            simulation.get("kafkaconnects", "pipes").unwrap()["status"]["otherConnectors"],
+            json!(["by-hand"])
+        );
+    });
+}
+
+#[test]
+fn workers_restart_for_a_secret_and_stop_with_their_cluster() {
+    with_connector(async |simulation| {
+        let uid = |it: &Simulation| {
+            it.get("pods", "connect-pipes-0")
+                .map(|pod| pod["metadata"]["uid"].clone())
+        };
+        let before = uid(simulation);
+        password(simulation, "another");
+        assert!(simulation.until(|it| uid(it).is_some() && uid(it) != before).await);
+        for (hibernated, reason) in [(true, "ClusterHibernated"), (false, "Ready")] {
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                cluster["spec"]["maintenance"]["hibernated"] = json!(hibernated)
+            });
+            says(simulation, CONNECTORS, "one", reason).await;
+            assert!(simulation.until(|it| uid(it).is_none() == hibernated).await);
+        }
+    });
+}
+
+#[test]
+fn a_rejected_spec_leaves_the_workers_and_their_connectors_alone() {
+    with_connector(async |simulation| {
+        let before = simulation.get("statefulsets", "connect-pipes");
+        for (field, value, words) in [
+            ("secrets", json!(["orders-cluster-ca"]), "has keys of the operator"),
+            ("secrets", json!(["connect-pipes-rest-tls"]), "has keys of the operator"),
+            (
+                "config",
+                json!({"admin.listeners": "http://:80"}),
+                "is set by the operator",
+            ),
+            (
+                "config",
+                json!({"consumer.sasl.mechanism": "PLAIN"}),
+                "is set by the operator",
+            ),
+            (
+                "config",
+                json!({"key": "${secret:db:password}"}),
+                "isn't in spec.secrets",
+            ),
+            ("version", json!("4.0.0"), "doesn't know Kafka 4.0.0"),
+            ("resources", json!({"limits": {"memory": "100Mi"}}), "at least 512Mi"),
+            ("jvm", json!({"options": ["-javaagent:x"]}), "spec.jvm.options"),
+            (
+                "plugins",
+                json!([{"name": "a", "image": "a/b", "directory": "/"}]),
+                "root of the image",
+            ),
+        ] {
+            simulation.put_spec("KafkaConnect", "pipes", &json!({"cluster": "orders", field: value}));
+            let message = says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
+            assert!(message.contains(words), "{message}");
+        }
+        put(simulation, "one", "Paused", &json!({}));
+        says(simulation, CONNECTORS, "one", "Ready").await;
+        assert_eq!(simulation.get("statefulsets", "connect-pipes"), before);
+    });
+}
+
+#[test]
+fn somebody_elses_user_is_not_taken_over() {
+    with_connector(async |simulation| {
+        let spec = json!({"cluster": "orders", "authentication": {"type": "Mtls"}});
+        simulation.put_spec("KafkaUser", "connect-other", &spec);
+        simulation.put_spec("KafkaConnect", "other", &json!({"cluster": "orders"}));
+        says(simulation, "kafkaconnects", "other", "UserTaken").await;
+        assert_eq!(simulation.get("kafkausers", "connect-other").unwrap()["spec"], spec);
+    });
+}
