@@ -96,15 +96,26 @@ final class Benchmark {
         print("mirror_maker_" + one.prefix, mirrorMaker);
         print("mirror_" + one.prefix + "ratio", mirrorMaker.seconds() / builtIn.seconds(), "times");
         target.topics.delete(topic);
+
+        WarmUp.run(source, target, partitions, one.compression);
+        Mirror mirror = mirror(source, one.listener, topic)
+                .withMirrorMaker(1, one.listener, MirrorMaker.JVM)
+                .start();
+        Copying supervised = Copying.measure(mirror.workers.process(0), target, partitions, RECORDS);
+        mirror.kill();
+        print("mirror_on_worker_" + one.prefix, supervised);
+        print("mirror_on_worker_" + one.prefix + "ratio", mirrorMaker.seconds() / supervised.seconds(), "times");
+        target.topics.delete(topic);
+    }
+
+    private Mirror mirror(Cluster source, Listener listener, String pattern) throws Exception {
+        String id = "s%02d".formatted(++runs);
+        return new Mirror(id, id, source, target).from(source, listener).topics(pattern);
     }
 
     private Copying builtIn(Cluster source, Listener listener, String pattern, List<TopicPartition> partitions)
             throws Exception {
-        String id = "s%02d".formatted(++runs);
-        Mirror mirror = new Mirror(id, id, source, target)
-                .from(source, listener)
-                .topics(pattern)
-                .start();
+        Mirror mirror = mirror(source, listener, pattern).start();
         return Copying.measure(mirror.process(), target, partitions, RECORDS);
     }
 

@@ -33,14 +33,15 @@ final class Child {
         return new Child(command, log);
     }
 
-    /** Runs a command to its end. No argument has a space. */
-    static void run(String line) throws IOException, InterruptedException {
+    /** Runs a command to its end, and returns its output. No argument has a space. */
+    static String run(String line) throws IOException, InterruptedException {
         Process process =
                 new ProcessBuilder(line.split(" ")).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
             throw new IOException("`" + line + "` failed: " + output);
         }
+        return output;
     }
 
     boolean isAlive() {

@@ -16,8 +16,15 @@ import org.apache.kafka.common.TopicPartition;
  * except for what the status has named. The seed fixes the records and the order of faults, but not their timing.
  */
 final class Differential {
-    static final List<Scenario> ALL = List.of(Scenario.alone(
-            "differential: both clusters are equal after random faults", scene -> new Differential(scene).run()));
+    static final List<Scenario> ALL = List.of(
+            Scenario.alone(
+                    "differential: both clusters are equal after random faults",
+                    scene -> new Differential(scene).run()),
+            Scenario.alone("MirrorMaker: the differential test on two workers", scene -> {
+                Differential test = new Differential(scene);
+                test.mirror.withMirrorMaker();
+                test.run();
+            }));
 
     private record Size(int rounds, int burst, int records) {}
 
@@ -57,6 +64,9 @@ final class Differential {
         Wait.until("enough is written", Wait.patience.multipliedBy(5), () -> {
             expect(workload.committed.get() >= size.records, workload.committed + " records are");
         });
+        if (mirror.workers != null) {
+            mirror.workers.awaitTasks();
+        }
         workload.finish();
         observer.finish();
         scene.notes.add(workload.committed + " committed records");

@@ -29,6 +29,12 @@ final class Faults {
         List<Fault> plan = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
             plan.addAll(kinds());
+            if (mirror.workers != null) {
+                plan.add(new Fault("SIGKILL for a worker", () -> {
+                    mirror.workers.process(random.nextInt(2)).kill();
+                    mirror.workers.start();
+                }));
+            }
         }
         plan.add(new Fault("unclean election", () -> {
             election.prepare(mirror);

@@ -28,6 +28,9 @@ final class Mirror {
     final Path secret;
 
     final Path log;
+    final Path folder;
+    /** Null unless MirrorMaker copies. */
+    Workers workers;
     Cluster source;
     Path binary;
     /** Its user on the source. */
@@ -36,7 +39,6 @@ final class Mirror {
     List<String> readable;
 
     private final String scenario;
-    private final Path folder;
     /** The firewall tells mirrors apart by their Unix groups. */
     private final int unixGroup = NEXT_GROUP.incrementAndGet();
 
@@ -87,6 +89,18 @@ final class Mirror {
     Mirror groups(String... names) {
         spec.groups = List.of(names);
         return this;
+    }
+
+    /** Lets MirrorMaker copy on two workers, from the next start on. */
+    Mirror withMirrorMaker() throws Exception {
+        return withMirrorMaker(2, Listener.MTLS, List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+    }
+
+    Mirror withMirrorMaker(int count, Listener listener, List<String> jvm) throws Exception {
+        grant(target, Permissions.onTarget(name, spec));
+        workers = workers == null ? new Workers(this, count, jvm) : workers;
+        workers.start();
+        return set("mirrorMaker", workers.settings(listener));
     }
 
     Mirror role(String role) {

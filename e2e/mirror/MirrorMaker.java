@@ -3,6 +3,7 @@ package mirror;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 
@@ -34,6 +35,9 @@ final class MirrorMaker {
         "isolation.level=read_committed", "max.poll.records=5000", "receive.buffer.bytes=-1"
     };
 
+    /** The heap and the collector of `connect-mirror-maker.sh`. */
+    static final List<String> JVM = List.of("-Xms256m", "-Xmx2g", "-XX:+UseG1GC");
+
     private MirrorMaker() {}
 
     /** The topic's name is also the alias of the source, so that nothing of an earlier run is found. */
@@ -57,15 +61,9 @@ final class MirrorMaker {
         try (var writer = Files.newBufferedWriter(file)) {
             settings.store(writer, null);
         }
-        // The heap and the collector are those of `connect-mirror-maker.sh`.
-        var arguments = List.of(
-                "-Xms256m",
-                "-Xmx2g",
-                "-XX:+UseG1GC",
-                "org.apache.kafka.connect.mirror.MirrorMaker",
-                file.toString(),
-                "--clusters",
-                "target");
+        List<String> arguments = new ArrayList<>(JVM);
+        arguments.addAll(
+                List.of("org.apache.kafka.connect.mirror.MirrorMaker", file.toString(), "--clusters", "target"));
         return Child.java(
                 options.libraries.resolve("mirror-maker") + "/*", arguments, options.work.resolve(name + ".log"));
     }

@@ -18,6 +18,9 @@ final class Options {
     /** The program that delays packets. */
     Path delay;
 
+    /** The settings of MirrorMaker's workers, as the operator renders them. */
+    Path workerSettings;
+
     boolean full;
     long seed = System.currentTimeMillis() % 1_000_000;
     /** Number of scenarios that run at the same time. */
@@ -36,6 +39,7 @@ final class Options {
                 case "--libraries" -> libraries = Path.of(words.next());
                 case "--work" -> work = Path.of(words.next());
                 case "--delay" -> delay = Path.of(words.next());
+                case "--worker-settings" -> workerSettings = Path.of(words.next());
                 case "--full" -> full = true;
                 case "--seed" -> seed = Long.parseLong(words.next());
                 case "--parallel" -> parallel = Integer.parseInt(words.next());

@@ -41,7 +41,12 @@ final class Permissions {
         }
         spec.groups.forEach(group -> acls.addAll(Acls.allowing(name, GROUP, group, READ)));
         acls.addAll(Acls.allowing(name, TOPIC, Mirror.PREFIX + name, READ, WRITE, CREATE, ALTER));
-        for (String own : List.of(Mirror.PREFIX + name, Mirror.PREFIX + name + ":*")) {
+        String workers = Workers.prefix(name);
+        for (String topic : List.of(workers + "*", "mm2-offset-syncs." + workers + ".internal")) {
+            acls.addAll(Acls.allowing(name, TOPIC, topic, READ, WRITE, CREATE, DESCRIBE_CONFIGS));
+        }
+        acls.addAll(Acls.allowing(name, TRANSACTIONAL_ID, "connect-cluster-" + workers, WRITE, DESCRIBE));
+        for (String own : List.of(Mirror.PREFIX + name, Mirror.PREFIX + name + ":*", workers + "*")) {
             acls.addAll(Acls.allowing(name, GROUP, own, READ));
             acls.addAll(Acls.allowing(name, TRANSACTIONAL_ID, own, WRITE, DESCRIBE));
         }

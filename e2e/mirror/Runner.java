@@ -23,6 +23,7 @@ final class Runner {
                     FaultScenarios.ALL,
                     OldSourceScenarios.ALL,
                     SizeScenarios.ALL,
+                    MirrorMakerScenarios.ALL,
                     Differential.ALL)
             .flatMap(List::stream)
             .toList();

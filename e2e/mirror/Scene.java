@@ -115,6 +115,9 @@ final class Scene {
         for (Mirror mirror : mirrors) {
             mirror.kill();
             mirror.status.close();
+            if (mirror.workers != null) {
+                mirror.workers.kill();
+            }
         }
         for (Wait.Step cleanup : cleanups) {
             cleanup.run();

@@ -29,6 +29,8 @@ pub const ACTIONLINT: &str = "1.7.12";
 pub const ACTIONLINT_PACKAGE: &str = "actionlint=1.7.12";
 /// Prometheus 3.16. Its Go module uses this version number.
 pub const PROMETHEUS: &str = "0.316.0";
+/// The S3 server of the suites.
+pub const VERSITYGW: &str = "1.8.0";
 pub const CERT_MANAGER: &str = "1.21.2";
 /// `cargo-cyclonedx`, which writes the bill of materials of the operator image.
 pub const CYCLONEDX: &str = "0.5.9";
@@ -57,7 +59,7 @@ pub const DEFAULT_KAFKA: &str = "4.4.0";
 /// Older releases from which the suite `mirror-faults` copies. Both run with `ZooKeeper`.
 pub const OLD_SOURCES: [&str; 2] = ["2.8.2", "3.9.1"];
 
-/// Release of Kafka's `MirrorMaker` 2, with which the benchmark compares the mirror.
+/// Release of Kafka's `MirrorMaker` 2 that is tested. Only its local image has MirrorMaker.
 pub const MIRROR_MAKER: &str = "4.3.2";
 
 /// Major version of Java in `apache/kafka`.

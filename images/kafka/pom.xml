@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Everything that lies in /opt/kafka/libs, without Connect. Maven Central doesn't hold the metadata shell of every release:
-     -Dwithout.shell leaves it out. -->
+<!-- Everything that lies in /opt/kafka/libs. Maven Central doesn't hold the metadata shell of every release:
+     -Dwithout.shell leaves it out. -Dwith.mirror.maker adds MirrorMaker. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.productionkafka</groupId>
@@ -25,6 +25,13 @@
       <activation><property><name>!without.shell</name></property></activation>
       <dependencies>
         <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-shell</artifactId><version>${kafka.version}</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>mirror-maker</id>
+      <activation><property><name>with.mirror.maker</name></property></activation>
+      <dependencies>
+        <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-mirror</artifactId><version>${kafka.version}</version></dependency>
       </dependencies>
     </profile>
   </profiles>

@@ -39,7 +39,10 @@ pub fn layer(root: &Path, packages: &[&str]) -> Result<()> {
     }
     download(root, packages)?;
     for clutter in [
-        "usr/share",
+        "usr/share/doc",
+        "usr/share/info",
+        "usr/share/locale",
+        "usr/share/man",
         "etc/skel",
         "usr/lib/x86_64-linux-gnu/gconv",
         "usr/lib/aarch64-linux-gnu/gconv",

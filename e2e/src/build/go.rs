@@ -138,6 +138,14 @@ const ACTIONLINT: Family = Family {
     packages: &[versions::ACTIONLINT_PACKAGE],
 };
 
+/// An S3 server that keeps its objects as files.
+const S3: Family = Family {
+    folder: "versitygw",
+    version: versions::VERSITYGW,
+    programs: &[("github.com/versity/versitygw/cmd/versitygw", "versitygw")],
+    packages: &[],
+};
+
 impl Programs {
     /// The folders, for `PATH`.
     pub fn folders(&self) -> &[PathBuf] {
@@ -167,6 +175,7 @@ pub fn one(program: &str) -> Result<PathBuf> {
         &CERT_MANAGER,
         &PROMETHEUS,
         &ACTIONLINT,
+        &S3,
     ];
     let Some(family) = FAMILIES.iter().chain(others).find(holds) else {
         bail!("{program} is not one of the programs that this command builds");

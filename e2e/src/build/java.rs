@@ -9,8 +9,7 @@ use super::{jdk, kafka, packages, remove};
 use crate::versions::{self, DEFAULT_KAFKA};
 use crate::{digest, exec};
 
-/// Compiles the Java files in `sources` against the client libraries of Kafka and Connect. Packs them into `jar`, with the
-/// folder `META-INF` if there is one.
+/// Compiles the Java files in `sources` against the client library of Kafka, and packs them into `jar`.
 pub fn jar(sources: &Path, jar: &Path) -> Result<()> {
     packages::for_images()?;
     let work = tempfile::tempdir()?;
@@ -18,7 +17,7 @@ pub fn jar(sources: &Path, jar: &Path) -> Result<()> {
     let release = versions::kafka(DEFAULT_KAFKA).context("the default release is known")?;
     kafka::libraries(release, &libraries).context("fetch the libraries of Kafka")?;
     // The other jars refer to missing classes, and javac would warn about them.
-    let clients = ["kafka-clients", "connect-api"].map(|name| libraries.join(format!("{name}-{DEFAULT_KAFKA}.jar")));
+    let clients = [libraries.join(format!("kafka-clients-{DEFAULT_KAFKA}.jar"))];
     jar_against(sources, &clients, jar)
 }
 
@@ -42,8 +41,5 @@ pub fn jar_against(sources: &Path, libraries: &[PathBuf], jar: &Path) -> Result<
         .arg("-C")
         .arg(&classes)
         .arg(".");
-    if sources.join("META-INF").exists() {
-        pack.arg("-C").arg(sources).arg("META-INF");
-    }
     exec::quietly(&mut pack).context("pack the classes")
 }

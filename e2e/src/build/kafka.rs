@@ -200,6 +200,7 @@ pub(super) fn libraries(kafka: Kafka, to: &Path) -> Result<()> {
         .arg(format!("-Dkafka.version={}", kafka.version))
         .arg(format!("-Dlog4j.version={}", kafka.log4j));
     maven.arg(format!("-Dlibs.dir={}", to.display()));
+    maven.args((kafka.version == crate::versions::MIRROR_MAKER).then_some("-Dwith.mirror.maker"));
     if !kafka.shell {
         maven.arg("-Dwithout.shell");
     }

@@ -21,14 +21,6 @@ pub struct Variant {
     start: Option<&'static str>,
 }
 
-/// Has a source connector on its class path.
-pub const WITH_CONNECTOR: Variant = Variant {
-    image: "localhost/kafka-with-a-connector:1",
-    folder: "connector",
-    jar: "opt/kafka/libs/counter.jar",
-    start: None,
-};
-
 /// Its nodes send invalid responses. Volumes are formatted as usual.
 pub const NONSENSE: Variant = Variant {
     image: "localhost/kafka-that-answers-nonsense:1",

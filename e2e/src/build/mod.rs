@@ -21,6 +21,7 @@ pub mod pack;
 pub mod packages;
 pub mod peers;
 pub mod released;
+pub mod servers;
 pub mod sources;
 pub mod store;
 pub mod system;

@@ -20,7 +20,7 @@ const fn package(name: &'static str, proof: &'static str) -> Package {
 }
 
 /// Packages that a running cluster needs.
-const CLUSTER: [Package; 12] = [
+const CLUSTER: [Package; 13] = [
     package("containerd", "containerd"),
     package("runc", "runc"),
     package("containernetworking-plugins", "/usr/lib/cni/bridge"),
@@ -28,6 +28,7 @@ const CLUSTER: [Package; 12] = [
     package("iproute2", "ip"),
     package("conntrack", "conntrack"),
     package("ethtool", "ethtool"),
+    package("curl", "curl"),
     package("kmod", "modprobe"),
     package("mount", "mount"),
     // Checks certificates in the suite `certificates`.

@@ -14,6 +14,7 @@ mod processes;
 mod report;
 pub(crate) mod resources;
 mod server;
+pub mod server_pod;
 
 pub use audit::Audit;
 pub use context::{Context, RELEASE, inside};

@@ -30,6 +30,11 @@ impl<'a> Processes<'a> {
         Self::find(context, (namespace, &[pod]), ("mirror", "productionkafka"))
     }
 
+    /// The process of a Connect worker.
+    pub fn of_worker(context: &'a Context, namespace: &str, pod: &str) -> Result<Self> {
+        Self::find(context, (namespace, &[pod]), ("worker", "java"))
+    }
+
     /// Finds processes by the names of container and program.
     fn find(context: &'a Context, (namespace, pods): (&str, &[&str]), (name, program): (&str, &str)) -> Result<Self> {
         ensure!(context.audit.is_some(), "the cluster's processes are out of reach");

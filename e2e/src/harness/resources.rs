@@ -118,3 +118,43 @@ fn stop_pods(context: &Context, namespace: &str) -> Result<()> {
         Ok(left.is_empty().then_some(()))
     })
 }
+
+/// Waits until the condition `Ready` of `object` has all these words, and prints its message.
+pub fn wait_message(context: &Context, namespace: &str, object: &str, words: &[&str]) -> Result<Value> {
+    context.wait_until(&format!("{object} says {words:?}"), Duration::from_mins(3), || {
+        let resource = context.kubectl_json(&["-n", namespace, "get", object])?;
+        match diagnosis::condition(&resource, "Ready")
+            .filter(|ready| words.iter().all(|word| ready.to_string().contains(word)))
+        {
+            Some(ready) => println!("          {}", ready.get("message").unwrap_or(ready)),
+            None => bail!("{}", diagnosis::summary(&resource)),
+        }
+        Ok(Some(resource))
+    })
+}
+
+/// Applies a merge patch to a manifest.
+pub fn merge(manifest: &mut Value, patch: &Value) {
+    match (manifest, patch) {
+        (Value::Object(fields), Value::Object(changes)) => {
+            for (name, change) in changes {
+                merge(fields.entry(name).or_insert(Value::Null), change);
+            }
+            fields.retain(|_, value| !value.is_null());
+        }
+        (manifest, patch) => manifest.clone_from(patch),
+    }
+}
+
+/// A resource of a file in `examples`, with a merge patch.
+pub fn example(file: &str, name: &str, patch: &Value) -> Result<Value> {
+    let text = std::fs::read_to_string(crate::paths::repository().join("examples").join(file))?;
+    for document in text.split("\n---\n") {
+        let mut resource: Value = serde_saphyr::from_str(document)?;
+        if resource.pointer("/metadata/name") == Some(&json!(name)) {
+            merge(&mut resource, patch);
+            return Ok(resource);
+        }
+    }
+    bail!("examples/{file} has no resource {name}")
+}

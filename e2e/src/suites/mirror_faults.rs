@@ -77,6 +77,9 @@ pub(super) fn program(context: &Context, command: &str) -> Result<Command> {
     program.args(["-cp", &built.class_path, "mirror.Main", command]);
     program.arg("--binary").arg(operator::binary());
     program.arg("--libraries").arg(built.libraries);
+    program
+        .arg("--worker-settings")
+        .arg(paths::repository().join("e2e/mirror/worker.properties"));
     program.arg("--work").arg(work());
     program.args(context.only.iter().flat_map(|only| ["--only", only]));
     program.args(context.full.then_some("--full"));

@@ -82,7 +82,7 @@ pub const ALL: &[Suite] = &[
 ];
 
 /// The suites that run only with `--full`, or if they are named. They test nothing that a resource does.
-pub const LONG: &[&str] = &[ledger::SUITE.name, connect::SUITE.name, release::SUITE.name];
+pub const LONG: &[&str] = &[ledger::SUITE.name, release::SUITE.name];
 
 /// The suites that check how much memory the operator needs. They get an optimised build.
 pub const MEASURING: &[&str] = &[certificates::SUITE.name, scale::SUITE.name];

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::external_listeners::{APP, PASSWORD, PLAIN, bootstrap};
 use super::identity_providers::{AUTHORITY, SHOP, TOKENS};
 use super::{CLUSTER, NAMESPACE, say, user};
+use crate::harness::client_pod::{BIN, Client};
 use crate::harness::{Context, Report};
 
 const START: Duration = Duration::from_mins(2);
@@ -111,9 +112,29 @@ fn log_in(context: &Context) -> Result<()> {
             Ok(Some(()))
         })?;
     }
+    logins
+        .iter()
+        .try_for_each(|login| as_mirror_maker(context, login.name))?;
     context
         .kubectl(&["-n", NAMESPACE, "delete", "pkm", "--all", "--wait=false"])
         .map(drop)
+}
+
+/// Logs in with Kafka's Java client, and with the settings that MirrorMaker gets for the source.
+fn as_mirror_maker(context: &Context, name: &str) -> Result<()> {
+    let secret = format!("mirrormaker-{name}-logins");
+    let client = Client::start(context, NAMESPACE, "mirror-maker", &[&secret])?;
+    let line = format!(
+        r#"cd /secrets/{secret}
+        for file in source.cluster.*; do
+          printf '%s=' "${{file#source.cluster.}}"; sed 's/\\/\\\\/g; $!s/$/\\n\\/' "$file"; echo
+        done > /tmp/client.properties
+        KAFKA_OPTS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={TOKENS} {BIN}/kafka-topics.sh --list \
+          --bootstrap-server "$(cat source.cluster.bootstrap.servers)" --command-config /tmp/client.properties"#
+    );
+    let attempt = client.attempt(60, &line)?;
+    ensure!(attempt.succeeded == (name != "rejected"), "{name}: {}", attempt.tail());
+    client.delete()
 }
 
 fn create(context: &Context, login: &Login, trusted: &str) -> Result<()> {
@@ -142,6 +163,8 @@ fn create(context: &Context, login: &Login, trusted: &str) -> Result<()> {
         "cluster": CLUSTER,
         "source": {"bootstrapServers": [bootstrap(context, listener)?], "authentication": authentication},
         "topics": [{"name": name}],
+            // Its worker finds no Kubernetes node. Only its settings are tested here.
+            "mirrorMaker": {"replicas": 1, "template": {"nodeSelector": {"none": "none"}}},
     }});
     context.apply(&mirror.to_string()).map(drop)
 }

@@ -7,6 +7,7 @@ mod failover;
 mod lost_node;
 mod managed_copy;
 mod migration;
+mod mirror_maker;
 mod recovery_point;
 mod rules;
 mod sites;
@@ -22,7 +23,7 @@ pub const SUITE: Suite = Suite {
     name: "mirror",
     about: "a copy of another cluster: exactly once, positions of groups, planned switch, failover, and the way back",
     nodes: 1,
-    kafka: &["4.4.0"],
+    kafka: &["4.4.0", crate::versions::MIRROR_MAKER],
     operator: true,
     namespaces: &[EAST, WEST],
     run,
@@ -45,6 +46,7 @@ fn run(context: &Context) -> Result<Report> {
         recovery_point::run(&sites, &mut report);
         lost_node::run(&sites, &mut report);
         switchover::run(&sites, &mut report);
+        mirror_maker::run(&sites, &mut report);
         failover::run(&sites, &mut report);
         migration::run(&sites, &mut report);
     }

@@ -29,7 +29,7 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
     );
 }
 
-fn switch(sites: &Sites<'_>, (from, old): (&str, &Client<'_>), (to, new): (&str, &Client<'_>)) -> Result<()> {
+pub fn switch(sites: &Sites<'_>, (from, old): (&str, &Client<'_>), (to, new): (&str, &Client<'_>)) -> Result<()> {
     write(old, "payments", &format!("last-on-{from}"), 100)?;
     let before = records(old, "payments")?.len();
     sites

@@ -81,7 +81,8 @@ fn run(context: &Context) -> Result<Report> {
     Ok(report)
 }
 
-fn start(target: &Target, flags: &str) -> Result<Context> {
+/// Starts a local cluster that enforces NetworkPolicies.
+pub(super) fn start(target: &Target, flags: &str) -> Result<Context> {
     let mut up = Command::new("unshare");
     up.args(["--mount", "sh", "-c", WITH_SYSTEMD_RESOLVED])
         .arg(std::env::current_exe()?);

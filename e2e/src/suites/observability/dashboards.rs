@@ -17,6 +17,9 @@ const FILLED: Duration = Duration::from_mins(2);
 /// The mirror of this suite copies nothing, so it doesn't have this metric. The suite `mirror` reads it.
 const ONLY_OF_COPIES: &str = "productionkafka_mirror_complete_until_timestamp_seconds{";
 
+/// Titles of the dashboards whose resources only other suites have.
+const OF_OTHER_SUITES: [&str; 1] = ["Kafka: Connect"];
+
 pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) {
     report.test("every query of every dashboard returns data", || {
         filled(context, prometheus)
@@ -46,10 +49,26 @@ fn mirror(context: &Context) -> Result<()> {
 
 fn filled(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
     mirror(context)?;
-    let queries = queries()?;
+    let queries = queries(NAMESPACE)?;
     ensure!(queries.len() > 50, "only {} queries were found", queries.len());
     let mut left: Vec<&(String, String)> = queries.iter().collect();
-    left.retain(|(_, expression)| !expression.contains(ONLY_OF_COPIES));
+    left.retain(|(panel, expression)| {
+        !expression.contains(ONLY_OF_COPIES) && !OF_OTHER_SUITES.iter().any(|title| panel.starts_with(title))
+    });
+    await_data(context, prometheus, left)?;
+    context.kubectl(&["-n", NAMESPACE, "delete", "pkm", "itself"]).map(drop)
+}
+
+/// Checks the dashboard with this title, for resources in any namespace.
+pub fn check_one(context: &Context, title: &str) -> Result<()> {
+    let mut queries = queries(".*")?;
+    queries.retain(|(panel, _)| panel.starts_with(title));
+    ensure!(!queries.is_empty(), "{title} has no queries");
+    await_data(context, &Prometheus::start(context)?, queries.iter().collect())
+}
+
+fn await_data(context: &Context, prometheus: &Prometheus<'_>, mut left: Vec<&(String, String)>) -> Result<()> {
+    let count = left.len();
     context.wait_until("every query returns data", FILLED, || {
         let mut empty = Vec::new();
         for query in &left {
@@ -65,13 +84,12 @@ fn filled(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
         ensure!(left.is_empty(), "no data: {}", named.join("; "));
         Ok(Some(()))
     })?;
-    context.kubectl(&["-n", NAMESPACE, "delete", "pkm", "itself"])?;
-    say(&format!("{} queries", queries.len()));
+    say(&format!("{count} queries"));
     Ok(())
 }
 
 /// All queries with the names of dashboard and panel. Variables are replaced by values.
-fn queries() -> Result<Vec<(String, String)>> {
+fn queries(namespace: &str) -> Result<Vec<(String, String)>> {
     let folder = paths::repository().join("charts/productionkafka/dashboards");
     let mut all = Vec::new();
     for file in fs::read_dir(&folder).context("list the dashboards")? {
@@ -82,16 +100,16 @@ fn queries() -> Result<Vec<(String, String)>> {
         for panel in board.get("panels").and_then(Value::as_array).into_iter().flatten() {
             for target in panel.get("targets").and_then(Value::as_array).into_iter().flatten() {
                 let name = format!("{}, {}", text(&board, "title"), text(panel, "title"));
-                all.push((name, filled_in(&text(target, "expr"))));
+                all.push((name, filled_in(&text(target, "expr"), namespace)));
             }
         }
     }
     Ok(all)
 }
 
-fn filled_in(expression: &str) -> String {
+fn filled_in(expression: &str, namespace: &str) -> String {
     let variables = [
-        ("$namespace", NAMESPACE),
+        ("$namespace", namespace),
         ("$name", CLUSTER),
         ("$node", ".*"),
         ("$group", ".*"),
@@ -106,7 +124,7 @@ mod tests {
 
     #[test]
     fn every_panel_has_a_query_without_unknown_variables() {
-        let all = queries().unwrap();
+        let all = queries(NAMESPACE).unwrap();
         assert!(all.len() > 50);
         for (panel, expression) in all {
             assert!(

@@ -3,7 +3,7 @@
 
 mod bench;
 mod clients;
-mod dashboards;
+pub(super) mod dashboards;
 mod dry_run;
 mod failure_detection;
 mod full_disks;

@@ -16,7 +16,7 @@ use super::certificates::external_ca;
 use super::rolling_updates::{
     self, CLUSTER, NAMESPACE, pod_history, released_operator, resource_to_apply, settled, volumes,
 };
-use super::{Suite, mirror};
+use super::{Suite, connect, mirror};
 use crate::harness::{Context, Report, diagnosis, resources};
 use crate::versions::{DEFAULT_KAFKA, LAST_RELEASE};
 use application::Application;
@@ -69,6 +69,15 @@ fn run(context: &Context) -> Result<Report> {
             "after hibernation and a restore, the brokers start on PVCs that weren't bound yet",
             || restore::unbound_claims(context, &application),
         );
+        report.test("Debezium copies a table of PostgreSQL into a topic", || {
+            connect::Pipeline {
+                context,
+                namespace: NAMESPACE,
+                cluster: CLUSTER,
+                broker: "orders-brokers-100-0",
+            }
+            .capture_one_table()
+        });
     }
     let mut report = resources::end(context, NAMESPACE, report)?;
     report.test("a mirror copies a topic of another cluster", || {
