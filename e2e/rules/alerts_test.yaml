@@ -466,3 +466,41 @@ tests:
         summary: KafkaConnect n/half doesn't run as its spec says
         description: A worker is down, or a change was rejected. status.nextAction says why.
         runbook_url: RUNBOOKS/connector.md
+- name: one backup stands still after a loss, and another keeps up
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_backup_complete_until_timestamp_seconds{namespace="kafka", name="orders", backup="stuck"}', values: '0x90'}
+  - {series: 'productionkafka_backup_complete_until_timestamp_seconds{namespace="kafka", name="orders", backup="fine"}', values: '0+60x90'}
+  - {series: 'productionkafka_backup_interval_seconds{namespace="kafka", name="orders", backup="stuck"}', values: '300x90'}
+  - {series: 'productionkafka_backup_interval_seconds{namespace="kafka", name="orders", backup="fine"}', values: '300x90'}
+  - {series: 'productionkafka_backup_ready{namespace="kafka", name="orders", backup="stuck"}', values: '0x90'}
+  - {series: 'productionkafka_backup_ready{namespace="kafka", name="orders", backup="fine"}', values: '1x90'}
+  - {series: 'productionkafka_backup_last_loss_timestamp_seconds{namespace="kafka", name="orders", backup="stuck"}', values: '0x90'}
+  alert_rule_test:
+  - {eval_time: 25m, alertname: KafkaBackupOld, exp_alerts: []}
+  - {eval_time: 25m, alertname: KafkaBackupNotReady, exp_alerts: []}
+  - {eval_time: 70m, alertname: KafkaBackupLostRecords, exp_alerts: []}
+  - eval_time: 35m
+    alertname: KafkaBackupOld
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, name: orders, backup: stuck}
+      exp_annotations:
+        summary: backup stuck of kafka/orders is old
+        description: A disaster would lose everything after status.completeUntil. status.nextAction says why.
+        runbook_url: RUNBOOKS/backup.md
+  - eval_time: 35m
+    alertname: KafkaBackupNotReady
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: kafka, name: orders, backup: stuck}
+      exp_annotations:
+        summary: backup stuck of kafka/orders doesn't run as its spec says
+        description: It fails, was never complete, or a change was rejected. status.nextAction says why.
+        runbook_url: RUNBOOKS/backup.md
+  - eval_time: 35m
+    alertname: KafkaBackupLostRecords
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, name: orders, backup: stuck}
+      exp_annotations:
+        summary: backup stuck of kafka/orders is missing records
+        description: Records expired before they were saved, or an object is damaged. status.problems names them.
+        runbook_url: RUNBOOKS/backup.md

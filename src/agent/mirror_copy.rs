@@ -41,7 +41,7 @@ enum CopyError {
 
 /// Runs until the pod is stopped.
 pub async fn run(args: Args) -> ExitCode {
-    match copy(args).await {
+    match Box::pin(copy(args)).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             print_error(&error);

@@ -2,6 +2,7 @@
 //! parameters.
 
 pub mod acl_sync;
+pub mod backup;
 pub mod mirror_copy;
 pub mod node_init;
 pub(crate) mod node_tuning;

@@ -103,24 +103,30 @@ fn tested_mirror_maker() -> String {
 impl KafkaMirrorSpec {
     /// The topics that get the copies: `topics`, with `topicPrefix` before each name.
     pub fn copies(&self) -> Vec<Pattern> {
-        let Some(prefix) = &self.topic_prefix else {
-            return self.topics.clone();
-        };
-        let prefixed = |pattern: &Pattern| match pattern.prefix() {
-            Some(start) => Pattern {
-                name: format!("{prefix}{start}"),
-                pattern_type: PatternType::Prefixed,
-            },
-            None => Pattern {
-                name: format!("{prefix}{}", pattern.name),
-                pattern_type: PatternType::Literal,
-            },
-        };
-        self.topics.iter().map(prefixed).collect()
+        self.topics
+            .iter()
+            .map(|pattern| pattern.after(self.topic_prefix.as_deref()))
+            .collect()
     }
 }
 
 impl Pattern {
+    /// The pattern for the same names with this text before them.
+    #[must_use]
+    pub fn after(&self, prefix: Option<&str>) -> Self {
+        match (prefix, self.prefix()) {
+            (None, _) => self.clone(),
+            (Some(prefix), Some(start)) => Self {
+                name: format!("{prefix}{start}"),
+                pattern_type: PatternType::Prefixed,
+            },
+            (Some(prefix), None) => Self {
+                name: format!("{prefix}{}", self.name),
+                pattern_type: PatternType::Literal,
+            },
+        }
+    }
+
     /// The beginning of all names that match; `None` if only one name matches.
     pub fn prefix(&self) -> Option<&str> {
         match self.pattern_type {

@@ -5,6 +5,7 @@
 //! here; the rest is `model::validate`.
 
 mod availability;
+mod backup;
 mod capacity;
 mod cluster;
 pub(crate) mod conditions;
@@ -19,6 +20,7 @@ mod mirror;
 mod pod_template;
 mod pools;
 mod quantity;
+mod restore;
 mod security;
 pub mod settings;
 mod status;
@@ -27,6 +29,7 @@ mod tuning;
 mod user;
 
 pub use availability::{HighAvailability, Rack};
+pub use backup::{BackupPods, KafkaBackup, KafkaBackupSpec, KafkaBackupStatus, ObjectStorage};
 pub use capacity::{BrokerLimits, Capacity, Workload};
 pub use cluster::{
     ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS, default_version,
@@ -58,6 +61,7 @@ pub use pod_template::{
 };
 pub use pools::{NodePool, Reclaim, Resources, Role, Storage, Volume};
 pub use quantity::{DurationText, Quantity};
+pub use restore::{KafkaRestore, KafkaRestoreSpec, KafkaRestoreStatus, RestorePhase, RestoredTopic};
 pub use security::{
     Audit, Authorization, DelegationTokens, EncryptionAtRest, EncryptionRequirement, GivenAuthority, KeyAlgorithm,
     NetworkPolicySettings, Security, Tls, TlsVersion,

@@ -1,10 +1,11 @@
 //! Subcommands, one file each. This file only parses the command line and starts an async runtime of the right size.
 
 use crate::agent::probe::node::Args;
-use crate::agent::{acl_sync, mirror_copy, node_init, node_tuning, plugin, probe, worker_probe};
+use crate::agent::{self, acl_sync, mirror_copy, node_init, node_tuning, plugin, probe, worker_probe};
 use clap::{Parser, Subcommand};
 use output::exit;
 use std::process::ExitCode;
+pub(crate) mod backup;
 mod capacity;
 mod client_config;
 mod connector;
@@ -45,6 +46,8 @@ enum Command {
     Capacity(capacity::Args),
     /// Print the client configuration of a KafkaUser for one of the cluster's listeners.
     ClientConfig(client_config::Args),
+    /// Read a backup in its bucket, without Kubernetes or Kafka.
+    Backup(backup::Args),
     /// Show or change the offsets of a KafkaConnector.
     Connector(connector::Args),
     /// Write KafkaTopic and KafkaUser resources for the existing topics and users of a Kafka cluster.
@@ -71,6 +74,9 @@ enum Command {
     /// Install a Connect plugin (run by an init container of a worker).
     #[command(hide = true)]
     InstallPlugin(plugin::Args),
+    /// Save or restore records (run by the pods of a KafkaBackup or KafkaRestore).
+    #[command(hide = true)]
+    BackupPod(agent::backup::Args),
 }
 
 /// The definition of the command line, for tests.
@@ -94,6 +100,8 @@ pub fn main() -> ExitCode {
         Command::ClientConfig(args) => block_on(false, client_config::run(args)),
         Command::Connector(args) => block_on(false, async { exit(connector::run(args).await) }),
         Command::InstallPlugin(args) => exit(plugin::run(&args)),
+        Command::Backup(args) => block_on(false, async { exit(backup::run(args).await) }),
+        Command::BackupPod(args) => block_on(true, agent::backup::run(args)),
         Command::Import(args) => block_on(false, import::run(args)),
         Command::Mirror(args) => block_on(false, mirror::run(args)),
         Command::Quorum(args) => block_on(false, quorum::run(args)),

@@ -1,12 +1,26 @@
-//! ACLs of the operator's own helpers in Kafka: ACL Jobs and mirrors. Each has exactly those that it needs.
+//! ACLs of the operator's own helpers in Kafka: ACL Jobs, mirrors, backups and restores. Each has exactly those that it needs.
 
 use super::error::ReconcileError;
+use crate::api::Pattern;
 use crate::kafka::admin::KafkaAdmin;
-use crate::kafka::{AclBinding, AclFilter, AclPermission, KafkaError};
+use crate::kafka::{AclBinding, AclFilter, AclOperation, AclPermission, AclResourceType, KafkaError};
+use crate::planner::acl::bindings::pattern_type;
 use std::collections::BTreeSet;
 
 /// ACLs in one request. Kafka rejects a request that changes more than 10,000.
 const AT_ONCE: usize = 1_000;
+
+pub fn allow(principal: &str, kind: AclResourceType, pattern: &Pattern, operation: AclOperation) -> AclBinding {
+    AclBinding {
+        principal: principal.to_owned(),
+        resource_type: kind,
+        resource_name: pattern.name.clone(),
+        pattern_type: pattern_type(pattern.pattern_type),
+        operation,
+        permission: AclPermission::Allow,
+        host: "*".to_owned(),
+    }
+}
 
 fn failed(source: KafkaError) -> ReconcileError {
     ReconcileError::Kafka {

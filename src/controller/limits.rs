@@ -4,8 +4,8 @@
 use super::resource::OVER_LIMIT;
 use super::{topic, user};
 use crate::api::{
-    self, Condition, ConditionType, KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka,
-    ProductionKafkaSpec, ProductionKafkaStatus,
+    self, Condition, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic,
+    KafkaUser, ProductionKafka, ProductionKafkaSpec, ProductionKafkaStatus,
 };
 use crate::k8s::finalizers;
 use crate::k8s::limits::{Amount, estimate};
@@ -215,6 +215,52 @@ impl Limited for KafkaConnector {
 
     fn shrink(&mut self) {
         self.spec.config.clear();
+        self.metadata.annotations = None;
+    }
+}
+
+impl Limited for KafkaBackup {
+    const LIMIT: Amount = Amount {
+        count: 100,
+        bytes: 4 << 20,
+    };
+
+    fn standing(&self) -> Standing {
+        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
+        standing(self, observed > Some(0), observed, false)
+    }
+
+    fn says_over_limit(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|status| says_over_limit(&status.conditions))
+    }
+
+    fn shrink(&mut self) {
+        self.spec.pods = api::BackupPods::default();
+        self.metadata.annotations = None;
+    }
+}
+
+impl Limited for KafkaRestore {
+    const LIMIT: Amount = Amount {
+        count: 100,
+        bytes: 4 << 20,
+    };
+
+    fn standing(&self) -> Standing {
+        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
+        standing(self, observed > Some(0), observed, false)
+    }
+
+    fn says_over_limit(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|status| says_over_limit(&status.conditions))
+    }
+
+    fn shrink(&mut self) {
+        self.spec.pods = api::BackupPods::default();
         self.metadata.annotations = None;
     }
 }

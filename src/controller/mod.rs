@@ -3,6 +3,7 @@
 //! The decisions are made in pure modules. The code here carries them out, and must not write anything unless this
 //! process is the leader.
 
+mod backup;
 mod by_cluster;
 pub(crate) mod cluster;
 pub(crate) mod connect;

@@ -33,6 +33,10 @@ pub async fn report(context: &Context, item: &WorkItem) {
         WorkItem::Users(_) => report_each(context, &stores.users, namespace).await,
         WorkItem::Topics(_) => report_each(context, &stores.topics, namespace).await,
         WorkItem::Mirrors(_) => report_each(context, &stores.mirrors, namespace).await,
+        WorkItem::Backups(_) => {
+            report_each(context, &stores.backups, namespace).await;
+            report_each(context, &stores.restores, namespace).await;
+        }
         WorkItem::Connect(_) => {
             report_each(context, &stores.connects, namespace).await;
             report_each(context, &stores.connectors, namespace).await;

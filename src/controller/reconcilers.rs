@@ -1,4 +1,4 @@
-//! Reconciles clusters, users, topics and mirrors, keeps what is remembered of each, and passes results from one to the others.
+//! Reconciles all kinds of resources, keeps what is remembered of each, and passes results from one to the others.
 //!
 //! Reconciliations of the same work item never overlap. If one is cancelled, the cluster keeps what was remembered
 //! before it. For users and topics everything is forgotten and read again.
@@ -15,7 +15,7 @@ use super::requeue::Requeue;
 use super::topic::cache::TopicsCache;
 use super::user::cache::UsersCache;
 use super::work_item::WorkItem;
-use super::{cluster, connect, mirror, over_limit, topic, user};
+use super::{backup, cluster, connect, mirror, over_limit, topic, user};
 use crate::k8s::object_cache::lock;
 use crate::model::names::ClusterKey;
 use crate::runtime::metrics::{ClusterLabels, Outcome};
@@ -35,6 +35,7 @@ pub struct Reconcilers {
     users: ByCluster<UsersCache>,
     topics: ByCluster<TopicsCache>,
     mirrors: ByCluster<MirrorsCache>,
+    backups: ByCluster<backup::BackupsCache>,
     connects: ByCluster<connect::ConnectCache>,
     /// How users, topics and the fencing poll reach a cluster.
     handles: ByCluster<Arc<ClusterHandle>>,
@@ -52,6 +53,7 @@ impl Reconcilers {
             users: ByCluster::default(),
             topics: ByCluster::default(),
             mirrors: ByCluster::default(),
+            backups: ByCluster::default(),
             connects: ByCluster::default(),
             handles: ByCluster::default(),
             reports: ByCluster::default(),
@@ -86,6 +88,7 @@ impl Reconcilers {
             WorkItem::Users(key) => Box::pin(self.users(key)).await,
             WorkItem::Topics(key) => Box::pin(self.topics(key)).await,
             WorkItem::Mirrors(key) => Box::pin(self.mirrors(key)).await,
+            WorkItem::Backups(key) => Box::pin(self.backups(key)).await,
             WorkItem::Connect(key) => Box::pin(self.connect(key)).await,
         };
         if ended.is_none() {
@@ -171,6 +174,15 @@ impl Reconcilers {
         let ended = mirror::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
         if ended.is_some() {
             self.mirrors.set(key, cache);
+        }
+        ended
+    }
+
+    async fn backups(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
+        let mut cache = self.backups.take(key).unwrap_or_default();
+        let ended = backup::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
+        if ended.is_some() {
+            self.backups.set(key, cache);
         }
         ended
     }

@@ -7,7 +7,9 @@
 
 use super::endpoints::Slice;
 use super::kafka_pods::KafkaPod;
-use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::api::{
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
+};
 use crate::k8s::limits::MemoryLimit;
 use crate::k8s::object_cache::{Table, Tables, WatchNamespace, feed, lock, rows_of};
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
@@ -31,6 +33,8 @@ pub struct WatchCache {
     pub users: ResourceCache<KafkaUser>,
     pub topics: ResourceCache<KafkaTopic>,
     pub mirrors: ResourceCache<KafkaMirror>,
+    pub backups: ResourceCache<KafkaBackup>,
+    pub restores: ResourceCache<KafkaRestore>,
     pub connects: ResourceCache<KafkaConnect>,
     pub connectors: ResourceCache<KafkaConnector>,
     pub memory: MemoryLimit,
@@ -49,6 +53,8 @@ impl WatchCache {
             users: ResourceCache::new(memory),
             topics: ResourceCache::new(memory),
             mirrors: ResourceCache::new(memory),
+            backups: ResourceCache::new(memory),
+            restores: ResourceCache::new(memory),
             connects: ResourceCache::new(memory),
             connectors: ResourceCache::new(memory),
             ..Self::default()

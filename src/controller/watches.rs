@@ -4,7 +4,9 @@
 use super::watch_cache::WatchCache;
 use super::work_item::WorkItem;
 use super::work_queue::WorkQueue;
-use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::api::{
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
+};
 use crate::k8s::object_cache::WatchNamespace;
 use crate::k8s::resource_cache::{Limited, ResourceCache, RowState};
 use crate::k8s::watch_backoff::WatchBackoff;
@@ -83,7 +85,8 @@ pub fn start(
                     WorkItem::Cluster(own.clone()),
                     WorkItem::Users(own.clone()),
                     WorkItem::Topics(own.clone()),
-                    WorkItem::Mirrors(own),
+                    WorkItem::Mirrors(own.clone()),
+                    WorkItem::Backups(own),
                 ]
             },
         );
@@ -94,6 +97,14 @@ pub fn start(
                 let cluster = key_of(mirror, mirror.spec.cluster.clone());
                 vec![WorkItem::Mirrors(cluster.clone()), WorkItem::Users(cluster)]
             },
+        );
+        watching.resources::<KafkaBackup>(
+            |stores| &stores.backups,
+            |backup| vec![WorkItem::Backups(key_of(backup, backup.spec.cluster.clone()))],
+        );
+        watching.resources::<KafkaRestore>(
+            |stores| &stores.restores,
+            |restore| vec![WorkItem::Backups(key_of(restore, restore.spec.cluster.clone()))],
         );
         watching.resources::<KafkaConnect>(
             |stores| &stores.connects,
@@ -170,7 +181,13 @@ fn is_forbidden(error: &watcher::Error) -> bool {
 
 /// Kinds that came with a later release. The operator works without them if their definition isn't installed yet, or if
 /// its own permissions are older.
-const OPTIONAL: [&str; 3] = ["KafkaConnect", "KafkaConnector", "KafkaMirror"];
+const OPTIONAL: [&str; 5] = [
+    "KafkaBackup",
+    "KafkaRestore",
+    "KafkaConnect",
+    "KafkaConnector",
+    "KafkaMirror",
+];
 
 fn is_unavailable(error: &watcher::Error) -> bool {
     let watcher::Error::InitialListFailed(kube::Error::Api(status)) = error else {

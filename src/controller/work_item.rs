@@ -9,6 +9,8 @@ pub enum WorkItem {
     Users(ClusterKey),
     Topics(ClusterKey),
     Mirrors(ClusterKey),
+    /// Its backups and restores.
+    Backups(ClusterKey),
     /// A `KafkaConnect` with its connectors. The key has its own name.
     Connect(ClusterKey),
 }
@@ -20,6 +22,7 @@ impl WorkItem {
             Self::Users(_) => "KafkaUser",
             Self::Topics(_) => "KafkaTopic",
             Self::Mirrors(_) => "KafkaMirror",
+            Self::Backups(_) => "KafkaBackup",
             Self::Connect(_) => "KafkaConnect",
         }
     }
@@ -30,6 +33,7 @@ impl WorkItem {
             | Self::Users(cluster)
             | Self::Topics(cluster)
             | Self::Mirrors(cluster)
+            | Self::Backups(cluster)
             | Self::Connect(cluster) => cluster,
         }
     }

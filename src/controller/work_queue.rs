@@ -93,7 +93,7 @@ pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: S
 
 fn debounce(item: &WorkItem) -> Duration {
     match item {
-        WorkItem::Cluster(_) | WorkItem::Mirrors(_) => DEBOUNCE,
+        WorkItem::Cluster(_) | WorkItem::Mirrors(_) | WorkItem::Backups(_) => DEBOUNCE,
         WorkItem::Users(_) | WorkItem::Topics(_) | WorkItem::Connect(_) => GATHERED,
     }
 }

@@ -43,6 +43,18 @@ pub struct Log {
     pub leader: Leader,
 }
 
+impl Layout {
+    /// `None` while the partition doesn't exist, or has no leader.
+    pub fn log(&self, id: &TopicPartition) -> Option<Log> {
+        let topic = self.topics.get(&id.topic)?;
+        Some(Log {
+            partition: id.clone(),
+            topic: topic.id,
+            leader: topic.leader(id.partition)?,
+        })
+    }
+}
+
 impl Log {
     pub fn from(&self, position: LogPosition) -> ReadFrom {
         ReadFrom {

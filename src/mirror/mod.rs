@@ -28,8 +28,9 @@ mod task;
 #[cfg(test)]
 mod tests;
 mod token;
-mod topic_config;
+pub mod topic_config;
 mod work;
 
-pub use report_topic::ReportError;
+pub use report_topic::{ReportError, create as create_report_topic};
 pub use run::{RunError, run};
+pub use session::{describe_topics, name_to_check};

@@ -117,7 +117,8 @@ fn check(ours: &Revision, last: &Report) -> Result<(), ReportError> {
     Ok(())
 }
 
-async fn create(client: &KafkaClient, topic: &str) -> Result<(), KafkaError> {
+/// Creates a topic that keeps only its last records, unless it exists.
+pub async fn create(client: &KafkaClient, topic: &str) -> Result<(), KafkaError> {
     let config = [
         ("retention.bytes", SEGMENT),
         ("retention.ms", "-1"),

@@ -85,6 +85,14 @@ impl Config {
         self.values.get(name).map(String::as_str)
     }
 
+    /// The settings that belong to the topic's records, in whichever cluster it is.
+    pub fn portable(mut self) -> BTreeMap<String, String> {
+        let is_portable = |name: &str| !NOT_COPIED.iter().any(|start| name.starts_with(start));
+        self.values
+            .retain(|name, _| ESSENTIAL.contains(&name.as_str()) || (self.own.contains(name) && is_portable(name)));
+        self.values
+    }
+
     pub fn largest_batch(&self) -> Option<usize> {
         self.get(LARGEST_BATCH)?.parse().ok()
     }

@@ -135,6 +135,15 @@ pub struct MountedVolume {
 }
 
 impl Cluster {
+    /// Some brokers as `host:port`, for the operator's other pods.
+    pub fn internal_bootstrap(&self, state: &ClusterState) -> Vec<String> {
+        let nodes = self.nodes(state);
+        let brokers = nodes.iter().filter(|node| node.roles.broker).take(5);
+        brokers
+            .map(|node| format!("{}:{}", node.names.host, super::ports::REPLICATION))
+            .collect()
+    }
+
     /// All nodes, in the order of the pools and by id: those in the spec and those being decommissioned. A pool that
     /// isn't in the identity yet has no nodes. An id whose previous node is still being removed is left out.
     pub fn nodes<'a>(&'a self, identity: &'a ClusterState) -> Vec<Node<'a>> {

@@ -1,4 +1,4 @@
-//! Principal names of Kafka nodes, the operator, ACL Jobs and mirrors. A client that could log in under one of them would have
+//! Principal names of Kafka nodes, the operator, and its other pods. A client that could log in under one of them would have
 //! all of its permissions.
 //!
 //! By default Kafka uses the subject of a certificate as the principal name, and an OAuth provider could issue a token
@@ -35,9 +35,24 @@ pub const MIRROR: Names = Names {
     reserved: " kafka-mirror@internal",
 };
 
+pub const BACKUP: Names = Names {
+    subject: "CN=kafka-backup,O=productionkafka",
+    reserved: " kafka-backup@internal",
+};
+pub const RESTORE: Names = Names {
+    subject: "CN=kafka-restore,O=productionkafka",
+    reserved: " kafka-restore@internal",
+};
+
+impl Names {
+    pub fn common_name(self) -> &'static str {
+        self.reserved.trim_start().trim_end_matches("@internal")
+    }
+}
+
 /// All subjects and reserved names. No KafkaUser may have one of them.
 pub fn all() -> impl Iterator<Item = &'static str> {
-    let names = [NODE, OPERATOR, ACL_JOB, MIRROR];
+    let names = [NODE, OPERATOR, ACL_JOB, MIRROR, BACKUP, RESTORE];
     names.into_iter().flat_map(|names| [names.subject, names.reserved])
 }
 

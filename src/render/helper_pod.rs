@@ -1,13 +1,13 @@
-//! Pods beside Kafka: ACL Jobs, mirrors and Connect workers. They use the pod template of the brokers, which
+//! Pods beside Kafka: ACL Jobs, mirrors, backups and Connect workers. They use the pod template of the brokers, which
 //! meets the requirements of the namespace and its Kubernetes nodes.
 
 use super::labels::{ISTIO_SIDECAR, LINKERD_SIDECAR};
-use super::{file_paths, security_context};
-use crate::api::PodTemplate;
+use super::{file_paths, pod_additions, security_context};
+use crate::api::{PodTemplate, Resources};
 use crate::model::Cluster;
 use k8s_openapi::api::core::v1::{
-    Affinity, ConfigMapProjection, Container, KeyToPath, PodSpec, ProjectedVolumeSource, SecretProjection, Volume,
-    VolumeMount, VolumeProjection,
+    Affinity, ConfigMapProjection, Container, KeyToPath, PodSpec, ProjectedVolumeSource, ResourceRequirements,
+    SecretProjection, Toleration, Volume, VolumeMount, VolumeProjection,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -19,6 +19,10 @@ const INPUT: &str = "input";
 
 /// Any user id works: these pods write only to their own volumes.
 const USER: i64 = 10_001;
+
+/// Taints of a Kubernetes node that is lost, and the seconds after which the pod leaves it. Kubernetes' default is 300.
+const LOST_NODE: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+const TOLERATED: i64 = 30;
 
 pub fn template(cluster: &Cluster) -> PodTemplate {
     let brokers = cluster.pools.iter().find(|pool| pool.roles.broker);
@@ -133,4 +137,81 @@ pub fn amounts(memory: &str, cpu: &str) -> BTreeMap<String, Quantity> {
     let all = [("memory", memory), ("cpu", cpu), ("ephemeral-storage", "16Mi")];
     all.map(|(name, amount)| (name.to_owned(), Quantity(amount.to_owned())))
         .into()
+}
+
+/// The user's tolerations, and short ones for the taints of a lost Kubernetes node that those don't cover.
+pub fn tolerations(mut all: Vec<Toleration>) -> Vec<Toleration> {
+    for taint in LOST_NODE {
+        if !all.iter().any(|toleration| covers(toleration, taint)) {
+            all.push(Toleration {
+                key: Some(taint.into()),
+                operator: Some("Exists".into()),
+                effect: Some("NoExecute".into()),
+                toleration_seconds: Some(TOLERATED),
+                value: None,
+            });
+        }
+    }
+    all
+}
+
+/// Whether it tolerates the taint with this key, no value, and the effect `NoExecute`. An empty field matches everything.
+fn covers(toleration: &Toleration, taint: &str) -> bool {
+    let fields = [
+        (&toleration.key, taint),
+        (&toleration.effect, "NoExecute"),
+        (&toleration.value, ""),
+    ];
+    fields
+        .into_iter()
+        .all(|(field, wanted)| field.as_deref().is_none_or(|text| text.is_empty() || text == wanted))
+}
+
+/// `limits`: those without the user's.
+pub fn resources(given: Option<&Resources>, limits: BTreeMap<String, Quantity>) -> ResourceRequirements {
+    let Some(given) = given else {
+        return ResourceRequirements {
+            requests: Some(amounts("64Mi", "50m")),
+            limits: Some(limits),
+            claims: None,
+        };
+    };
+    let amounts = |all: &BTreeMap<String, crate::api::Quantity>| {
+        let all = all
+            .iter()
+            .map(|(name, amount)| (name.clone(), Quantity(amount.0.clone())));
+        Some(all.collect::<BTreeMap<_, _>>()).filter(|all| !all.is_empty())
+    };
+    ResourceRequirements {
+        requests: amounts(&given.requests),
+        limits: amounts(&given.limits),
+        claims: None,
+    }
+}
+
+/// Adds what only a resource's own template gives. Init containers get the variables and mounts, too, for a proxy or a
+/// private CA.
+pub fn add(template: &PodTemplate, spec: &mut PodSpec) {
+    for container in spec
+        .containers
+        .iter_mut()
+        .chain(spec.init_containers.iter_mut().flatten())
+    {
+        for variable in pod_additions::environment(template) {
+            container.env.get_or_insert_default().push(variable);
+        }
+        container
+            .volume_mounts
+            .get_or_insert_default()
+            .extend(pod_additions::mounts(template));
+    }
+    spec.volumes
+        .get_or_insert_default()
+        .extend(pod_additions::volumes(template));
+    spec.affinity.clone_from(&template.affinity);
+    spec.host_aliases = Some(template.host_aliases.clone()).filter(|all| !all.is_empty());
+    spec.dns_config = pod_additions::resolver(template);
+    spec.termination_grace_period_seconds = template
+        .termination_grace_period_seconds
+        .or(spec.termination_grace_period_seconds);
 }

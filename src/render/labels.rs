@@ -16,6 +16,8 @@ pub const COMPONENT: &str = "productionkafka.dev/component";
 /// Label of the objects of a `KafkaMirror`: the cluster that gets the copies. They don't have [`CLUSTER`], because they
 /// aren't part of the cluster.
 pub const MIRRORS_TO: &str = "productionkafka.dev/mirrors-to";
+/// The same for the objects of a `KafkaBackup` or a `KafkaRestore`.
+pub const BACKUP_CLUSTER: &str = "productionkafka.dev/backup-cluster";
 /// Label: the `KafkaConnect` that an object belongs to.
 pub const CONNECT: &str = "productionkafka.dev/connect";
 /// Value of `app.kubernetes.io/name` for Connect workers.
@@ -134,6 +136,21 @@ pub fn mirror_maker_labels(names: &ClusterNames, mirror: &str) -> Labels {
     let mut labels = mirror_labels(names, mirror);
     labels.insert(NAME.into(), WORKER.into());
     labels
+}
+
+/// The same for a backup or a restore, as `task` says.
+pub fn backup_labels(task: &str, name: &str, cluster: &str) -> Labels {
+    map([
+        (NAME, &format!("kafka-{task}")),
+        (INSTANCE, name),
+        (MANAGED_BY, OPERATOR),
+        (BACKUP_CLUSTER, cluster),
+    ])
+}
+
+/// Selects the pods of all backups and restores of the cluster.
+pub fn backups_selector(names: &ClusterNames) -> Labels {
+    map([(BACKUP_CLUSTER, &names.cluster)])
 }
 
 /// Selects the pods of all mirrors that copy to the cluster.

@@ -4,15 +4,13 @@ use super::hashes::hash_of;
 use super::helper_pod::{self, File, MOUNT};
 use super::labels::{self, CERTIFICATE};
 use super::{DesiredObject, ObjectKind, file_paths, network_policies, security_context, volumes};
-use crate::api::{KafkaMirror, Resources};
+use crate::api::KafkaMirror;
 use crate::model::Cluster;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{
-    ConfigMap, Container, PodSpec, PodTemplateSpec, ResourceRequirements, Secret, SecretVolumeSource, Toleration,
-    Volume, VolumeMount,
+    ConfigMap, Container, PodSpec, PodTemplateSpec, Secret, SecretVolumeSource, Volume, VolumeMount,
 };
-use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,9 +22,6 @@ const SOURCE: &str = "/etc/source";
 pub const WORKERS: &str = "/etc/workers";
 /// Seconds that the pod has to finish its transactions when it's deleted.
 const GRACE: i64 = 30;
-/// Taints of a Kubernetes node that is lost, and the seconds after which the pod leaves it. Kubernetes' default is 300.
-const LOST_NODE: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
-const TOLERATED: i64 = 30;
 
 /// What the objects of a mirror are rendered from.
 pub struct MirrorInput<'a> {
@@ -158,38 +153,10 @@ fn template(input: &MirrorInput<'_>) -> PodTemplateSpec {
         metadata: Some(metadata),
         spec: Some(PodSpec {
             termination_grace_period_seconds: Some(GRACE),
-            tolerations: Some(tolerations(pod.tolerations.clone().unwrap_or_default())),
+            tolerations: Some(helper_pod::tolerations(pod.tolerations.clone().unwrap_or_default())),
             ..pod
         }),
     }
-}
-
-/// The user's tolerations, and short ones for the taints of a lost Kubernetes node that those don't cover.
-fn tolerations(mut all: Vec<Toleration>) -> Vec<Toleration> {
-    for taint in LOST_NODE {
-        if !all.iter().any(|toleration| covers(toleration, taint)) {
-            all.push(Toleration {
-                key: Some(taint.into()),
-                operator: Some("Exists".into()),
-                effect: Some("NoExecute".into()),
-                toleration_seconds: Some(TOLERATED),
-                value: None,
-            });
-        }
-    }
-    all
-}
-
-/// Whether it tolerates the taint with this key, no value, and the effect `NoExecute`. An empty field matches everything.
-fn covers(toleration: &Toleration, taint: &str) -> bool {
-    let fields = [
-        (&toleration.key, taint),
-        (&toleration.effect, "NoExecute"),
-        (&toleration.value, ""),
-    ];
-    fields
-        .into_iter()
-        .all(|(field, wanted)| field.as_deref().is_none_or(|text| text.is_empty() || text == wanted))
 }
 
 fn container(input: &MirrorInput<'_>) -> Container {
@@ -217,7 +184,10 @@ fn container(input: &MirrorInput<'_>) -> Container {
         image: Some(input.operator_image.to_owned()),
         image_pull_policy: Some("IfNotPresent".into()),
         command: Some(words.map(str::to_owned).to_vec()),
-        resources: Some(resources(input.mirror.spec.resources.as_ref())),
+        resources: Some(helper_pod::resources(
+            input.mirror.spec.resources.as_ref(),
+            helper_pod::amounts("256Mi", "1"),
+        )),
         security_context: Some(security_context::container()),
         volume_mounts: Some(
             std::iter::once(helper_pod::mount_input())
@@ -229,30 +199,10 @@ fn container(input: &MirrorInput<'_>) -> Container {
     }
 }
 
-fn resources(given: Option<&Resources>) -> ResourceRequirements {
-    let Some(given) = given else {
-        return ResourceRequirements {
-            requests: Some(helper_pod::amounts("64Mi", "50m")),
-            limits: Some(helper_pod::amounts("256Mi", "1")),
-            claims: None,
-        };
-    };
-    let amounts = |all: &BTreeMap<String, crate::api::Quantity>| {
-        let all = all
-            .iter()
-            .map(|(name, amount)| (name.clone(), Quantity(amount.0.clone())));
-        Some(all.collect::<BTreeMap<_, _>>()).filter(|all| !all.is_empty())
-    };
-    ResourceRequirements {
-        requests: amounts(&given.requests),
-        limits: amounts(&given.limits),
-        claims: None,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use k8s_openapi::api::core::v1::Toleration;
     use serde_json::{Value, json};
 
     fn pod(authentication: &Value, tolerations: Value) -> PodSpec {
@@ -299,7 +249,7 @@ mod tests {
         assert_eq!(seconds(json!([{"operator": "Exists"}])), [None]);
         let other_effect = json!([{"operator": "Exists", "effect": "NoSchedule"}]);
         assert_eq!(seconds(other_effect), [None, Some(30), Some(30)]);
-        let one = json!([{"key": LOST_NODE[1], "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 5}]);
+        let one = json!([{"key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 5}]);
         assert_eq!(seconds(one), [Some(5), Some(30)]);
     }
 }

@@ -3,6 +3,7 @@
 
 mod acl_job;
 mod affinity;
+pub mod backup;
 mod client_properties;
 mod config_maps;
 mod containers;

@@ -21,10 +21,10 @@
 use super::labels::{self, Component};
 use super::listener_properties::by_name;
 use super::{DesiredObject, ObjectKind};
-use crate::api::{EgressRule, NetworkPeer, OAuth};
+use crate::api::{EgressRule, NetworkPeer, OAuth, ObjectStorage};
 use crate::model::{ClientAuth, ClientListener, Cluster, ClusterNames, ports};
 use k8s_openapi::api::networking::v1::{
-    NetworkPolicy, NetworkPolicyEgressRule, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicyPort,
+    IPBlock, NetworkPolicy, NetworkPolicyEgressRule, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicyPort,
     NetworkPolicySpec,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
@@ -89,6 +89,7 @@ fn brokers(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
         own_nodes(names),
         pods(labels::component_selector(names, Component::AclSync)),
         pods(labels::mirrors_selector(names)),
+        pods(labels::backups_selector(names)),
         operator.clone(),
     ];
     let mut ingress = vec![from(ports::REPLICATION, peers)];
@@ -168,11 +169,48 @@ pub(super) fn workers(
         to(&listeners, behind_service(&cluster.names, labels::BROKER)),
         to(&[ports::CONNECT], group),
     ];
-    egress.extend(rules.iter().map(|rule| NetworkPolicyEgressRule {
+    egress.extend(rules.iter().map(allowed));
+    for_helper(metadata, ingress, egress, &BTreeSet::new())
+}
+
+fn allowed(rule: &EgressRule) -> NetworkPolicyEgressRule {
+    NetworkPolicyEgressRule {
         to: (!rule.to.is_empty()).then(|| rule.to.iter().map(peer).collect()),
         ports: Some(rule.ports.iter().copied().map(tcp).collect()),
-    }));
-    for_helper(metadata, ingress, egress, &BTreeSet::new())
+    }
+}
+
+/// Lets the pods of a backup or restore connect to the brokers, to the port of the storage, and as `rules` say. A workload identity
+/// also needs the cloud's token service, and its agent on the Kubernetes node.
+pub(super) fn backup(
+    cluster: &Cluster,
+    metadata: ObjectMeta,
+    storage: &ObjectStorage,
+    rules: &[EgressRule],
+) -> DesiredObject {
+    let mut egress = vec![to(&[ports::REPLICATION], own_nodes(&cluster.names))];
+    egress.extend(rules.iter().map(allowed));
+    let endpoint = storage.endpoint.as_deref().unwrap_or_default();
+    let port = endpoint
+        .split('/')
+        .nth(2)
+        .and_then(|authority| authority.rsplit_once(':')?.1.parse().ok());
+    let mut others = BTreeSet::from([port.unwrap_or(if endpoint.starts_with("http:") { 80 } else { 443 })]);
+    if storage.service_account_name.is_some() {
+        let ip_block = Some(IPBlock {
+            cidr: "169.254.0.0/16".into(),
+            except: None,
+        });
+        egress.push(to(
+            &[80, 988],
+            NetworkPolicyPeer {
+                ip_block,
+                ..NetworkPolicyPeer::default()
+            },
+        ));
+        others.insert(443);
+    }
+    for_helper(metadata, Vec::new(), egress, &others)
 }
 
 /// A policy for the pods with the labels of `metadata`. Besides these rules it allows DNS, and `others` at any address.

@@ -23,7 +23,7 @@ fn put(simulation: &Simulation, name: &str, state: &str, config: &Value) {
 }
 
 /// Waits for this reason of the current generation, and returns its message.
-async fn says(simulation: &mut Simulation, plural: &str, name: &str, reason: &str) -> String {
+pub async fn says(simulation: &mut Simulation, plural: &str, name: &str, reason: &str) -> String {
     let ready = |it: &Simulation| it.condition(plural, name, "Ready");
     let generation = simulation.get(plural, name).unwrap()["metadata"]["generation"].take();
     let is_said = simulation
@@ -145,7 +145,7 @@ fn workers_restart_for_a_secret_and_stop_with_their_cluster() {
         assert!(simulation.until(|it| uid(it).is_some() && uid(it) != before).await);
         for (hibernated, reason) in [(true, "ClusterHibernated"), (false, "Ready")] {
             simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
-                cluster["spec"]["maintenance"]["hibernated"] = json!(hibernated)
+                cluster["spec"]["maintenance"]["hibernated"] = json!(hibernated);
             });
             says(simulation, CONNECTORS, "one", reason).await;
             assert!(simulation.until(|it| uid(it).is_none() == hibernated).await);

@@ -40,10 +40,12 @@ const ALLOWED: [(&str, &str, &str); 2] = [
 ];
 
 /// What each module may import besides itself and `secret`. Modules that aren't listed may import all others.
-const MAY_IMPORT: [(&str, &[&str]); 14] = [
+const MAY_IMPORT: [(&str, &[&str]); 15] = [
+    ("backup", &["api", "kafka", "mirror"]),
     (
         "agent",
         &[
+            "backup",
             "connect",
             "kafka",
             "mirror",

@@ -179,3 +179,19 @@ fn a_pod_that_no_kubelet_ends_is_deleted_by_force() {
         simulation.assert_no_violations();
     });
 }
+
+#[test]
+fn the_pod_copies_by_itself_until_its_workers_are_accepted() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        add(&simulation, "east", "pay");
+        for (version, has_workers) in [("3.0.0", false), ("4.3.2", true), ("3.0.0", true)] {
+            simulation.edit(MIRRORS, "east", |mirror| {
+                mirror["spec"]["mirrorMaker"] = json!({"version": version});
+            });
+            simulation.work_without_kubernetes(ROUND).await;
+            let settings = simulation.get("configmaps", "mirror-east").unwrap().to_string();
+            assert_eq!(settings.contains(":9443"), has_workers, "{version}");
+        }
+    });
+}

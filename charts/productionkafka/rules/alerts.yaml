@@ -286,3 +286,29 @@ groups:
       summary: "KafkaConnect {{ $labels.namespace }}/{{ $labels.connect }} doesn't run as its spec says"
       description: "A worker is down, or a change was rejected. status.nextAction says why."
       runbook_url: RUNBOOKS/connector.md
+- name: kafka-backup
+  rules:
+  - alert: KafkaBackupOld
+    expr: time() - productionkafka_backup_complete_until_timestamp_seconds > 2 * productionkafka_backup_interval_seconds + 60
+    for: 15m
+    labels: {severity: critical}
+    annotations:
+      summary: "backup {{ $labels.backup }} of {{ $labels.namespace }}/{{ $labels.name }} is old"
+      description: "A disaster would lose everything after status.completeUntil. status.nextAction says why."
+      runbook_url: RUNBOOKS/backup.md
+  - alert: KafkaBackupNotReady
+    expr: productionkafka_backup_ready == 0
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: "backup {{ $labels.backup }} of {{ $labels.namespace }}/{{ $labels.name }} doesn't run as its spec says"
+      description: "It fails, was never complete, or a change was rejected. status.nextAction says why."
+      runbook_url: RUNBOOKS/backup.md
+  - alert: KafkaBackupLostRecords
+    expr: time() - productionkafka_backup_last_loss_timestamp_seconds < 3600
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "backup {{ $labels.backup }} of {{ $labels.namespace }}/{{ $labels.name }} is missing records"
+      description: "Records expired before they were saved, or an object is damaged. status.problems names them."
+      runbook_url: RUNBOOKS/backup.md

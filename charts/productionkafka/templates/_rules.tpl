@@ -43,8 +43,8 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [list, watch]
-# StatefulSets: one per Kafka node, mirror and group of workers. That of a decommissioned broker is deleted once the
-# broker has no replicas.
+# StatefulSets: one per Kafka node, mirror, backup, restore and group of workers. That of a decommissioned broker is
+# deleted once the broker has no replicas.
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [create, delete, get, list, patch, watch]
@@ -78,7 +78,7 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
   resources: [kafkaconnectors]
   verbs: [get, list, watch]
 - apiGroups: [productionkafka.dev]
-  resources: [kafkaconnects, kafkamirrors]
+  resources: [kafkabackups, kafkaconnects, kafkamirrors, kafkarestores]
   verbs: [list, watch]
 - apiGroups: [productionkafka.dev]
   resources: [kafkatopics]
@@ -93,10 +93,10 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
 # plugin OwnerReferencesPermissionEnforcement, which OpenShift enables, requires permission to update the finalizers of
 # the custom resource for this.
 - apiGroups: [productionkafka.dev]
-  resources: [kafkaconnects/finalizers, kafkamirrors/finalizers, kafkatopics/finalizers, kafkausers/finalizers, productionkafkas/finalizers]
+  resources: [kafkabackups/finalizers, kafkaconnects/finalizers, kafkamirrors/finalizers, kafkarestores/finalizers, kafkatopics/finalizers, kafkausers/finalizers, productionkafkas/finalizers]
   verbs: [update]
 # Status of the custom resources.
 - apiGroups: [productionkafka.dev]
-  resources: [kafkaconnectors/status, kafkaconnects/status, kafkamirrors/status, kafkatopics/status, kafkausers/status, productionkafkas/status]
+  resources: [kafkabackups/status, kafkaconnectors/status, kafkaconnects/status, kafkamirrors/status, kafkarestores/status, kafkatopics/status, kafkausers/status, productionkafkas/status]
   verbs: [patch]
 {{- end -}}

@@ -284,11 +284,11 @@ spec:
     expression: >-
       oldObject == null || (has(oldObject.metadata.labels) && "app.kubernetes.io/managed-by" in oldObject.metadata.labels &&
       oldObject.metadata.labels["app.kubernetes.io/managed-by"] == "productionkafka")
-  # Whether the selector contains the label of a cluster, mirror or KafkaConnect, in the new and in the old object.
+  # Whether the selector contains the label of a cluster, backup, mirror or KafkaConnect, in the new and in the old object.
   - name: selects
     expression: >-
       !(request.resource.resource in ["services", "networkpolicies", "poddisruptionbudgets"]) ? [] :
-      [object, oldObject].filter(one, one != null).map(one, ["productionkafka.dev/cluster",
+      [object, oldObject].filter(one, one != null).map(one, ["productionkafka.dev/cluster", "productionkafka.dev/backup-cluster",
       "productionkafka.dev/mirrors-to", "productionkafka.dev/connect"].exists(label, label in (
       request.resource.resource == "services" ? dyn(one).spec.?selector.orValue({}) :
       request.resource.resource == "networkpolicies" ? dyn(one).spec.?podSelector.?matchLabels.orValue({}) :

@@ -22,6 +22,8 @@ rules:
 # The status contains no credentials. They are in Secrets, which `view` can't read.
 - apiGroups: [productionkafka.dev]
   resources:
+  - kafkabackups
+  - kafkabackups/status
   - kafkaconnectors
   - kafkaconnectors/status
   - kafkaconnects
@@ -29,6 +31,8 @@ rules:
   - kafkaconnects/status
   - kafkamirrors
   - kafkamirrors/status
+  - kafkarestores
+  - kafkarestores/status
   - kafkatopics
   - kafkatopics/status
   - kafkausers
@@ -59,9 +63,9 @@ metadata:
     {{- include "productionkafka.commonLabels" . | nindent 4 }}
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
-# For platform teams: clusters, workers and mirrors. Without deletecollection, they can only be deleted by name.
+# For platform teams: all other kinds. Without deletecollection, they can only be deleted by name.
 - apiGroups: [productionkafka.dev]
-  resources: [kafkaconnects, kafkaconnects/scale, kafkamirrors, productionkafkas]
+  resources: [kafkabackups, kafkaconnects, kafkaconnects/scale, kafkamirrors, kafkarestores, productionkafkas]
   verbs: [create, delete, patch, update]
 {{- end }}
 {{- end }}

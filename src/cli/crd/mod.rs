@@ -4,7 +4,9 @@ mod reference;
 
 use super::output;
 use super::yaml;
-use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::api::{
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
+};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::CustomResourceExt;
 use std::path::PathBuf;
@@ -37,7 +39,7 @@ pub fn definitions() -> Result<Vec<(String, String)>, yaml::YamlError> {
     all().iter().map(document).collect()
 }
 
-pub(crate) fn all() -> [CustomResourceDefinition; 6] {
+pub(crate) fn all() -> [CustomResourceDefinition; 8] {
     [
         ProductionKafka::crd(),
         KafkaTopic::crd(),
@@ -45,6 +47,8 @@ pub(crate) fn all() -> [CustomResourceDefinition; 6] {
         KafkaMirror::crd(),
         KafkaConnect::crd(),
         KafkaConnector::crd(),
+        KafkaBackup::crd(),
+        KafkaRestore::crd(),
     ]
 }
 

@@ -5,7 +5,7 @@ use super::cache::{ConnectCache, WorkersCache};
 use super::connectors::{self, Observation};
 use super::{user, worker_status};
 use crate::api::KafkaConnect;
-use crate::connect::{ConnectError, Worker};
+use crate::connect::{Config, ConnectError, Worker};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::over_limit;
@@ -137,10 +137,11 @@ impl Reconciliation<'_> {
         let mounted = spec
             .secrets
             .iter()
-            .chain(validate::template_secrets(&spec.pods))
+            .chain(validate::template_secrets(spec.pods.template.as_ref()))
             .chain([&credentials])
             .collect();
         let read = cache.secrets.refresh(context, &group.namespace, mounted).await;
+        cache.secrets.of_workers = spec.config.values().cloned().collect();
         let certificate = workers::certificate(context, cluster, group, &mut cache.certificate).await?;
         over_limit::state_of(self.connect).map_or(Ok(()), Err)?;
         let user = user::apply(context, self.connect, cluster, group, &mut cache.user).await?;
@@ -167,7 +168,13 @@ impl Reconciliation<'_> {
         if !user.is_ready() {
             return Err(user);
         }
-        self.pods.check(group, desired.replicas, &revision)
+        let redacted = |state: ReadyState| {
+            ReadyState::waiting(
+                state.reason(),
+                &cache.secrets.redact(state.message(), &Config([].into())),
+            )
+        };
+        self.pods.check(group, desired.replicas, &revision).map_err(redacted)
     }
 
     /// Asks the newest workers, because they have the latest plugins and Secrets.

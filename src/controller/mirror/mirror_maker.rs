@@ -7,10 +7,12 @@ use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
 use crate::controller::resource::ReadyState;
 use crate::controller::workers::{self, Pods};
+use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::secrets::{self, SecretData};
 use crate::mirror::settings::{self, WorkerSettings};
 use crate::model::validate::workers as validate;
 use crate::model::{Cluster, ports};
+use crate::render::ObjectKind;
 use crate::render::mirror::WORKERS;
 use crate::render::workers::Group;
 use crate::render::workers::mirror_maker::{self as render, Logins};
@@ -28,7 +30,8 @@ pub struct Input<'a> {
 
 /// What the mirror's pod needs of its workers.
 pub struct Applied {
-    pub settings: WorkerSettings,
+    /// `None` while the spec is rejected and there are no workers. The pod copies by itself then.
+    pub settings: Option<WorkerSettings>,
     pub tls_secret: String,
     /// Why the workers don't run as the spec says. That must not block a takeover.
     pub problem: Option<ReadyState>,
@@ -66,8 +69,11 @@ pub async fn apply(
         tls: WORKERS.into(),
         logins: logins.map(|logins| logins.references(&group)).unwrap_or_default(),
     };
+    let exist = context
+        .objects
+        .has_child(&ObjectKey::new(ObjectKind::StatefulSet, &group.namespace, &group.name));
     Ok(Some(Applied {
-        settings,
+        settings: (exist || !problem.as_ref().is_some_and(ReadyState::is_refused)).then_some(settings),
         tls_secret: group.tls_secret(),
         problem,
     }))
@@ -103,7 +109,7 @@ async fn run(
         .refresh(
             context,
             &group.namespace,
-            validate::template_secrets(&spec.pods).collect(),
+            validate::template_secrets(spec.pods.template.as_ref()).collect(),
         )
         .await?;
     ReadyState::check(&validate::pods(

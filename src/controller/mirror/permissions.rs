@@ -2,9 +2,9 @@
 
 use super::ownership::Ownership;
 use crate::api::{Pattern, PatternType};
+use crate::controller::internal_acls::allow;
 use crate::kafka::{AclBinding, AclOperation, AclPermission, AclResourceType};
 use crate::mirror::settings;
-use crate::planner::acl::bindings::pattern_type;
 use kube::ResourceExt;
 use std::collections::BTreeSet;
 
@@ -67,17 +67,5 @@ const fn literal(name: String) -> Pattern {
     Pattern {
         name,
         pattern_type: PatternType::Literal,
-    }
-}
-
-fn allow(principal: &str, kind: AclResourceType, pattern: &Pattern, operation: AclOperation) -> AclBinding {
-    AclBinding {
-        principal: principal.to_owned(),
-        resource_type: kind,
-        resource_name: pattern.name.clone(),
-        pattern_type: pattern_type(pattern.pattern_type),
-        operation,
-        permission: AclPermission::Allow,
-        host: "*".to_owned(),
     }
 }

@@ -2,13 +2,11 @@
 
 use crate::api::KafkaMirror;
 use crate::mirror::settings::{Revision, Settings};
-use crate::model::{Cluster, ClusterState, ports, quantities};
+use crate::model::{Cluster, ClusterState, quantities};
 use kube::ResourceExt;
 
 /// The settings, without what only the operator needs.
 pub fn of(mirror: &KafkaMirror, cluster: &Cluster, state: &ClusterState) -> Settings {
-    let nodes = cluster.nodes(state);
-    let brokers = nodes.iter().filter(|node| node.roles.broker).take(5);
     let mut spec = mirror.spec.clone();
     let resources = spec.resources.take();
     spec.mirror_maker = None;
@@ -16,9 +14,7 @@ pub fn of(mirror: &KafkaMirror, cluster: &Cluster, state: &ClusterState) -> Sett
     let retention = cluster.config.get("offsets.retention.minutes");
     Settings {
         name: mirror.name_any(),
-        bootstrap: brokers
-            .map(|node| format!("{}:{}", node.names.host, ports::REPLICATION))
-            .collect(),
+        bootstrap: cluster.internal_bootstrap(state),
         spec,
         mirror_maker: None,
         revision: revision(mirror),

@@ -215,7 +215,7 @@ async fn one(
         is_idle: leads && !hands_over,
     };
     let workers = mirror_maker::apply(context, &input, cached).await?;
-    settings.mirror_maker = workers.as_ref().map(|workers| workers.settings.clone());
+    settings.mirror_maker = workers.as_ref().and_then(|workers| workers.settings.clone());
     let input = MirrorInput {
         mirror,
         cluster: &handle.cluster,

@@ -277,7 +277,10 @@ pub fn orphaned_acls(
         if [ACL_JOB.subject, ACL_JOB.reserved].contains(&name) {
             return !jobs.contains(*principal);
         }
-        if [MIRROR.subject, MIRROR.reserved].contains(&name) {
+        if [MIRROR, principals::BACKUP, principals::RESTORE]
+            .iter()
+            .any(|own| [own.subject, own.reserved].contains(&name))
+        {
             return false;
         }
         if stays.contains(name) {

@@ -1,4 +1,4 @@
-//! What the workers of a `KafkaConnect` and of a `KafkaMirror` have in common.
+//! What the workers of a `KafkaConnect` and of a `KafkaMirror` have in common. The pods of backups and restores use some of it.
 
 mod certificate;
 mod objects;

@@ -30,17 +30,22 @@ impl Pods {
         self.all.iter().filter(|pod| pod.ready && !pod.terminating)
     }
 
-    /// Succeeds if exactly this many workers are ready with this revision.
-    pub fn check(&self, group: &Group, replicas: i32, revision: &str) -> Result<(), ReadyState> {
-        let waiting = |reason, message: String| Err(ReadyState::waiting(reason, &message));
+    /// Why a pod doesn't run.
+    pub fn failure(&self) -> Option<String> {
         let failure = |pod: &KafkaPod| {
             Some(format!(
-                "worker {}: {}",
+                "pod {}: {}",
                 pod.name,
                 pod.trouble.as_ref().filter(|_| !pod.ready)?
             ))
         };
-        if let Some(failure) = self.stuck.clone().or_else(|| self.all.iter().find_map(failure)) {
+        self.stuck.clone().or_else(|| self.all.iter().find_map(failure))
+    }
+
+    /// Succeeds if exactly this many workers are ready with this revision.
+    pub fn check(&self, group: &Group, replicas: i32, revision: &str) -> Result<(), ReadyState> {
+        let waiting = |reason, message: String| Err(ReadyState::waiting(reason, &message));
+        if let Some(failure) = self.failure() {
             return waiting("WorkerFailed", failure);
         }
         let wanted: Vec<String> = (0..replicas).map(|number| group.pod(number)).collect();

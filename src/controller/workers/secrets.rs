@@ -23,6 +23,8 @@ const SHORTEST: usize = 4;
 const REMEMBERED: usize = 128 << 10;
 const BEGINNING: usize = 256;
 
+type Values = BTreeMap<String, BTreeMap<String, Redacted<String>>>;
+
 #[derive(Default)]
 pub struct Secrets {
     /// Has the keys of those that exist and may be mounted.
@@ -30,7 +32,11 @@ pub struct Secrets {
     /// Changes with their content.
     pub hash: String,
     /// By the name of the Secret and the key.
-    values: BTreeMap<String, BTreeMap<String, Redacted<String>>>,
+    values: Values,
+    /// Those before the last change. Workers have them until they restart.
+    former: Values,
+    /// The settings of the workers themselves.
+    pub of_workers: Vec<String>,
     bytes: usize,
     read: Option<Timestamp>,
 }
@@ -59,6 +65,11 @@ impl Secrets {
                 None => {}
             }
         }
+        new.former = std::mem::take(if new.hash == self.hash {
+            &mut self.former
+        } else {
+            &mut self.values
+        });
         *self = new;
         Ok(())
     }
@@ -97,21 +108,23 @@ impl Secrets {
     /// Replaces the values that `config` refers to by their references. Plugins quote settings in their errors, and a status
     /// can be read by people who can't read Secrets.
     pub fn redact(&self, text: &str, config: &Config) -> String {
-        let references = config
-            .0
-            .values()
-            .flat_map(|value| SecretReference::all(value))
-            .flatten();
-        let mut values: Vec<_> = references
-            .filter_map(|SecretReference { secret, key }| {
-                let secret = secret.strip_prefix(SECRETS)?.strip_prefix('/')?;
-                Some((
-                    self.values.get(secret)?.get(key)?.expose(),
-                    SecretReference { secret, key },
-                ))
-            })
-            .filter(|(value, _)| value.len() >= SHORTEST)
-            .collect();
+        let (settings, mut values) = (config.0.values().chain(&self.of_workers), Vec::new());
+        for SecretReference { secret, key } in settings.flat_map(|value| SecretReference::all(value)).flatten() {
+            let secret = secret.strip_prefix(SECRETS).unwrap_or(secret).trim_start_matches('/');
+            let known = [&self.values, &self.former].map(|all| all.get(secret)?.get(key));
+            if known.iter().all(Option::is_none) {
+                return format!(
+                    "see the worker's log: the error may quote key {key} of Secret {secret}, which is gone"
+                );
+            }
+            values.extend(
+                known
+                    .into_iter()
+                    .flatten()
+                    .map(|value| (value.expose(), SecretReference { secret, key })),
+            );
+        }
+        values.retain(|(value, _)| value.len() >= SHORTEST);
         values.sort_by_key(|(value, _)| std::cmp::Reverse(value.len()));
         replace(text, &values)
     }
@@ -140,4 +153,35 @@ fn is_privileged(secret: &DynamicObject) -> bool {
         .get("type")
         .is_some_and(|kind| kind == "kubernetes.io/service-account-token")
         || (label(MANAGED_BY) == Some(OPERATOR) && label(COMPONENT) != Some(Component::Credentials.as_str()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_shows_no_value_that_a_worker_may_still_have() {
+        let values = |text: &str| {
+            [(
+                "db".to_owned(),
+                [("url".to_owned(), Redacted::new(text.to_owned()))].into(),
+            )]
+            .into()
+        };
+        let config = Config([("url".to_owned(), format!("${{secret:{SECRETS}/db:url}}"))].into());
+        let rotated = Secrets {
+            values: values("second"),
+            former: values("first"),
+            ..Secrets::default()
+        };
+        assert_eq!(
+            rotated.redact("first, second", &config),
+            "${secret:db:url}, ${secret:db:url}"
+        );
+        assert!(
+            Secrets::default()
+                .redact("first", &config)
+                .starts_with("see the worker's log")
+        );
+    }
 }

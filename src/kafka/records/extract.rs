@@ -36,11 +36,17 @@ pub struct Extract {
 
 /// The committed records from `from` on. The batches take at most twice the bytes of the part, and one batch more.
 pub fn extract(part: &LogPart, from: LogPosition, sizes: Sizes) -> Extract {
+    extract_before(part, from, i64::MAX, sizes)
+}
+
+/// The same without the records from offset `end` on.
+pub fn extract_before(part: &LogPart, from: LogPosition, end: i64, sizes: Sizes) -> Extract {
     let is_visible = |batch: &Result<StoredBatch, Unreadable>| batch.as_ref().is_ok_and(|batch| batch.is_visible);
     let mut merger = Merger {
         batches: Vec::new(),
         builder: Builder::default(),
         next: from,
+        end,
         sizes,
         room: part.records.len().saturating_mul(2),
         merges: Committed::of(part).filter(is_visible).nth(FEW).is_some(),
@@ -72,6 +78,7 @@ struct Merger {
     batches: Vec<Batch>,
     builder: Builder,
     next: LogPosition,
+    end: i64,
     sizes: Sizes,
     /// Bytes that further batches may take.
     room: usize,
@@ -86,7 +93,7 @@ impl Merger {
         if stored.is_visible && stored.count > 0 {
             let is_suitable =
                 |batch: &Batch| batch.size() <= self.sizes.batch && (batch.size() >= LARGE || !self.merges);
-            let whole = Batch::whole(stored).filter(|_| stored.first >= self.next.offset);
+            let whole = Batch::whole(stored).filter(|_| stored.first >= self.next.offset && stored.last < self.end);
             if let Some(batch) = whole.filter(is_suitable) {
                 self.flush()?;
                 self.batches.push(batch);
@@ -101,6 +108,9 @@ impl Merger {
     fn merge(&mut self, stored: &StoredBatch) -> Result<ControlFlow<()>, Unreadable> {
         let (limit, mut flushed) = (self.sizes.batch.min(MERGED), Ok(()));
         let flow = stored.each_record(self.next.offset, self.sizes.record, |record| {
+            if record.offset >= self.end {
+                return ControlFlow::Break(());
+            }
             if !self.builder.fits(&record, limit) {
                 flushed = self.flush();
                 if flushed.is_err() || self.room == 0 {

@@ -13,6 +13,6 @@ mod tests;
 mod varint;
 
 pub use batch::{Batch, Origin, Run};
-pub use extract::{Extract, Sizes, extract};
-pub use record::{Record, Unreadable};
+pub use extract::{Extract, Sizes, extract, extract_before};
+pub use record::{Fields, Record, Unreadable};
 pub use stored::{Committed, StoredBatch};

@@ -1,6 +1,7 @@
 //! A single record, in any format.
 
 use super::varint;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::Read;
 use thiserror::Error;
 
@@ -29,7 +30,32 @@ pub struct Record<'a> {
     pub content: &'a [u8],
 }
 
+/// The content of a record. `None` is a null, which differs from an empty field.
+pub struct Fields<'a> {
+    pub key: Option<&'a [u8]>,
+    pub value: Option<&'a [u8]>,
+    pub headers: Vec<[Option<&'a [u8]>; 2]>,
+}
+
 impl Record<'_> {
+    /// A hash of its time, key, value and headers.
+    pub fn fingerprint(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        (self.time, self.content).hash(&mut hasher);
+        hasher.finish()
+    }
+
+    pub fn fields(&self) -> Option<Fields<'_>> {
+        let mut rest = self.content;
+        let [key, value] = varint::read_pair(&mut rest)?;
+        let headers = (0..varint::read(&mut rest)?).map(|_| varint::read_pair(&mut rest));
+        Some(Fields {
+            key,
+            value,
+            headers: headers.collect::<Option<_>>()?,
+        })
+    }
+
     pub fn key(&self) -> Option<&[u8]> {
         let mut rest = self.content;
         varint::read_field(&mut rest)

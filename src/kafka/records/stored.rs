@@ -26,6 +26,8 @@ pub struct StoredBatch {
     pub epoch: Option<i32>,
     /// False for the records of an aborted transaction, and for the marker at the end of any transaction.
     pub is_visible: bool,
+    /// All of it, as it is in the log.
+    pub bytes: Bytes,
     pub(super) magic: i8,
     pub(super) attributes: i16,
     pub(super) first_time: i64,
@@ -47,6 +49,7 @@ impl StoredBatch {
         if magic > MAGIC || bytes.len() < HEADER {
             return Err(damaged);
         }
+        let whole = bytes.clone();
         bytes.advance(PREFIX);
         let (epoch, _magic, checksum) = (bytes.get_i32(), bytes.get_i8(), bytes.get_u32());
         let is_intact = checksum == crc32c::crc32c(&bytes);
@@ -69,6 +72,7 @@ impl StoredBatch {
             producer,
             count,
             body: bytes,
+            bytes: whole,
         })
     }
 
@@ -91,6 +95,7 @@ impl StoredBatch {
             last_time: time,
             producer: -1,
             count: 1,
+            bytes: body.clone(),
             body,
         })
     }

@@ -32,6 +32,17 @@ pub fn read_field<'a>(from: &mut &'a [u8]) -> Option<&'a [u8]> {
     from.split_off(..length)
 }
 
+/// Removes a key and its value.
+pub fn read_pair<'a>(from: &mut &'a [u8]) -> Option<[Option<&'a [u8]>; 2]> {
+    let mut pair = [None; 2];
+    for field in &mut pair {
+        if let Ok(length) = usize::try_from(read(from)?) {
+            *field = Some(from.split_off(..length)?);
+        }
+    }
+    Some(pair)
+}
+
 /// The key, the value and no headers, as a record has them.
 pub fn content(key: Option<&[u8]>, value: Option<&[u8]>) -> Vec<u8> {
     let mut content = Vec::new();

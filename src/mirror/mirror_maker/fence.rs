@@ -157,7 +157,7 @@ async fn at_rest(clients: &Clients, ours: &Layout, lease: Lease) -> Result<Offse
         TopicPartition::new(topic(&clients.settings, "offset"), 0),
     );
     for _ in 0..ATTEMPTS {
-        let logs: Vec<Log> = offsets.partitions.keys().filter_map(|id| log(ours, id)).collect();
+        let logs: Vec<Log> = offsets.partitions.keys().filter_map(|id| ours.log(id)).collect();
         let is_read = offsets.read(clients, &by_leader(&logs)).await?;
         let exists = |id: &TopicPartition| {
             ours.topics
@@ -176,15 +176,6 @@ async fn at_rest(clients: &Clients, ours: &Layout, lease: Lease) -> Result<Offse
         "ListOffsets",
         &format!("a stable end of {busy}, which needs a leader and no other writer"),
     ))
-}
-
-fn log(layout: &Layout, id: &TopicPartition) -> Option<Log> {
-    let topic = layout.topics.get(&id.topic)?;
-    Some(Log {
-        partition: id.clone(),
-        topic: topic.id,
-        leader: topic.leader(id.partition)?,
-    })
 }
 
 async fn copies(clients: &Clients, ours: &Layout, offsets: Offsets) -> Result<Vec<Check>, KafkaError> {
@@ -221,9 +212,9 @@ async fn copies(clients: &Clients, ours: &Layout, offsets: Offsets) -> Result<Ve
         let original = TopicPartition::new(id.topic.strip_prefix(clients.settings.prefix())?, id.partition);
         let source = theirs
             .as_ref()
-            .and_then(|theirs| log(theirs, &original))
+            .and_then(|theirs| theirs.log(&original))
             .filter(|log| log.topic == stored.topic);
-        Some(Check::new(log(ours, &id)?, source, stored, copied))
+        Some(Check::new(ours.log(&id)?, source, stored, copied))
     });
     Ok(copies.collect())
 }

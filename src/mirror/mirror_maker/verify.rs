@@ -12,7 +12,6 @@ use crate::mirror::resume;
 use crate::mirror::scan::{self, Scan};
 use futures::future::join_all;
 use std::collections::BTreeMap;
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 use tokio::time::timeout;
@@ -332,10 +331,8 @@ async fn fingerprint(client: &KafkaClient, log: &Log, offset: i64, largest: usiz
         });
     }
     let first = |record: Record<'_>| {
-        let mut hasher = DefaultHasher::new();
-        (record.time, record.content).hash(&mut hasher);
         if record.offset == offset {
-            found = Fingerprint::Hash(hasher.finish());
+            found = Fingerprint::Hash(record.fingerprint());
         }
         ControlFlow::Break(())
     };

@@ -32,6 +32,7 @@ use super::report::Report;
 use super::task::Task;
 use crate::kafka::KafkaError;
 use crate::kafka::coordinators::Transactional;
+pub use discovery::name_to_check;
 use state::Shared;
 pub use state::{Drain, Terms};
 use std::sync::Arc;
@@ -40,6 +41,7 @@ use std::time::Duration;
 pub use summary::QUIET;
 pub use summary::Summary;
 use tokio::time::timeout;
+pub use topics::describe as describe_topics;
 
 /// Time for the last transaction. Kubernetes gives a pod 30 seconds to end.
 const LAST: Duration = Duration::from_secs(20);

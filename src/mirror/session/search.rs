@@ -11,7 +11,6 @@ use crate::kafka::{KafkaClient, KafkaError};
 use crate::mirror::clients::Clients;
 use crate::mirror::offset_map::OffsetMap;
 use std::collections::{HashSet, VecDeque};
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::ControlFlow;
 
 /// Records that are compared: at least, and at most while they're all the same.
@@ -63,12 +62,10 @@ struct Print {
 
 impl Print {
     fn of(record: &Record<'_>) -> Self {
-        let mut hasher = DefaultHasher::new();
-        (record.time, record.content).hash(&mut hasher);
         Self {
             offset: record.offset,
             time: record.time,
-            hash: hasher.finish(),
+            hash: record.fingerprint(),
         }
     }
 }

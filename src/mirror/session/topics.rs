@@ -339,7 +339,7 @@ fn severity(error: &BrokerError, lasting: Severity) -> Severity {
     }
 }
 
-async fn describe(client: &KafkaClient, names: Vec<String>) -> Configs {
+pub async fn describe(client: &KafkaClient, names: Vec<String>) -> Configs {
     let resources = names.iter().cloned().map(ConfigResource::Topic).collect();
     let mut described = client.query_configs(resources, ConfigQuery::default()).await;
     let config = |name: String| {

@@ -131,7 +131,7 @@ async fn a_topic_whose_records_are_rejected_holds_up_no_other() {
         let report = sites.until_reported("what a failover would lose", is_reported).await;
         assert!(report.problems[0].contains("large-0 isn't copied"), "{report:?}");
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
     assert_eq!(sites.west.state().aborted, 0, "some consumers would see records twice");
     sites.west.state().rejects.clear();
     sites.mirror(sites.until_copied("large", &["1", "2"])).await;
@@ -150,7 +150,7 @@ async fn a_transient_error_is_retried() {
         sites.west.state().rejects.clear();
         sites.until_copied("orders", &["1"]).await;
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
 }
 
 #[tokio::test]
@@ -175,7 +175,7 @@ async fn a_hidden_topic_is_a_problem_also_after_a_restart_and_continues_when_it_
             .until_reported("no problem", |report| report.checked && report.problems.is_empty())
             .await;
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
 }
 
 #[tokio::test]
@@ -195,7 +195,7 @@ async fn a_record_that_somebody_else_writes_to_a_copy_is_reported() {
             "{report:?}"
         );
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
 }
 
 #[tokio::test]
@@ -213,7 +213,7 @@ async fn a_cluster_is_not_copied_into_itself() {
         assert!(report.problems[0].contains("is this cluster itself"), "{report:?}");
         assert_eq!(report.phase, MirrorPhase::WaitingForSource);
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
 }
 
 #[tokio::test]
@@ -258,7 +258,7 @@ async fn topics_that_cannot_be_copied_count_as_lost_and_hold_up_no_other() {
         );
         assert_eq!(report.behind.len(), 2);
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
     assert_eq!(sites.west.state().values("used"), ["somebody else's"]);
 }
 
@@ -293,7 +293,7 @@ async fn records_that_expired_and_topics_that_were_recreated_are_reported() {
             "{said}"
         );
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
 }
 
 #[tokio::test]
@@ -312,7 +312,7 @@ async fn a_topic_that_is_recreated_while_it_is_copied_is_noticed() {
         let report = sites.until_reported("the loss", |report| !report.lost.is_empty()).await;
         assert!(report.lost[0].contains("created again"), "{report:?}");
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
 }
 
 #[tokio::test]
@@ -327,7 +327,7 @@ async fn a_copy_that_somebody_deletes_is_made_again() {
         sites.east.state().write("orders", &["3"]);
         sites.until_copied("orders", &["1", "2", "3"]).await;
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
 }
 
 #[tokio::test]
@@ -350,7 +350,7 @@ async fn a_move_from_another_kafka_waits_for_a_partition_without_a_leader() {
         let report = sites.until_reported("the new role", |report| report.open).await;
         assert!(report.problems.is_empty(), "{report:?}");
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
     assert_eq!(sites.west.state().values("orders"), ["1", "2"]);
 }
 
@@ -369,7 +369,7 @@ async fn a_blocked_port_is_reported_with_its_address_and_what_to_check() {
             assert!(report.problems[0].contains(part), "{report:?}");
         }
     };
-    sites.mirror(steps).await;
+    Box::pin(sites.mirror(steps)).await;
 }
 
 #[tokio::test]
@@ -392,13 +392,13 @@ async fn a_former_primary_takes_over_again_only_with_a_new_request() {
             .await;
         assert_eq!((later.phase, later.open), (MirrorPhase::Replaced, false));
     };
-    sites.mirror(comes_back).await;
+    Box::pin(sites.mirror(comes_back)).await;
     sites.promotion.request = "again".into();
     let takes_over = async {
         let report = sites.until_reported("it leads again", |report| report.open).await;
         assert_eq!(report.mark.epoch, 3);
     };
-    sites.mirror(takes_over).await;
+    Box::pin(sites.mirror(takes_over)).await;
 }
 
 #[tokio::test]
@@ -407,13 +407,13 @@ async fn an_accepted_loss_that_stays_in_the_manifest_does_not_count_for_a_later_
     sites.promotion.loss = PromotionLoss::Accept;
     sites.role = MirrorRole::Primary;
     let leads = async { drop(sites.until_reported("it leads", |report| report.open).await) };
-    sites.mirror(leads).await;
+    Box::pin(sites.mirror(leads)).await;
 
     sites.east_takes_over();
     sites.role = MirrorRole::Standby;
     let follows = |report: &Report| report.mark.epoch == 2 && report.phase == MirrorPhase::Mirroring;
     let follows = async { drop(sites.until_reported("it follows", follows).await) };
-    sites.mirror(follows).await;
+    Box::pin(sites.mirror(follows)).await;
 
     sites.role = MirrorRole::Primary;
     let waits = async {
@@ -421,5 +421,5 @@ async fn an_accepted_loss_that_stays_in_the_manifest_does_not_count_for_a_later_
         let report = sites.until_reported("a decision", decided).await;
         assert!(!report.open, "it has taken over while east accepts writes");
     };
-    sites.mirror(waits).await;
+    Box::pin(sites.mirror(waits)).await;
 }

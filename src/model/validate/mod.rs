@@ -4,6 +4,7 @@
 
 mod annotations;
 mod availability;
+pub mod backup;
 mod broker_config;
 mod buffers;
 mod capacity;

@@ -3,7 +3,7 @@
 use super::facts::ValidationFacts;
 use super::findings::Findings;
 use super::{image, jvm, objects, pod_template};
-use crate::api::{KafkaConnectSpec, KafkaConnectorSpec, WorkerPods};
+use crate::api::{KafkaConnectSpec, KafkaConnectorSpec, PodTemplate, WorkerPods};
 use crate::model::connect::SecretReference;
 use crate::model::{KafkaVersion, quantities};
 use std::collections::BTreeMap;
@@ -26,13 +26,7 @@ const OWN_SETTINGS: [&str; 11] = [
     "status.storage.topic",
 ];
 /// Beginnings of the settings with which a worker and its clients log in.
-const LOGIN_SETTINGS: [&str; 5] = [
-    "bootstrap.",
-    "sasl.",
-    "security.",
-    "socket.connection.setup.timeout.ms",
-    "ssl.",
-];
+const LOGIN_SETTINGS: [&str; 4] = ["bootstrap.", "sasl.", "security.", "ssl."];
 
 /// Settings of a connector that have a field.
 const FIELDS: [(&str, &str); 3] = [
@@ -42,8 +36,8 @@ const FIELDS: [(&str, &str); 3] = [
 ];
 
 /// The Secrets that the pod template mounts.
-pub fn template_secrets(pods: &WorkerPods) -> impl Iterator<Item = &String> {
-    let volumes = pods.template.iter().flat_map(|template| &template.volumes);
+pub fn template_secrets(template: Option<&PodTemplate>) -> impl Iterator<Item = &String> {
+    let volumes = template.into_iter().flat_map(|template| &template.volumes);
     volumes.filter_map(|volume| Some(&volume.secret.as_ref()?.secret_name))
 }
 
@@ -103,17 +97,7 @@ pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
         }
     }
     for name in &spec.secrets {
-        if facts.own_secrets.contains(name) {
-            findings.add(
-                "spec.secrets",
-                format!("Secret {name} has keys of the operator or of Kubernetes: remove it from the list"),
-            );
-        } else if facts.secrets.as_ref().is_some_and(|all| !all.contains_key(name)) {
-            findings.wait(
-                "spec.secrets",
-                format!("Secret {name} doesn't exist in this namespace: create it"),
-            );
-        }
+        mounted_secret(name, "spec.secrets", facts, &mut findings);
     }
     objects::selectors(&spec.egress, "spec.egress", &mut findings);
     for key in spec.config.keys().filter(|key| is_own(key)) {
@@ -121,6 +105,20 @@ pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
     }
     references(&spec.config, spec, facts, &mut findings);
     findings
+}
+
+pub(super) fn mounted_secret(name: &str, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
+    if facts.own_secrets.contains(name) {
+        findings.add(
+            path,
+            format!("Secret {name} has keys of the operator or of Kubernetes: name another one"),
+        );
+    } else if facts.secrets.as_ref().is_some_and(|all| !all.contains_key(name)) {
+        findings.wait(
+            path,
+            format!("Secret {name} doesn't exist in this namespace: create it"),
+        );
+    }
 }
 
 fn is_own(key: &str) -> bool {

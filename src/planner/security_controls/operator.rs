@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 /// The permissions that the operator uses: API group, resource, verbs. The chart grants exactly these, each with its
 /// reason (`templates/_rules.tpl`, `templates/rbac.yaml`).
-pub(crate) const USED: [(&str, &str, &[&str]); 36] = [
+pub(crate) const USED: [(&str, &str, &[&str]); 42] = [
     (
         "",
         "configmaps",
@@ -52,6 +52,9 @@ pub(crate) const USED: [(&str, &str, &[&str]); 36] = [
         "poddisruptionbudgets",
         &["create", "delete", "get", "list", "patch", "watch"],
     ),
+    ("productionkafka.dev", "kafkabackups", &["list", "watch"]),
+    ("productionkafka.dev", "kafkabackups/finalizers", &["update"]),
+    ("productionkafka.dev", "kafkabackups/status", &["patch"]),
     ("productionkafka.dev", "kafkaconnectors", &["get", "list", "watch"]),
     ("productionkafka.dev", "kafkaconnectors/status", &["patch"]),
     ("productionkafka.dev", "kafkaconnects", &["list", "watch"]),
@@ -60,6 +63,9 @@ pub(crate) const USED: [(&str, &str, &[&str]); 36] = [
     ("productionkafka.dev", "kafkamirrors", &["list", "watch"]),
     ("productionkafka.dev", "kafkamirrors/finalizers", &["update"]),
     ("productionkafka.dev", "kafkamirrors/status", &["patch"]),
+    ("productionkafka.dev", "kafkarestores", &["list", "watch"]),
+    ("productionkafka.dev", "kafkarestores/finalizers", &["update"]),
+    ("productionkafka.dev", "kafkarestores/status", &["patch"]),
     ("productionkafka.dev", "kafkatopics", &["list", "patch", "watch"]),
     ("productionkafka.dev", "kafkatopics/finalizers", &["update"]),
     ("productionkafka.dev", "kafkatopics/status", &["patch"]),

@@ -1,12 +1,13 @@
 //! What the objects of a group of workers are rendered from.
 
-use crate::api::{EgressRule, Plugin, WorkerPods};
+use crate::api::{EgressRule, Plugin, PodTemplate, WorkerPods};
 use crate::model::Cluster;
 use crate::render::desired_object::{DesiredObject, ObjectKind};
 use crate::render::labels;
 use crate::render::network_policies::Manager;
 use k8s_openapi::ByteString;
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
+use k8s_openapi::api::core::v1::{PodTemplateSpec, Secret, TopologySpreadConstraint};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ pub const STORE: &str = "store.p12";
 /// Where a worker finds its certificate.
 pub(super) const TLS: &str = "/etc/connect/tls";
 
-/// The identity of a group of workers in Kubernetes.
+/// The identity of a group of workers in Kubernetes, or of the pods of a backup or restore.
 #[derive(Clone)]
 pub struct Group {
     /// Name of its objects.
@@ -71,6 +72,53 @@ impl Group {
             owner_references: Some(vec![self.owner.clone()]),
             ..labels::plain(&self.namespace, &self.name, self.labels.clone())
         }
+    }
+
+    /// The user's constraints, and a preference for different zones and Kubernetes nodes.
+    pub fn spread(&self, given: Option<&PodTemplate>) -> Vec<TopologySpreadConstraint> {
+        let templates = given.iter();
+        let mut all: Vec<_> = templates
+            .flat_map(|template| template.topology_spread_constraints.clone())
+            .collect();
+        for key in ["topology.kubernetes.io/zone", "kubernetes.io/hostname"] {
+            if all.iter().all(|given| given.topology_key != key) {
+                all.push(TopologySpreadConstraint {
+                    topology_key: key.to_owned(),
+                    max_skew: 1,
+                    when_unsatisfiable: "ScheduleAnyway".into(),
+                    ..TopologySpreadConstraint::default()
+                });
+            }
+        }
+        for constraint in &mut all {
+            constraint
+                .label_selector
+                .get_or_insert_with(|| labels::matching(self.labels.clone()));
+        }
+        all
+    }
+
+    pub fn stateful_set(&self, replicas: i32, template: PodTemplateSpec) -> DesiredObject {
+        let set = StatefulSet {
+            metadata: self.metadata(),
+            spec: Some(StatefulSetSpec {
+                replicas: Some(replicas),
+                service_name: Some(self.name.clone()),
+                selector: labels::matching(self.labels.clone()),
+                // One pod that isn't ready must not keep the others from starting. Updates still go one by one.
+                pod_management_policy: Some("Parallel".into()),
+                template,
+                revision_history_limit: Some(1),
+                ..StatefulSetSpec::default()
+            }),
+            status: None,
+        };
+        DesiredObject::new(ObjectKind::StatefulSet, &self.name, &set)
+    }
+
+    /// Name of the Secret with the certificate with which the pods of a backup or restore log in to Kafka.
+    pub fn client_secret(&self) -> String {
+        format!("{}-kafka-tls", self.name)
     }
 
     pub fn secret(&self, name: &str, files: impl IntoIterator<Item = (String, Vec<u8>)>) -> DesiredObject {

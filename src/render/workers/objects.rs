@@ -6,8 +6,7 @@ use crate::model::ports;
 use crate::render::desired_object::{DesiredObject, ObjectKind};
 use crate::render::hashes::hash_of;
 use crate::render::{disruption_budgets, labels, log4j2, network_policies};
-use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
-use k8s_openapi::api::core::v1::{ConfigMap, PodTemplateSpec, Service, ServicePort, ServiceSpec};
+use k8s_openapi::api::core::v1::{ConfigMap, Service, ServicePort, ServiceSpec};
 use serde_json::json;
 use std::collections::BTreeMap;
 
@@ -48,7 +47,7 @@ pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Re
     prerequisites.extend(cluster.security.network_policy.then(policy));
     Rendered {
         prerequisites,
-        stateful_set: DesiredObject::new(ObjectKind::StatefulSet, &group.name, &stateful_set(workers, template)),
+        stateful_set: group.stateful_set(workers.replicas, template),
         revision,
     }
 }
@@ -68,23 +67,6 @@ fn service(workers: &Workers<'_>) -> Service {
                 ..ServicePort::default()
             }]),
             ..ServiceSpec::default()
-        }),
-        status: None,
-    }
-}
-
-fn stateful_set(workers: &Workers<'_>, template: PodTemplateSpec) -> StatefulSet {
-    StatefulSet {
-        metadata: workers.group.metadata(),
-        spec: Some(StatefulSetSpec {
-            replicas: Some(workers.replicas),
-            service_name: Some(workers.group.name.clone()),
-            selector: labels::matching(workers.group.labels.clone()),
-            // One pod that isn't ready must not keep the others from starting. Updates still go one by one.
-            pod_management_policy: Some("Parallel".into()),
-            template,
-            revision_history_limit: Some(1),
-            ..StatefulSetSpec::default()
         }),
         status: None,
     }

@@ -2,15 +2,14 @@
 
 use super::group::{STORE, TLS, Workers};
 use super::plugins;
-use crate::api::{PodTemplate, Quantity, Resources};
+use crate::api::{Quantity, Resources};
 use crate::model::connect::SECRETS;
 use crate::model::ports;
 use crate::render::environment::{NO_CONFIG_PROVIDERS, SCRAM_MODULE, variable};
 use crate::render::volumes::{files, keys, mount, scratch, some_keys, tools};
-use crate::render::{containers, helper_pod, labels, pod_additions, probes};
+use crate::render::{containers, helper_pod, probes};
 use k8s_openapi::api::core::v1::{
-    Container, ContainerPort, EnvVar, ExecAction, PodSpec, PodTemplateSpec, Probe, TopologySpreadConstraint, Volume,
-    VolumeMount,
+    Container, ContainerPort, EnvVar, ExecAction, PodSpec, PodTemplateSpec, Probe, Volume, VolumeMount,
 };
 
 const CONFIG: &str = "/etc/connect/config";
@@ -40,7 +39,7 @@ pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec 
         ),
         service_account_name: workers.service_account.clone(),
         termination_grace_period_seconds: Some(GRACE_PERIOD),
-        topology_spread_constraints: Some(spread(workers)),
+        topology_spread_constraints: Some(workers.group.spread(given)),
         ..helper_pod::spec_from(
             base.clone(),
             workers.cluster,
@@ -49,61 +48,12 @@ pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec 
         )
     };
     if let Some(given) = given {
-        add(given, &mut spec);
+        helper_pod::add(given, &mut spec);
     }
     PodTemplateSpec {
         metadata: Some(helper_pod::metadata_from(base, workers.group.labels.clone())),
         spec: Some(spec),
     }
-}
-
-/// Adds what other helper pods don't take from a template. Init containers get the variables and mounts, too, for a proxy or a
-/// private CA.
-fn add(template: &PodTemplate, spec: &mut PodSpec) {
-    for container in spec
-        .containers
-        .iter_mut()
-        .chain(spec.init_containers.iter_mut().flatten())
-    {
-        for variable in pod_additions::environment(template) {
-            container.env.get_or_insert_default().push(variable);
-        }
-        container
-            .volume_mounts
-            .get_or_insert_default()
-            .extend(pod_additions::mounts(template));
-    }
-    spec.volumes
-        .get_or_insert_default()
-        .extend(pod_additions::volumes(template));
-    spec.affinity.clone_from(&template.affinity);
-    spec.host_aliases = Some(template.host_aliases.clone()).filter(|all| !all.is_empty());
-    spec.dns_config = pod_additions::resolver(template);
-    spec.termination_grace_period_seconds = template.termination_grace_period_seconds.or(Some(GRACE_PERIOD));
-}
-
-/// The user's constraints, and a preference for different zones and Kubernetes nodes.
-fn spread(workers: &Workers<'_>) -> Vec<TopologySpreadConstraint> {
-    let templates = workers.pods.template.iter();
-    let mut all: Vec<_> = templates
-        .flat_map(|template| template.topology_spread_constraints.clone())
-        .collect();
-    for key in ["topology.kubernetes.io/zone", "kubernetes.io/hostname"] {
-        if all.iter().all(|given| given.topology_key != key) {
-            all.push(TopologySpreadConstraint {
-                topology_key: key.to_owned(),
-                max_skew: 1,
-                when_unsatisfiable: "ScheduleAnyway".into(),
-                ..TopologySpreadConstraint::default()
-            });
-        }
-    }
-    for constraint in &mut all {
-        constraint
-            .label_selector
-            .get_or_insert_with(|| labels::matching(workers.group.labels.clone()));
-    }
-    all
 }
 
 fn resources(workers: &Workers<'_>) -> Resources {
@@ -223,7 +173,7 @@ fn start(workers: &Workers<'_>) -> String {
   cat {CONFIG}/{PROPERTIES}
   echo "rest.advertised.host.name={host}"
   for client in "" producer. consumer. admin.; do
-    sed -nE "s/^(bootstrap|security|sasl|ssl|socket)[.]/$client&/p" {CREDENTIALS}/client.properties
+    sed -nE "s/^(bootstrap|security|sasl|ssl)[.]/$client&/p" {CREDENTIALS}/client.properties
   done
 }} > /tmp/{PROPERTIES}
 exec /opt/kafka/bin/kafka-run-class.sh org.apache.kafka.connect.cli.ConnectDistributed /tmp/{PROPERTIES}

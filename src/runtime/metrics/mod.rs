@@ -15,6 +15,7 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 
+pub use backup::{BackupGauges, BackupLabels};
 use cluster::ClusterMetrics;
 pub use cluster::{ClusterLabels, ClusterReport, Thresholds};
 pub use connect::{ConnectGauges, ConnectLabels, ConnectorGauges, ConnectorLabels};
@@ -22,6 +23,7 @@ use consumer_lag::LagMetrics;
 use gauge_table::GaugeTable;
 pub use mirror::{MirrorGauges, MirrorLabels};
 
+mod backup;
 mod cluster;
 mod connect;
 mod consumer_lag;
@@ -119,6 +121,7 @@ pub struct Metrics {
     clusters: ClusterMetrics,
     lags: LagMetrics,
     mirrors: GaugeTable<MirrorLabels, MirrorGauges>,
+    pub backups: GaugeTable<BackupLabels, BackupGauges>,
     pub connects: GaugeTable<ConnectLabels, ConnectGauges>,
     pub connectors: GaugeTable<ConnectorLabels, ConnectorGauges>,
 }
@@ -138,6 +141,7 @@ impl Metrics {
             clusters: ClusterMetrics::register(&mut registry),
             lags: LagMetrics::register(&mut registry),
             mirrors: GaugeTable::register(&mut registry, &mirror::GAUGES),
+            backups: GaugeTable::register(&mut registry, &backup::GAUGES),
             connects: GaugeTable::register(&mut registry, &connect::OF_CONNECT),
             connectors: GaugeTable::register(&mut registry, &connect::OF_CONNECTOR),
             registry: Arc::default(),

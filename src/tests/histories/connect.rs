@@ -83,7 +83,7 @@ pub fn correct(simulation: &Simulation) {
             resource["spec"]["config"]
                 .as_object_mut()
                 .unwrap()
-                .retain(|setting, _| setting.len() == 1)
+                .retain(|setting, _| setting.len() == 1);
         });
     }
 }

@@ -39,6 +39,11 @@ impl World {
                 break;
             }
         }
+        self.until("backups never settle", |world| {
+            super::backup::check(&world.simulation).is_ok()
+        })
+        .await
+        .or_else(|_| super::backup::check(&self.simulation))?;
         self.simulation
             .stay_quiet()
             .await

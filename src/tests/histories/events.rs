@@ -39,6 +39,7 @@ pub enum Event {
     ToggleNodePort,
     Resource(ResourceEvent),
     Connect(super::connect::ConnectEvent),
+    Backup(super::backup::BackupEvent),
     Trouble(Trouble),
     /// The resource is deleted and created again.
     Recreate(Restore),

@@ -7,6 +7,7 @@
 
 mod access;
 pub mod addresses;
+mod backup;
 mod connect;
 mod ending;
 mod events;

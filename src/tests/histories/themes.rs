@@ -56,7 +56,14 @@ pub fn history(number: u64) -> History {
         8 => mostly(certificates()),
         9 => mostly(scaling()),
         10 => mostly(mistakes()),
-        12 => prop_oneof![6 => super::connect::events().prop_map(Event::Connect), 2 => troubles(), 1 => listeners(), 1 => hibernation()].boxed(),
+        12 => prop_oneof![
+            5 => super::connect::events().prop_map(Event::Connect),
+            4 => super::backup::events().prop_map(Event::Backup),
+            2 => troubles(),
+            1 => listeners(),
+            1 => hibernation(),
+        ]
+        .boxed(),
         _ => everything(),
     };
     let wait = prop_oneof![

@@ -24,7 +24,7 @@ pub fn step(state: &mut State) {
             );
             match state.get(&key) {
                 Some(pod) if !is_wanted || pod["metadata"]["annotations"] != template["annotations"] => {
-                    state.delete(Actor::Other, &key)
+                    state.delete(Actor::Other, &key);
                 }
                 None if is_wanted => drop(state.put(Actor::Other, &key, pod(&set))),
                 _ => continue,

@@ -97,7 +97,7 @@ impl Invariants {
             "configmaps" if key.name == IDENTITY => self.identity(after, all),
             "secrets" if AUTHORITIES.contains(&key.name.as_str()) => self.authority(&key.name, after),
             "statefulsets" if actor == Actor::Operator && !key.is_helper() => {
-                self.stateful_set(key, before, after, all)
+                self.stateful_set(key, before, after, all);
             }
             _ => {}
         }

@@ -4,7 +4,9 @@ use super::apiserver::{Apiserver, Change};
 use super::clock;
 use super::kafka::Kafka;
 use super::kafka_admin::SimulatedNetwork;
-use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::api::{
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
+};
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch_cache::WatchCache;
 use crate::controller::watches::{child_keys, pod_keys};
@@ -35,7 +37,7 @@ pub struct Operator {
     due: Vec<(WorkItem, i64, u32)>,
 }
 
-const WATCHED: [&str; 15] = [
+const WATCHED: [&str; 17] = [
     "configmaps",
     "services",
     "networkpolicies",
@@ -51,6 +53,8 @@ const WATCHED: [&str; 15] = [
     "kafkamirrors",
     "kafkaconnects",
     "kafkaconnectors",
+    "kafkabackups",
+    "kafkarestores",
 ];
 
 impl Operator {
@@ -156,56 +160,7 @@ impl Operator {
                 let touched = stores.slice_event(&None, typed::<EndpointSlice>(event));
                 touched.into_iter().map(WorkItem::Cluster).collect()
             }
-            "productionkafkas" => {
-                let keys = named(&event, |cluster: ProductionKafka| {
-                    let own = place(&cluster, &cluster.name_any());
-                    vec![
-                        WorkItem::Cluster(own.clone()),
-                        WorkItem::Users(own.clone()),
-                        WorkItem::Topics(own.clone()),
-                        WorkItem::Mirrors(own),
-                    ]
-                });
-                stores.clusters.event(&None, typed(event));
-                keys
-            }
-            "kafkausers" => {
-                let keys = named(&event, |user: KafkaUser| {
-                    vec![WorkItem::Users(place(&user, &user.spec.cluster))]
-                });
-                stores.users.event(&None, typed(event));
-                keys
-            }
-            "kafkatopics" => {
-                let keys = named(&event, |topic: KafkaTopic| {
-                    vec![WorkItem::Topics(place(&topic, &topic.spec.cluster))]
-                });
-                stores.topics.event(&None, typed(event));
-                keys
-            }
-            "kafkaconnects" => {
-                let keys = named(&event, |connect: KafkaConnect| {
-                    vec![WorkItem::Connect(place(&connect, &connect.name_any()))]
-                });
-                stores.connects.event(&None, typed(event));
-                keys
-            }
-            "kafkaconnectors" => {
-                let keys = named(&event, |connector: KafkaConnector| {
-                    vec![WorkItem::Connect(place(&connector, &connector.spec.connect))]
-                });
-                stores.connectors.event(&None, typed(event));
-                keys
-            }
-            "kafkamirrors" => {
-                let keys = named(&event, |mirror: KafkaMirror| {
-                    let cluster = place(&mirror, &mirror.spec.cluster);
-                    vec![WorkItem::Mirrors(cluster.clone()), WorkItem::Users(cluster)]
-                });
-                stores.mirrors.event(&None, typed(event));
-                keys
-            }
-            _ => Vec::new(),
+            _ => resource_event(&stores, plural, event),
         };
         for key in keys {
             self.schedule(key, 0);
@@ -242,6 +197,76 @@ impl Operator {
                 None => drop(self.due.remove(index)),
             }
         }
+    }
+}
+
+fn resource_event(stores: &WatchCache, plural: &str, event: Event<Value>) -> Vec<WorkItem> {
+    match plural {
+        "productionkafkas" => {
+            let keys = named(&event, |cluster: ProductionKafka| {
+                let own = place(&cluster, &cluster.name_any());
+                vec![
+                    WorkItem::Cluster(own.clone()),
+                    WorkItem::Users(own.clone()),
+                    WorkItem::Topics(own.clone()),
+                    WorkItem::Mirrors(own.clone()),
+                    WorkItem::Backups(own),
+                ]
+            });
+            stores.clusters.event(&None, typed(event));
+            keys
+        }
+        "kafkausers" => {
+            let keys = named(&event, |user: KafkaUser| {
+                vec![WorkItem::Users(place(&user, &user.spec.cluster))]
+            });
+            stores.users.event(&None, typed(event));
+            keys
+        }
+        "kafkatopics" => {
+            let keys = named(&event, |topic: KafkaTopic| {
+                vec![WorkItem::Topics(place(&topic, &topic.spec.cluster))]
+            });
+            stores.topics.event(&None, typed(event));
+            keys
+        }
+        "kafkabackups" => {
+            let keys = named(&event, |backup: KafkaBackup| {
+                vec![WorkItem::Backups(place(&backup, &backup.spec.cluster))]
+            });
+            stores.backups.event(&None, typed(event));
+            keys
+        }
+        "kafkarestores" => {
+            let keys = named(&event, |restore: KafkaRestore| {
+                vec![WorkItem::Backups(place(&restore, &restore.spec.cluster))]
+            });
+            stores.restores.event(&None, typed(event));
+            keys
+        }
+        "kafkaconnects" => {
+            let keys = named(&event, |connect: KafkaConnect| {
+                vec![WorkItem::Connect(place(&connect, &connect.name_any()))]
+            });
+            stores.connects.event(&None, typed(event));
+            keys
+        }
+        "kafkaconnectors" => {
+            let keys = named(&event, |connector: KafkaConnector| {
+                vec![WorkItem::Connect(place(&connector, &connector.spec.connect))]
+            });
+            stores.connectors.event(&None, typed(event));
+            keys
+        }
+        "kafkamirrors" => {
+            let keys = named(&event, |mirror: KafkaMirror| {
+                let cluster = place(&mirror, &mirror.spec.cluster);
+                vec![WorkItem::Mirrors(cluster.clone()), WorkItem::Users(cluster)]
+            });
+            stores.mirrors.event(&None, typed(event));
+            keys
+        }
+        _ => Vec::new(),
     }
 }
 

@@ -19,7 +19,9 @@ impl Key {
     /// Whether this is a pod or a StatefulSet beside the Kafka nodes.
     pub fn is_helper(&self) -> bool {
         matches!(self.plural.as_str(), "pods" | "statefulsets")
-            && ["connect-", "mirror"].iter().any(|start| self.name.starts_with(start))
+            && ["connect-", "mirror", "backup-", "restore-"]
+                .iter()
+                .any(|start| self.name.starts_with(start))
     }
 
     pub fn new(plural: &str, name: &str) -> Self {

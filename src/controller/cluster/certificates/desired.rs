@@ -91,14 +91,14 @@ pub fn desired_certificates(
     wanted
 }
 
-/// The certificate with which the pod of a mirror logs in.
-pub fn of_mirror(cluster: &Cluster, secret: &str) -> DesiredCertificate {
+/// The certificate with which the pod of a mirror, backup or restore logs in.
+pub fn of_helper(cluster: &Cluster, common_name: &str, secret: &str) -> DesiredCertificate {
     DesiredCertificate {
         secret: secret.to_owned(),
         node: None,
         layout: Layout::Client,
         aliases: Vec::new(),
-        request: request(cluster, "kafka-mirror", Usages::Client),
+        request: request(cluster, common_name, Usages::Client),
     }
 }
 

@@ -29,6 +29,7 @@ pub use annotations::RotationRequests;
 pub use bundle::Subjects;
 use bundle::{CertificateInputs, ClusterCertificates, secrets_of};
 use desired::desired_certificates;
+pub use desired::of_helper;
 use issued::leaf;
 use keys::StoredLeaf;
 pub use node_certificates::{NodeCertificates, PreviousCertificate};
@@ -96,20 +97,19 @@ pub async fn ensure(
     Ok(certs)
 }
 
-/// The certificate of a mirror's pod: `known`, the stored one, or a new one. `None` if it can't be issued now.
-pub async fn mirror_leaf(
+/// The certificate of the pods of a mirror, backup or restore: `known`, the stored one, or a new one. `None` if it can't be issued now.
+pub async fn helper_leaf(
     context: &Context,
     cluster: &Cluster,
     certs: &ClusterCertificates,
-    secret: &str,
+    wanted: &desired::DesiredCertificate,
     known: Option<StoredLeaf>,
 ) -> Result<Option<StoredLeaf>, ReconcileError> {
-    let wanted = desired::of_mirror(cluster, secret);
     let stored = match known {
         Some(known) => Some(known),
-        None => stored::read_leaf(context, cluster, &wanted).await?,
+        None => stored::read_leaf(context, cluster, wanted).await?,
     };
-    let leaf = leaf(context, certs, &mut Pace::of(context), &wanted, stored).await?;
+    let leaf = leaf(context, certs, &mut Pace::of(context), wanted, stored).await?;
     Ok(leaf.map(|(leaf, _)| leaf))
 }
 

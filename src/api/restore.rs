@@ -1,0 +1,130 @@
+//! `KafkaRestore`: brings topics back from a backup, once.
+
+use super::backup::everything;
+use super::{BackupPods, Condition, ObjectStorage, Pattern};
+use kube::{CustomResource, KubeSchema};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// A restore. It only writes to topics that are missing or never had a record, and needs no KafkaBackup.
+#[derive(Clone, Debug, PartialEq, CustomResource, Serialize, Deserialize, KubeSchema)]
+#[kube(
+    group = "productionkafka.dev",
+    version = "v1alpha1",
+    kind = "KafkaRestore",
+    plural = "kafkarestores",
+    shortname = "pkr",
+    category = "pkafka",
+    namespaced,
+    status = "KafkaRestoreStatus",
+    derive = "PartialEq",
+    doc = "Restores topics and group positions from a backup into a ProductionKafka, as they were at one moment.",
+    printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.cluster"),
+    printcolumn(name = "Phase", type_ = "string", json_path = ".status.phase"),
+    printcolumn(name = "Restored", type_ = "integer", json_path = ".status.restoredRecords"),
+    printcolumn(name = "Records", type_ = "integer", json_path = ".status.records"),
+    printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].status"),
+    printcolumn(name = "Next action", type_ = "string", json_path = ".status.nextAction", priority = 1),
+    printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
+    validation = ("size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')", "metadata.name can have at most 40 characters and no dots: it's part of the names of pods")
+)]
+#[x_kube(
+    validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create another KafkaRestore"),
+    validation = ("oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))", "what is restored can only be changed in a dry run: create another KafkaRestore")
+)]
+#[serde(rename_all = "camelCase")]
+pub struct KafkaRestoreSpec {
+    /// Name of the ProductionKafka in the same namespace that gets the topics.
+    #[schemars(length(min = 1, max = 30), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))]
+    pub cluster: String,
+    /// Where the backup is. The restore only reads there.
+    pub storage: ObjectStorage,
+    /// Topics to restore, by their names in the backup. `{name: "*"}` means all.
+    #[schemars(length(min = 1, max = 100))]
+    pub topics: Vec<Pattern>,
+    /// Consumer groups that get their positions in these topics.
+    #[serde(default = "everything")]
+    #[schemars(length(max = 100))]
+    pub groups: Vec<Pattern>,
+    /// The moment to return to, for example `2026-12-01T09:30:00Z`. Left out: the last checkpoint.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 40), extend("format" = "date-time"))]
+    pub until: Option<String>,
+    /// Text before the name of each topic and group, for example `restored.`. Left out, they keep their names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 40), regex(pattern = r"^[a-zA-Z0-9][a-zA-Z0-9._-]*$"))]
+    pub prefix: Option<String>,
+    /// Only shows in the status what would be restored, and what is in the way. Set it to false to start.
+    #[serde(default)]
+    pub dry_run: bool,
+    #[serde(flatten)]
+    pub pods: BackupPods,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("default" = {"observedGeneration": -1}))]
+pub struct KafkaRestoreStatus {
+    /// Generation of the spec that this status describes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub observed_generation: Option<i64>,
+    /// What the restore is doing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phase: Option<RestorePhase>,
+    /// Time of the checkpoint from which settings and group positions come.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checkpoint: Option<String>,
+    /// The first 100 topics.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub topics: Vec<RestoredTopic>,
+    /// Records to restore. Until the end, this also counts those in the same objects that are left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub records: Option<i64>,
+    /// Records that Kafka has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restored_records: Option<i64>,
+    /// What is in the way, and what the backup doesn't have; at most ten.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<String>,
+    /// What else you should know, such as an earlier topic of the same name; at most ten.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+    /// Conditions: `Ready`, `Complete`, `Reconciling` and `Stalled`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub conditions: Vec<Condition>,
+    /// What happens next, or what you have to do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_action: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum RestorePhase {
+    /// Its pod starts, or reads the list of objects.
+    #[default]
+    Preparing,
+    /// The dry run has found nothing in the way.
+    Planned,
+    /// Records are being written.
+    Restoring,
+    /// Something is in the way. The restore continues once that is corrected.
+    Blocked,
+    /// Kafka has the records and the positions.
+    Succeeded,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RestoredTopic {
+    /// Its name in this cluster.
+    pub name: String,
+    /// The id that it had when it was saved.
+    pub topic_id: String,
+    /// Number of its partitions.
+    pub partitions: i32,
+    /// Records in the objects that are read.
+    pub records: i64,
+    /// Size of these objects.
+    pub bytes: i64,
+    /// Number of groups that get positions in it.
+    pub groups: i64,
+}

@@ -1,0 +1,67 @@
+//! What the pods of backups and restores report. Each writes into a topic of its own, from which the operator reads the last record.
+
+use super::checkpoint::Loss;
+use crate::api::{RestorePhase, RestoredTopic};
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// Entries of each list of texts.
+pub const LISTED: usize = 10;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct BackupReport {
+    /// Of the resource.
+    pub generation: i64,
+    pub url: String,
+    pub verified_at: Option<Timestamp>,
+    /// What has failed in the last round.
+    pub problems: Vec<String>,
+    /// Nothing is saved until somebody corrects the first problem.
+    pub is_stalled: bool,
+    /// Only the first pod reports the rest, for all of them.
+    pub complete_until: Option<Timestamp>,
+    pub restorable_from: Option<Timestamp>,
+    pub bytes: Option<i64>,
+    /// The newest ones first.
+    pub losses: Vec<Loss>,
+    pub loss_count: usize,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct RestoreReport {
+    /// Of the resource.
+    pub generation: i64,
+    pub phase: RestorePhase,
+    /// It is stored before the first record is written.
+    pub begun: Option<Begun>,
+    pub checkpoint: Option<Timestamp>,
+    pub topics: Vec<RestoredTopic>,
+    pub records: Option<i64>,
+    pub restored_records: Option<i64>,
+    pub obstacles: Vec<String>,
+    /// What the backup doesn't have.
+    pub gaps: Vec<String>,
+    pub notes: Vec<String>,
+}
+
+/// What every later attempt of a restore has to use, too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Begun {
+    /// Later checkpoints are ignored.
+    pub last_checkpoint: Timestamp,
+    pub producer_id: i64,
+    pub producer_epoch: i16,
+}
+
+/// The first texts. If there are more, the last entry says how many.
+pub fn listed(mut texts: Vec<String>) -> Vec<String> {
+    texts.dedup();
+    if texts.len() > LISTED {
+        let more = texts.split_off(LISTED - 1).len();
+        texts.push(format!("and {more} more"));
+    }
+    texts.iter().map(|text| format!("{text:.1000}")).collect()
+}

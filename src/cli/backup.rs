@@ -1,0 +1,289 @@
+//! `backup`: lists, checks and prints a backup. It only reads the bucket.
+
+use super::output;
+use crate::api::{ObjectStorage, Pattern, PatternType};
+use crate::backup::bucket::Bucket;
+use crate::backup::plan::Plan;
+use crate::backup::segment::{Segment, pieces};
+use crate::backup::{BackupError, Credentials};
+use crate::kafka::TopicPartition;
+use crate::kafka::records::Record;
+use base64::{Engine, engine::general_purpose::STANDARD};
+use futures::{StreamExt, stream};
+use jiff::Timestamp;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::ops::Range;
+use std::path::PathBuf;
+
+/// Objects that are read at the same time.
+const AT_ONCE: usize = 6;
+
+/// Arguments of `backup`.
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Keys come from the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_APPLICATION_CREDENTIALS."
+)]
+pub struct Args {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// Show which moments and topics can be restored.
+    List(Place),
+    /// Read every checkpoint and every record. Exits with 1 if an object is missing or damaged.
+    Verify(Place),
+    /// Print the records that a restore of a topic would write, one line of JSON each.
+    Dump {
+        #[command(flatten)]
+        place: Place,
+        /// Name of the topic.
+        #[arg(long)]
+        topic: String,
+        /// The moment, for example 2026-12-01T09:30:00Z. By default, the last checkpoint.
+        #[arg(long, value_name = "TIME")]
+        until: Option<Timestamp>,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+struct Place {
+    /// `spec.storage.url` of the KafkaBackup, or a directory with a copy of its objects.
+    url: String,
+    /// Address of another server than the cloud's own.
+    #[arg(long, value_name = "URL", value_parser = endpoint)]
+    endpoint: Option<String>,
+    /// Region of the S3 bucket.
+    #[arg(long)]
+    region: Option<String>,
+    /// Name of the Azure storage account.
+    #[arg(long)]
+    account: Option<String>,
+    /// File with more CAs to trust.
+    #[arg(long, value_name = "FILE")]
+    ca: Option<PathBuf>,
+}
+
+fn endpoint(text: &str) -> Result<String, &'static str> {
+    let is_valid = text
+        .parse::<http::Uri>()
+        .is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));
+    is_valid.then(|| text.to_owned()).ok_or("write https://HOST:PORT")
+}
+
+pub async fn run(args: Args) -> Result<(), BackupError> {
+    match args.command {
+        Command::List(place) => list(&open(place)?).await.map(output::print),
+        Command::Verify(place) => verify(&open(place)?).await,
+        Command::Dump { place, topic, until } => dump(&open(place)?, topic, until, &mut io::stdout()).await,
+    }
+}
+
+fn open(
+    Place {
+        url,
+        endpoint,
+        region,
+        account,
+        ca,
+    }: Place,
+) -> Result<Bucket, BackupError> {
+    let mut credentials = Credentials::default();
+    if let Some(path) = ca {
+        credentials.ca = std::fs::read_to_string(&path)
+            .map_err(|error| BackupError::Invalid(format!("read {}: {error}", path.display())))?;
+    }
+    Bucket::open(
+        &ObjectStorage {
+            url,
+            endpoint,
+            region,
+            account,
+            secret_name: None,
+            service_account_name: None,
+        },
+        &credentials,
+    )
+}
+
+fn no_backup(bucket: &Bucket) -> BackupError {
+    BackupError::Invalid(format!(
+        "there is no checkpoint in {}: check the url",
+        bucket.url_of("")
+    ))
+}
+
+pub(crate) async fn list(bucket: &Bucket) -> Result<String, BackupError> {
+    let (owner, times) = (bucket.owner().await?, bucket.checkpoints().await?);
+    let (owner, (first, last)) = owner
+        .zip(times.first().zip(times.last()))
+        .ok_or_else(|| no_backup(bucket))?;
+    let last = bucket.checkpoint(*last).await?;
+    let width = last.topics.keys().map(String::len).max().unwrap_or(0).clamp(5, 249);
+    let mut lines = vec![
+        format!(
+            "KafkaBackup {} of cluster {}, format {}, {} checkpoints",
+            owner.backup,
+            owner.cluster_id,
+            owner.format,
+            times.len()
+        ),
+        format!("restorable from  {first}"),
+        format!(
+            "complete until   {}",
+            last.complete_until()
+                .map_or_else(|| "unknown".to_owned(), |time| format!("{time:.3}"))
+        ),
+        String::new(),
+        format!("{:width$}  {:22}  PARTITIONS  GROUPS  BYTES", "TOPIC", "ID"),
+    ];
+    for (name, topic) in &last.topics {
+        let bytes = topic
+            .partitions
+            .values()
+            .fold(0_i64, |sum, it| sum.saturating_add(it.bytes));
+        lines.push(format!(
+            "{name:width$}  {:22}  {:<10}  {:<6}  {bytes}",
+            topic.id,
+            topic.partition_count,
+            topic.groups.len()
+        ));
+    }
+    lines.extend(
+        last.former
+            .iter()
+            .map(|old| format!("{:width$}  {:22}  only until {}", old.name, old.id, old.until)),
+    );
+    lines.extend(
+        last.partitions()
+            .filter_map(|(_, it)| it.loss.as_ref())
+            .map(|loss| format!("loss at {:.0}: {}", loss.at, loss.text)),
+    );
+    Ok(lines.iter().chain(&last.problems).map(|line| printable(line)).collect())
+}
+
+/// A line without the control characters that somebody may have put into the bucket.
+fn printable(line: &str) -> String {
+    line.replace(char::is_control, "\u{fffd}") + "\n"
+}
+
+pub(crate) async fn verify(bucket: &Bucket) -> Result<(), BackupError> {
+    let times = bucket.checkpoints().await?;
+    bucket
+        .owner()
+        .await?
+        .filter(|_| !times.is_empty())
+        .ok_or_else(|| no_backup(bucket))?;
+    let mut tally = Tally::default();
+    // The offsets that any checkpoint needs, by directory.
+    let mut needed = BTreeMap::<String, (TopicPartition, Range<i64>)>::new();
+    let mut checkpoints = stream::iter(&times)
+        .map(|time| bucket.checkpoint(*time))
+        .buffered(AT_ONCE);
+    while let Some(checkpoint) = checkpoints.next().await {
+        for (id, it) in tally.note(checkpoint)?.partitions() {
+            needed.entry(it.directory(&id)).or_insert((id, it.start..it.next)).1.end = it.next;
+        }
+    }
+    for (directory, (id, offsets)) in needed {
+        let all = tally.note(pieces(
+            &Segment::list(bucket, &directory).await?,
+            offsets,
+            &bucket.url_of(&directory),
+        ))?;
+        output::print(
+            all.iter()
+                .filter_map(|piece| piece.gap(&id))
+                .map(|gap| printable(&gap))
+                .collect::<String>(),
+        );
+        let mut checks = stream::iter(&all)
+            .map(|piece| piece.segment.verify(bucket, &directory))
+            .buffered(AT_ONCE);
+        while let Some(checked) = checks.next().await {
+            tally.note(checked)?;
+            tally.segments += 1;
+        }
+    }
+    output::print(format_args!(
+        "read {} checkpoints and {} objects with records\n",
+        times.len(),
+        tally.segments
+    ));
+    match tally.broken {
+        0 => Ok(()),
+        count => Err(BackupError::Invalid(format!("missing or damaged objects: {count}"))),
+    }
+}
+
+#[derive(Default)]
+struct Tally {
+    segments: usize,
+    broken: usize,
+}
+
+impl Tally {
+    /// Prints and counts an object that is missing or damaged. Other errors end the check.
+    fn note<T: Default>(&mut self, result: Result<T, BackupError>) -> Result<T, BackupError> {
+        let Err(error @ (BackupError::Missing(_) | BackupError::Damaged(_))) = result else {
+            return result;
+        };
+        output::print(printable(&error.to_string()));
+        self.broken += 1;
+        Ok(T::default())
+    }
+}
+
+pub(crate) async fn dump(
+    bucket: &Bucket,
+    name: String,
+    until: Option<Timestamp>,
+    to: &mut impl Write,
+) -> Result<(), BackupError> {
+    let plan = Plan::new(
+        bucket,
+        &[Pattern {
+            name,
+            pattern_type: PatternType::Literal,
+        }],
+        until,
+        None,
+    )
+    .await?;
+    let warn = |text: &String| eprint!("{}", printable(text));
+    plan.gaps.iter().chain(&plan.notes).for_each(warn);
+    for (id, selection) in &plan.partitions {
+        for piece in selection.pieces(bucket).await? {
+            piece.gap(id).inspect(warn);
+            let content = piece.segment.read(bucket, &selection.directory).await?;
+            let stop = selection.stop(&piece, &content)?;
+            let print = |record: &Record<'_>| {
+                line(id, record)
+                    .ok_or(io::ErrorKind::InvalidData.into())
+                    .and_then(|line| writeln!(to, "{line}"))
+                    .err()
+            };
+            match content.find(piece.offsets.start..stop.unwrap_or(piece.offsets.end), print)? {
+                Some(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
+                Some(error) => return Err(BackupError::Invalid(format!("print a record of {id}: {error}"))),
+                None if stop.is_some() => break,
+                None => {}
+            }
+        }
+    }
+    Ok(())
+}
+
+fn line(id: &TopicPartition, record: &Record<'_>) -> Option<Value> {
+    let text = |field: Option<&[u8]>| {
+        field.map(|bytes| str::from_utf8(bytes).map_or_else(|_| json!({"base64": STANDARD.encode(bytes)}), Value::from))
+    };
+    let fields = record.fields()?;
+    let headers: Vec<_> = fields.headers.into_iter().map(|header| header.map(text)).collect();
+    Some(
+        json!({"partition": id.partition, "offset": record.offset, "timestamp": record.time, "key": text(fields.key), "value": text(fields.value), "headers": headers}),
+    )
+}

@@ -1,0 +1,169 @@
+//! The status and the gauges of a `KafkaBackup`. Without a report, the times stay as they are, and so grow old.
+
+use super::workload::{Observation, Workload};
+use crate::api::conditions::{condition, merge};
+use crate::api::{ConditionStatus, ConditionType, KafkaBackup, KafkaBackupStatus};
+use crate::backup::report::{BackupReport, listed};
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::resource::{HIBERNATED, ReadyState};
+use crate::k8s::resource_status::write_status;
+use crate::model::names::ClusterKey;
+use crate::model::quantities;
+use crate::runtime::metrics::{BackupGauges, BackupLabels};
+use jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeSet;
+
+/// A backup is behind after two intervals and these seconds: the next round may take a whole interval.
+const MARGIN: i64 = 60;
+const FAILED: &str = "BackupFailed";
+const BEHIND: &str = "Behind";
+
+pub fn set_gauges(context: &Context, cluster: &ClusterKey, backup: &str, gauges: &BackupGauges) {
+    let labels = BackupLabels {
+        namespace: cluster.namespace.clone(),
+        name: cluster.name.clone(),
+        backup: backup.to_owned(),
+    };
+    context.metrics.backups.set(&labels, gauges);
+}
+
+pub async fn write(
+    context: &Context,
+    cluster: &ClusterKey,
+    backup: &KafkaBackup,
+    workload: &Workload<'_>,
+    observation: Observation<BackupReport>,
+) -> Result<ReadyState, ReconcileError> {
+    let (now, old, generation) = (
+        context.now(),
+        backup.status.clone().unwrap_or_default(),
+        backup.metadata.generation,
+    );
+    let of_this_url = |report: Option<BackupReport>| {
+        report
+            .filter(|report| report.url == backup.spec.storage.url)
+            .unwrap_or_default()
+    };
+    let reports: Vec<BackupReport> = observation.reports.into_iter().map(of_this_url).collect();
+    let interval =
+        quantities::duration(&backup.spec.interval).and_then(|interval| i64::try_from(interval.as_secs()).ok());
+    let state = observation
+        .running
+        .err()
+        .unwrap_or_else(|| state(workload, &reports, interval.unwrap_or_default(), now));
+    let loss = reports.iter().flat_map(|report| &report.losses).max();
+    let (is_complete, reason, message) = match (loss, state.reason()) {
+        (Some(loss), _) => (ConditionStatus::False, "RecordsLost", loss.text.as_str()),
+        _ if state.is_ready() => (
+            ConditionStatus::True,
+            "Complete",
+            "everything before completeUntil is in the bucket",
+        ),
+        (None, FAILED | BEHIND) => (ConditionStatus::False, state.reason(), state.message()),
+        (None, reason) => (ConditionStatus::Unknown, reason, state.message()),
+    };
+    let complete = merge(
+        Some(&old.conditions),
+        vec![condition(
+            ConditionType::Complete,
+            is_complete,
+            reason,
+            message,
+            generation,
+        )],
+        now,
+    );
+    let new = KafkaBackupStatus {
+        observed_generation: generation,
+        conditions: [state.conditions(&old.conditions, generation, now), complete].concat(),
+        next_action: Some(state.message().to_owned()),
+        ..figures(&reports).unwrap_or_else(|| old.clone())
+    };
+    let seconds = |time: &Option<String>| time.as_ref()?.parse().ok().map(Timestamp::as_second);
+    let gauges = (state.reason() != HIBERNATED).then(|| BackupGauges {
+        ready: Some(state.is_ready().into()),
+        complete_until: seconds(&new.complete_until),
+        verified: seconds(&new.verified_at),
+        last_loss: loss.map(|loss| loss.at.as_second()),
+        bytes: new.bytes,
+        interval,
+    });
+    set_gauges(context, cluster, &workload.settings.name, &gauges.unwrap_or_default());
+    if new != old {
+        write_status(context, backup, &new).await?;
+    }
+    Ok(state)
+}
+
+fn state(workload: &Workload<'_>, reports: &[BackupReport], interval: i64, now: Timestamp) -> ReadyState {
+    if let Some(pod) = reports
+        .iter()
+        .position(|report| report.generation != workload.settings.generation)
+    {
+        return workload.starting(pod);
+    }
+    match reports
+        .iter()
+        .find_map(|report| Some((report.is_stalled, report.problems.first()?)))
+    {
+        Some((true, problem)) => return ReadyState::refused("InvalidStorage", problem),
+        Some((false, problem)) => return ReadyState::waiting(FAILED, problem),
+        None => {}
+    }
+    let advice = "if this lasts, check that its pods run and that no transaction stays open, or raise spec.replicas";
+    match reports.first().and_then(|report| report.complete_until) {
+        None => ReadyState::waiting(
+            BEHIND,
+            &format!("wait: the backup hasn't reached the end of every partition yet; {advice}"),
+        ),
+        Some(until) if now.duration_since(until).as_secs() > 2 * interval + MARGIN => ReadyState::waiting(
+            BEHIND,
+            &format!("the backup is only complete until {until:.0}; {advice}"),
+        ),
+        Some(_) if reports.iter().any(|report| !report.losses.is_empty()) => {
+            ReadyState::ready("new records are saved; status.problems names earlier ones that are missing")
+        }
+        Some(_) => ReadyState::ready("nothing to do"),
+    }
+}
+
+fn figures(reports: &[BackupReport]) -> Option<KafkaBackupStatus> {
+    let (first, text) = (reports.first()?, |time: Timestamp| format!("{time:.0}"));
+    let losses: BTreeSet<_> = reports.iter().flat_map(|report| &report.losses).collect();
+    let count = (first.loss_count > 1).then(|| {
+        format!(
+            "{} partitions have lost records; `productionkafka backup list` names them",
+            first.loss_count
+        )
+    });
+    let losses = count.into_iter().chain(
+        losses
+            .into_iter()
+            .rev()
+            .map(|loss| format!("at {:.0}: {}", loss.at, loss.text)),
+    );
+    Some(KafkaBackupStatus {
+        complete_until: first.complete_until.map(text),
+        // Rounded up, so that it works as `until`.
+        restorable_from: first
+            .restorable_from
+            .and_then(|time| time.checked_add(SignedDuration::from_millis(999)).ok())
+            .map(text),
+        bytes: first.bytes,
+        verified_at: reports
+            .iter()
+            .map(|report| report.verified_at)
+            .min()
+            .flatten()
+            .map(text),
+        problems: listed(
+            reports
+                .iter()
+                .flat_map(|report| report.problems.clone())
+                .chain(losses)
+                .collect(),
+        ),
+        ..KafkaBackupStatus::default()
+    })
+}

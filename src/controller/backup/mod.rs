@@ -1,0 +1,9 @@
+//! Runs the pods of a cluster's backups and restores, and turns their reports into the status. The operator never connects to a bucket.
+
+mod backup_status;
+mod permissions;
+mod reconcile;
+mod restore_status;
+mod workload;
+
+pub use reconcile::{BackupsCache, reconcile};

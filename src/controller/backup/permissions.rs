@@ -1,0 +1,52 @@
+//! What the pods may do in Kafka. A backup only reads, and a restore can't delete anything. Pure.
+
+use crate::api::{Pattern, PatternType};
+use crate::backup::settings::{Settings, Task};
+use crate::controller::internal_acls::allow;
+use crate::kafka::AclBinding;
+use crate::kafka::AclOperation::{self, AlterConfigs, Create, Describe, DescribeConfigs, Read, Write};
+use crate::kafka::AclResourceType::{Group, Topic, TransactionalId};
+
+pub fn bindings(settings: &Settings, principal: &str) -> Vec<AclBinding> {
+    let mut all = Vec::new();
+    let mut add = |kind, patterns: &[Pattern], prefix: &str, operations: &[AclOperation]| {
+        for pattern in patterns
+            .iter()
+            .map(|pattern| pattern.after(Some(prefix).filter(|prefix| !prefix.is_empty())))
+        {
+            all.extend(
+                operations
+                    .iter()
+                    .map(|operation| allow(principal, kind, &pattern, *operation)),
+            );
+        }
+    };
+    let own = [Pattern {
+        name: settings.report_prefix(),
+        pattern_type: PatternType::Prefixed,
+    }];
+    add(Topic, &own, "", &[Read, Write, Create]);
+    match &settings.task {
+        Task::Backup(_) => {
+            add(Topic, &settings.topics, "", &[Read, DescribeConfigs]);
+            add(Group, &settings.groups, "", &[Describe]);
+        }
+        Task::Restore(request) if request.dry_run => add(
+            Topic,
+            &settings.topics,
+            &request.prefix,
+            &[Describe, Create, DescribeConfigs],
+        ),
+        Task::Restore(request) => {
+            add(
+                Topic,
+                &settings.topics,
+                &request.prefix,
+                &[Read, Write, Create, AlterConfigs],
+            );
+            add(Group, &settings.groups, &request.prefix, &[Read]);
+            add(TransactionalId, &own, "", &[Write]);
+        }
+    }
+    all
+}

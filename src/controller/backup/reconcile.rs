@@ -1,0 +1,292 @@
+//! Reconciles all backups and restores of a cluster. A failure of one doesn't affect the others.
+
+use super::workload::{Observation, Workload, WorkloadCache};
+use super::{backup_status, permissions, restore_status};
+use crate::api::{KafkaBackup, KafkaRestore, RestorePhase};
+use crate::backup::settings::{BACKUP_PREFIX, RESTORE_PREFIX};
+use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::requeue::{Requeue, SOON};
+use crate::controller::resource::{Absence, ClusterMissing, HIBERNATED, ReadyState, is_older};
+use crate::controller::{internal_acls, workers};
+use crate::k8s::resource_cache::Completeness;
+use crate::kafka::{ErrorCode, TopicId};
+use crate::model::names::ClusterKey;
+use crate::model::principals::{BACKUP, RESTORE};
+use crate::runtime::metrics::BackupGauges;
+use jiff::Timestamp;
+use kube::ResourceExt;
+use serde::de::DeserializeOwned;
+use std::collections::{BTreeSet, HashMap};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Time between two checks of the reports, and of the ACLs.
+const IDLE: Duration = Duration::from_secs(10);
+const ACLS: Duration = Duration::from_mins(5);
+
+/// All of it can be lost.
+#[derive(Default)]
+pub struct BackupsCache {
+    /// By uid of the resource.
+    workloads: HashMap<String, WorkloadCache>,
+    /// Names of the backups that have gauges.
+    names: BTreeSet<String>,
+    /// Hash of the ACLs that the pods have, and when they were checked.
+    granted: Option<u64>,
+    checked: Option<Timestamp>,
+    deleted_topics: BTreeSet<TopicId>,
+    cluster_missing: ClusterMissing,
+}
+
+struct Resources {
+    backups: Vec<Arc<KafkaBackup>>,
+    restores: Vec<Arc<KafkaRestore>>,
+    /// No resource of the namespace is unreadable.
+    are_all: bool,
+}
+
+/// Returns `None` if the cluster has neither backups nor restores, nor anything that they have left. `cluster` is `None` while no broker
+/// answers.
+pub async fn reconcile(
+    context: &Context,
+    key: &ClusterKey,
+    cluster: Option<&ClusterHandle>,
+    cache: &mut BackupsCache,
+) -> Option<Result<Requeue, ReconcileError>> {
+    let (resources, mut requeue) = (Resources::of(context, key), Requeue::after(IDLE));
+    let (active, is_empty) = (
+        resources.active(),
+        resources.backups.is_empty() && resources.restores.is_empty(),
+    );
+    let former = std::mem::replace(
+        &mut cache.names,
+        resources.backups.iter().map(|backup| backup.name_any()).collect(),
+    );
+    for name in former.difference(&cache.names) {
+        backup_status::set_gauges(context, key, name, &BackupGauges::default());
+    }
+    cache
+        .workloads
+        .retain(|uid, _| active.iter().any(|workload| workload.settings.uid == *uid));
+    let Some(handle) = cluster.filter(|_| !context.stores.is_hibernated(key)) else {
+        cache.granted = None;
+        if is_empty {
+            return (Absence::of(context, key) != Absence::NotFound).then_some(Ok(requeue));
+        }
+        return Some(match cache.cluster_missing.note(context, key, &mut requeue) {
+            Some(absence) => resources
+                .reconcile(context, key, &Err(absence.waiting(key)), cache)
+                .await
+                .map(|_| requeue),
+            None => Ok(requeue),
+        });
+    };
+    cache.cluster_missing.ended();
+    let unused = resources.unused_topics(handle);
+    if is_empty && unused.is_empty() && cache.checked.is_none() {
+        return None;
+    }
+    let granted = grant(context, handle, &active, cache).await;
+    let written = resources
+        .reconcile(
+            context,
+            key,
+            &granted.as_ref().map(|()| handle).map_err(ReadyState::failed),
+            cache,
+        )
+        .await;
+    Some(match granted {
+        Ok(()) => delete_topics(handle, unused, cache).await.and(written),
+        Err(error) => Err(error),
+    })
+}
+
+/// That is final: its pod and its ACLs are removed.
+fn has_succeeded(restore: &KafkaRestore) -> bool {
+    restore
+        .status
+        .as_ref()
+        .is_some_and(|status| status.phase == Some(RestorePhase::Succeeded))
+}
+
+impl Resources {
+    fn of(context: &Context, key: &ClusterKey) -> Self {
+        let backups = context.stores.backups.select(&key.namespace, |it| {
+            it.spec.cluster == key.name && it.metadata.deletion_timestamp.is_none()
+        });
+        let restores = context.stores.restores.select(&key.namespace, |it| {
+            it.spec.cluster == key.name && it.metadata.deletion_timestamp.is_none()
+        });
+        let are_all = [backups.completeness, restores.completeness] == [Completeness::Complete; 2];
+        Self {
+            backups: backups.objects,
+            restores: restores.objects,
+            are_all,
+        }
+    }
+
+    fn active(&self) -> Vec<Workload<'_>> {
+        let restores = self
+            .restores
+            .iter()
+            .filter(|restore| !has_succeeded(restore))
+            .map(|restore| Workload::of_restore(restore));
+        self.backups
+            .iter()
+            .map(|backup| Workload::of_backup(backup))
+            .chain(restores)
+            .collect()
+    }
+
+    /// The topics with the reports of deleted resources.
+    fn unused_topics(&self, handle: &ClusterHandle) -> BTreeSet<TopicId> {
+        let uids: BTreeSet<String> = self
+            .backups
+            .iter()
+            .map(|it| it.uid())
+            .chain(self.restores.iter().map(|it| it.uid()))
+            .flatten()
+            .collect();
+        let is_unused = |topic: &str| {
+            let rest = [BACKUP_PREFIX, RESTORE_PREFIX]
+                .iter()
+                .find_map(|prefix| topic.strip_prefix(prefix)?.split_once('_'));
+            rest.is_some_and(|(uid, _)| self.are_all && !uids.contains(uid))
+        };
+        let partitions = handle.kafka.partitions.iter().flat_map(|view| &view.partitions);
+        partitions
+            .filter(|partition| is_unused(&partition.topic))
+            .map(|partition| partition.topic_id)
+            .collect()
+    }
+
+    async fn reconcile(
+        &self,
+        context: &Context,
+        key: &ClusterKey,
+        cluster: &Result<&ClusterHandle, ReadyState>,
+        cache: &mut BackupsCache,
+    ) -> Result<Requeue, ReconcileError> {
+        let mut states = Vec::new();
+        for backup in &self.backups {
+            let workload = Workload::of_backup(backup);
+            states.push(
+                backup_status::write(
+                    context,
+                    key,
+                    backup,
+                    &workload,
+                    observe(context, cluster, &workload, cache).await,
+                )
+                .await,
+            );
+        }
+        for restore in &self.restores {
+            let workload = Workload::of_restore(restore);
+            states.push(if has_succeeded(restore) {
+                let deleted = workers::delete(context, &workload.group, &[workload.group.client_secret()]).await;
+                deleted.and(restore_status::keep(context, restore).await)
+            } else {
+                restore_status::write(
+                    context,
+                    restore,
+                    &workload,
+                    observe(context, cluster, &workload, cache).await,
+                )
+                .await
+            });
+        }
+        let mut requeue = Requeue::after(IDLE);
+        for state in states {
+            if !state?.is_ready() {
+                requeue.wait(SOON);
+            }
+        }
+        Ok(requeue)
+    }
+}
+
+async fn observe<R: DeserializeOwned>(
+    context: &Context,
+    cluster: &Result<&ClusterHandle, ReadyState>,
+    workload: &Workload<'_>,
+    cache: &mut BackupsCache,
+) -> Observation<R> {
+    let group = &workload.group;
+    match cluster {
+        Ok(handle) => {
+            workload
+                .reconcile(
+                    context,
+                    handle,
+                    cache.workloads.entry(group.owner.uid.clone()).or_default(),
+                )
+                .await
+        }
+        Err(state) if state.reason() == HIBERNATED => {
+            let stopped = workers::hibernate(context, &group.namespace, &group.name, &group.owner.uid).await;
+            stopped.map_or_else(ReadyState::from, |()| state.clone()).into()
+        }
+        Err(state) => state.clone().into(),
+    }
+}
+
+/// Gives the pods exactly the ACLs that they need.
+async fn grant(
+    context: &Context,
+    handle: &ClusterHandle,
+    active: &[Workload<'_>],
+    cache: &mut BackupsCache,
+) -> Result<(), ReconcileError> {
+    let mut wanted = Vec::new();
+    for names in [BACKUP, RESTORE] {
+        for principal in handle.identity.principals.of(names) {
+            let own = active.iter().filter(|workload| workload.principal == names);
+            let acls: BTreeSet<_> = own
+                .flat_map(|workload| permissions::bindings(&workload.settings, &principal))
+                .collect();
+            wanted.push((principal, acls));
+        }
+    }
+    let hash = Some(BuildHasherDefault::<DefaultHasher>::new().hash_one(&wanted));
+    if cache.granted != hash || is_older(cache.checked, ACLS, context.now()) {
+        (cache.granted, cache.checked) = (None, Some(context.now()));
+        for (principal, acls) in wanted {
+            internal_acls::only(handle.admin.as_ref(), principal, acls).await?;
+        }
+        cache.granted = hash;
+    }
+    Ok(())
+}
+
+/// The cluster's observation lists them for a while longer.
+async fn delete_topics(
+    handle: &ClusterHandle,
+    unused: BTreeSet<TopicId>,
+    cache: &mut BackupsCache,
+) -> Result<(), ReconcileError> {
+    let new: Vec<TopicId> = unused.difference(&cache.deleted_topics).copied().collect();
+    if !new.is_empty() {
+        let what = "delete the reports of a deleted backup or restore";
+        let outcomes = handle
+            .admin
+            .delete_topics(new)
+            .await
+            .map_err(|source| ReconcileError::Kafka {
+                what,
+                source: Box::new(source),
+            })?;
+        for error in outcomes
+            .into_values()
+            .filter_map(Result::err)
+            .filter(|error| error.code != ErrorCode::UNKNOWN_TOPIC_ID)
+        {
+            tracing::warn!(%error, "can't {what}");
+        }
+    }
+    cache.deleted_topics = unused;
+    Ok(())
+}

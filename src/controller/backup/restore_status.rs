@@ -1,0 +1,120 @@
+//! The status of a `KafkaRestore`.
+
+use super::workload::{Observation, Workload};
+use crate::api::conditions::{condition, merge};
+use crate::api::{ConditionStatus, ConditionType, KafkaRestore, KafkaRestoreStatus, RestorePhase};
+use crate::backup::report::{RestoreReport, listed};
+use crate::controller::context::Context;
+use crate::controller::error::ReconcileError;
+use crate::controller::resource::ReadyState;
+use crate::k8s::resource_status::write_status;
+
+pub async fn write(
+    context: &Context,
+    restore: &KafkaRestore,
+    workload: &Workload<'_>,
+    mut observation: Observation<RestoreReport>,
+) -> Result<ReadyState, ReconcileError> {
+    let status = match observation.reports.pop() {
+        Some(report) => of(report
+            .filter(|report| report.generation == workload.settings.generation)
+            .unwrap_or_default()),
+        None => restore.status.clone().unwrap_or_default(),
+    };
+    let state = match (status.phase.unwrap_or_default(), observation.running) {
+        (RestorePhase::Succeeded, _) => succeeded(&status),
+        (_, Err(state)) => state,
+        (RestorePhase::Preparing, _) => workload.starting(0),
+        (RestorePhase::Planned, _) => {
+            ReadyState::ready("the dry run has ended: read the status, and set spec.dryRun to false to restore")
+        }
+        (RestorePhase::Restoring, _) => ReadyState::waiting(
+            "Restoring",
+            "wait: records are being restored; keep their producers and consumers stopped",
+        ),
+        (RestorePhase::Blocked, _) => ReadyState::waiting(
+            "RestoreBlocked",
+            status.problems.first().map_or("see the log of its pod", String::as_str),
+        ),
+    };
+    store(context, restore, status, state).await
+}
+
+/// For a restore that has succeeded.
+pub async fn keep(context: &Context, restore: &KafkaRestore) -> Result<ReadyState, ReconcileError> {
+    let status = restore.status.clone().unwrap_or_default();
+    let state = succeeded(&status);
+    store(context, restore, status, state).await
+}
+
+fn succeeded(status: &KafkaRestoreStatus) -> ReadyState {
+    let except = if status.problems.is_empty() {
+        ""
+    } else {
+        ", except for what status.problems names"
+    };
+    let first = if status.notes.is_empty() {
+        ""
+    } else {
+        "read status.notes, "
+    };
+    ReadyState::ready(&format!(
+        "the topics are restored{except}: {first}start the applications, and delete this resource"
+    ))
+}
+
+fn of(report: RestoreReport) -> KafkaRestoreStatus {
+    KafkaRestoreStatus {
+        phase: Some(report.phase),
+        checkpoint: report.checkpoint.map(|time| time.to_string()),
+        topics: report.topics,
+        records: report.records,
+        restored_records: report.restored_records,
+        problems: listed([report.obstacles, report.gaps].concat()),
+        notes: report.notes,
+        ..KafkaRestoreStatus::default()
+    }
+}
+
+async fn store(
+    context: &Context,
+    restore: &KafkaRestore,
+    status: KafkaRestoreStatus,
+    state: ReadyState,
+) -> Result<ReadyState, ReconcileError> {
+    let (now, old, generation) = (
+        context.now(),
+        restore.status.clone().unwrap_or_default(),
+        restore.metadata.generation,
+    );
+    let (is_complete, reason, message) = match (status.phase, status.problems.first()) {
+        (Some(RestorePhase::Succeeded), None) => (
+            ConditionStatus::True,
+            "Complete",
+            "all records and positions of that moment were restored",
+        ),
+        (Some(RestorePhase::Succeeded), Some(gap)) => (ConditionStatus::False, "RecordsMissing", gap.as_str()),
+        _ => (ConditionStatus::False, "NotRestored", state.message()),
+    };
+    let complete = merge(
+        Some(&old.conditions),
+        vec![condition(
+            ConditionType::Complete,
+            is_complete,
+            reason,
+            message,
+            generation,
+        )],
+        now,
+    );
+    let new = KafkaRestoreStatus {
+        observed_generation: generation,
+        conditions: [state.conditions(&old.conditions, generation, now), complete].concat(),
+        next_action: Some(state.message().to_owned()),
+        ..status
+    };
+    if new != old {
+        write_status(context, restore, &new).await?;
+    }
+    Ok(state)
+}

@@ -1,0 +1,206 @@
+//! The pods of one backup or restore: validates them, applies them, and reads their reports.
+
+use crate::api::{BackupPods, KafkaBackup, KafkaRestore};
+use crate::backup::settings::{Request, Schedule, Settings, Task};
+use crate::controller::cluster::certificates::{self, keys::StoredLeaf};
+use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::context::Context;
+use crate::controller::over_limit;
+use crate::controller::resource::ReadyState;
+use crate::controller::workers::{Pods, Secrets};
+use crate::k8s::apply::{self, HashedObject};
+use crate::k8s::secrets;
+use crate::model::principals::{self, Names};
+use crate::model::validate::backup as validate;
+use crate::model::validate::findings::Findings;
+use crate::render::backup::{self as render, BackupInput};
+use crate::render::workers::Group;
+use k8s_openapi::api::core::v1::ObjectReference;
+use kube::{Resource, ResourceExt};
+use serde::de::DeserializeOwned;
+
+pub struct Workload<'a> {
+    pub group: Group,
+    pub principal: Names,
+    /// Without the brokers.
+    pub settings: Settings,
+    replicas: i32,
+    pods: &'a BackupPods,
+    reference: ObjectReference,
+    /// Pods that exist run on as they are while the spec is rejected.
+    accepted: Result<(), ReadyState>,
+}
+
+#[derive(Default)]
+pub struct WorkloadCache {
+    certificate: Option<StoredLeaf>,
+    secrets: Secrets,
+}
+
+/// What is known of the pods.
+pub struct Observation<R> {
+    /// Succeeds if their objects are applied, none of them fails, and the reports could be read.
+    pub running: Result<(), ReadyState>,
+    /// By the number of the pod.
+    pub reports: Vec<Option<R>>,
+}
+
+impl<R> From<ReadyState> for Observation<R> {
+    fn from(state: ReadyState) -> Self {
+        Self {
+            running: Err(state),
+            reports: Vec::new(),
+        }
+    }
+}
+
+fn accepted(resource: &impl ResourceExt, findings: &Findings) -> Result<(), ReadyState> {
+    over_limit::state_of(resource).map_or_else(|| ReadyState::check(findings), Err)
+}
+
+impl<'a> Workload<'a> {
+    pub fn of_backup(backup: &'a KafkaBackup) -> Self {
+        let (spec, mut findings) = (&backup.spec, Findings::default());
+        let interval = validate::interval(spec, &mut findings);
+        let schedule = Schedule {
+            interval,
+            retention: validate::retention(spec, interval, &mut findings),
+            pods: spec.replicas,
+        };
+        let settings = Settings {
+            name: backup.name_any(),
+            uid: backup.uid().unwrap_or_default(),
+            generation: backup.metadata.generation.unwrap_or_default(),
+            bootstrap: Vec::new(),
+            storage: spec.storage.clone(),
+            topics: spec.topics.clone(),
+            groups: spec.groups.clone(),
+            task: Task::Backup(schedule),
+        };
+        Self {
+            group: render::group(backup, "backup", &spec.cluster),
+            principal: principals::BACKUP,
+            settings,
+            replicas: spec.replicas,
+            pods: &spec.pods,
+            reference: backup.object_ref(&()),
+            accepted: accepted(backup, &findings),
+        }
+    }
+
+    pub fn of_restore(restore: &'a KafkaRestore) -> Self {
+        let (spec, mut findings) = (&restore.spec, Findings::default());
+        let request = Request {
+            until: validate::until(spec, &mut findings),
+            prefix: spec.prefix.clone().unwrap_or_default(),
+            dry_run: spec.dry_run,
+        };
+        let settings = Settings {
+            name: restore.name_any(),
+            uid: restore.uid().unwrap_or_default(),
+            generation: restore.metadata.generation.unwrap_or_default(),
+            bootstrap: Vec::new(),
+            storage: spec.storage.clone(),
+            topics: spec.topics.clone(),
+            groups: spec.groups.clone(),
+            task: Task::Restore(request),
+        };
+        Self {
+            group: render::group(restore, "restore", &spec.cluster),
+            principal: principals::RESTORE,
+            settings,
+            replicas: 1,
+            pods: &spec.pods,
+            reference: restore.object_ref(&()),
+            accepted: accepted(restore, &findings),
+        }
+    }
+
+    pub async fn reconcile<R: DeserializeOwned>(
+        &self,
+        context: &Context,
+        handle: &ClusterHandle,
+        cache: &mut WorkloadCache,
+    ) -> Observation<R> {
+        let (mut running, mut reports) = (self.apply(context, handle, cache).await, Vec::new());
+        if let Some(failure) = Pods::observe(context, &self.group, &self.reference).await.failure() {
+            running = running.and(Err(ReadyState::waiting("PodFailed", &failure)));
+        }
+        for pod in 0..self.replicas {
+            match handle.admin.last_value(self.settings.report_topic(pod)).await {
+                Ok(value) => reports.push(value.and_then(|value| serde_json::from_slice(&value).ok())),
+                Err(error) => {
+                    let message = format!(
+                        "can't read the report of pod {}: {}",
+                        self.group.pod(pod),
+                        error.explain()
+                    );
+                    return running
+                        .err()
+                        .unwrap_or_else(|| ReadyState::waiting("Failed", &message))
+                        .into();
+                }
+            }
+        }
+        Observation { running, reports }
+    }
+
+    async fn apply(
+        &self,
+        context: &Context,
+        handle: &ClusterHandle,
+        cache: &mut WorkloadCache,
+    ) -> Result<(), ReadyState> {
+        let (group, cluster, storage) = (&self.group, &*handle.cluster, &self.settings.storage);
+        self.accepted.clone()?;
+        cache
+            .secrets
+            .refresh(
+                context,
+                &group.namespace,
+                validate::secrets(storage, self.pods).collect(),
+            )
+            .await?;
+        ReadyState::check(&validate::pods(storage, self.pods, &cache.secrets.facts))?;
+        let name = group.client_secret();
+        let wanted = certificates::of_helper(cluster, self.principal.common_name(), &name);
+        let leaf =
+            certificates::helper_leaf(context, cluster, &handle.certs, &wanted, cache.certificate.take()).await?;
+        let leaf =
+            leaf.ok_or_else(|| ReadyState::waiting("Starting", "wait: the certificate of the pods isn't issued yet"))?;
+        let files = leaf
+            .data
+            .0
+            .iter()
+            .map(|(key, text)| (key.clone(), text.clone().into_bytes()));
+        secrets::keep(context, &cluster.names, &group.secret(&name, files).into()).await?;
+        let settings = Settings {
+            bootstrap: cluster.internal_bootstrap(&handle.identity),
+            ..self.settings.clone()
+        };
+        let input = BackupInput {
+            group,
+            cluster,
+            storage,
+            pods: self.pods,
+            replicas: self.replicas,
+            operator_image: &context.settings.operator_image,
+            settings: serde_json::to_string(&settings).unwrap_or_default(),
+            certificate: &cache.certificate.insert(leaf).serial,
+        };
+        let objects: Vec<HashedObject> = render::objects(&input).into_iter().map(HashedObject::from).collect();
+        apply::all(context, &group.namespace, &objects).await?;
+        Ok(())
+    }
+
+    /// The state while a pod hasn't reported on the current spec.
+    pub fn starting(&self, pod: usize) -> ReadyState {
+        let name = &self.group.name;
+        ReadyState::waiting(
+            "Starting",
+            &format!(
+                "wait: pod {name}-{pod} hasn't reported yet; if this lasts, see its log and the events of StatefulSet {name}"
+            ),
+        )
+    }
+}

@@ -1,0 +1,117 @@
+//! The objects of a `KafkaBackup` or a `KafkaRestore`: its settings, its pods, and their NetworkPolicy.
+
+use super::hashes::hash_of;
+use super::helper_pod::{self, File, MOUNT};
+use super::workers::Group;
+use super::{DesiredObject, ObjectKind, containers, labels, network_policies, security_context, volumes};
+use crate::api::{BackupPods, ObjectStorage};
+use crate::model::Cluster;
+use k8s_openapi::api::core::v1::{ConfigMap, Container, PodSpec, PodTemplateSpec};
+use kube::{Resource, ResourceExt};
+
+const SETTINGS: &str = "settings.json";
+/// The volume with the keys for the bucket, and where it's mounted.
+const KEYS: &str = "bucket-keys";
+const KEYS_MOUNT: &str = "/etc/bucket-keys";
+
+pub struct BackupInput<'a> {
+    pub group: &'a Group,
+    pub cluster: &'a Cluster,
+    pub storage: &'a ObjectStorage,
+    pub pods: &'a BackupPods,
+    pub replicas: i32,
+    pub operator_image: &'a str,
+    /// What the pods read when they start, as JSON.
+    pub settings: String,
+    /// Serial number of their certificate.
+    pub certificate: &'a str,
+}
+
+/// `task` begins the names of the objects.
+pub fn group<K: Resource<DynamicType = ()>>(resource: &K, task: &str, cluster: &str) -> Group {
+    let name = resource.name_any();
+    Group {
+        name: format!("{task}-{name}"),
+        namespace: resource.namespace().unwrap_or_default(),
+        owner: labels::owner(&K::kind(&()), &name, &resource.uid().unwrap_or_default()),
+        labels: labels::backup_labels(task, &name, cluster),
+    }
+}
+
+/// In the order in which they're applied.
+pub fn objects(input: &BackupInput<'_>) -> Vec<DesiredObject> {
+    let (group, cluster) = (input.group, input.cluster);
+    let settings = ConfigMap {
+        metadata: group.metadata(),
+        data: Some([(SETTINGS.to_owned(), input.settings.clone())].into()),
+        ..ConfigMap::default()
+    };
+    let mut all = vec![DesiredObject::new(ObjectKind::ConfigMap, &group.name, &settings)];
+    let policy = || network_policies::backup(cluster, group.metadata(), input.storage, &input.pods.egress);
+    all.extend(cluster.security.network_policy.then(policy));
+    all.push(group.stateful_set(input.replicas, template(input)));
+    all
+}
+
+/// The keys for the bucket are read again for each round, so a change of them restarts nothing.
+fn template(input: &BackupInput<'_>) -> PodTemplateSpec {
+    let (group, storage, given) = (input.group, input.storage, input.pods.template.as_ref());
+    let mut base = given.cloned().unwrap_or_else(|| helper_pod::template(input.cluster));
+    base.tolerations = helper_pod::tolerations(base.tolerations);
+    base.annotations
+        .insert(labels::REVISION.into(), hash_of(input.settings.as_bytes()));
+    base.annotations
+        .insert(labels::CERTIFICATE.into(), input.certificate.to_owned());
+    if storage.account.is_some() && storage.service_account_name.is_some() {
+        base.labels.insert("azure.workload.identity/use".into(), "true".into());
+    }
+    let settings = File {
+        config_map: group.name.clone(),
+        key: SETTINGS,
+        path: SETTINGS.to_owned(),
+    };
+    let mut all = vec![helper_pod::input(std::iter::once(settings), group.client_secret())];
+    all.extend(storage.secret_name.iter().map(|secret| volumes::keys(KEYS, secret)));
+    let mut spec = PodSpec {
+        service_account_name: storage.service_account_name.clone(),
+        topology_spread_constraints: Some(group.spread(given)),
+        ..helper_pod::spec_from(base.clone(), input.cluster, container(input), all)
+    };
+    if let Some(given) = given {
+        helper_pod::add(given, &mut spec);
+    }
+    PodTemplateSpec {
+        metadata: Some(helper_pod::metadata_from(base, group.labels.clone())),
+        spec: Some(spec),
+    }
+}
+
+fn container(input: &BackupInput<'_>) -> Container {
+    let (settings, tls) = (format!("--settings={MOUNT}/{SETTINGS}"), format!("--tls={MOUNT}/tls"));
+    let keys = input
+        .storage
+        .secret_name
+        .iter()
+        .map(|_| volumes::mount(KEYS, KEYS_MOUNT, true));
+    Container {
+        name: "backup".into(),
+        image: Some(input.operator_image.to_owned()),
+        image_pull_policy: Some("IfNotPresent".into()),
+        command: Some(containers::command(&[
+            "/productionkafka",
+            "backup-pod",
+            &settings,
+            &tls,
+            "--secret",
+            KEYS_MOUNT,
+        ])),
+        resources: Some(helper_pod::resources(
+            input.pods.resources.as_ref(),
+            helper_pod::amounts("512Mi", "2"),
+        )),
+        security_context: Some(security_context::container()),
+        termination_message_policy: Some("FallbackToLogsOnError".into()),
+        volume_mounts: Some(keys.chain([helper_pod::mount_input()]).collect()),
+        ..Container::default()
+    }
+}

@@ -1,0 +1,47 @@
+//! Gauges of backups.
+
+use super::gauge_table::Row;
+use prometheus_client::encoding::EncodeLabelSet;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub struct BackupLabels {
+    pub namespace: String,
+    /// Of the cluster.
+    pub name: String,
+    pub backup: String,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct BackupGauges {
+    pub ready: Option<i64>,
+    pub complete_until: Option<i64>,
+    pub verified: Option<i64>,
+    pub last_loss: Option<i64>,
+    pub bytes: Option<i64>,
+    pub interval: Option<i64>,
+}
+
+pub const GAUGES: [Row<BackupGauges>; 6] = [
+    ("backup_ready", "1 if the KafkaBackup is ready", |it| it.ready),
+    (
+        "backup_complete_until_timestamp_seconds",
+        "Everything before this time is in the bucket (status.completeUntil)",
+        |it| it.complete_until,
+    ),
+    (
+        "backup_verified_timestamp_seconds",
+        "When samples of the objects were last read back and found intact",
+        |it| it.verified,
+    ),
+    (
+        "backup_last_loss_timestamp_seconds",
+        "When the backup last found that records are missing",
+        |it| it.last_loss,
+    ),
+    ("backup_bytes", "Size of the saved records", |it| it.bytes),
+    (
+        "backup_interval_seconds",
+        "Time between two checkpoints (spec.interval)",
+        |it| it.interval,
+    ),
+];

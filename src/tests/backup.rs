@@ -1,0 +1,105 @@
+//! `KafkaBackup` and `KafkaRestore` in the simulation. The tests write the reports of their pods.
+
+use super::connect::says;
+use super::simulation::{CLUSTER, Simulation, clock, on_one_thread};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+const BACKUPS: &str = "kafkabackups";
+const RESTORES: &str = "kafkarestores";
+const URL: &str = "s3://bucket/orders";
+
+/// Applies the resource `all` of this kind, with more fields.
+pub fn put(simulation: &Simulation, kind: &str, mut spec: Value) {
+    (spec["cluster"], spec["storage"]) = (json!("orders"), json!({"url": URL, "serviceAccountName": "cloud"}));
+    spec["topics"] = json!([{"name": "saved"}]);
+    simulation.put_spec(kind, "all", &spec);
+}
+
+/// Reports on the current generation, if the resource exists.
+pub fn report(simulation: &Simulation, task: &str, pod: i32, mut report: Value) {
+    let Some(resource) = simulation.get(&format!("kafka{task}s"), "all") else {
+        return;
+    };
+    (report["generation"], report["url"]) = (resource["metadata"]["generation"].clone(), json!(URL));
+    let topic = format!(
+        "__productionkafka-{task}-{}_{pod}",
+        resource["metadata"]["uid"].as_str().unwrap()
+    );
+    simulation
+        .kafka
+        .state()
+        .last_values
+        .insert(topic, report.to_string().into());
+}
+
+/// What the pods may do with the topic.
+pub fn operations(simulation: &Simulation, task: &str) -> String {
+    let acls = simulation.kafka.state().acls.clone().into_iter();
+    let own = acls.filter(|acl| acl.principal.contains(&format!("kafka-{task}")) && acl.resource_name == "saved");
+    Vec::from_iter(own.map(|acl| format!("{:?}", acl.operation)).collect::<BTreeSet<_>>()).join(" ")
+}
+
+#[test]
+fn a_backup_is_complete_only_while_all_pods_have_proven_it() {
+    on_one_thread(async {
+        let it = &mut Simulation::ready().await;
+        put(it, "KafkaBackup", json!({"replicas": 2, "interval": "1h"}));
+        let now = clock::now();
+        for (pod, content, reason, complete) in [
+            (0, json!({"completeUntil": now}), "Starting", "Unknown"),
+            (1, json!({"problems": ["the bucket is full"]}), "BackupFailed", "False"),
+            (1, json!({"losses": [{"at": now, "text": "expired"}]}), "Ready", "False"),
+            (
+                1,
+                json!({"problems": ["not ours"], "isStalled": true}),
+                "InvalidStorage",
+                "Unknown",
+            ),
+            (1, json!({}), "Ready", "True"),
+        ] {
+            report(it, "backup", pod, content);
+            says(it, BACKUPS, "all", reason).await;
+            assert_eq!(it.condition(BACKUPS, "all", "Complete")["status"], complete, "{reason}");
+        }
+        assert_eq!(operations(it, "backup"), "DescribeConfigs Read");
+        it.stay_quiet().await.unwrap();
+        Simulation::pass_time(3 * 3_600);
+        says(it, BACKUPS, "all", "Behind").await;
+        for is_hibernated in [true, false] {
+            it.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                cluster["spec"]["maintenance"]["hibernated"] = json!(is_hibernated);
+            });
+            assert!(
+                it.until(|it| it.get("pods", "backup-all-0").is_none() == is_hibernated)
+                    .await
+            );
+        }
+        it.delete(BACKUPS, "all");
+        assert!(it.until(|it| operations(it, "backup").is_empty()).await);
+        it.assert_no_violations();
+    });
+}
+
+#[test]
+fn a_restore_may_write_only_between_its_dry_run_and_its_end() {
+    on_one_thread(async {
+        let it = &mut Simulation::ready().await;
+        put(it, "KafkaRestore", json!({"dryRun": true}));
+        report(it, "restore", 0, json!({"phase": "Planned"}));
+        says(it, RESTORES, "all", "Ready").await;
+        assert_eq!(operations(it, "restore"), "Create Describe DescribeConfigs");
+        put(it, "KafkaRestore", json!({}));
+        says(it, RESTORES, "all", "Starting").await;
+        assert_eq!(operations(it, "restore"), "AlterConfigs Create Read Write");
+        report(it, "restore", 0, json!({"phase": "Succeeded", "gaps": ["expired"]}));
+        assert!(
+            it.until(|it| it.get("configmaps", "restore-all").is_none() && operations(it, "restore").is_empty())
+                .await
+        );
+        it.kafka.state().last_values.clear();
+        it.stay_quiet().await.unwrap();
+        assert_eq!(it.condition(RESTORES, "all", "Complete")["reason"], "RecordsMissing");
+        it.assert_no_violations();
+    });
+}
