@@ -31,6 +31,8 @@ spec:
   config:
     # Both plugins declare their classes, so the workers don't have to scan all jars.
     plugin.discovery: service_load
+    # A task of Iceberg's sink without new records notices a commit only this often.
+    offset.flush.interval.ms: "2000"
 ---
 apiVersion: productionkafka.dev/v1alpha1
 kind: KafkaTopic

@@ -135,7 +135,7 @@ final class Benchmark {
         print(prefix + "memory_peak", copying.peakMebibytes(), "MiB");
     }
 
-    private static void print(String name, double value, String unit) {
+    static void print(String name, double value, String unit) {
         System.out.printf(Locale.ROOT, "%s %.2f %s%n", name, value, unit);
     }
 }

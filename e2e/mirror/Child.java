@@ -35,8 +35,18 @@ final class Child {
 
     /** Runs a command to its end, and returns its output. No argument has a space. */
     static String run(String line) throws IOException, InterruptedException {
-        Process process =
-                new ProcessBuilder(line.split(" ")).redirectErrorStream(true).start();
+        return run(List.of(line.split(" ")));
+    }
+
+    /** Runs one of Kafka's tools, as its script does. */
+    static String tool(Options options, String line) throws IOException, InterruptedException {
+        return run("%s/bin/java -Xmx512m -Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp %s/tools/*"
+                        .formatted(System.getProperty("java.home"), options.libraries)
+                + " org.apache.kafka.tools." + line);
+    }
+
+    static String run(List<String> line) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(line).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
             throw new IOException("`" + line + "` failed: " + output);

@@ -4,7 +4,7 @@ import java.nio.file.Files;
 import java.util.List;
 
 /**
- * The mirror on real Kafka, without Kubernetes: `test OPTIONS` runs the scenarios, `bench OPTIONS` measures. Brokers and mirrors
+ * Mirrors and backups on real Kafka, without Kubernetes: `test OPTIONS` runs the scenarios, `bench OPTIONS` measures. Brokers and mirrors
  * are child processes. It changes the firewall, so it needs a network namespace of its own.
  */
 public final class Main {
@@ -36,6 +36,7 @@ public final class Main {
                 return new Runner(world).run();
             }
             case "bench" -> new Benchmark(world).run();
+            case "bench-backup" -> new BackupBenchmark(world).run();
             default -> throw new IllegalArgumentException("test or bench, not " + command);
         }
         return true;

@@ -11,7 +11,7 @@ final class Options {
     Path binary;
     /** The binary of the last release. Without it, upgrades aren't tested. */
     Path released;
-    /** Has the folders `kafka`, `2.8`, `3.9` and `mirror-maker`, each with jars. */
+    /** Has the folders `kafka`, `tools`, `2.8`, `3.9` and `mirror-maker`, each with jars. */
     Path libraries;
     /** An empty folder for logs, certificates and the brokers' data. */
     Path work;
@@ -20,6 +20,13 @@ final class Options {
 
     /** The settings of MirrorMaker's workers, as the operator renders them. */
     Path workerSettings;
+    /** The servers of object storage. Without the first, the scenarios of mirrors run, and with it those of backups. */
+    Path s3;
+
+    Path gcs;
+    Path nodeModules;
+    /** Has a backup of each format. */
+    Path samples;
 
     boolean full;
     long seed = System.currentTimeMillis() % 1_000_000;
@@ -40,6 +47,10 @@ final class Options {
                 case "--work" -> work = Path.of(words.next());
                 case "--delay" -> delay = Path.of(words.next());
                 case "--worker-settings" -> workerSettings = Path.of(words.next());
+                case "--s3" -> s3 = Path.of(words.next());
+                case "--gcs" -> gcs = Path.of(words.next());
+                case "--node-modules" -> nodeModules = Path.of(words.next());
+                case "--samples" -> samples = Path.of(words.next());
                 case "--full" -> full = true;
                 case "--seed" -> seed = Long.parseLong(words.next());
                 case "--parallel" -> parallel = Integer.parseInt(words.next());
@@ -51,6 +62,10 @@ final class Options {
         if (binary == null || libraries == null || work == null) {
             throw new IllegalArgumentException("--binary, --libraries and --work are required");
         }
+    }
+
+    boolean selects(Scenario scenario) {
+        return scenario.name().startsWith("backup: ") == (s3 != null) && selects(scenario.name());
     }
 
     boolean selects(String name) {

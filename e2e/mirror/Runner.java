@@ -24,7 +24,9 @@ final class Runner {
                     OldSourceScenarios.ALL,
                     SizeScenarios.ALL,
                     MirrorMakerScenarios.ALL,
-                    Differential.ALL)
+                    Differential.ALL,
+                    BackupScenarios.ALL,
+                    BackupDifferential.ALL)
             .flatMap(List::stream)
             .toList();
 
@@ -37,7 +39,7 @@ final class Runner {
 
     /** Returns whether all have passed. */
     boolean run() throws Exception {
-        if (ALL.stream().noneMatch(scenario -> world.options.selects(scenario.name()))) {
+        if (ALL.stream().noneMatch(scenario -> world.options.selects(scenario))) {
             return true;
         }
         world.startClusters();
@@ -59,7 +61,7 @@ final class Runner {
 
     private List<Scenario> chosen(Scenario.Kind... kinds) {
         return ALL.stream()
-                .filter(one -> List.of(kinds).contains(one.kind()) && world.options.selects(one.name()))
+                .filter(one -> List.of(kinds).contains(one.kind()) && world.options.selects(one))
                 .toList();
     }
 

@@ -39,7 +39,7 @@ final class Spec {
         return settings.toPrettyString();
     }
 
-    private static Map<String, String> pattern(String name) {
+    static Map<String, String> pattern(String name) {
         return Map.of("name", name.replace("*", ""), "patternType", name.endsWith("*") ? "Prefixed" : "Literal");
     }
 }

@@ -33,10 +33,15 @@ final class UncleanElection {
 
     /** Writes records that only broker 2 and the copy have. */
     void prepare(Mirror mirror) throws Exception {
+        mirror.copies.awaitRows(topic, prepare());
+    }
+
+    /** The same without a mirror. Returns all records. */
+    List<List<Row>> prepare() throws Exception {
         source.broker(3).stop();
         write(List.of(LOST, LOST));
         before = source.records.read(topic, IsolationLevel.READ_COMMITTED);
-        mirror.copies.awaitRows(topic, before);
+        return before;
     }
 
     /** Lets broker 3 lead, and writes other records at the same offsets. */

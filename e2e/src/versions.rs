@@ -31,6 +31,9 @@ pub const ACTIONLINT_PACKAGE: &str = "actionlint=1.7.12";
 pub const PROMETHEUS: &str = "0.316.0";
 /// The S3 server of the suites.
 pub const VERSITYGW: &str = "1.8.0";
+
+/// The emulator of Azure Blob Storage, and a client. Later versions need more than Node.js 20.
+pub const AZURITE: [&str; 2] = ["azurite@3.35.0", "@azure/storage-blob@12.26.0"];
 pub const CERT_MANAGER: &str = "1.21.2";
 /// `cargo-cyclonedx`, which writes the bill of materials of the operator image.
 pub const CYCLONEDX: &str = "0.5.9";

@@ -146,6 +146,14 @@ const S3: Family = Family {
     packages: &[],
 };
 
+/// An emulator of Google Cloud Storage.
+const GCS: Family = Family {
+    folder: "gcs",
+    version: "1",
+    programs: &[(".", "gcs")],
+    packages: &[],
+};
+
 impl Programs {
     /// The folders, for `PATH`.
     pub fn folders(&self) -> &[PathBuf] {
@@ -176,6 +184,7 @@ pub fn one(program: &str) -> Result<PathBuf> {
         &PROMETHEUS,
         &ACTIONLINT,
         &S3,
+        &GCS,
     ];
     let Some(family) = FAMILIES.iter().chain(others).find(holds) else {
         bail!("{program} is not one of the programs that this command builds");

@@ -21,7 +21,8 @@ const IMPORTED: [&str; 4] = [
 ];
 
 /// Folder, Maven artefact and version of each set of jars.
-const SETS: [(&str, &str, &str); 4] = [
+const SETS: [(&str, &str, &str); 5] = [
+    ("tools", "kafka-tools", DEFAULT_KAFKA),
     ("kafka", BROKER, DEFAULT_KAFKA),
     ("2.8", BROKER, OLD_SOURCES[0]),
     ("3.9", BROKER, OLD_SOURCES[1]),

@@ -55,6 +55,10 @@ pub fn for_images() -> Result<()> {
     for_maven()
 }
 
+pub fn for_npm() -> Result<()> {
+    ensure(&[package("npm", "npm")])
+}
+
 /// Installs Maven and a JDK of version 17 or later.
 pub fn for_maven() -> Result<()> {
     ensure(&[package("maven", "mvn")])?;

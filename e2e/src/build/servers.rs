@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::pack::{Image, docker_archive};
 use super::{cached, debian, go, jdk, packages, remove};
-use crate::{digest, exec, paths};
+use crate::{digest, exec, paths, versions};
 
 pub const IMAGE: &str = "localhost/servers:1";
 /// Has nothing but jars.
@@ -38,6 +38,24 @@ pub fn iceberg() -> Result<PathBuf> {
         fs::create_dir_all(layer)?;
         exec::quietly(Command::new("cp").arg("-R").arg(&jars).arg(layer.join("plugin")))
     })
+}
+
+/// The folder `node_modules` with Azurite.
+pub fn azurite() -> Result<PathBuf> {
+    packages::for_npm()?;
+    let install = |to: &Path| {
+        exec::quietly(
+            Command::new("npm")
+                .args(["install", "--ignore-scripts", "--no-audit", "--prefix"])
+                .arg(to)
+                .args(versions::AZURITE),
+        )
+    };
+    Ok(cached(
+        &format!("azurite-{:.12}", digest::hex(versions::AZURITE.concat().as_bytes())),
+        install,
+    )?
+    .join("node_modules"))
 }
 
 fn build(name: &str, recipe: &str, fill: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {

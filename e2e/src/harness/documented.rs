@@ -10,11 +10,15 @@ pub fn commands<'a>(text: &'a str, heading: &str) -> Vec<&'a str> {
 pub fn all_commands(text: &str) -> Vec<&str> {
     let mut block = None;
     let mut found = Vec::new();
+    // A block in a list is indented.
+    let mut indent = "";
     for line in text.lines() {
-        if let Some(language) = line.strip_prefix("```") {
+        if let Some(language) = line.trim_start().strip_prefix("```") {
+            indent = line.split('`').next().unwrap_or_default();
             block = Some(language).filter(|_| block.is_none());
             continue;
         }
+        let line = line.strip_prefix(indent).unwrap_or(line);
         match block {
             Some("sh") => found.push(line),
             Some("console") => found.extend(line.strip_prefix("$ ")),

@@ -26,7 +26,6 @@ pub const POSTGRES: ServerPod = ServerPod {
 echo "$PASSWORD" > /tmp/password
 initdb --username=shop --pwfile=/tmp/password --encoding=UTF8 --no-sync --auth-local=trust
 printf 'create database shop\ncreate database lake\n' | postgres --single postgres
-echo 'create table orders (id serial primary key, item text)' | postgres --single shop
 echo 'host all all all scram-sha-256' >> $PGDATA/pg_hba.conf
 exec postgres -F -h '*' -k /tmp -c wal_level=logical -c jit=off -c wal_sender_timeout=15s"#,
 };

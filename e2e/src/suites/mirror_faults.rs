@@ -36,6 +36,10 @@ fn run(context: &Context) -> Result<Report> {
     if let Some(release) = released::operator(versions::LAST_RELEASE, Purpose::Suites)? {
         program.arg("--released").arg(release.unpack_binary(folder.path())?);
     }
+    scenarios(program, report)
+}
+
+pub(super) fn scenarios(mut program: Command, mut report: Report) -> Result<Report> {
     if let Some(seed) = env::var_os("MIRROR_SEED") {
         program.arg("--seed").arg(seed);
     }

@@ -1,8 +1,10 @@
 //! The list of all suites. Each suite has a file or folder here and a line in `ALL`.
 
 mod access;
+mod backup;
 mod certificates;
 mod connect;
+mod disaster;
 mod ledger;
 mod local_cluster;
 mod mirror;
@@ -77,6 +79,8 @@ pub const ALL: &[Suite] = &[
     mirror_faults::SUITE,
     networks::SUITE,
     connect::SUITE,
+    backup::SUITE,
+    disaster::SUITE,
     scale::SUITE,
     operator_rbac::SUITE,
 ];

@@ -33,7 +33,15 @@ const PAGE: &str = "docs/security.md";
 const EVERYBODYS: [&str; 2] = ["authorization.k8s.io", "authentication.k8s.io"];
 
 /// Permissions that are needed, but don't appear in the audit log or aren't used by the suites that run in CI.
-const UNSEEN: [(&str, &str); 12] = [
+const UNSEEN: [(&str, &str); 14] = [
+    (
+        "update kafkabackups.productionkafka.dev/finalizers",
+        "asked by OwnerReferencesPermissionEnforcement",
+    ),
+    (
+        "update kafkarestores.productionkafka.dev/finalizers",
+        "asked by OwnerReferencesPermissionEnforcement",
+    ),
     (
         "update kafkaconnects.productionkafka.dev/finalizers",
         "asked by OwnerReferencesPermissionEnforcement",

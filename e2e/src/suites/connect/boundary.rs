@@ -143,7 +143,7 @@ fn without_the_operator(it: &Pipeline<'_>) -> Result<()> {
         );
         let answer = rest.request(Some(OWN), &request)?;
         ensure!(
-            answer.contains("Invalid value") && answer.contains(path) != is_resolved,
+            answer.contains("Invalid value") && answer.contains("value resolved from") == is_resolved,
             "{path}: {answer:.500}"
         );
     }

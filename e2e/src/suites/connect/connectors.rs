@@ -24,7 +24,7 @@ pub fn rejected(it: &Pipeline<'_>) -> Result<()> {
         ),
         (
             json!({"config": {"errors.retry.timeout": "${secret:shop-db:password}"}}),
-            ["InvalidConfig", "value ${secret:shop-db:password}"],
+            ["InvalidConfig", "spec.config[errors.retry.timeout]"],
         ),
         (
             json!({"class": "com.example.Missing"}),
@@ -68,7 +68,7 @@ pub fn failure(it: &Pipeline<'_>) -> Result<()> {
     it.apply(
         "shop",
         "other",
-        &json!({"config": {"slot.name": "other", "topic.prefix": "other"}}),
+        &json!({"config": {"slot.name": "other", "topic.prefix": "other", "max.batch.size": 4}}),
     )?;
     it.says(
         "pkcr/other",
@@ -120,11 +120,11 @@ pub fn offsets(it: &Pipeline<'_>) -> Result<()> {
     it.table_has_all_rows()
 }
 
-/// They are stopped, because each running one would need a replication slot and threads of its own.
+/// They are stopped, because each running one would need clients and threads of its own.
 pub fn many(it: &Pipeline<'_>) -> Result<()> {
     let (context, before) = (it.context, process::operator(it.context)?);
     let items: Result<Vec<Value>> = (0..200)
-        .map(|number| it.manifest("shop", &format!("many-{number}"), &json!({"state": "Stopped"})))
+        .map(|number| it.manifest("lake", &format!("many-{number}"), &json!({"state": "Stopped"})))
         .collect();
     context.apply(&json!({"apiVersion": "v1", "kind": "List", "items": items?}).to_string())?;
     context.wait_until("all are Ready", READY * 2, || {

@@ -58,7 +58,6 @@ fn tests(context: &Context, mut report: Report) -> Result<Report> {
         context,
         namespace: NAMESPACE,
         cluster: "dev",
-        broker: "dev-node-0-0",
     };
     if report.setup(
         "two workers download one plugin, copy another, and run both connectors",

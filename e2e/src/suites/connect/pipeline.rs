@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use crate::build::servers;
-use crate::harness::kafka_tools::Admin;
+use crate::harness::client_pod::{BIN, Client};
 use crate::harness::server_pod::{self, FILES, PASSWORD, POSTGRES};
 use crate::harness::{Context, resources};
 use crate::suites::rolling_updates::JVM;
@@ -19,8 +19,6 @@ pub struct Pipeline<'a> {
     pub context: &'a Context,
     pub namespace: &'a str,
     pub cluster: &'a str,
-    /// The pod of any broker.
-    pub broker: &'a str,
 }
 
 /// The example's plugins, from the suite's own server and image.
@@ -47,6 +45,7 @@ impl Pipeline<'_> {
     /// Starts the database, the workers with this patch of their spec, and Debezium.
     pub(super) fn start(&self, patch: &Value) -> Result<()> {
         server_pod::start(self.context, self.namespace, &[POSTGRES, FILES])?;
+        self.sql("create table orders (id serial primary key, item text)")?;
         server_pod::s3_keys(self.context, self.namespace, "lake")?;
         self.kubectl(&[
             "create",
@@ -145,8 +144,13 @@ impl Pipeline<'_> {
             .lines()
             .map(str::parse)
             .collect::<Result<_, _>>()?;
-        let admin = Admin::start(self.context, self.namespace, self.cluster, self.broker)?;
-        let all = "--topic shop.public.orders --from-beginning --timeout-ms 8000 --isolation-level read_committed";
+        let secret = "connect-pipes-kafka-credentials";
+        let client = Client::start(self.context, self.namespace, "reader", &[secret])?;
+        let read = format!(
+            "cd /secrets/{secret} && {BIN}/kafka-console-consumer.sh --command-config client.properties \
+             --bootstrap-server $(sed -n 's/^bootstrap.servers=//p' client.properties) --group connect-pipes.reader-$(date +%s) \
+             --topic shop.public.orders --from-beginning --timeout-ms 10000 --isolation-level read_committed"
+        );
         self.context
             .wait_until("the topic has each row once", Duration::from_mins(2), || {
                 let id = |line: &str| {
@@ -155,11 +159,7 @@ impl Pipeline<'_> {
                         .pointer("/payload/id")?
                         .as_i64()
                 };
-                let mut records: Vec<i64> = admin
-                    .tool("kafka-console-consumer.sh", all)?
-                    .lines()
-                    .filter_map(id)
-                    .collect();
+                let mut records: Vec<i64> = client.run(60, &read)?.lines().filter_map(id).collect();
                 records.sort_unstable();
                 ensure!(records == rows, "{} records for {} rows", records.len(), rows.len());
                 println!("          {} rows, each in the topic once", rows.len());

@@ -16,7 +16,7 @@ use super::certificates::external_ca;
 use super::rolling_updates::{
     self, CLUSTER, NAMESPACE, pod_history, released_operator, resource_to_apply, settled, volumes,
 };
-use super::{Suite, connect, mirror};
+use super::{Suite, connect, disaster, mirror};
 use crate::harness::{Context, Report, diagnosis, resources};
 use crate::versions::{DEFAULT_KAFKA, LAST_RELEASE};
 use application::Application;
@@ -74,9 +74,13 @@ fn run(context: &Context) -> Result<Report> {
                 context,
                 namespace: NAMESPACE,
                 cluster: CLUSTER,
-                broker: "orders-brokers-100-0",
             }
             .capture_one_table()
+        });
+        report.test("that topic is saved to S3, and restored with a prefix", || {
+            let records = disaster::restore_with_prefix(context, NAMESPACE, CLUSTER, "shop.public.orders")?;
+            ensure!(records == Some(100), "{records:?} records are restored");
+            Ok(())
         });
     }
     let mut report = resources::end(context, NAMESPACE, report)?;
