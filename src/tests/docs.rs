@@ -4,7 +4,9 @@
 use super::simulation::Rights;
 use crate::cli::yaml;
 use serde_json::Value;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// Blocks with resources of other projects: the page, and a word that identifies the block.
 const OTHERS: [(&str, &str); 1] = [("connect-an-application.md", "volumeMounts")];
@@ -66,12 +68,19 @@ fn blocks(text: &str) -> Vec<String> {
         .collect()
 }
 
+/// By kind.
+static SCHEMAS: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| {
+    let all = crate::cli::crd::all().map(|crd| {
+        (
+            crd.spec.names.kind.clone(),
+            serde_json::json!(crd.spec.versions[0].schema)["openAPIV3Schema"].take(),
+        )
+    });
+    all.into()
+});
+
 fn schema(kind: &str) -> Value {
-    let crd = crate::cli::crd::all()
-        .into_iter()
-        .find(|crd| crd.spec.names.kind == kind)
-        .unwrap();
-    serde_json::to_value(crd).unwrap()["spec"]["versions"][0]["schema"]["openAPIV3Schema"].clone()
+    SCHEMAS[kind].clone()
 }
 
 /// Paths of a value's fields that aren't in its schema.
@@ -112,9 +121,7 @@ fn problem(block: &str) -> Option<String> {
     };
     let value = value.get("spec").cloned().unwrap_or(value);
     let mut candidates = vec![values()];
-    for crd in crate::cli::crd::all() {
-        candidates.push(schema(&crd.spec.names.kind)["properties"]["spec"].clone());
-    }
+    candidates.extend(SCHEMAS.values().map(|schema| schema["properties"]["spec"].clone()));
     // A list without its field is a list of listeners.
     candidates.push(schema("ProductionKafka")["properties"]["spec"]["properties"]["listeners"].clone());
     let fits =

@@ -1,7 +1,7 @@
 //! The certificate with which the workers of a group serve their REST API, and with which they and their manager call it. The
 //! group's own CA signs nothing else, and no pod gets its key.
 
-use super::REREAD;
+use super::secrets::REREAD;
 use crate::controller::cluster::certificates::keys::{algorithm, off_thread};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;

@@ -9,8 +9,3 @@ pub use certificate::{Certificate, certificate};
 pub use objects::{apply, delete, hibernate};
 pub use pods::Pods;
 pub use secrets::Secrets;
-
-use std::time::Duration;
-
-/// Secrets aren't watched, so they're read again after this time.
-const REREAD: Duration = Duration::from_secs(30);

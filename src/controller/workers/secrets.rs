@@ -1,6 +1,5 @@
 //! What is remembered of the Secrets that workers mount.
 
-use super::REREAD;
 use crate::connect::Config;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
@@ -16,7 +15,10 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
+/// Secrets aren't watched, so they're read again after this time.
+pub const REREAD: Duration = Duration::from_secs(30);
 /// Values with fewer bytes aren't hidden, because any text contains them.
 const SHORTEST: usize = 4;
 /// Bytes of the keys and values of one group that are remembered. Only the beginning of a long value is.

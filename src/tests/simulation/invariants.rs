@@ -109,7 +109,12 @@ impl Invariants {
             return;
         }
         self.deleted.insert(key.clone());
-        if self.is_drained(key) || key.name.starts_with("mirrormaker-") {
+        let restore = object["metadata"]["ownerReferences"][0]["name"]
+            .as_str()
+            .and_then(|name| all.get(&Key::new("kafkarestores", name)));
+        let is_finished =
+            key.name.starts_with("restore-") && restore.is_none_or(|it| it["status"]["phase"] == "Succeeded");
+        if self.is_drained(key) || is_finished || key.name.starts_with("mirrormaker-") {
             return;
         }
         let names_it = |set: &Value| {

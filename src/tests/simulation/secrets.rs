@@ -127,8 +127,11 @@ pub fn problems(state: &State, kafka: &KafkaState) -> Vec<String> {
         return vec!["an authority is missing or broken".into()];
     };
     let mut problems = Vec::new();
-    // Secrets without labels were created by users.
-    let ours = state.list("secrets").into_iter();
+    // Secrets without labels were created by users. Workers have a CA of their own.
+    let ours = state
+        .list("secrets")
+        .into_iter()
+        .filter(|(key, _)| !key.name.ends_with("-rest-tls"));
     for (key, secret) in ours.filter(|(_, secret)| secret["metadata"]["labels"].is_object()) {
         let texts = texts(&secret);
         let text = |key: &str| texts.get(key).map(String::as_str).unwrap_or_default();
