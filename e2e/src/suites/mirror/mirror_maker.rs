@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::sites::{self, EAST, Sites, WEST};
 use super::switchover::switch;
 use crate::harness::Report;
+use crate::harness::client_pod::BIN;
 use crate::suites::rolling_updates::JVM;
 
 const WORKERS: &str = "app.kubernetes.io/name=kafka-connect";
@@ -18,6 +19,10 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
         "MirrorMaker copies on two workers, through a switch and the way back, and is removed again",
         || {
             let context = sites.context;
+            let create = "--create --if-not-exists --topic payments --partitions 6";
+            sites
+                .east
+                .run(60, &format!("{BIN}/kafka-topics.sh {} {create}", sites::connect()))?;
             copy_with(
                 sites,
                 &json!({"jvm": {"options": JVM}, "resources": {"limits": {"memory": "1Gi"}}}),
