@@ -55,13 +55,12 @@ fn download(name: &str, body: &[u8], expected: &[u8], root: &Path) -> Result<(),
             BufReader::new(&stream)
                 .lines()
                 .find(|line| line.as_ref().unwrap().is_empty());
-            write!(
-                stream,
+            let head = format!(
                 "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n",
                 body.len()
-            )
-            .unwrap();
-            stream.write_all(&body).unwrap();
+            );
+            // In one write: the client follows a redirect as soon as it has the location, and hangs up.
+            stream.write_all(&[head.as_bytes(), &body].concat()).unwrap();
         }
     });
     run(&Args {
