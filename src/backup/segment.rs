@@ -3,7 +3,7 @@
 
 use super::bucket::{Bucket, Entry};
 use super::error::BackupError;
-use crate::kafka::records::{Committed, Record, Unreadable};
+use crate::kafka::records::{CommittedBatches, Record, Unreadable};
 use crate::kafka::{LogPart, TopicPartition};
 use bytes::Bytes;
 use std::ops::{ControlFlow, Range};
@@ -147,7 +147,7 @@ pub fn find<T>(
     mut visit: impl FnMut(&Record<'_>) -> Option<T>,
 ) -> Result<Option<T>, Unreadable> {
     let mut found = None;
-    for batch in Committed::of(part) {
+    for batch in CommittedBatches::of(part) {
         let (batch, each) = (batch?, |record: Record<'_>| {
             found = offsets.contains(&record.offset).then(|| visit(&record)).flatten();
             if found.is_some() || record.offset >= offsets.end {

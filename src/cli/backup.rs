@@ -33,13 +33,13 @@ pub struct Args {
 #[derive(Debug, clap::Subcommand)]
 enum Command {
     /// Show which moments and topics can be restored.
-    List(Place),
+    List(BucketArgs),
     /// Read every checkpoint and every record. Exits with 1 if an object is missing or damaged.
-    Verify(Place),
+    Verify(BucketArgs),
     /// Print the records that a restore of a topic would write, one line of JSON each.
     Dump {
         #[command(flatten)]
-        place: Place,
+        place: BucketArgs,
         /// Name of the topic.
         #[arg(long)]
         topic: String,
@@ -50,7 +50,7 @@ enum Command {
 }
 
 #[derive(Debug, clap::Args)]
-struct Place {
+struct BucketArgs {
     /// `spec.storage.url` of the KafkaBackup, or a directory with a copy of its objects.
     url: String,
     /// Address of another server than the cloud's own.
@@ -83,13 +83,13 @@ pub async fn run(args: Args) -> Result<(), BackupError> {
 }
 
 fn open(
-    Place {
+    BucketArgs {
         url,
         endpoint,
         region,
         account,
         ca,
-    }: Place,
+    }: BucketArgs,
 ) -> Result<Bucket, BackupError> {
     let mut credentials = Credentials::default();
     if let Some(path) = ca {

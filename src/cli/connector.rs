@@ -45,21 +45,21 @@ enum Command {
 #[derive(Debug, clap::Subcommand)]
 enum Offsets {
     /// Print the offsets as JSON.
-    Get(Place),
+    Get(ConnectorArgs),
     /// Change offsets of a stopped connector, and print the former ones.
     Set {
         #[command(flatten)]
-        place: Place,
+        place: ConnectorArgs,
         /// JSON as `get` prints it, or `-` for standard input. Partitions that it doesn't name keep their offsets.
         #[arg(short, long, value_name = "FILE")]
         file: PathBuf,
     },
     /// Delete all offsets of a stopped connector, and print them. It starts from the beginning afterwards.
-    Reset(Place),
+    Reset(ConnectorArgs),
 }
 
 #[derive(Debug, clap::Args)]
-struct Place {
+struct ConnectorArgs {
     /// The KafkaConnector resource.
     name: String,
     /// Namespace of the resource. By default, that of the kubeconfig's context.

@@ -32,11 +32,11 @@ pub struct Args {
 #[derive(Debug, clap::Subcommand)]
 enum Command {
     /// Show what the mirror does, and what a failover would lose now.
-    Status(Place),
+    Status(MirrorArgs),
     /// Take over from the other cluster. Without --accept-loss, the operator waits until nothing would be lost.
     Promote {
         #[command(flatten)]
-        place: Place,
+        place: MirrorArgs,
         /// Take over at once. Records that aren't copied yet exist only on the other cluster.
         #[arg(long)]
         accept_loss: bool,
@@ -44,7 +44,7 @@ enum Command {
     /// Let the cluster of this mirror take over while both clusters run. Nothing is lost.
     Switch {
         #[command(flatten)]
-        place: Place,
+        place: MirrorArgs,
         /// Context of the kubeconfig for the cluster that accepts writes now.
         #[arg(long, value_name = "CONTEXT")]
         from_context: String,
@@ -53,13 +53,13 @@ enum Command {
         to_context: Option<String>,
     },
     /// Print the problems, and accept them: lost records are no longer listed, and copying continues if it waits for a decision.
-    Acknowledge(Place),
+    Acknowledge(MirrorArgs),
     /// Print the KafkaUser that the mirror needs on the other cluster.
-    Permissions(Place),
+    Permissions(MirrorArgs),
 }
 
 #[derive(Debug, clap::Args)]
-struct Place {
+struct MirrorArgs {
     /// The KafkaMirror resource.
     name: String,
     /// Namespace of the resource. By default, that of the kubeconfig's context.
@@ -122,7 +122,7 @@ async fn carry_out(command: Command) -> Result<(), MirrorError> {
     }
 }
 
-async fn mirrors(context: Option<String>, place: &Place) -> Result<Api<KafkaMirror>, MirrorError> {
+async fn mirrors(context: Option<String>, place: &MirrorArgs) -> Result<Api<KafkaMirror>, MirrorError> {
     let client = of_command(context).await?;
     Ok(match &place.namespace {
         Some(namespace) => Api::namespaced(client, namespace),
@@ -149,7 +149,7 @@ fn new_text() -> String {
     jiff::Timestamp::now().strftime("%Y-%m-%dT%H-%M-%SZ").to_string()
 }
 
-async fn acknowledge(place: &Place) -> Result<(), MirrorError> {
+async fn acknowledge(place: &MirrorArgs) -> Result<(), MirrorError> {
     let api = mirrors(None, place).await?;
     output::print(summary::problems(&read(&api, &place.name).await?));
     edit(&api, &place.name, json!({"acknowledge": new_text()})).await?;
@@ -195,7 +195,7 @@ async fn follow(api: &Api<KafkaMirror>, name: &str, begun: Instant) -> Result<()
     }
 }
 
-async fn switch(place: &Place, from: &str, to: Option<String>) -> Result<(), MirrorError> {
+async fn switch(place: &MirrorArgs, from: &str, to: Option<String>) -> Result<(), MirrorError> {
     let here = mirrors(to.clone(), place).await?;
     let mirror = read(&here, &place.name).await?;
     if let Some(why) = switch_checks::obstacle(&mirror) {

@@ -55,18 +55,18 @@ fn objects(cluster: &Cluster, operator_image: &str, zones: &[String]) -> Vec<Des
     };
     // Placeholder ids that are distinct and the same on every run.
     let mut count = 0_u8;
-    let identity = plan.complete(None, &mut || {
+    let state = plan.complete(None, &mut || {
         count = count.wrapping_add(1);
         [count; 16]
     });
     render::desired_objects(&Input {
         cluster,
-        identity: &identity,
+        state: &state,
         operator_image,
         operator_namespace: None,
         certificates: &BTreeMap::new(),
         withhold_voters: &BTreeSet::new(),
-        found: &ObservedListeners::default(),
+        addresses: &ObservedListeners::default(),
     })
 }
 

@@ -9,7 +9,7 @@ use crate::api::{
 };
 use crate::k8s::finalizers;
 use crate::k8s::limits::{Amount, estimate};
-use crate::k8s::resource_cache::{Limited, Standing};
+use crate::k8s::resource_cache::{Limited, ResourcePhase};
 
 /// Bytes for each cluster: its validated spec, status and metrics.
 const CLUSTER: usize = 300 << 10;
@@ -32,16 +32,20 @@ impl Limited for ProductionKafka {
         bytes: 56 << 20,
     };
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> ResourcePhase {
         let Some(status) = self.status.as_ref().filter(|status| status.cluster_id.is_some()) else {
             // Only a reconciliation removes the finalizer.
             let is_protected = finalizers::has(self, api::DELETION_PROTECTION);
-            return if is_protected { Standing::Applied } else { Standing::New };
+            return if is_protected {
+                ResourcePhase::Applied
+            } else {
+                ResourcePhase::New
+            };
         };
         if nodes(self) <= reported_nodes(status) && estimate(self) <= USUAL_CLUSTER {
-            Standing::Accepted
+            ResourcePhase::Accepted
         } else {
-            Standing::Applied
+            ResourcePhase::Applied
         }
     }
 
@@ -103,7 +107,7 @@ impl Limited for KafkaUser {
         bytes: 68 << 20,
     };
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> ResourcePhase {
         let observed = self.status.as_ref().and_then(|status| status.observed_generation);
         standing(self, user::was_applied(self), observed, user::has_finalizer(self))
     }
@@ -126,7 +130,7 @@ impl Limited for KafkaTopic {
         bytes: 48 << 20,
     };
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> ResourcePhase {
         let observed = self.status.as_ref().and_then(|status| status.observed_generation);
         standing(
             self,
@@ -155,12 +159,16 @@ impl Limited for KafkaMirror {
     };
 
     /// A mirror decides who may write, so one that has started is always kept whole.
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> ResourcePhase {
         let has_started = self
             .status
             .as_ref()
             .is_some_and(|status| status.observed_generation.is_some());
-        if has_started { Standing::Accepted } else { Standing::New }
+        if has_started {
+            ResourcePhase::Accepted
+        } else {
+            ResourcePhase::New
+        }
     }
 
     fn says_over_limit(&self) -> bool {
@@ -178,7 +186,7 @@ impl Limited for KafkaConnect {
         bytes: 6 << 20,
     };
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> ResourcePhase {
         let observed = self.status.as_ref().and_then(|status| status.observed_generation);
         standing(self, observed > Some(0), observed, false)
     }
@@ -202,7 +210,7 @@ impl Limited for KafkaConnector {
         bytes: 16 << 20,
     };
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> ResourcePhase {
         let observed = self.status.as_ref().and_then(|status| status.observed_generation);
         standing(self, observed > Some(0), observed, false)
     }
@@ -225,7 +233,7 @@ impl Limited for KafkaBackup {
         bytes: 4 << 20,
     };
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> ResourcePhase {
         let observed = self.status.as_ref().and_then(|status| status.observed_generation);
         standing(self, observed > Some(0), observed, false)
     }
@@ -248,7 +256,7 @@ impl Limited for KafkaRestore {
         bytes: 4 << 20,
     };
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> ResourcePhase {
         let observed = self.status.as_ref().and_then(|status| status.observed_generation);
         standing(self, observed > Some(0), observed, false)
     }
@@ -266,18 +274,18 @@ impl Limited for KafkaRestore {
 }
 
 /// `observed`: the generation in its status.
-fn standing(resource: &impl Limited, is_applied: bool, observed: Option<i64>, has_finalizer: bool) -> Standing {
+fn standing(resource: &impl Limited, is_applied: bool, observed: Option<i64>, has_finalizer: bool) -> ResourcePhase {
     let metadata = resource.meta();
     let is_accepted =
         observed == metadata.generation && !resource.says_over_limit() && estimate(metadata) <= USUAL_METADATA;
     if is_applied && is_accepted {
-        Standing::Accepted
+        ResourcePhase::Accepted
     } else if (is_applied && resource.finalizers().len() <= FINALIZERS)
         || (has_finalizer && metadata.deletion_timestamp.is_some())
     {
-        Standing::Applied
+        ResourcePhase::Applied
     } else {
-        Standing::New
+        ResourcePhase::New
     }
 }
 

@@ -4,7 +4,7 @@
 use crate::controller::cluster::status::writer::publish_event_of;
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
-use crate::k8s::eviction::{self, How, Removal};
+use crate::k8s::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::request::bounded;
 use crate::render::labels::{CLUSTER, INSTANCE};
 use jiff::{SignedDuration, Timestamp};
@@ -45,7 +45,7 @@ async fn delete(
         return Ok(Removal::Gone);
     };
     let uid = pod.uid().unwrap_or_default();
-    let removal = eviction::evict_or_delete(context, namespace, name, &uid, How::Force).await?;
+    let removal = eviction::evict_or_delete(context, namespace, name, &uid, RemovalMethod::Force).await?;
     if removal == Removal::Done {
         let node = pod.spec.and_then(|spec| spec.node_name).unwrap_or_default();
         let message =

@@ -22,7 +22,7 @@ const LARGEST_CERTIFICATE: usize = 200 << 10;
 const ENTRY: usize = 200;
 
 /// A cache whose size depends on what Kafka and Secrets contain.
-pub trait Remembered {
+pub trait SizedCache {
     /// Its size without what is the same for every resource.
     fn bytes(&self) -> usize;
 
@@ -30,7 +30,7 @@ pub trait Remembered {
     fn forget(&mut self);
 }
 
-impl Remembered for ClusterCache {
+impl SizedCache for ClusterCache {
     fn bytes(&self) -> usize {
         let rendered = self.rendered.as_ref().map_or(0, |rendered| rendered.bytes);
         let partitions = self.observed.kafka.as_ref().map_or(0, |kafka| kafka.partitions_bytes());
@@ -62,7 +62,7 @@ fn length(SecretData(data): &SecretData) -> usize {
     data.values().map(String::len).sum()
 }
 
-impl Remembered for UsersCache {
+impl SizedCache for UsersCache {
     fn bytes(&self) -> usize {
         let own = self.users.values().filter_map(|user| user.own.as_ref());
         let lengths = own.map(|own| own.texts.iter().map(|(_, text)| text.len()).sum::<usize>());
@@ -80,7 +80,7 @@ impl Remembered for UsersCache {
     }
 }
 
-impl Remembered for TopicsCache {
+impl SizedCache for TopicsCache {
     fn bytes(&self) -> usize {
         let topics = self.snapshot.topics.iter();
         let settings = |(name, text): (&String, &String)| name.len() + text.len() + ENTRY / 2;

@@ -9,7 +9,7 @@ use super::cluster::handle::ClusterHandle;
 use super::cluster::users_report::UsersReport;
 use super::context::Context;
 use super::error::ReconcileError;
-use super::memory_use::{self, Remembered};
+use super::memory_use::{self, SizedCache};
 use super::mirror::cache::MirrorsCache;
 use super::requeue::Requeue;
 use super::topic::cache::TopicsCache;
@@ -99,7 +99,7 @@ impl Reconcilers {
     }
 
     /// Counts what a cache takes. If its namespace is over the limit with it, the cache forgets what it can get again.
-    fn remember(&self, item: &WorkItem, cache: &mut impl Remembered) {
+    fn remember(&self, item: &WorkItem, cache: &mut impl SizedCache) {
         let mut counted = lock(&self.counted);
         counted.remove(item);
         let others = counted

@@ -39,7 +39,7 @@ const PAGE: u32 = 50;
 
 /// What a watch needs.
 #[derive(Clone)]
-struct Watching {
+struct WatchContext {
     client: kube::Client,
     share: WatchNamespace,
     stores: Arc<WatchCache>,
@@ -61,7 +61,7 @@ pub fn start(
         namespaces.iter().cloned().map(Some).collect()
     };
     for share in shares {
-        let watching = Watching {
+        let watching = WatchContext {
             client: client.clone(),
             share,
             stores: Arc::clone(stores),
@@ -200,7 +200,7 @@ fn ours() -> watcher::Config {
     watcher::Config::default().labels(&format!("{MANAGED_BY}={OPERATOR}"))
 }
 
-impl Watching {
+impl WatchContext {
     fn api<K: Resource<DynamicType = (), Scope = NamespaceResourceScope>>(&self) -> Api<K> {
         match &self.share {
             Some(namespace) => Api::namespaced(self.client.clone(), namespace),

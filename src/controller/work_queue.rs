@@ -29,10 +29,10 @@ const TIME_LIMIT: Duration = Duration::from_mins(2);
 
 /// Triggers reconciliations. It holds each item once, because nobody takes them while the process waits for leadership.
 #[derive(Clone, Default)]
-pub struct WorkQueue(Arc<Triggered>);
+pub struct WorkQueue(Arc<TriggeredItems>);
 
 #[derive(Default)]
-struct Triggered {
+struct TriggeredItems {
     items: Mutex<HashSet<WorkItem>>,
     any: Notify,
 }
@@ -74,7 +74,7 @@ struct Slot {
 /// Runs reconciliations until the process is asked to stop or loses leadership, then waits for those that still run.
 pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: Shutdown, heartbeat: Heartbeat) {
     let mut slots: HashMap<WorkItem, Slot> = HashMap::new();
-    let mut running: JoinSet<(WorkItem, Option<Next>)> = JoinSet::new();
+    let mut running: JoinSet<(WorkItem, Option<NextReconciliation>)> = JoinSet::new();
     while !shutdown.is_requested() && reconcilers.context.leads() {
         heartbeat.beat();
         let now = Instant::now();
@@ -99,7 +99,7 @@ fn debounce(item: &WorkItem) -> Duration {
 }
 
 /// When an item is reconciled again.
-struct Next {
+struct NextReconciliation {
     after: Duration,
     failed: bool,
 }
@@ -124,7 +124,7 @@ fn backoff_of(slot: &Slot) -> Option<Duration> {
 fn start_due(
     reconcilers: &Arc<Reconcilers>,
     slots: &mut HashMap<WorkItem, Slot>,
-    running: &mut JoinSet<(WorkItem, Option<Next>)>,
+    running: &mut JoinSet<(WorkItem, Option<NextReconciliation>)>,
     now: Instant,
 ) {
     while let Some(key) = next_item(slots, now, |item| reconcilers.is_large(item)) {
@@ -169,7 +169,7 @@ fn next_due(slots: &HashMap<WorkItem, Slot>, now: Instant) -> Option<Instant> {
     idle.filter_map(|slot| slot.due).filter(|due| *due > now).min()
 }
 
-fn finish(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<Next>) {
+fn finish(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<NextReconciliation>) {
     let debounce = debounce(&key);
     let Some(next) = next else {
         // The resource may have been created again while this reconciliation found none.
@@ -194,7 +194,7 @@ fn finish(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<Next>
 }
 
 /// Runs one reconciliation, and records its duration and outcome. Returns `None` if the resource doesn't exist.
-async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option<Next> {
+async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option<NextReconciliation> {
     let started = Instant::now();
     let place = key.cluster();
     let result = tokio::time::timeout(TIME_LIMIT, reconcilers.reconcile(key)).await;
@@ -202,7 +202,7 @@ async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option
         Ok(None) => return None,
         Ok(Some(Ok(ended))) => (
             ended.outcome,
-            Next {
+            NextReconciliation {
                 after: jittered(ended.again, place),
                 failed: false,
             },
@@ -212,13 +212,13 @@ async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option
             let (kind, category) = (key.kind(), error.category());
             tracing::warn!(kind, namespace = %place.namespace, name = %place.name, category, error = %error.chain(), "reconciliation \
              failed");
-            (Outcome::Failed, Next { after, failed: true })
+            (Outcome::Failed, NextReconciliation { after, failed: true })
         }
         Err(_) => {
             tracing::error!(kind = key.kind(), namespace = %place.namespace, name = %place.name, "reconciliation took too long");
             (
                 Outcome::Abandoned,
-                Next {
+                NextReconciliation {
                     after: LONGEST_RETRY,
                     failed: true,
                 },

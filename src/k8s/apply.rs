@@ -32,7 +32,7 @@ pub const HASH_ANNOTATION: &str = "productionkafka.dev/wish";
 
 /// Result of applying an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Applied {
+pub enum ApplyResult {
     Unchanged,
     Written,
 }
@@ -50,11 +50,15 @@ pub fn key_of(namespace: &str, child: &DesiredObject) -> ObjectKey {
 }
 
 /// Applies one object, unless it's unchanged.
-pub async fn child(kubernetes: &Kubernetes, namespace: &str, child: &DesiredObject) -> Result<Applied, ReconcileError> {
+pub async fn child(
+    kubernetes: &Kubernetes,
+    namespace: &str,
+    child: &DesiredObject,
+) -> Result<ApplyResult, ReconcileError> {
     let key = key_of(namespace, child);
     let wanted = content_hash(&child.body);
     if is_settled(kubernetes, &key, wanted) {
-        return Ok(Applied::Unchanged);
+        return Ok(ApplyResult::Unchanged);
     }
     write_if_different(kubernetes, key, child, wanted).await
 }
@@ -103,7 +107,7 @@ async fn write_if_different(
     key: ObjectKey,
     child: &DesiredObject,
     wanted: u64,
-) -> Result<Applied, ReconcileError> {
+) -> Result<ApplyResult, ReconcileError> {
     let comparison = read_and_compare(kubernetes, &key, child).await?;
     settle(kubernetes, key, comparison, wanted).await
 }
@@ -114,7 +118,7 @@ pub async fn settle(
     key: ObjectKey,
     comparison: Comparison,
     wanted: u64,
-) -> Result<Applied, ReconcileError> {
+) -> Result<ApplyResult, ReconcileError> {
     let forged = |live: &&DynamicObject| exact_fields::is_forged(key.kind, &live.data, &comparison.wanted);
     if let Some(live) = comparison
         .live
@@ -122,7 +126,7 @@ pub async fn settle(
         .filter(|live| comparison.is_same() && !forged(live))
     {
         record(kubernetes, key, wanted, live);
-        return Ok(Applied::Unchanged);
+        return Ok(ApplyResult::Unchanged);
     }
     if let Some(live) = comparison.live.as_ref().filter(forged) {
         tracing::warn!(name = %key.name, "an immutable ConfigMap has other content than the operator wrote; creating it again");
@@ -133,7 +137,7 @@ pub async fn settle(
     }
     let live = patch(kubernetes, &key, &comparison.wanted).await?;
     record(kubernetes, key, wanted, &live);
-    Ok(Applied::Written)
+    Ok(ApplyResult::Written)
 }
 
 /// Applies a merge patch to exactly the version that was read.
@@ -210,7 +214,7 @@ pub async fn unwatched(
     kubernetes: &Kubernetes,
     namespace: &str,
     desired: &HashedObject,
-) -> Result<Applied, ReconcileError> {
+) -> Result<ApplyResult, ReconcileError> {
     let key = desired.key(namespace);
     write_if_different(kubernetes, key, &desired.object(), desired.hash).await
 }

@@ -65,7 +65,7 @@ fn template(set: &DesiredObject) -> Option<PodTemplateSpec> {
 
 /// How a pod is removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum How {
+pub enum RemovalMethod {
     /// Respects PodDisruptionBudgets.
     Evict,
     /// Only checks whether Kubernetes would evict the pod.
@@ -100,15 +100,15 @@ pub async fn evict_or_delete(
     namespace: &str,
     name: &str,
     uid: &str,
-    how: How,
+    how: RemovalMethod,
 ) -> Result<Removal, ReconcileError> {
     if !kubernetes.leads() {
         return Err(ReconcileError::NotLeading);
     }
     let pods: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
-    let result = if matches!(how, How::Delete | How::Force) {
+    let result = if matches!(how, RemovalMethod::Delete | RemovalMethod::Force) {
         let parameters = DeleteParams {
-            grace_period_seconds: (how == How::Force).then_some(0),
+            grace_period_seconds: (how == RemovalMethod::Force).then_some(0),
             preconditions: Some(kube::api::Preconditions {
                 uid: Some(uid.to_owned()),
                 resource_version: None,
@@ -118,15 +118,15 @@ pub async fn evict_or_delete(
         let deleted = pods.delete(name, &parameters);
         bounded("delete", "Pod", namespace, name, deleted).await.map(drop)
     } else {
-        let evicted = evict(&pods, name, uid, how == How::DryRun);
+        let evicted = evict(&pods, name, uid, how == RemovalMethod::DryRun);
         bounded("evict", "Pod", namespace, name, evicted).await
     };
     match result {
         Ok(()) => {
             match how {
-                How::Evict => kubernetes.metrics.kube_write("Pod", Verb::Evict),
-                How::Delete | How::Force => kubernetes.metrics.kube_write("Pod", Verb::Delete),
-                How::DryRun => {}
+                RemovalMethod::Evict => kubernetes.metrics.kube_write("Pod", Verb::Evict),
+                RemovalMethod::Delete | RemovalMethod::Force => kubernetes.metrics.kube_write("Pod", Verb::Delete),
+                RemovalMethod::DryRun => {}
             }
             Ok(Removal::Done)
         }

@@ -11,14 +11,14 @@ use kube::core::DynamicObject;
 
 /// An object that must exist before a volume can be mounted.
 #[derive(Debug, PartialEq, Eq)]
-struct Needed<'a> {
+struct MountedObject<'a> {
     kind: ObjectKind,
     name: &'a str,
     /// Keys that the volume names. Empty: the volume mounts all keys.
     keys: Vec<&'a str>,
 }
 
-impl<'a> Needed<'a> {
+impl<'a> MountedObject<'a> {
     fn new(kind: ObjectKind, name: &'a str, items: Option<&'a Vec<KeyToPath>>) -> Self {
         let keys = items.into_iter().flatten().map(|item| item.key.as_str());
         Self {
@@ -61,14 +61,14 @@ pub async fn missing(
     Ok(None)
 }
 
-fn needed(volume: &Volume) -> Vec<Needed<'_>> {
+fn needed(volume: &Volume) -> Vec<MountedObject<'_>> {
     let required = |optional: Option<bool>| optional != Some(true);
     let map = volume.config_map.iter().filter(|map| required(map.optional));
-    let map = map.map(|map| Needed::new(ObjectKind::ConfigMap, &map.name, map.items.as_ref()));
+    let map = map.map(|map| MountedObject::new(ObjectKind::ConfigMap, &map.name, map.items.as_ref()));
     let secret = volume.secret.iter().filter(|secret| required(secret.optional));
     let secret = secret.filter_map(|secret| {
         let name = secret.secret_name.as_deref()?;
-        Some(Needed::new(ObjectKind::Secret, name, secret.items.as_ref()))
+        Some(MountedObject::new(ObjectKind::Secret, name, secret.items.as_ref()))
     });
     let sources = volume
         .projected
@@ -77,8 +77,8 @@ fn needed(volume: &Volume) -> Vec<Needed<'_>> {
     let projected = sources.flat_map(|source| {
         let map = source.config_map.iter().filter(|map| required(map.optional));
         let secret = source.secret.iter().filter(|secret| required(secret.optional));
-        let map = map.map(|map| Needed::new(ObjectKind::ConfigMap, &map.name, map.items.as_ref()));
-        map.chain(secret.map(|secret| Needed::new(ObjectKind::Secret, &secret.name, secret.items.as_ref())))
+        let map = map.map(|map| MountedObject::new(ObjectKind::ConfigMap, &map.name, map.items.as_ref()));
+        map.chain(secret.map(|secret| MountedObject::new(ObjectKind::Secret, &secret.name, secret.items.as_ref())))
     });
     map.chain(secret).chain(projected).collect()
 }
@@ -114,9 +114,9 @@ mod tests {
             let mut named = volume.clone();
             named["name"] = json!("volume");
             let parsed: Volume = serde_json::from_value(named).unwrap();
-            let expected: Vec<Needed<'_>> = expected
+            let expected: Vec<MountedObject<'_>> = expected
                 .into_iter()
-                .map(|(kind, name, keys)| Needed { kind, name, keys })
+                .map(|(kind, name, keys)| MountedObject { kind, name, keys })
                 .collect();
             assert_eq!(needed(&parsed), expected, "{volume}");
         }
@@ -124,7 +124,7 @@ mod tests {
 
     #[test]
     fn a_missing_object_or_key_is_named() {
-        let needed = Needed {
+        let needed = MountedObject {
             kind: ObjectKind::Secret,
             name: "sso",
             keys: vec!["ca.crt", "kafka.keytab"],

@@ -11,11 +11,11 @@ type Amounts = BTreeMap<String, u128>;
 
 /// Whether the quota in `message` has room for the new pod after `old_pod` has ended.
 pub fn suffices_without(old_pod: &Pod, message: &str) -> bool {
-    let Some(Exceeded {
+    let Some(ExceededQuota {
         requested,
         used,
         limited,
-    }) = Exceeded::read(message)
+    }) = ExceededQuota::read(message)
     else {
         return false;
     };
@@ -28,13 +28,13 @@ pub fn suffices_without(old_pod: &Pod, message: &str) -> bool {
 }
 
 /// A parsed message: `exceeded quota: team, requested: limits.memory=1Gi,pods=1, used: …, limited: …`.
-struct Exceeded {
+struct ExceededQuota {
     requested: Amounts,
     used: Amounts,
     limited: Amounts,
 }
 
-impl Exceeded {
+impl ExceededQuota {
     fn read(message: &str) -> Option<Self> {
         let (_, rest) = message.split_once("exceeded quota: ")?;
         let (_, rest) = rest.split_once(", requested: ")?;

@@ -34,7 +34,7 @@ pub trait Limited: ResourceExt<DynamicType = ()> + Clone + Serialize {
     /// What one namespace may have with the chart's default memory limit.
     const LIMIT: Amount;
 
-    fn standing(&self) -> Standing;
+    fn standing(&self) -> ResourcePhase;
 
     /// Whether its status says that it's over the limit.
     fn says_over_limit(&self) -> bool;
@@ -50,7 +50,7 @@ pub trait Limited: ResourceExt<DynamicType = ()> + Clone + Serialize {
 
 /// What the operator has done for a resource, according to its status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum ResourcePhase {
     New,
     /// An earlier spec was applied, or the resource waits for the operator to release it.
     Applied,
@@ -182,7 +182,9 @@ impl<K: Limited> ResourceCache<K> {
         slim(&mut object);
         let (standing, bytes) = (object.standing(), size(&object));
         let is_no_larger = before.is_some_and(|before| before.kept.is_some() && bytes <= before.bytes);
-        if standing == Standing::Accepted || is_no_larger || fits(self.limit, others, bytes, standing != Standing::New)
+        if standing == ResourcePhase::Accepted
+            || is_no_larger
+            || fits(self.limit, others, bytes, standing != ResourcePhase::New)
         {
             return Row {
                 kept: Some(Arc::new(object)),
@@ -190,7 +192,7 @@ impl<K: Limited> ResourceCache<K> {
                 ..Row::of(None, RowState::Current)
             };
         }
-        if standing == Standing::New {
+        if standing == ResourcePhase::New {
             return Row {
                 is_reported: object.says_over_limit(),
                 ..Row::of(None, RowState::OverLimit(bytes))
@@ -330,7 +332,7 @@ impl<K: Limited> Namespace<K> {
             .values()
             .filter(|row| row.state == RowState::Current)
             .filter_map(|row| row.kept.clone());
-        let mut new: Vec<Arc<K>> = kept.filter(|object| object.standing() == Standing::New).collect();
+        let mut new: Vec<Arc<K>> = kept.filter(|object| object.standing() == ResourcePhase::New).collect();
         new.sort_by_key(|object| object.creation_timestamp());
         while (self.used.count > limit.count || self.used.bytes > limit.bytes)
             && let Some(newest) = new.pop()

@@ -6,7 +6,7 @@
 use super::acls::{AclBinding, AclFilter};
 use super::configs::{ConfigChange, ConfigEntry, ConfigOp, ConfigQuery, ConfigResource};
 use super::endpoint::Target;
-use super::errors::{BrokerError, Described, ErrorCode, KafkaError, Outcomes};
+use super::errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
 use super::partition::{LogDir, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
@@ -48,10 +48,10 @@ pub trait KafkaAdmin: Send + Sync {
 
     /// The effective configuration of each resource. The request for `Broker(id)` goes to that broker, all others to
     /// any broker.
-    fn query_configs(&self, resources: Vec<ConfigResource>, query: ConfigQuery) -> AdminFuture<'_, Described>;
+    fn query_configs(&self, resources: Vec<ConfigResource>, query: ConfigQuery) -> AdminFuture<'_, ResourceConfigs>;
 
     /// All keys of each resource, without synonyms.
-    fn describe_configs(&self, resources: Vec<ConfigResource>) -> AdminFuture<'_, Described> {
+    fn describe_configs(&self, resources: Vec<ConfigResource>) -> AdminFuture<'_, ResourceConfigs> {
         self.query_configs(resources, ConfigQuery::default())
     }
 
@@ -90,7 +90,7 @@ pub trait KafkaAdmin: Send + Sync {
 
     /// The levels of the loggers in a node's process, as configuration of `Loggers(id)`. `node` is `Target::Node` or
     /// `Target::Controller`.
-    fn describe_loggers(&self, node: Target) -> AdminFuture<'_, Described>;
+    fn describe_loggers(&self, node: Target) -> AdminFuture<'_, ResourceConfigs>;
 
     /// Sets levels of existing loggers, by name. The process forgets them when it ends.
     fn alter_loggers(

@@ -7,7 +7,7 @@ use super::call::Api;
 use super::client::KafkaClient;
 use super::configs::{ConfigChange, ConfigQuery, ConfigResource};
 use super::endpoint::Target;
-use super::errors::{BrokerError, Described, ErrorCode, KafkaError, Outcomes};
+use super::errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ResourceConfigs};
 use super::partition::{LogDir, TopicPartition};
 use super::views::{NewPartitions, NewTopic, PartitionsView};
 use super::wire;
@@ -34,8 +34,8 @@ impl KafkaClient {
         &self,
         resources: Vec<ConfigResource>,
         query: ConfigQuery,
-    ) -> Result<Described, KafkaError> {
-        let mut described = Described::new();
+    ) -> Result<ResourceConfigs, KafkaError> {
+        let mut described = ResourceConfigs::new();
         let listed = Arc::default();
         let size = if query.keys.is_some() {
             FEW_KEYS_BATCH
@@ -228,17 +228,17 @@ fn count(partitions: Option<i32>) -> usize {
 /// Splits items into batches of at most [`RECORDS`] records and [`CHANGE_BATCH`] items. An item with more records is a
 /// batch of its own.
 fn by_records<T>(items: Vec<T>, records: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
-    let (mut batches, mut room) = (Vec::<Vec<T>>::new(), 0);
+    let (mut batches, mut budget) = (Vec::<Vec<T>>::new(), 0);
     for item in items {
         let size = records(&item);
         match batches.last_mut() {
-            Some(last) if size <= room && last.len() < CHANGE_BATCH => {
+            Some(last) if size <= budget && last.len() < CHANGE_BATCH => {
                 last.push(item);
-                room -= size;
+                budget -= size;
             }
             _ => {
                 batches.push(vec![item]);
-                room = RECORDS.saturating_sub(size);
+                budget = RECORDS.saturating_sub(size);
             }
         }
     }

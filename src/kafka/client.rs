@@ -10,12 +10,12 @@ use super::configs::{ConfigChange, ConfigOp, ConfigQuery, ConfigResource};
 use super::connection::ConnectionSettings;
 use super::connection_pool::{Pool, Transport};
 use super::endpoint::{Endpoints, Target};
-use super::errors::{Described, KafkaError, Outcomes};
+use super::errors::{KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
 use super::log::Layout;
 use super::partition::{LogDir, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
-use super::response_memory::Room;
+use super::response_memory::ResponseBudget;
 use super::topic_id::TopicId;
 use super::views::{
     ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionsView,
@@ -65,33 +65,38 @@ impl Default for ClientOptions {
 pub struct KafkaClient {
     pub(crate) caller: Caller,
     attempt_timeout: Duration,
-    room: Arc<Room>,
+    budget: Arc<ResponseBudget>,
 }
 
 impl KafkaClient {
     pub fn new(transport: Transport, endpoints: Endpoints, options: ClientOptions) -> Self {
-        let own = |largest: usize| Arc::new(Room::new(largest.max(sizes::LARGEST).saturating_mul(2)));
-        let room = options.max_fetch.map_or_else(Room::shared, own);
-        Self::within(room, transport, endpoints, options)
+        let own = |largest: usize| Arc::new(ResponseBudget::new(largest.max(sizes::LARGEST).saturating_mul(2)));
+        let budget = options.max_fetch.map_or_else(ResponseBudget::shared, own);
+        Self::within(budget, transport, endpoints, options)
     }
 
     /// A client with connections of its own. It shares the endpoints, the credentials and the memory of this one.
     #[must_use]
     pub fn sibling(&self, options: ClientOptions) -> Self {
-        let room = Arc::clone(&self.room);
-        let mut sibling = Self::within(room, self.caller.transport(), Endpoints::default(), options);
+        let budget = Arc::clone(&self.budget);
+        let mut sibling = Self::within(budget, self.caller.transport(), Endpoints::default(), options);
         sibling.caller.follow(&self.caller);
         sibling
     }
 
-    /// Like [`Self::new`], but takes the memory for large responses from `room`.
-    pub(super) fn within(room: Arc<Room>, transport: Transport, endpoints: Endpoints, options: ClientOptions) -> Self {
+    /// Like [`Self::new`], but takes the memory for large responses from `budget`.
+    pub(super) fn within(
+        budget: Arc<ResponseBudget>,
+        transport: Transport,
+        endpoints: Endpoints,
+        options: ClientOptions,
+    ) -> Self {
         let settings = ConnectionSettings {
             client_id: options.client_id,
             max_frame: options.max_frame,
             max_fetch: options.max_fetch,
             patience: options.attempt_timeout,
-            room: Arc::clone(&room),
+            budget: Arc::clone(&budget),
         };
         let pool = Pool::new(transport, settings, options.dial_timeout);
         let limits = Limits {
@@ -102,7 +107,7 @@ impl KafkaClient {
         Self {
             caller: Caller::new(pool, limits, endpoints),
             attempt_timeout: options.attempt_timeout,
-            room,
+            budget,
         }
     }
 
@@ -161,7 +166,7 @@ impl KafkaAdmin for KafkaClient {
         self.eligible_leaders().boxed()
     }
 
-    fn query_configs(&self, resources: Vec<ConfigResource>, query: ConfigQuery) -> AdminFuture<'_, Described> {
+    fn query_configs(&self, resources: Vec<ConfigResource>, query: ConfigQuery) -> AdminFuture<'_, ResourceConfigs> {
         self.configs_of(resources, query).boxed()
     }
 
@@ -182,7 +187,7 @@ impl KafkaAdmin for KafkaClient {
         self.caller.call(Target::Node(via), api).boxed()
     }
 
-    fn describe_loggers(&self, node: Target) -> AdminFuture<'_, Described> {
+    fn describe_loggers(&self, node: Target) -> AdminFuture<'_, ResourceConfigs> {
         self.loggers_of(node).boxed()
     }
 

@@ -6,9 +6,9 @@
 
 use super::endpoint::Endpoint;
 use super::errors::{KafkaError, ProtocolFault};
-use super::frames::{Expected, Fault, Frames, Waiting, lock};
+use super::frames::{Fault, Frames, PendingRequest, PendingRequests, lock};
 use super::node_versions::NodeVersions;
-use super::response_memory::Room;
+use super::response_memory::ResponseBudget;
 use super::{answer, sizes};
 use bytes::{BufMut, Bytes, BytesMut};
 use kafka_protocol::messages::{FetchRequest, RequestHeader};
@@ -41,7 +41,7 @@ pub(crate) struct ConnectionSettings {
     /// How long one response may take.
     pub patience: Duration,
     /// Memory for large responses.
-    pub room: Arc<Room>,
+    pub budget: Arc<ResponseBudget>,
 }
 
 /// A connection to one node.
@@ -51,7 +51,7 @@ pub(crate) struct Connection {
     versions: NodeVersions,
     next_id: AtomicI32,
     frames: mpsc::Sender<Bytes>,
-    waiting: Arc<Mutex<Waiting>>,
+    waiting: Arc<Mutex<PendingRequests>>,
     quiet_until: Mutex<Option<Instant>>,
     retired: AtomicBool,
     /// Shortly before the broker ends the login.
@@ -69,7 +69,7 @@ impl Connection {
     /// Starts a connection on a connected stream. The versions that the node supports are not known yet.
     pub(crate) fn open<S: Stream + 'static>(stream: S, endpoint: Endpoint, settings: ConnectionSettings) -> Self {
         let (frames, queue) = mpsc::channel(SEND_QUEUE);
-        let waiting = Arc::new(Mutex::new(Waiting::default()));
+        let waiting = Arc::new(Mutex::new(PendingRequests::default()));
         let driver = tokio::spawn(drive(stream, queue, Arc::clone(&waiting), settings.clone()));
         Self {
             endpoint,
@@ -128,7 +128,7 @@ impl Connection {
 
     /// Waits until this response may be decoded. Large responses are decoded one at a time.
     pub(super) async fn turn(&self, answer: &Bytes) -> Option<MutexGuard<'_, ()>> {
-        self.settings.room.turn(answer).await
+        self.settings.budget.decode_lock(answer).await
     }
 
     /// Sends `request` in `version` and waits for the body of the response. If the future is dropped, the response is
@@ -145,7 +145,7 @@ impl Connection {
             .map_err(|_| self.fault(api, ProtocolFault::Unencodable { version }))?;
         let (sender, receiver) = oneshot::channel();
         let fetch = self.settings.max_fetch.filter(|_| R::KEY == FetchRequest::KEY);
-        let expected = Expected {
+        let expected = PendingRequest {
             reply: sender,
             largest: fetch.unwrap_or(sizes::largest::<R>().min(self.settings.max_frame)),
         };
@@ -176,7 +176,7 @@ impl Connection {
         Ok(frame.freeze())
     }
 
-    fn enlist(&self, id: i32, expected: Expected) -> Result<Forget<'_>, Fault> {
+    fn enlist(&self, id: i32, expected: PendingRequest) -> Result<Forget<'_>, Fault> {
         let mut waiting = lock(&self.waiting);
         if let Some(fault) = &waiting.broken {
             return Err(fault.clone());
@@ -223,7 +223,7 @@ struct EncodeFailed;
 
 /// Removes a request from the waiting list when its caller has the response or has stopped waiting.
 struct Forget<'a> {
-    waiting: &'a Mutex<Waiting>,
+    waiting: &'a Mutex<PendingRequests>,
     id: i32,
 }
 
@@ -236,13 +236,13 @@ impl Drop for Forget<'_> {
 async fn drive<S: Stream>(
     stream: S,
     queue: mpsc::Receiver<Bytes>,
-    waiting: Arc<Mutex<Waiting>>,
+    waiting: Arc<Mutex<PendingRequests>>,
     settings: ConnectionSettings,
 ) {
     let (reader, writer) = tokio::io::split(stream);
     let frames = Frames {
         reader,
-        room: settings.room,
+        budget: settings.budget,
         patience: settings.patience,
     };
     let fault = tokio::select! {

@@ -45,11 +45,11 @@ pub trait Credentials: Send + Sync {
     fn current(&self) -> BoxFuture<'_, Result<Access, String>>;
 }
 
-type Slot = Arc<tokio::sync::Mutex<Held>>;
+type Slot = Arc<tokio::sync::Mutex<PooledConnection>>;
 
 /// The connection to one endpoint, and the last connection attempt that failed.
 #[derive(Default)]
-struct Held {
+struct PooledConnection {
     live: Option<Arc<Connection>>,
     failed: Option<(Instant, KafkaError)>,
 }

@@ -7,7 +7,7 @@
 use super::client::KafkaClient;
 use super::endpoint::Target;
 use super::partition::TopicPartition;
-use super::sizes::Listed;
+use super::sizes::EntryCount;
 use super::views::CommittedOffsets;
 use super::wire::groups::{Edge, FetchOffsets, ListGroups};
 use std::collections::BTreeMap;
@@ -25,7 +25,7 @@ impl KafkaClient {
         futures::future::join_all(asked).await.into_iter().flatten().collect()
     }
 
-    async fn committed_at(&self, coordinator: Target, listed: &Arc<Listed>) -> CommittedOffsets {
+    async fn committed_at(&self, coordinator: Target, listed: &Arc<EntryCount>) -> CommittedOffsets {
         let mut all = CommittedOffsets::new();
         let Ok(groups) = self.caller.call(coordinator, ListGroups).await else {
             return all;

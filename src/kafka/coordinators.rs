@@ -10,7 +10,9 @@ use super::partition::TopicPartition;
 use super::wire::groups::ListGroups;
 pub use super::wire::groups::ListedGroup;
 use super::wire::positions::{ReadPositions, SetPositions};
-use super::wire::transactions::{CommitInTransaction, Coordinated, EndTransaction, FindCoordinators, StartProducer};
+use super::wire::transactions::{
+    CommitInTransaction, CoordinatorType, EndTransaction, FindCoordinators, StartProducer,
+};
 use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -31,7 +33,7 @@ const POSITION_BYTES: usize = 400 * 1024;
 /// The coordinator of a group or of a transactional id, which is remembered until it moves.
 #[derive(Clone, Debug)]
 pub struct Coordinator {
-    kind: Coordinated,
+    kind: CoordinatorType,
     name: String,
     broker: Option<i32>,
 }
@@ -39,7 +41,7 @@ pub struct Coordinator {
 impl Coordinator {
     pub fn of_group(name: &str) -> Self {
         Self {
-            kind: Coordinated::Groups,
+            kind: CoordinatorType::Groups,
             name: name.to_owned(),
             broker: None,
         }
@@ -67,7 +69,7 @@ impl KafkaClient {
     /// is aborted.
     pub async fn start_producer(&self, id: &str) -> Result<Transactional, KafkaError> {
         let mut coordinator = Coordinator {
-            kind: Coordinated::Transactions,
+            kind: CoordinatorType::Transactions,
             ..Coordinator::of_group(id)
         };
         let producer = self.coordinated(&mut coordinator, start(id, None)).await?;
@@ -154,7 +156,7 @@ impl KafkaClient {
         let mut all = GroupPositions::new();
         let mut by_broker: BTreeMap<i32, Vec<String>> = BTreeMap::new();
         for names in groups.chunks(NAMES) {
-            let found = self.find_coordinators(Coordinated::Groups, names).await;
+            let found = self.find_coordinators(CoordinatorType::Groups, names).await;
             for (name, broker) in found {
                 match broker {
                     Ok(broker) => by_broker.entry(broker).or_default().push(name),
@@ -184,7 +186,11 @@ impl KafkaClient {
         all
     }
 
-    async fn find_coordinators(&self, kind: Coordinated, names: &[String]) -> Vec<(String, Result<i32, KafkaError>)> {
+    async fn find_coordinators(
+        &self,
+        kind: CoordinatorType,
+        names: &[String],
+    ) -> Vec<(String, Result<i32, KafkaError>)> {
         let api = FindCoordinators {
             kind,
             names: names.to_vec(),
@@ -281,14 +287,14 @@ fn each<T>(
 
 /// Splits positions into those of one request each.
 fn requests(positions: Positions) -> Vec<Positions> {
-    let (mut requests, mut room) = (Vec::<Positions>::new(), 0_usize);
+    let (mut requests, mut budget) = (Vec::<Positions>::new(), 0_usize);
     for (id, position) in positions {
         let size = id.topic.len() + position.note.len();
-        if size > room || requests.last().is_none_or(|last| last.len() >= POSITIONS) {
+        if size > budget || requests.last().is_none_or(|last| last.len() >= POSITIONS) {
             requests.push(Positions::new());
-            room = POSITION_BYTES;
+            budget = POSITION_BYTES;
         }
-        room = room.saturating_sub(size);
+        budget = budget.saturating_sub(size);
         if let Some(last) = requests.last_mut() {
             last.insert(id, position);
         }

@@ -339,4 +339,4 @@ impl KafkaError {
 pub type Outcomes<K> = BTreeMap<K, Result<(), BrokerError>>;
 
 /// The configuration of each requested resource.
-pub type Described = BTreeMap<ConfigResource, Result<Vec<ConfigEntry>, BrokerError>>;
+pub type ResourceConfigs = BTreeMap<ConfigResource, Result<Vec<ConfigEntry>, BrokerError>>;

@@ -11,7 +11,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::response_memory::Room;
+use super::response_memory::ResponseBudget;
 use super::sizes::LARGEST;
 
 /// Bytes of the correlation id, the first field of each response.
@@ -28,7 +28,7 @@ pub(super) enum Fault {
 pub(super) type Reply = Result<Bytes, Fault>;
 
 /// A request that waits for its response.
-pub(super) struct Expected {
+pub(super) struct PendingRequest {
     pub reply: oneshot::Sender<Reply>,
     /// The largest response that it accepts, in bytes.
     pub largest: usize,
@@ -36,8 +36,8 @@ pub(super) struct Expected {
 
 /// Waiting requests by correlation id. `broken` is set when the socket has failed.
 #[derive(Default)]
-pub(super) struct Waiting {
-    pub replies: HashMap<i32, Expected>,
+pub(super) struct PendingRequests {
+    pub replies: HashMap<i32, PendingRequest>,
     pub broken: Option<Fault>,
 }
 
@@ -50,14 +50,14 @@ pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// Reads the responses from a socket, one after another.
 pub(super) struct Frames<R> {
     pub reader: R,
-    pub room: Arc<Room>,
+    pub budget: Arc<ResponseBudget>,
     /// How long one response may take once it has begun.
     pub patience: Duration,
 }
 
 impl<R: AsyncRead + Unpin> Frames<R> {
     /// Passes responses to the requests in `waiting` until the socket breaks.
-    pub(super) async fn serve(mut self, waiting: &Mutex<Waiting>) -> Fault {
+    pub(super) async fn serve(mut self, waiting: &Mutex<PendingRequests>) -> Fault {
         loop {
             if let Err(fault) = self.next(waiting).await {
                 return fault;
@@ -65,7 +65,7 @@ impl<R: AsyncRead + Unpin> Frames<R> {
         }
     }
 
-    async fn next(&mut self, waiting: &Mutex<Waiting>) -> Result<(), Fault> {
+    async fn next(&mut self, waiting: &Mutex<PendingRequests>) -> Result<(), Fault> {
         let length = self.reader.read_i32().await.map_err(io_fault)?;
         let too_short = Fault::FrameLength {
             length: length.into(),
@@ -99,7 +99,7 @@ impl<R: AsyncRead + Unpin> Frames<R> {
         // Half of the time that the caller waits, so that the caller gets this error and not only a timeout.
         let after = self.patience / 2;
         let place = self
-            .room
+            .budget
             .place(size, after)
             .await
             .ok_or(Fault::NoRoom { size, after })?;

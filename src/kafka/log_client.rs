@@ -5,7 +5,7 @@ use super::endpoint::Target;
 use super::errors::{BrokerError, ErrorCode, KafkaError};
 use super::log::{Layout, Leader, LogPart, LogPosition, ReadFrom};
 use super::partition::TopicPartition;
-use super::records::{Batch, Committed, Origin};
+use super::records::{Batch, CommittedBatches, Origin};
 use super::sizes::LARGEST;
 use super::topic_id::TopicId;
 pub use super::wire::groups::Edge;
@@ -245,7 +245,7 @@ impl KafkaClient {
         }
         let (offset, mut bytes) = (end - 1, None);
         let part = self.fetch_one(&log, offset, 1).await?;
-        let read = Committed::of(&part).next().map(|batch| {
+        let read = CommittedBatches::of(&part).next().map(|batch| {
             batch?.each_record(offset, LARGEST, |record| {
                 bytes = record.value().map(Bytes::copy_from_slice);
                 ControlFlow::Break(())

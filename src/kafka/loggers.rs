@@ -3,13 +3,13 @@
 use super::client::KafkaClient;
 use super::configs::{ConfigChange, ConfigOp, ConfigQuery, ConfigResource};
 use super::endpoint::Target;
-use super::errors::{Described, KafkaError, Outcomes};
+use super::errors::{KafkaError, Outcomes, ResourceConfigs};
 use super::wire;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 impl KafkaClient {
-    pub(crate) async fn loggers_of(&self, node: Target) -> Result<Described, KafkaError> {
+    pub(crate) async fn loggers_of(&self, node: Target) -> Result<ResourceConfigs, KafkaError> {
         let api = wire::configs::DescribeConfigs {
             resources: vec![loggers(node)?],
             query: ConfigQuery::default(),

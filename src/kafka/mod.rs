@@ -51,7 +51,7 @@ pub use client::{ClientOptions, KafkaClient};
 pub use configs::{ConfigChange, ConfigEntry, ConfigOp, ConfigQuery, ConfigResource, ConfigSource, ConfigSynonym};
 pub use connection_pool::{Access, Credentials, Transport};
 pub use endpoint::{Endpoint, Endpoints, Target};
-pub use errors::{BrokerError, Described, ErrorCode, KafkaError, Outcomes, ProtocolFault};
+pub use errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ProtocolFault, ResourceConfigs};
 pub use features::{FeatureChange, FeatureUpgrade};
 pub use log::{Layout, Leader, LogPart, LogPosition, Position, Positions, Producer, ReadFrom, TopicLayout};
 pub use partition::{LogDir, LogDirReplica, Reassignment, TopicPartition};

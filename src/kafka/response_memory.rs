@@ -3,14 +3,11 @@
 //!
 //! Small responses do not count and never wait: each connection reads one at a time.
 
+use super::sizes::LARGEST;
+use bytes::{Bytes, BytesMut};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
-
-use bytes::{Bytes, BytesMut};
 use tokio::sync::{Mutex, MutexGuard, OwnedSemaphorePermit, Semaphore};
-use tokio::time::timeout;
-
-use super::sizes::LARGEST;
 
 /// Responses up to this size, in bytes, do not count.
 const SMALL: usize = 64 * 1024;
@@ -18,19 +15,19 @@ const SMALL: usize = 64 * 1024;
 /// 256 MiB.
 const TOTAL: usize = 2 * LARGEST;
 
-static SHARED: LazyLock<Arc<Room>> = LazyLock::new(|| Arc::new(Room::new(TOTAL)));
+static SHARED: LazyLock<Arc<ResponseBudget>> = LazyLock::new(|| Arc::new(ResponseBudget::new(TOTAL)));
 
 /// The memory for large responses, and the lock that lets only one of them be decoded at a time.
 #[derive(Debug)]
-pub(crate) struct Room {
+pub(crate) struct ResponseBudget {
     bytes: Arc<Semaphore>,
     reading: Mutex<()>,
 }
 
 /// Memory reserved for one response. It is released when the last part of the response is dropped.
-pub(super) struct Place(Option<OwnedSemaphorePermit>);
+pub(super) struct Permit(Option<OwnedSemaphorePermit>);
 
-impl Room {
+impl ResponseBudget {
     pub(super) fn new(total: usize) -> Self {
         Self {
             bytes: Arc::new(Semaphore::new(total)),
@@ -43,18 +40,18 @@ impl Room {
         Arc::clone(&SHARED)
     }
 
-    /// Waits for memory for a response of `size` bytes; `None` if there was none within `patience`.
-    pub(super) async fn place(&self, size: usize, patience: Duration) -> Option<Place> {
+    /// Waits for memory for a response of `size` bytes; `None` if there was none within `timeout`.
+    pub(super) async fn place(&self, size: usize, timeout: Duration) -> Option<Permit> {
         if size <= SMALL {
-            return Some(Place(None));
+            return Some(Permit(None));
         }
         let wanted = Arc::clone(&self.bytes).acquire_many_owned(u32::try_from(size).ok()?);
-        let place = timeout(patience, wanted).await.ok()?.ok()?;
-        Some(Place(Some(place)))
+        let place = tokio::time::timeout(timeout, wanted).await.ok()?.ok()?;
+        Some(Permit(Some(place)))
     }
 
     /// Waits until no other large response is being decoded, because decoding takes many times the size of a response.
-    pub(super) async fn turn(&self, answer: &Bytes) -> Option<MutexGuard<'_, ()>> {
+    pub(super) async fn decode_lock(&self, answer: &Bytes) -> Option<MutexGuard<'_, ()>> {
         if answer.len() <= SMALL {
             return None;
         }
@@ -62,22 +59,22 @@ impl Room {
     }
 }
 
-impl Place {
+impl Permit {
     /// Returns the response. Its memory stays reserved until it is dropped.
     pub(super) fn hold(self, answer: BytesMut) -> Bytes {
         match self.0 {
             None => answer.freeze(),
-            Some(place) => Bytes::from_owner(Held { answer, _place: place }),
+            Some(place) => Bytes::from_owner(ResponseBytes { answer, _place: place }),
         }
     }
 }
 
-struct Held {
+struct ResponseBytes {
     answer: BytesMut,
     _place: OwnedSemaphorePermit,
 }
 
-impl AsRef<[u8]> for Held {
+impl AsRef<[u8]> for ResponseBytes {
     fn as_ref(&self) -> &[u8] {
         &self.answer
     }

@@ -14,14 +14,14 @@ use tokio_rustls::TlsConnector;
 
 /// The server's own certificate in DER; `None` if the server did not present one within `limit`.
 pub async fn certificate(address: &str, limit: Duration) -> Option<Vec<u8>> {
-    let seen = Arc::new(Seen::default());
+    let seen = Arc::new(CertificateRecorder::default());
     // A server that requires a client certificate ends the handshake after it has presented its own, so the handshake's
     // result does not matter.
     let _ = timeout(limit, handshake(address, Arc::clone(&seen))).await;
     seen.certificate.lock().unwrap_or_else(PoisonError::into_inner).take()
 }
 
-async fn handshake(address: &str, seen: Arc<Seen>) -> Option<()> {
+async fn handshake(address: &str, seen: Arc<CertificateRecorder>) -> Option<()> {
     let config = ClientConfig::builder_with_provider(Arc::clone(&seen.provider))
         .with_safe_default_protocol_versions()
         .ok()?
@@ -36,12 +36,12 @@ async fn handshake(address: &str, seen: Arc<Seen>) -> Option<()> {
 
 /// Accepts any certificate and stores it. The signature in the handshake proves that the server has the private key.
 #[derive(Debug)]
-struct Seen {
+struct CertificateRecorder {
     provider: Arc<CryptoProvider>,
     certificate: Mutex<Option<Vec<u8>>>,
 }
 
-impl Default for Seen {
+impl Default for CertificateRecorder {
     fn default() -> Self {
         Self {
             provider: Arc::new(aws_lc_rs::default_provider()),
@@ -50,7 +50,7 @@ impl Default for Seen {
     }
 }
 
-impl Seen {
+impl CertificateRecorder {
     /// Stores the certificate if the server has its private key.
     fn proven(
         &self,
@@ -64,7 +64,7 @@ impl Seen {
     }
 }
 
-impl ServerCertVerifier for Seen {
+impl ServerCertVerifier for CertificateRecorder {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,

@@ -74,9 +74,9 @@ pub(super) fn check_names<'a>(names: impl Iterator<Item = (&'a StrBytes, usize)>
 
 /// Counts the entries that several responses to one query list together, e.g. pages or the responses of several brokers.
 #[derive(Debug, Default)]
-pub(crate) struct Listed(AtomicUsize);
+pub(crate) struct EntryCount(AtomicUsize);
 
-impl Listed {
+impl EntryCount {
     /// Starts again from zero, for a query that is repeated.
     pub(super) fn clear(&self) {
         self.0.store(0, Ordering::Relaxed);

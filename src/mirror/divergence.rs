@@ -16,7 +16,7 @@ pub struct Divergence(BTreeMap<TopicPartition, Scan>);
 
 /// What a check has found.
 #[derive(Default)]
-pub struct Found {
+pub struct DivergenceCheck {
     pub problems: Vec<Problem>,
     /// Some records exist only here.
     pub is_diverged: bool,
@@ -24,7 +24,7 @@ pub struct Found {
 
 impl Divergence {
     /// `peer`: name of the mirror that copied from here to the other cluster.
-    pub async fn check(&mut self, clients: &Clients, peer: &str) -> Result<Found, KafkaError> {
+    pub async fn check(&mut self, clients: &Clients, peer: &str) -> Result<DivergenceCheck, KafkaError> {
         let (mut logs, mut unknown) = (Vec::new(), Vec::new());
         for (name, topic) in clients.target.layout(None).await?.topics {
             if clients.settings.original_of(&name).is_none() {
@@ -64,7 +64,7 @@ impl Divergence {
         let mut problems = by_topic(self.0.values());
         let is_diverged = !problems.is_empty();
         problems.extend(self.0.values().filter_map(unfinished).chain(unknown));
-        Ok(Found { problems, is_diverged })
+        Ok(DivergenceCheck { problems, is_diverged })
     }
 }
 

@@ -4,14 +4,14 @@ use super::roles::Notice;
 use crate::api::MirrorPhase;
 
 /// The part of a report that follows from a notice.
-pub struct Said {
+pub struct NoticeReport {
     /// `None` if it depends on how much is copied.
     pub phase: Option<MirrorPhase>,
     /// What the mirror waits for, or what somebody has to do.
     pub next: &'static str,
 }
 
-pub fn say(notice: Notice) -> Said {
+pub fn say(notice: Notice) -> NoticeReport {
     let (phase, next) = match notice {
         Notice::Copying => (None, "copying new records as they are written"),
         Notice::Leading => (Some(MirrorPhase::Primary), "applications write here"),
@@ -45,5 +45,5 @@ pub fn say(notice: Notice) -> Said {
             "fix: both clusters accept writes; set spec.role: Standby for one of them",
         ),
     };
-    Said { phase, next }
+    NoticeReport { phase, next }
 }

@@ -8,7 +8,7 @@ const MOST: usize = 16;
 
 /// A position in the copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Translated {
+pub struct TranslatedOffset {
     pub offset: i64,
     /// Records after it that come before the position in the source, at most. With 0, the offset is exact.
     pub reread: i64,
@@ -95,16 +95,16 @@ impl OffsetMap {
     }
 
     /// The position in the copy for a position in the source. A group that continues there never skips a record.
-    pub fn translate(&self, position: i64) -> Translated {
+    pub fn translate(&self, position: i64) -> TranslatedOffset {
         let earlier = self.0.iter().take_while(|run| run.from <= position).count();
         let Some(run) = self.0.get(earlier.saturating_sub(1)) else {
-            return Translated { offset: 0, reread: 0 };
+            return TranslatedOffset { offset: 0, reread: 0 };
         };
         let inside = (position - run.from).clamp(0, run.count);
         let offset = run.to + inside;
         let unknown = |next: &Run| (position - run.from - inside).min(next.to - offset).max(0);
         let reread = self.0.get(earlier).map_or(0, unknown);
-        Translated { offset, reread }
+        TranslatedOffset { offset, reread }
     }
 
     /// An offset of the copy before which the record at this offset of the source lies.
@@ -187,10 +187,13 @@ mod tests {
             (130, 26, 0),
             (131, 26, 0),
         ] {
-            let expected = Translated { offset, reread };
+            let expected = TranslatedOffset { offset, reread };
             assert_eq!(map.translate(position), expected, "{position}");
         }
-        assert_eq!(map.reversed().translate(21), Translated { offset: 125, reread: 0 });
+        assert_eq!(
+            map.reversed().translate(21),
+            TranslatedOffset { offset: 125, reread: 0 }
+        );
         assert_eq!(OffsetMap::parse(&map.to_text()), Some(map));
         assert_eq!(OffsetMap::parse("1 2"), None);
     }
@@ -201,7 +204,7 @@ mod tests {
         map.add(run(15, 32, 0));
         assert_eq!(map.0, [run(0, 0, 10), run(10, 11, 5), run(15, 32, 0)]);
         map.add(run(15, 33, 4));
-        assert_eq!(map.translate(17), Translated { offset: 35, reread: 0 });
+        assert_eq!(map.translate(17), TranslatedOffset { offset: 35, reread: 0 });
         map.forget_before(12);
         assert_eq!(map.0, [run(10, 11, 5), run(15, 33, 4)]);
     }
@@ -229,7 +232,7 @@ mod tests {
                 prop_assert!(got.offset <= *first, "{position}: {got:?} skips records before {first}");
             }
             let end = map.end().unwrap().to;
-            prop_assert_eq!(map.translate(source), Translated { offset: end, reread: 0 });
+            prop_assert_eq!(map.translate(source), TranslatedOffset { offset: end, reread: 0 });
             prop_assert!(map.to_text().len() < 1_000);
             prop_assert_eq!(OffsetMap::parse(&map.to_text()), Some(map));
         }

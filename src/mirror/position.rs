@@ -13,21 +13,21 @@ const NAMED: usize = 5_000;
 /// The next offset to read in the source, and in the note what else the mirror needs to continue. The mirror of the other
 /// cluster reads it, too, and may be of another version.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stored {
+pub struct StoredPosition {
     pub next: LogPosition,
     /// The last epoch in which this cluster accepted writes, when the position was stored. Positions from before don't
     /// count any more, because the copy has got other records since.
-    pub led: i64,
+    pub primary_epoch: i64,
     /// The topic in the source.
     pub topic: TopicId,
     pub map: OffsetMap,
 }
 
-impl Stored {
+impl StoredPosition {
     pub fn to_position(&self) -> Position {
         Position {
             next: self.next,
-            note: format!("{} {} {}", self.led, self.topic, self.map.to_text()),
+            note: format!("{} {} {}", self.primary_epoch, self.topic, self.map.to_text()),
         }
     }
 
@@ -35,7 +35,7 @@ impl Stored {
         let mut words = position.note.splitn(3, ' ');
         Some(Self {
             next: position.next,
-            led: words.next()?.parse().ok()?,
+            primary_epoch: words.next()?.parse().ok()?,
             topic: TopicId::parse(words.next()?)?,
             map: OffsetMap::parse(words.next()?)?,
         })
@@ -45,7 +45,7 @@ impl Stored {
     pub fn reversed(&self, copy: TopicId) -> Self {
         Self {
             next: LogPosition::at(self.copy_end()),
-            led: self.led,
+            primary_epoch: self.primary_epoch,
             topic: copy,
             map: self.map.reversed(),
         }
@@ -74,12 +74,12 @@ pub async fn read(
     client: &KafkaClient,
     group: &str,
     of: &[TopicPartition],
-) -> Result<BTreeMap<TopicPartition, Stored>, KafkaError> {
+) -> Result<BTreeMap<TopicPartition, StoredPosition>, KafkaError> {
     let mut all = BTreeMap::new();
     for partitions in of.chunks(NAMED) {
         let positions = client.positions(group, Some(partitions.to_vec())).await?;
         let positions = positions.into_iter();
-        all.extend(positions.filter_map(|(id, position)| Some((id, Stored::parse(&position)?))));
+        all.extend(positions.filter_map(|(id, position)| Some((id, StoredPosition::parse(&position)?))));
     }
     Ok(all)
 }
@@ -108,13 +108,13 @@ mod tests {
                 next: LogPosition::at(30),
                 note: note.into(),
             };
-            let stored = Stored::parse(&position).unwrap();
-            assert_eq!((stored.led, stored.to_position()), (2, position));
+            let stored = StoredPosition::parse(&position).unwrap();
+            assert_eq!((stored.primary_epoch, stored.to_position()), (2, position));
         }
         let foreign = Position {
             next: LogPosition::at(3),
             note: "by hand".into(),
         };
-        assert_eq!(Stored::parse(&foreign), None);
+        assert_eq!(StoredPosition::parse(&foreign), None);
     }
 }

@@ -25,13 +25,14 @@ pub struct Report {
     pub topic_prefix: Option<String>,
     pub mark: Mark,
     /// The last epoch in which this cluster accepted writes.
-    pub led: i64,
+    #[serde(rename = "led")]
+    pub primary_epoch: i64,
     /// The `promotion.request` for which a loss was accepted. It counts only once.
     pub accepted: Option<String>,
     /// The last `spec.acknowledge`. It counts only once, too.
     pub acknowledged: String,
     /// What a new `spec.acknowledge` would accept, besides `lost`.
-    pub undecided: Option<Undecided>,
+    pub undecided: Option<PendingDecision>,
     /// Copying may continue after records that only this cluster got in this epoch.
     pub accepted_divergence: Option<i64>,
     /// `startAt: Newest` still has to be applied.
@@ -75,7 +76,7 @@ pub enum Engine {
 
 /// Why the mirror doesn't copy until somebody decides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Undecided {
+pub enum PendingDecision {
     /// The source has another cluster id than before.
     OtherSource,
     /// This cluster has records that the other one didn't get before it took over.

@@ -56,7 +56,7 @@ pub struct ReportWriter {
 
 /// The last report of a topic.
 #[derive(Default)]
-pub struct Last {
+pub struct LastReport {
     pub report: Option<Report>,
     /// The offset of the next one.
     pub end: i64,
@@ -64,7 +64,7 @@ pub struct Last {
 
 impl ReportWriter {
     /// Creates the topic if it's missing. Earlier pods are fenced with the first report.
-    pub async fn start(client: &KafkaClient, settings: &Settings) -> Result<(Self, Last), ReportError> {
+    pub async fn start(client: &KafkaClient, settings: &Settings) -> Result<(Self, LastReport), ReportError> {
         let topic = settings.own_name();
         client.use_brokers(&client.layout(Some(Vec::new())).await?);
         let last = read(client, &topic, None).await?;
@@ -142,12 +142,12 @@ pub async fn create(client: &KafkaClient, topic: &str) -> Result<(), KafkaError>
 }
 
 /// The last report, or the last one before an offset.
-pub async fn read(client: &KafkaClient, topic: &str, before: Option<i64>) -> Result<Last, ReportError> {
+pub async fn read(client: &KafkaClient, topic: &str, before: Option<i64>) -> Result<LastReport, ReportError> {
     let Some(value) = client.value_before(topic, before).await? else {
-        return Ok(Last::default());
+        return Ok(LastReport::default());
     };
     let report = Report::parse(&value.bytes).ok_or_else(|| ReportError::Invalid(topic.to_owned()))?;
-    Ok(Last {
+    Ok(LastReport {
         report: Some(report),
         end: value.offset + 1,
     })

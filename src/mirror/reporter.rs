@@ -2,8 +2,8 @@
 
 use super::clients::Clients;
 use super::problems::Problem;
-use super::report::{Report, Undecided};
-use super::report_topic::{self, Last, ReportError, ReportWriter};
+use super::report::{PendingDecision, Report};
+use super::report_topic::{self, LastReport, ReportError, ReportWriter};
 use super::roles::{self, Mark};
 use super::session::Summary;
 use super::settings::Settings;
@@ -55,7 +55,8 @@ impl Reporter {
         let offset = writer.write(target, &stamped(&report)).await?;
         if offset > last.end {
             // The earlier pod has written once more before it was fenced.
-            let Last { report: later, .. } = report_topic::read(target, &settings.own_name(), Some(offset)).await?;
+            let LastReport { report: later, .. } =
+                report_topic::read(target, &settings.own_name(), Some(offset)).await?;
             report = continued(later, settings, &cluster_id);
             writer.write(target, &stamped(&report)).await?;
         }
@@ -152,7 +153,7 @@ fn continued(last: Option<Report>, settings: &Settings, cluster_id: &str) -> Rep
     let spec = &settings.spec;
     let mut report = last.unwrap_or_else(|| Report {
         mark: Mark::new(spec.role),
-        led: Mark::new(spec.role).epoch,
+        primary_epoch: Mark::new(spec.role).epoch,
         is_new: spec.role == MirrorRole::Standby && spec.start_at == Some(MirrorStart::Newest),
         acknowledged: spec.acknowledge.clone(),
         ..Report::default()
@@ -184,8 +185,8 @@ fn continued(last: Option<Report>, settings: &Settings, cluster_id: &str) -> Rep
 fn acknowledge(report: &mut Report) {
     (report.lost, report.more_lost) = (Vec::new(), 0);
     match report.undecided.take() {
-        Some(Undecided::OtherSource) => (report.source_id, report.complete_until) = (String::new(), None),
-        Some(Undecided::Divergence) => report.accepted_divergence = Some(report.led),
+        Some(PendingDecision::OtherSource) => (report.source_id, report.complete_until) = (String::new(), None),
+        Some(PendingDecision::Divergence) => report.accepted_divergence = Some(report.primary_epoch),
         None => {}
     }
 }

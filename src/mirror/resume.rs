@@ -1,7 +1,7 @@
 //! Where copying continues in a partition that has a position, and what was lost since it was stored. Pure.
 
 use super::offset_map::OffsetMap;
-use super::position::Stored;
+use super::position::StoredPosition;
 use crate::api::SkippedRecords;
 use crate::kafka::log_client::LogRange;
 use crate::kafka::{LogPosition, TopicId, TopicPartition};
@@ -30,7 +30,7 @@ pub struct Facts<'a> {
 }
 
 /// Changes the position where necessary, and returns a message for each loss.
-pub fn resume(stored: &mut Stored, facts: &Facts<'_>) -> Vec<String> {
+pub fn resume(stored: &mut StoredPosition, facts: &Facts<'_>) -> Vec<String> {
     if stored.map.end().is_none() {
         stored.continue_at(facts.ours.end);
     }
@@ -62,7 +62,7 @@ pub fn resume(stored: &mut Stored, facts: &Facts<'_>) -> Vec<String> {
     losses
 }
 
-fn shortened(stored: &mut Stored, facts: &Facts<'_>) -> Option<String> {
+fn shortened(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String> {
     let end = match facts.restart {
         Some(Restart::Shortened(end)) => end.min(facts.ours.end),
         _ => facts.ours.end,
@@ -79,7 +79,7 @@ fn shortened(stored: &mut Stored, facts: &Facts<'_>) -> Option<String> {
     })
 }
 
-fn out_of_range(stored: &mut Stored, facts: &Facts<'_>) -> Option<String> {
+fn out_of_range(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String> {
     let (id, next, LogRange { start, end }) = (facts.id, stored.next.offset, facts.theirs);
     if next < start {
         stored.jump(LogPosition::at(start));
@@ -118,9 +118,9 @@ mod tests {
     /// Offsets 0 to 99 were copied. Returns where the source is read next, where the copy ends, and the losses.
     fn resumed(change: impl FnOnce(&mut Facts<'_>), skip: &[SkippedRecords]) -> (i64, i64, String) {
         let topic = TopicId(Uuid::from_u128(1));
-        let mut stored = Stored {
+        let mut stored = StoredPosition {
             next: LogPosition::at(100),
-            led: 0,
+            primary_epoch: 0,
             topic,
             map: OffsetMap::parse("0 0 100").unwrap(),
         };

@@ -2,11 +2,11 @@
 
 use super::clients::Clients;
 use super::mirror_maker;
-use super::notices::{self, Said};
+use super::notices::{self, NoticeReport};
 use super::overrides;
 use super::peer::{Mirrors, Observation, PeerWatch};
 use super::problems::{Problem, SOURCE, Severity};
-use super::report::{Engine, Undecided};
+use super::report::{Engine, PendingDecision};
 use super::report_topic::ReportError;
 use super::reporter::Reporter;
 use super::roles::{self, Mark, Notice, Peer, Situation, State, Step};
@@ -201,7 +201,7 @@ impl Mirror {
                 Some(Some(peer))
                     if spec.role == MirrorRole::Primary
                         && peer.mark.state == State::Follows
-                        && peer.led > report.led =>
+                        && peer.primary_epoch > report.primary_epoch =>
                 {
                     Peer::Known(Mark {
                         state: State::Closed,
@@ -218,9 +218,9 @@ impl Mirror {
     fn note_undecided(&mut self, other: &Other, summary: &Summary) {
         let undecided = &mut self.reporter.report.undecided;
         if other.is_wrong {
-            *undecided = Some(Undecided::OtherSource);
+            *undecided = Some(PendingDecision::OtherSource);
         } else if summary.is_diverged {
-            *undecided = Some(Undecided::Divergence);
+            *undecided = Some(PendingDecision::Divergence);
         } else if summary.is_checked {
             *undecided = None;
         }
@@ -246,7 +246,7 @@ impl Mirror {
         }
         let (report, promotion) = (&mut self.reporter.report, &self.clients.settings.spec.promotion);
         if mark.state == State::Leads {
-            (report.led, report.is_new, report.effect) = (mark.epoch, false, PromotionEffect::default());
+            (report.primary_epoch, report.is_new, report.effect) = (mark.epoch, false, PromotionEffect::default());
             (report.complete_until, report.counted_at, report.behind) = (None, None, Vec::new());
         }
         if roles::uses_up(mark, promotion.loss) {
@@ -273,9 +273,9 @@ impl Mirror {
         if step.copies {
             let terms = Terms {
                 source_id: report.source_id.clone(),
-                led: report.led,
-                peer: peer.filter(|_| report.led > 0),
-                accepts_divergence: report.accepted_divergence == Some(report.led),
+                primary_epoch: report.primary_epoch,
+                peer: peer.filter(|_| report.primary_epoch > 0),
+                accepts_divergence: report.accepted_divergence == Some(report.primary_epoch),
                 excluded: mirrors.map(|mirrors| mirrors.prefixes.clone()).unwrap_or_default(),
             };
             return self.copy(terms).await;
@@ -285,7 +285,9 @@ impl Mirror {
         let reason = match (report.mark.state, peer, &self.work) {
             (_, _, Work::Copying(_)) if may_continue => return Ok(()),
             (State::Leads, ..) => Reason::Primary,
-            (_, Some(peer), _) if step.notice == Notice::Replaced && report.accepted_divergence != Some(report.led) => {
+            (_, Some(peer), _)
+                if step.notice == Notice::Replaced && report.accepted_divergence != Some(report.primary_epoch) =>
+            {
                 Reason::Replaced(peer)
             }
             _ => Reason::Waiting,
@@ -376,7 +378,7 @@ impl Mirror {
         let is_copying =
             matches!(self.work, Work::Copying(_)) && self.clients.settings.spec.role == MirrorRole::Standby;
         let is_brief = notice == Notice::SourceGone && !is_gone && !is_wrong_source && is_copying;
-        let Said { phase, next } = notices::say(if is_brief { Notice::Copying } else { notice });
+        let NoticeReport { phase, next } = notices::say(if is_brief { Notice::Copying } else { notice });
         let is_near = report
             .complete_until
             .is_some_and(|until| now.duration_since(until) < NEAR);

@@ -2,7 +2,7 @@
 //! transactions take some, too.
 
 use crate::kafka::log_client::{Log, LogRange};
-use crate::kafka::records::{Committed, Unreadable};
+use crate::kafka::records::{CommittedBatches, Unreadable};
 use crate::kafka::{KafkaClient, LogPart, LogPosition, TopicPartition};
 use futures::future::join_all;
 use std::collections::BTreeMap;
@@ -50,7 +50,7 @@ impl Scan {
     }
 
     fn read(&mut self, part: &LogPart, largest: usize) -> Result<(), Unreadable> {
-        for batch in Committed::of(part) {
+        for batch in CommittedBatches::of(part) {
             let batch = batch?;
             if batch.first >= self.rest.end {
                 self.rest.start = self.rest.end;

@@ -146,26 +146,26 @@ impl Cluster {
 
     /// All nodes, in the order of the pools and by id: those in the spec and those being decommissioned. A pool that
     /// isn't in the identity yet has no nodes. An id whose previous node is still being removed is left out.
-    pub fn nodes<'a>(&'a self, identity: &'a ClusterState) -> Vec<Node<'a>> {
+    pub fn nodes<'a>(&'a self, state: &'a ClusterState) -> Vec<Node<'a>> {
         let mut nodes = Vec::new();
         for pool in &self.pools {
-            let Some(&first) = identity.pools.get(&pool.name) else {
+            let Some(&first) = state.pools.get(&pool.name) else {
                 continue;
             };
-            let stays = pool.ids(first).filter(|id| !identity.drained.contains(id));
+            let stays = pool.ids(first).filter(|id| !state.drained.contains(id));
             // While the state can't be written, a new node would start without volumes.
-            let stays = stays.filter(|id| identity.disks.contains_key(id));
+            let stays = stays.filter(|id| state.disks.contains_key(id));
             let stays: BTreeSet<i32> = stays.collect();
-            let leaves = identity.leaving.union(&identity.retiring).copied();
+            let leaves = state.leaving.union(&state.retiring).copied();
             let leaves = leaves.filter(|id| (first..first.saturating_add(BLOCK)).contains(id));
             let ids: BTreeSet<i32> = stays.iter().copied().chain(leaves).collect();
-            let one = |id: i32| self.one(identity, pool, id, !stays.contains(&id));
+            let one = |id: i32| self.one(state, pool, id, !stays.contains(&id));
             nodes.extend(ids.into_iter().map(one));
         }
         nodes
     }
 
-    fn one<'a>(&self, identity: &'a ClusterState, pool: &'a Pool, id: i32, leaving: bool) -> Node<'a> {
+    fn one<'a>(&self, state: &'a ClusterState, pool: &'a Pool, id: i32, leaving: bool) -> Node<'a> {
         let names = self.names.node(&pool.name, id);
         let disk = |(index, disk): (usize, &NodeVolume)| {
             let asked = pool
@@ -178,14 +178,14 @@ impl Cluster {
                 size: asked.map(|asked| asked.size.clone()),
             }
         };
-        let known = identity.disks.get(&id);
+        let known = state.disks.get(&id);
         Node {
             id,
             pool,
-            rack: identity.racks.get(&id).map(String::as_str),
+            rack: state.racks.get(&id).map(String::as_str),
             leaving,
             roles: Roles {
-                controller: pool.roles.controller || identity.retiring.contains(&id),
+                controller: pool.roles.controller || state.retiring.contains(&id),
                 ..pool.roles
             },
             disks: known

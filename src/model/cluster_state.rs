@@ -252,21 +252,21 @@ mod tests {
             pools: &cluster.pools,
             zones: &["a".into(), "b".into()],
         };
-        let identity = plan.complete(None, &mut counter());
+        let state = plan.complete(None, &mut counter());
         assert_eq!(
-            identity.pools,
+            state.pools,
             BTreeMap::from([("controllers".into(), 0), ("brokers".into(), 100)])
         );
-        assert_eq!(identity.directory_ids.keys().copied().collect::<Vec<_>>(), [0, 1, 2]);
+        assert_eq!(state.directory_ids.keys().copied().collect::<Vec<_>>(), [0, 1, 2]);
         assert!(
-            identity
+            state
                 .initial_voters
                 .starts_with("0@orders-controllers-0-0.orders-nodes.kafka.svc:9090:")
         );
-        assert_eq!(identity.racks[&100], "a");
-        assert_eq!(identity.racks[&101], "b");
-        assert_eq!(identity.racks[&102], "a");
-        assert!(!identity.bootstrapped);
+        assert_eq!(state.racks[&100], "a");
+        assert_eq!(state.racks[&101], "b");
+        assert_eq!(state.racks[&102], "a");
+        assert!(!state.bootstrapped);
     }
 
     #[test]
@@ -370,47 +370,43 @@ mod tests {
             };
             plan.complete(old, &mut counter())
         };
-        let ids = |cluster: &crate::model::Cluster, identity: &ClusterState| -> Vec<(i32, bool)> {
-            let nodes = cluster.nodes(identity).into_iter();
+        let ids = |cluster: &crate::model::Cluster, state: &ClusterState| -> Vec<(i32, bool)> {
+            let nodes = cluster.nodes(state).into_iter();
             nodes
                 .filter(|node| node.id >= 100)
                 .map(|node| (node.id, node.leaving))
                 .collect()
         };
-        let mut identity = complete(&cluster, None);
+        let mut state = complete(&cluster, None);
         let existing = [0, 1, 2, 100, 101, 102];
-        identity.part(&cluster.pools, existing);
-        assert_eq!(identity.leaving, BTreeSet::new());
+        state.part(&cluster.pools, existing);
+        assert_eq!(state.leaving, BTreeSet::new());
         cluster.pools[1].excluded = BTreeSet::from([101]);
-        let mut identity = complete(&cluster, Some(identity));
-        identity.part(&cluster.pools, existing);
+        let mut state = complete(&cluster, Some(state));
+        state.part(&cluster.pools, existing);
         assert_eq!(
-            ids(&cluster, &identity),
+            ids(&cluster, &state),
             [(100, false), (101, true), (102, false), (103, false)]
         );
-        assert_eq!(identity.racks[&103], "b", "its successor takes its rack");
+        assert_eq!(state.racks[&103], "b", "its successor takes its rack");
         cluster.pools[1].replicas = 1;
-        identity.part(&cluster.pools, []);
-        assert_eq!(
-            identity.leaving,
-            BTreeSet::from([101]),
-            "what never existed needn't leave"
-        );
-        identity.part(&cluster.pools, [102]);
-        assert_eq!(identity.leaving, BTreeSet::from([101, 102]));
+        state.part(&cluster.pools, []);
+        assert_eq!(state.leaving, BTreeSet::from([101]), "what never existed needn't leave");
+        state.part(&cluster.pools, [102]);
+        assert_eq!(state.leaving, BTreeSet::from([101, 102]));
         cluster.pools[1].replicas = 2;
-        identity.part(&cluster.pools, [102]);
-        assert_eq!(ids(&cluster, &identity), [(100, false), (101, true), (102, false)]);
-        identity.leaving.clear();
-        identity.drained = BTreeSet::from([101, 102]);
-        identity.part(&cluster.pools, existing);
+        state.part(&cluster.pools, [102]);
+        assert_eq!(ids(&cluster, &state), [(100, false), (101, true), (102, false)]);
+        state.leaving.clear();
+        state.drained = BTreeSet::from([101, 102]);
+        state.part(&cluster.pools, existing);
         assert_eq!(
-            ids(&cluster, &identity),
+            ids(&cluster, &state),
             [(100, false)],
             "removed first, made again after that"
         );
         cluster.pools[1].excluded.clear();
-        assert_eq!(identity.pool_of(102), Some("brokers"));
+        assert_eq!(state.pool_of(102), Some("brokers"));
     }
 
     #[test]
@@ -422,31 +418,28 @@ mod tests {
                 pools: &cluster.pools,
                 zones: &[],
             };
-            let mut identity = plan.complete(old, &mut counter());
-            identity.part(&cluster.pools, [0, 1, 2, 100, 101, 102]);
-            identity
+            let mut state = plan.complete(old, &mut counter());
+            state.part(&cluster.pools, [0, 1, 2, 100, 101, 102]);
+            state
         };
-        let identity = complete(&cluster, None);
-        assert_eq!((identity.controllers.len(), identity.retiring.len()), (3, 0));
+        let state = complete(&cluster, None);
+        assert_eq!((state.controllers.len(), state.retiring.len()), (3, 0));
         cluster.pools[0].replicas = 1;
-        let mut identity = complete(&cluster, Some(identity));
-        assert_eq!(identity.retiring, BTreeSet::from([1, 2]));
-        let nodes = |cluster: &crate::model::Cluster, identity: &ClusterState| -> Vec<(i32, bool)> {
-            let nodes = cluster.nodes(identity).into_iter().filter(|node| node.roles.controller);
+        let mut state = complete(&cluster, Some(state));
+        assert_eq!(state.retiring, BTreeSet::from([1, 2]));
+        let nodes = |cluster: &crate::model::Cluster, state: &ClusterState| -> Vec<(i32, bool)> {
+            let nodes = cluster.nodes(state).into_iter().filter(|node| node.roles.controller);
             nodes.map(|node| (node.id, node.leaving)).collect()
         };
-        assert_eq!(nodes(&cluster, &identity), [(0, false), (1, true), (2, true)]);
-        identity.retire(2, &cluster.pools);
-        assert_eq!(
-            (identity.retiring.len(), identity.drained.clone()),
-            (1, BTreeSet::from([2]))
-        );
-        assert_eq!(nodes(&cluster, &identity), [(0, false), (1, true)]);
+        assert_eq!(nodes(&cluster, &state), [(0, false), (1, true), (2, true)]);
+        state.retire(2, &cluster.pools);
+        assert_eq!((state.retiring.len(), state.drained.clone()), (1, BTreeSet::from([2])));
+        assert_eq!(nodes(&cluster, &state), [(0, false), (1, true)]);
         // Controller 1 was still retiring, so it stays. Controller 2 is already being removed, which must finish
         // first.
         cluster.pools[0].replicas = 3;
-        let identity = complete(&cluster, Some(identity));
-        assert_eq!(nodes(&cluster, &identity), [(0, false), (1, false)]);
+        let state = complete(&cluster, Some(state));
+        assert_eq!(nodes(&cluster, &state), [(0, false), (1, false)]);
     }
 
     #[test]
@@ -459,22 +452,22 @@ mod tests {
             pools: &cluster.pools,
             zones: &[],
         };
-        let mut identity = plan.complete(None, &mut counter());
-        identity.part(&cluster.pools, [100, 101, 102]);
-        assert_eq!(identity.controllers, BTreeSet::from([100, 101, 102]));
+        let mut state = plan.complete(None, &mut counter());
+        state.part(&cluster.pools, [100, 101, 102]);
+        assert_eq!(state.controllers, BTreeSet::from([100, 101, 102]));
         cluster.pools[1].roles.controller = false;
         cluster.pools[0].replicas = 3;
-        identity.part(&cluster.pools, [100, 101, 102]);
-        assert_eq!(identity.retiring, BTreeSet::from([100, 101, 102]));
-        let roles = |cluster: &crate::model::Cluster, identity: &ClusterState| {
-            let nodes = cluster.nodes(identity);
+        state.part(&cluster.pools, [100, 101, 102]);
+        assert_eq!(state.retiring, BTreeSet::from([100, 101, 102]));
+        let roles = |cluster: &crate::model::Cluster, state: &ClusterState| {
+            let nodes = cluster.nodes(state);
             let node = nodes.iter().find(|node| node.id == 101).unwrap();
             (node.roles.display(), node.leaving)
         };
-        assert_eq!(roles(&cluster, &identity), ("Controller,Broker", false));
-        identity.retire(101, &cluster.pools);
-        assert_eq!(roles(&cluster, &identity), ("Broker", false));
-        assert!(identity.drained.is_empty());
+        assert_eq!(roles(&cluster, &state), ("Controller,Broker", false));
+        state.retire(101, &cluster.pools);
+        assert_eq!(roles(&cluster, &state), ("Broker", false));
+        assert!(state.drained.is_empty());
     }
 
     #[test]
@@ -485,8 +478,8 @@ mod tests {
             pools: &cluster.pools,
             zones: &["a".into()],
         };
-        let identity = plan.complete(None, &mut counter());
-        let text = serde_json::to_string(&identity).unwrap();
-        assert_eq!(serde_json::from_str::<ClusterState>(&text).unwrap(), identity);
+        let state = plan.complete(None, &mut counter());
+        let text = serde_json::to_string(&state).unwrap();
+        assert_eq!(serde_json::from_str::<ClusterState>(&text).unwrap(), state);
     }
 }

@@ -19,16 +19,16 @@ impl StateInput<'_> {
     /// Returns the identity that these pools need: `old` with missing parts added, or a new identity. Ids that `old`
     /// already has don't change.
     pub fn complete(&self, old: Option<ClusterState>, random: &mut dyn FnMut() -> [u8; 16]) -> ClusterState {
-        let mut identity = old.unwrap_or_else(|| self.first(random));
+        let mut state = old.unwrap_or_else(|| self.first(random));
         for pool in self.pools {
-            if !identity.pools.contains_key(&pool.name) {
-                let first = first_node_id(pool, &identity.pools);
-                identity.pools.insert(pool.name.clone(), first);
+            if !state.pools.contains_key(&pool.name) {
+                let first = first_node_id(pool, &state.pools);
+                state.pools.insert(pool.name.clone(), first);
             }
         }
-        Zones::of_new_nodes(self.pools, self.zones).assign(&mut identity, self.pools);
-        self.add_disks(&mut identity);
-        identity
+        Zones::of_new_nodes(self.pools, self.zones).assign(&mut state, self.pools);
+        self.add_disks(&mut state);
+        state
     }
 
     fn first(&self, random: &mut dyn FnMut() -> [u8; 16]) -> ClusterState {
@@ -71,13 +71,13 @@ impl StateInput<'_> {
     }
 
     /// Adds missing volumes to every node.
-    fn add_disks(&self, identity: &mut ClusterState) {
+    fn add_disks(&self, state: &mut ClusterState) {
         for pool in self.pools {
-            let Some(&first) = identity.pools.get(&pool.name) else {
+            let Some(&first) = state.pools.get(&pool.name) else {
                 continue;
             };
             for id in pool.ids(first) {
-                identity.disks.entry(id).or_default().extend(&pool.volumes);
+                state.disks.entry(id).or_default().extend(&pool.volumes);
             }
         }
     }

@@ -103,9 +103,9 @@ impl ObservedListeners {
     }
 
     /// A message for each broker that still waits for the address of a listener.
-    pub fn missing(&self, cluster: &Cluster, identity: &ClusterState) -> BTreeMap<i32, String> {
+    pub fn missing(&self, cluster: &Cluster, state: &ClusterState) -> BTreeMap<i32, String> {
         let mut missing = BTreeMap::new();
-        for node in cluster.nodes(identity).iter().filter(|node| node.roles.broker) {
+        for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
             let lacks = cluster
                 .listeners
                 .iter()

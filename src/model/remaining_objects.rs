@@ -41,7 +41,7 @@ pub struct RemainingClaim {
 }
 
 /// Everything that is left of the cluster.
-pub struct Remains<'a> {
+pub struct RemainingObjects<'a> {
     pub names: &'a ClusterNames,
     pub pools: &'a [NodePool],
     pub nodes: Vec<RemainingNode>,
@@ -49,7 +49,7 @@ pub struct Remains<'a> {
     pub status: Option<&'a ProductionKafkaStatus>,
 }
 
-impl Remains<'_> {
+impl RemainingObjects<'_> {
     /// The Kafka cluster id, from the status or else from a StatefulSet.
     pub fn cluster_id(&self) -> Option<&str> {
         let named = self.status.and_then(|status| status.cluster_id.as_deref());

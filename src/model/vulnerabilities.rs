@@ -5,25 +5,25 @@
 use super::KafkaVersion;
 
 /// One vulnerability, with the supported versions that it affects.
-struct Known {
+struct Vulnerability {
     name: &'static str,
     about: &'static str,
     affected: &'static [&'static str],
 }
 
 /// Source: the list of vulnerabilities that Apache Kafka publishes.
-const KNOWN: [Known; 3] = [
-    Known {
+const KNOWN: [Vulnerability; 3] = [
+    Vulnerability {
         name: "CVE-2026-111073",
         about: "a compressed telemetry push exhausts a broker's memory",
         affected: &["4.2.1"],
     },
-    Known {
+    Vulnerability {
         name: "CVE-2026-111108",
         about: "a crafted request exhausts a broker's memory",
         affected: &["4.2.1", "4.3.1"],
     },
-    Known {
+    Vulnerability {
         name: "CVE-2026-111115",
         about: "a crafted request exhausts a broker's memory",
         affected: &["4.2.1", "4.3.1"],

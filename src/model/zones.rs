@@ -73,7 +73,7 @@ fn is_tolerated(taint: &Taint, tolerations: &[Toleration]) -> bool {
 
 /// The zone of a Kafka node that has a volume.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Home {
+pub enum VolumeZone {
     /// The volume is in this zone.
     Zone(String),
     /// The zone of the volume is unknown.
@@ -86,7 +86,7 @@ pub struct Zones {
     /// Zones that new nodes of each pool are spread over, in order.
     pub of_pools: BTreeMap<String, Vec<String>>,
     /// Nodes that have a volume. Other nodes can be in any zone.
-    pub homes: BTreeMap<i32, Home>,
+    pub homes: BTreeMap<i32, VolumeZone>,
 }
 
 impl Zones {
@@ -102,32 +102,32 @@ impl Zones {
     /// Records the zone of each node. A node with a volume is in the zone of the volume. Another node keeps its
     /// recorded zone if that is still available, and otherwise gets the least used zone of its pool; among equals, the
     /// first one.
-    pub fn assign(&self, identity: &mut ClusterState, pools: &[Pool]) {
+    pub fn assign(&self, state: &mut ClusterState, pools: &[Pool]) {
         for (id, home) in &self.homes {
-            if let Home::Zone(zone) = home {
-                identity.racks.insert(*id, zone.clone());
+            if let VolumeZone::Zone(zone) = home {
+                state.racks.insert(*id, zone.clone());
             }
         }
         for pool in pools {
-            if let (Some(&first), Some(zones)) = (identity.pools.get(&pool.name), self.of_pools.get(&pool.name)) {
-                self.spread(identity, zones, &pool.ids(first).collect());
+            if let (Some(&first), Some(zones)) = (state.pools.get(&pool.name), self.of_pools.get(&pool.name)) {
+                self.spread(state, zones, &pool.ids(first).collect());
             }
         }
     }
 
-    fn spread(&self, identity: &mut ClusterState, zones: &[String], ids: &BTreeSet<i32>) {
+    fn spread(&self, state: &mut ClusterState, zones: &[String], ids: &BTreeSet<i32>) {
         if zones.is_empty() {
             return;
         }
         let is_free = |id: &&i32| !self.homes.contains_key(*id);
         for id in ids.iter().filter(is_free) {
-            if identity.racks.get(id).is_some_and(|zone| zones.contains(zone)) {
+            if state.racks.get(id).is_some_and(|zone| zones.contains(zone)) {
                 continue;
             }
-            identity.racks.remove(id);
-            let used = |zone: &&String| ids.iter().filter(|id| identity.racks.get(id) == Some(*zone)).count();
+            state.racks.remove(id);
+            let used = |zone: &&String| ids.iter().filter(|id| state.racks.get(id) == Some(*zone)).count();
             if let Some(zone) = zones.iter().min_by_key(used).cloned() {
-                identity.racks.insert(*id, zone);
+                state.racks.insert(*id, zone);
             }
         }
     }
@@ -194,19 +194,19 @@ mod tests {
             pools: &cluster.pools,
             zones: &[],
         };
-        let mut identity = plan.complete(None, &mut || [1; 16]);
+        let mut state = plan.complete(None, &mut || [1; 16]);
         let mut zones = Zones::of_new_nodes(&cluster.pools, &["a".into(), "b".into(), "c".into()]);
-        zones.homes = BTreeMap::from([(100, Home::Zone("b".into())), (101, Home::Unknown)]);
-        zones.assign(&mut identity, &cluster.pools);
-        let of_brokers = |identity: &ClusterState| -> Vec<(i32, String)> {
-            let brokers = identity.racks.iter().filter(|(id, _)| **id >= 100);
+        zones.homes = BTreeMap::from([(100, VolumeZone::Zone("b".into())), (101, VolumeZone::Unknown)]);
+        zones.assign(&mut state, &cluster.pools);
+        let of_brokers = |state: &ClusterState| -> Vec<(i32, String)> {
+            let brokers = state.racks.iter().filter(|(id, _)| **id >= 100);
             brokers.map(|(id, zone)| (*id, zone.clone())).collect()
         };
-        assert_eq!(of_brokers(&identity), [(100, "b".to_owned()), (102, "a".to_owned())]);
+        assert_eq!(of_brokers(&state), [(100, "b".to_owned()), (102, "a".to_owned())]);
         // Zone a isn't available any more. Broker 102 has no volume there, so it gets another zone.
         let mut fewer = Zones::of_new_nodes(&cluster.pools, &["b".into(), "c".into()]);
         fewer.homes.clone_from(&zones.homes);
-        fewer.assign(&mut identity, &cluster.pools);
-        assert_eq!(of_brokers(&identity), [(100, "b".to_owned()), (102, "c".to_owned())]);
+        fewer.assign(&mut state, &cluster.pools);
+        assert_eq!(of_brokers(&state), [(100, "b".to_owned()), (102, "c".to_owned())]);
     }
 }

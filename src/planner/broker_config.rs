@@ -10,14 +10,14 @@ use crate::model::{Cluster, dynamic_config};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Cluster-wide overrides that reassignments and tools set temporarily.
-const PASSING: [&str; 3] = [
+const THROTTLE_KEYS: [&str; 3] = [
     "follower.replication.throttled.rate",
     "leader.replication.throttled.rate",
     "replica.alter.log.dirs.io.max.bytes.per.second",
 ];
 
 /// Temporary configuration of topics whose replicas are being moved.
-const PASSING_OF_TOPICS: [&str; 2] = [
+const TOPIC_THROTTLE_KEYS: [&str; 2] = [
     "follower.replication.throttled.replicas",
     "leader.replication.throttled.replicas",
 ];
@@ -49,7 +49,7 @@ pub fn edits(cluster: &Cluster, current: &[ConfigEntry], brokers: &Brokers) -> V
         .collect();
     let left_over = set
         .iter()
-        .filter(|(name, _)| !wanted.contains_key(**name) && !PASSING.contains(name));
+        .filter(|(name, _)| !wanted.contains_key(**name) && !THROTTLE_KEYS.contains(name));
     edits.extend(left_over.filter_map(|(name, value)| removed(name, *value, brokers)));
     edits
 }
@@ -102,7 +102,7 @@ fn size(name: &str, entries: &[ConfigEntry]) -> Option<u32> {
 
 /// The broker to send the changes to. Each broker compares all thread pools with its own sizes, so this is one that
 /// accepts the changes, if there is one.
-pub fn judge(current: &[ConfigEntry], edits: &[ConfigOp], brokers: &Brokers) -> Option<i32> {
+pub fn validating_broker(current: &[ConfigEntry], edits: &[ConfigOp], brokers: &Brokers) -> Option<i32> {
     let mut after = defaults(current);
     for edit in edits {
         match edit {
@@ -158,7 +158,7 @@ pub fn others<'a>(
     wanted: &BTreeMap<String, String>,
     current: &'a BTreeMap<String, String>,
 ) -> impl Iterator<Item = (&'a String, &'a String)> {
-    let is_other = |name: &str| !wanted.contains_key(name) && !PASSING_OF_TOPICS.contains(&name);
+    let is_other = |name: &str| !wanted.contains_key(name) && !TOPIC_THROTTLE_KEYS.contains(&name);
     current.iter().filter(move |(name, _)| is_other(name))
 }
 
@@ -228,7 +228,7 @@ mod tests {
         let held = [
             entry(MIN_ISR, "2", ConfigSource::DynamicDefaultBroker),
             entry("log.retention.ms", "1000", ConfigSource::DynamicDefaultBroker),
-            entry(PASSING[0], "1000", ConfigSource::DynamicDefaultBroker),
+            entry(THROTTLE_KEYS[0], "1000", ConfigSource::DynamicDefaultBroker),
             entry("num.io.threads", "8", ConfigSource::Default),
         ];
         assert_eq!(edits(&with(&[]), &held, &Brokers::new()), [delete("log.retention.ms")]);
@@ -306,12 +306,12 @@ mod tests {
         let brokers = Brokers::from([(100, io("8")), (101, io("40"))]);
         let first = edits(&cluster, &held, &brokers);
         assert_eq!(first, [set("num.io.threads", "20")]);
-        assert_eq!(judge(&held, &first, &brokers), Some(101));
+        assert_eq!(validating_broker(&held, &first, &brokers), Some(101));
         let brokers = Brokers::from([(100, io("8")), (101, io("20"))]);
         let second = edits(&cluster, &held, &brokers);
         assert_eq!(second, [set("num.io.threads", "16")]);
-        assert_eq!(judge(&held, &second, &brokers), Some(100));
-        assert_eq!(judge(&held, &second, &Brokers::new()), None);
+        assert_eq!(validating_broker(&held, &second, &brokers), Some(100));
+        assert_eq!(validating_broker(&held, &second, &Brokers::new()), None);
     }
 
     #[test]
@@ -327,9 +327,9 @@ mod tests {
             ("b", "9"),
             ("c", "3"),
             ("by-hand", "4"),
-            (PASSING_OF_TOPICS[0], "0:1"),
+            (TOPIC_THROTTLE_KEYS[0], "0:1"),
         ]);
-        let applied = ["a", "c", "gone", PASSING_OF_TOPICS[0]].map(str::to_owned).into();
+        let applied = ["a", "c", "gone", TOPIC_THROTTLE_KEYS[0]].map(str::to_owned).into();
         let ops = topic_edits("t", &wanted, &current, &applied).unwrap().ops;
         assert_eq!(ops, [set("b", "2"), delete("c")]);
         assert_eq!(topic_edits("t", &BTreeMap::new(), &current, &BTreeSet::new()), None);

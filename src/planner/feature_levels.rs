@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 /// The facts that the decision depends on.
-pub struct World<'a> {
+pub struct FeatureLevelInput<'a> {
     pub now: Timestamp,
     /// The version that the resource asks for.
     pub version: KafkaVersion,
@@ -62,7 +62,7 @@ impl fmt::Display for Raise {
 }
 
 /// Decides on the next step.
-pub fn decide(world: &World<'_>) -> Decision {
+pub fn decide(world: &FeatureLevelInput<'_>) -> Decision {
     let Some(finalized) = world.finalized else {
         return Decision::NotYet;
     };
@@ -84,7 +84,7 @@ pub fn decide(world: &World<'_>) -> Decision {
 }
 
 /// The first feature below the version's level whose new level the nodes support.
-fn next(world: &World<'_>, finalized: &BTreeMap<String, i16>) -> Option<Raise> {
+fn next(world: &FeatureLevelInput<'_>, finalized: &BTreeMap<String, i16>) -> Option<Raise> {
     let possible = |raise: &Raise| {
         world
             .supported

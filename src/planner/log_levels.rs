@@ -12,14 +12,14 @@ use std::collections::BTreeMap;
 pub type Levels = BTreeMap<String, String>;
 
 /// What the resource says about levels.
-pub struct Wanted<'a> {
+pub struct DesiredLevels<'a> {
     pub levels: &'a BTreeMap<String, LogLevel>,
     pub audit: Audit,
     /// Names in this or an earlier resource.
     pub managed: &'a [String],
 }
 
-impl Wanted<'_> {
+impl DesiredLevels<'_> {
     /// The level of a logger: that of the longest name above it, in the resource or in the node's file.
     fn level(&self, logger: &str) -> LogLevel {
         let start = at_start(self.audit);
@@ -33,7 +33,7 @@ impl Wanted<'_> {
 
 /// The levels to set on a node that has these `loggers`. A logger whose parent gets the same level is left out, because it
 /// probably inherits it. If not, the next check finds it.
-pub fn changes(wanted: &Wanted<'_>, loggers: &Levels) -> Levels {
+pub fn changes(wanted: &DesiredLevels<'_>, loggers: &Levels) -> Levels {
     let mut changed = Levels::new();
     let mut following = Levels::new();
     let others = loggers.keys().map(String::as_str).filter(|name| *name != ROOT);
@@ -94,7 +94,7 @@ mod tests {
         let wanted: BTreeMap<String, LogLevel> = wanted.iter().map(|(name, level)| ((*name).into(), *level)).collect();
         let former = former.iter().map(|name| (*name).to_owned());
         let managed: Vec<String> = wanted.keys().cloned().chain(former).collect();
-        let wanted = Wanted {
+        let wanted = DesiredLevels {
             levels: &wanted,
             audit: Audit::Denied,
             managed: &managed,

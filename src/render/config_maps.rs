@@ -72,16 +72,16 @@ pub fn accepted_config_map(cluster: &Cluster, json: &str) -> DesiredObject {
 }
 
 /// The identity, in a ConfigMap that survives the deletion of the resource.
-pub fn identity_config_map(names: &ClusterNames, identity: &ClusterState) -> DesiredObject {
+pub fn identity_config_map(names: &ClusterNames, state: &ClusterState) -> DesiredObject {
     let name = names.identity();
-    let text = serde_json::to_string(identity).unwrap_or_default();
-    let permits = identity
+    let text = serde_json::to_string(state).unwrap_or_default();
+    let permits = state
         .formats
         .iter()
         .map(|(id, permit)| (cluster_state::format_key(*id), permit.clone()));
     let mut data: BTreeMap<String, String> = permits.collect();
     data.insert(cluster_state::KEY.to_owned(), text);
-    let observed = serde_json::to_string(&identity.observed).unwrap_or_default();
+    let observed = serde_json::to_string(&state.observed).unwrap_or_default();
     data.insert(observed_state::KEY.to_owned(), observed);
     let object = ConfigMap {
         metadata: labels::surviving(&names.namespace, &name, labels::labels(names, Component::Identity)),

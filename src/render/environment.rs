@@ -76,7 +76,7 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
 
 /// Environment of the init container `format`, which starts a JVM only if a volume isn't formatted yet.
 pub fn format(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
-    let identity = input.identity;
+    let state = input.state;
     let mut all = vec![
         variable("KAFKA_HEAP_OPTS", "-Xmx128m"),
         // Not empty: with an empty value, Kafka's script enables JMX, whose module makes part of the class data
@@ -84,7 +84,7 @@ pub fn format(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
         variable("KAFKA_JMX_OPTS", " "),
         variable(JVM, &storage_jvm(input.cluster, node.pool)),
         variable("LOG_DIR", "/tmp/kafka-logs"),
-        variable(CLUSTER_ID, identity.cluster_id.as_str()),
+        variable(CLUSTER_ID, state.cluster_id.as_str()),
     ];
     if let Some(count) = input.cluster.least_map_count {
         all.push(variable("PK_LEAST_MAP_COUNT", &count.to_string()));
@@ -92,19 +92,16 @@ pub fn format(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
     // After the bootstrap, a lost volume must never be formatted as an initial voter again: the controller would start
     // with the initial set of voters.
     let initial_voter = node.roles.controller
-        && !identity.bootstrapped
-        && identity.directory_ids.contains_key(&node.id)
+        && !state.bootstrapped
+        && state.directory_ids.contains_key(&node.id)
         && !input.withhold_voters.contains(&node.id);
     if initial_voter {
         all.push(permit(input, node));
-        all.push(variable(INITIAL_VOTERS, &identity.initial_voters));
+        all.push(variable(INITIAL_VOTERS, &state.initial_voters));
     }
     all.push(variable("PK_NODE_HOST", &node.names.host));
     all.push(variable("PK_NODE_ID", &node.id.to_string()));
-    let recovery = identity
-        .recovery
-        .as_ref()
-        .filter(|recovery| recovery.survivor == node.id);
+    let recovery = state.recovery.as_ref().filter(|recovery| recovery.survivor == node.id);
     if let Some(recovery) = recovery {
         all.push(variable(SOLE_VOTER, &recovery.log_end.to_string()));
     }

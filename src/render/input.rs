@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Copy, Debug)]
 pub struct Input<'a> {
     pub cluster: &'a Cluster,
-    pub identity: &'a ClusterState,
+    pub state: &'a ClusterState,
     /// Image of the init container `prepare` and of ACL Jobs.
     pub operator_image: &'a str,
     /// Namespace of the operator; `None` if it's unknown.
@@ -17,5 +17,5 @@ pub struct Input<'a> {
     /// Controllers whose first volume was lost. Their new volumes must not be formatted as initial voters.
     pub withhold_voters: &'a BTreeSet<i32>,
     /// Addresses that Kubernetes has assigned, and facts about Secrets that users provide.
-    pub found: &'a ObservedListeners,
+    pub addresses: &'a ObservedListeners,
 }

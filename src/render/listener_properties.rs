@@ -39,9 +39,9 @@ pub fn add(all: &mut BTreeMap<String, String>, input: &Input<'_>, node: &Node<'_
     }
     all.insert("controller.listener.names".into(), CONTROLLER.into());
     all.insert("listener.security.protocol.map".into(), protocols(input, node));
-    mutual_tls(all, CONTROLLER, input.identity.principals);
+    mutual_tls(all, CONTROLLER, input.state.principals);
     if node.roles.broker {
-        mutual_tls(all, REPLICATION, input.identity.principals);
+        mutual_tls(all, REPLICATION, input.state.principals);
         for listener in reachable(input, node) {
             client(all, listener, node);
         }
@@ -101,7 +101,7 @@ fn variable(kind: NodeAddressType, first: NodeAddressType) -> &'static str {
 /// listener without an address would restart the pod twice: when it's added, and when it gets its address.
 pub fn reachable<'a>(input: &Input<'a>, node: &Node<'_>) -> Vec<&'a ClientListener> {
     let all = by_name(input.cluster).into_iter();
-    all.filter(|listener| node.roles.broker && input.found.is_reachable(listener, node.id))
+    all.filter(|listener| node.roles.broker && input.addresses.is_reachable(listener, node.id))
         .collect()
 }
 
@@ -128,7 +128,7 @@ fn sockets(input: &Input<'_>, node: &Node<'_>) -> Vec<Socket> {
         let first = address_types(input, node).first().copied().unwrap_or_default();
         let clients = reachable(input, node).into_iter();
         sockets.extend(clients.map(|listener| {
-            let address = input.found.of(&listener.name, node.id);
+            let address = input.addresses.of(&listener.name, node.id);
             let outside = address.map(|address| outside(listener, address, first));
             let advertised = outside.unwrap_or_else(|| own(listener.pod_port()));
             socket(&listener.kafka_name(), listener.pod_port(), advertised)

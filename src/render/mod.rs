@@ -69,7 +69,7 @@ pub use waiting_template::held;
 /// All objects of the cluster except Secrets, Jobs and disruption budgets, in the order in which they're applied.
 /// Objects that a pod mounts and NetworkPolicies come before the pod.
 pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
-    let nodes = input.cluster.nodes(input.identity);
+    let nodes = input.cluster.nodes(input.state);
     let mut children: Vec<DesiredObject> = nodes
         .iter()
         .map(|node| config_maps::node_config_map(input, node))
@@ -78,8 +78,8 @@ pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
     let sets: Vec<DesiredObject> = sets
         .map(|(node, files)| stateful_set::stateful_set(input, node, &files.name))
         .collect();
-    children.push(starting::config_map(input.cluster, &input.found.node_addresses));
-    children.extend(services::services(input.cluster, input.identity));
+    children.push(starting::config_map(input.cluster, &input.addresses.node_addresses));
+    children.extend(services::services(input.cluster, input.state));
     children.extend(network_policies::network_policies(
         input.cluster,
         input.operator_namespace,

@@ -117,14 +117,14 @@ fn metadata(input: &Input<'_>, node: &Node<'_>) -> ObjectMeta {
     let mut annotations = node.pool.template.annotations.clone();
     annotations.insert("kubectl.kubernetes.io/default-container".into(), "kafka".into());
     let files = input
-        .found
+        .addresses
         .listener_files
         .as_ref()
         .filter(|_| volumes::has_files(input, node));
     annotations.extend(files.map(|mark| (labels::LISTENER_FILES.to_owned(), mark.clone())));
-    let key = input.found.delegation_key.clone();
+    let key = input.addresses.delegation_key.clone();
     annotations.extend(key.map(|mark| (labels::DELEGATION_KEY.to_owned(), mark)));
-    let principals = input.identity.principals;
+    let principals = input.state.principals;
     if principals.are_mapped() {
         annotations.insert(labels::PRINCIPALS.into(), principals.as_str().into());
     }

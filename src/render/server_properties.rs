@@ -107,13 +107,13 @@ fn cleaner(all: &mut BTreeMap<String, String>, pool: &Pool) {
 
 /// Text of the file.
 pub fn server_properties(input: &Input<'_>, node: &Node<'_>) -> String {
-    let (cluster, identity) = (input.cluster, input.identity);
+    let (cluster, state) = (input.cluster, input.state);
     let roles = node.roles;
     let mut all = BTreeMap::new();
     extend(&mut all, &EVERY_NODE);
-    identity_of(&mut all, cluster, identity, node);
+    identity_of(&mut all, cluster, state, node);
     listener_properties::add(&mut all, input, node);
-    security(&mut all, cluster, identity.principals);
+    security(&mut all, cluster, state.principals);
     replication(&mut all, cluster);
     cleaner(&mut all, node.pool);
     if roles.controller {
@@ -136,9 +136,9 @@ fn extend(all: &mut BTreeMap<String, String>, table: &[(&str, &str)]) {
     all.extend(table.iter().map(|(key, value)| ((*key).into(), (*value).into())));
 }
 
-fn identity_of(all: &mut BTreeMap<String, String>, cluster: &Cluster, identity: &ClusterState, node: &Node<'_>) {
+fn identity_of(all: &mut BTreeMap<String, String>, cluster: &Cluster, state: &ClusterState, node: &Node<'_>) {
     let mut controllers: Vec<String> = cluster
-        .nodes(identity)
+        .nodes(state)
         .iter()
         .filter(|node| node.roles.controller)
         .map(|node| format!("{}:{}", node.names.host, ports::CONTROLLER))
@@ -150,8 +150,8 @@ fn identity_of(all: &mut BTreeMap<String, String>, cluster: &Cluster, identity: 
     all.insert("node.id".into(), node.id.to_string());
     all.insert("process.roles".into(), node.roles.process_roles().into());
     all.insert(BOOTSTRAP_SERVERS.into(), controllers.join(","));
-    if !identity.static_voters.is_empty() {
-        all.insert("controller.quorum.voters".into(), static_voters(cluster, identity));
+    if !state.static_voters.is_empty() {
+        all.insert("controller.quorum.voters".into(), static_voters(cluster, state));
     }
     all.insert("log.dirs".into(), log_dirs.join(","));
     all.insert(
@@ -161,9 +161,9 @@ fn identity_of(all: &mut BTreeMap<String, String>, cluster: &Cluster, identity: 
 }
 
 /// Voters of a static quorum as `id@host:port`.
-fn static_voters(cluster: &Cluster, identity: &ClusterState) -> String {
-    let nodes = cluster.nodes(identity).into_iter();
-    let voters = nodes.filter(|node| identity.static_voters.contains(&node.id));
+fn static_voters(cluster: &Cluster, state: &ClusterState) -> String {
+    let nodes = cluster.nodes(state).into_iter();
+    let voters = nodes.filter(|node| state.static_voters.contains(&node.id));
     let voters = voters.map(|node| format!("{}@{}:{}", node.id, node.names.host, ports::CONTROLLER));
     voters.collect::<Vec<_>>().join(",")
 }

@@ -18,9 +18,9 @@ const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/hostname";
 
 type Annotations = BTreeMap<String, String>;
 
-pub(super) fn services(cluster: &Cluster, identity: &ClusterState) -> Vec<DesiredObject> {
+pub(super) fn services(cluster: &Cluster, state: &ClusterState) -> Vec<DesiredObject> {
     let mut all = vec![nodes(cluster), controllers(cluster)];
-    let nodes = cluster.nodes(identity);
+    let nodes = cluster.nodes(state);
     let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
     let listeners: Vec<ClientListener> = by_name(cluster)
         .into_iter()
@@ -38,7 +38,7 @@ pub(super) fn services(cluster: &Cluster, identity: &ClusterState) -> Vec<Desire
 pub fn client_address<'a>(
     cluster: &'a Cluster,
     records: &ListenerRecords,
-    found: &ObservedListeners,
+    addresses: &ObservedListeners,
     authentication: &ClientAuth,
     named: Option<&str>,
 ) -> Option<(&'a ClientListener, String)> {
@@ -52,7 +52,7 @@ pub fn client_address<'a>(
         .find(|listener| listener.name == record.listener.name)?;
     let is_current = listener.is_same_for_clients(&record.listener);
     let address = if is_current {
-        bootstrap_servers(cluster, listener, found)
+        bootstrap_servers(cluster, listener, addresses)
     } else {
         record.address.clone()
     };
@@ -60,7 +60,7 @@ pub fn client_address<'a>(
 }
 
 /// All addresses that the Secrets of users get.
-pub fn client_addresses(cluster: &Cluster, records: &ListenerRecords, found: &ObservedListeners) -> Vec<String> {
+pub fn client_addresses(cluster: &Cluster, records: &ListenerRecords, addresses: &ObservedListeners) -> Vec<String> {
     let names = || {
         cluster
             .listeners
@@ -70,14 +70,14 @@ pub fn client_addresses(cluster: &Cluster, records: &ListenerRecords, found: &Ob
     };
     let addresses = IN_SECRETS
         .iter()
-        .flat_map(|method| names().filter_map(move |named| client_address(cluster, records, found, method, named)));
+        .flat_map(|method| names().filter_map(move |named| client_address(cluster, records, addresses, method, named)));
     addresses.map(|(_, address)| address).collect()
 }
 
 /// `host:port` list for `bootstrap.servers` of clients. For an exposed listener it's the address outside the pod
 /// network, or the internal one until that is known.
-pub fn bootstrap_servers(cluster: &Cluster, listener: &ClientListener, found: &ObservedListeners) -> String {
-    if let Some(outside) = found.bootstrap.get(&listener.name) {
+pub fn bootstrap_servers(cluster: &Cluster, listener: &ClientListener, addresses: &ObservedListeners) -> String {
+    if let Some(outside) = addresses.bootstrap.get(&listener.name) {
         return outside.clone();
     }
     format!("{}:{}", cluster.names.bootstrap_host(&listener.name), listener.port)

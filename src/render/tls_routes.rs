@@ -9,12 +9,12 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 /// All TLSRoutes of the cluster; empty if no listener is behind a Gateway.
-pub fn routes(cluster: &Cluster, identity: &ClusterState) -> Vec<DesiredObject> {
+pub fn routes(cluster: &Cluster, state: &ClusterState) -> Vec<DesiredObject> {
     let mut all = Vec::new();
     for listener in by_name(cluster) {
         let bootstrap = cluster.names.bootstrap_service(&listener.name);
         all.extend(to_service(cluster, listener, &bootstrap, Gateway::bootstrap_host));
-        for node in cluster.nodes(identity).iter().filter(|node| node.roles.broker) {
+        for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
             let service = cluster.names.broker_service(&listener.name, node.id);
             all.extend(to_service(cluster, listener, &service, |gateway| {
                 gateway.broker_host(node.id)

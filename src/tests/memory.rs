@@ -74,12 +74,12 @@ fn parsing_takes_memory_in_proportion_to_the_text() {
         let _ = pki::inspect(text);
         let _ = pki::trusts(text);
         let _ = CertificateAuthority::from_pem(text, &key);
-        let identity = ClientIdentity {
+        let state = ClientIdentity {
             ca: text.as_bytes().to_vec(),
             chain: text.as_bytes().to_vec(),
             key: Secret::new(key.clone().into_bytes()),
         };
-        let _ = identity.client_config();
+        let _ = state.client_config();
     });
     check("ACL documents", 16, &document(), |text| {
         let _ = AclDocument::parse(text.as_bytes());

@@ -72,7 +72,7 @@ pub enum SoleVoterError {
 
 pub(crate) fn append_sole_voter(order: &Order<'_>) -> Result<Outcome, SoleVoterError> {
     let segments = files(order.partition, "log")?;
-    let mut seen = Seen::default();
+    let mut seen = LogSummary::default();
     let Some((last, earlier)) = segments.split_last() else {
         return Err(SoleVoterError::NoLog {
             path: order.partition.to_owned(),
@@ -153,7 +153,7 @@ fn elected(partition: &Path) -> Result<i32, SoleVoterError> {
 
 /// What was found in the log so far.
 #[derive(Default)]
-struct Seen {
+struct LogSummary {
     /// Offset after the last record.
     end: i64,
     /// Epoch of the last batch.
@@ -163,7 +163,7 @@ struct Seen {
 
 /// The newest set of voters in the newest snapshot, because the log before the snapshot is deleted.
 fn in_snapshot(partition: &Path) -> Result<Option<VotersRecord>, SoleVoterError> {
-    let mut seen = Seen::default();
+    let mut seen = LogSummary::default();
     if let Some(newest) = files(partition, "checkpoint")?.last() {
         scan(newest, &mut seen)?;
     }
@@ -172,7 +172,7 @@ fn in_snapshot(partition: &Path) -> Result<Option<VotersRecord>, SoleVoterError>
 
 /// Reads a file batch by batch and returns the length of its valid part. Kafka itself also truncates what a crash left
 /// after it.
-fn scan(path: &Path, seen: &mut Seen) -> Result<u64, SoleVoterError> {
+fn scan(path: &Path, seen: &mut LogSummary) -> Result<u64, SoleVoterError> {
     let io = |source| SoleVoterError::Io {
         path: path.to_owned(),
         source,
@@ -252,7 +252,7 @@ fn voters(mut batch: Bytes) -> Option<VotersRecord> {
     VotersRecord::decode(&mut found?, 0).ok()
 }
 
-fn batch(voters: &VotersRecord, seen: &Seen, now_ms: i64) -> Result<BytesMut, String> {
+fn batch(voters: &VotersRecord, seen: &LogSummary, now_ms: i64) -> Result<BytesMut, String> {
     let mut key = BytesMut::new();
     key.put_i16(0);
     key.put_i16(KRAFT_VOTERS);

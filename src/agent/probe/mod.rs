@@ -65,7 +65,7 @@ async fn probe(args: &Args) -> Result<Verdict, ProbeError> {
 
 /// How far the probe got.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Seen {
+enum ProbeResult {
     /// Nothing listens on the port.
     Refused,
     /// The node doesn't answer `ApiVersions`, for this reason.
@@ -76,37 +76,37 @@ enum Seen {
     Cluster(ClusterView),
 }
 
-async fn connect(address: &str) -> Seen {
+async fn connect(address: &str) -> ProbeResult {
     match timeout(LIMIT, TcpStream::connect(address)).await {
-        Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => Seen::Refused,
-        Ok(Err(error)) => Seen::Mute(error.to_string()),
-        Err(_) => Seen::Mute("no connection in time".to_owned()),
-        Ok(Ok(_)) => Seen::Speaks,
+        Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => ProbeResult::Refused,
+        Ok(Err(error)) => ProbeResult::Mute(error.to_string()),
+        Err(_) => ProbeResult::Mute("no connection in time".to_owned()),
+        Ok(Ok(_)) => ProbeResult::Speaks,
     }
 }
 
-async fn ask(client: &dyn KafkaAdmin, about_the_cluster: bool) -> Seen {
+async fn ask(client: &dyn KafkaAdmin, about_the_cluster: bool) -> ProbeResult {
     let deadline = Instant::now() + LIMIT;
     if let Err(error) = client.describe_features(Target::Brokers).await {
-        return Seen::Mute(error.explain());
+        return ProbeResult::Mute(error.explain());
     }
     if !about_the_cluster {
-        return Seen::Speaks;
+        return ProbeResult::Speaks;
     }
     match timeout_at(deadline, client.describe_cluster(true)).await {
-        Ok(Ok(cluster)) => Seen::Cluster(cluster),
-        Ok(Err(_)) | Err(_) => Seen::Speaks,
+        Ok(Ok(cluster)) => ProbeResult::Cluster(cluster),
+        Ok(Err(_)) | Err(_) => ProbeResult::Speaks,
     }
 }
 
-fn judge(kind: Kind, node: Node, seen: &Seen) -> Verdict {
+fn judge(kind: Kind, node: Node, seen: &ProbeResult) -> Verdict {
     match (kind, seen) {
-        (_, Seen::Refused) => Verdict::No(format!("port {} refuses connections", node.port())),
-        (Kind::Startup | Kind::Ready, Seen::Mute(why)) => Verdict::No(why.clone()),
-        (Kind::Ready, Seen::Cluster(cluster)) => membership(node.id, cluster),
-        (Kind::Live, _) | (Kind::Startup, Seen::Cluster(_)) | (Kind::Ready | Kind::Startup, Seen::Speaks) => {
-            Verdict::Yes
-        }
+        (_, ProbeResult::Refused) => Verdict::No(format!("port {} refuses connections", node.port())),
+        (Kind::Startup | Kind::Ready, ProbeResult::Mute(why)) => Verdict::No(why.clone()),
+        (Kind::Ready, ProbeResult::Cluster(cluster)) => membership(node.id, cluster),
+        (Kind::Live, _)
+        | (Kind::Startup, ProbeResult::Cluster(_))
+        | (Kind::Ready | Kind::Startup, ProbeResult::Speaks) => Verdict::Yes,
     }
 }
 

@@ -26,7 +26,7 @@ const CONTROLLER: Node = Node {
     controller: true,
 };
 
-fn cluster(controller_id: Option<i32>, brokers: &[(i32, bool)]) -> Seen {
+fn cluster(controller_id: Option<i32>, brokers: &[(i32, bool)]) -> ProbeResult {
     let state = |(id, fenced): &(i32, bool)| BrokerState {
         id: *id,
         host: HOST.to_owned(),
@@ -35,7 +35,7 @@ fn cluster(controller_id: Option<i32>, brokers: &[(i32, bool)]) -> Seen {
         fenced: *fenced,
     };
     let brokers = brokers.iter().map(state).collect();
-    Seen::Cluster(ClusterView {
+    ProbeResult::Cluster(ClusterView {
         cluster_id: "TEgxAmaTT0OrL3bKwUBMwg".to_owned(),
         controller_id,
         brokers,
@@ -50,18 +50,28 @@ fn no(why: &str) -> Verdict {
 fn each_probe_has_the_expected_result() {
     use Kind::{Live, Ready, Startup};
     use Verdict::Yes;
-    let mute = || Seen::Mute("handshake failed".to_owned());
+    let mute = || ProbeResult::Mute("handshake failed".to_owned());
     let cases = [
-        (Startup, BROKER, Seen::Refused, no("port 9091 refuses connections")),
-        (Startup, CONTROLLER, Seen::Refused, no("port 9090 refuses connections")),
+        (
+            Startup,
+            BROKER,
+            ProbeResult::Refused,
+            no("port 9091 refuses connections"),
+        ),
+        (
+            Startup,
+            CONTROLLER,
+            ProbeResult::Refused,
+            no("port 9090 refuses connections"),
+        ),
         (Startup, BROKER, mute(), no("handshake failed")),
-        (Startup, BROKER, Seen::Speaks, Yes),
-        (Startup, CONTROLLER, Seen::Speaks, Yes),
-        (Ready, BROKER, Seen::Refused, no("port 9091 refuses connections")),
+        (Startup, BROKER, ProbeResult::Speaks, Yes),
+        (Startup, CONTROLLER, ProbeResult::Speaks, Yes),
+        (Ready, BROKER, ProbeResult::Refused, no("port 9091 refuses connections")),
         (Ready, BROKER, mute(), no("handshake failed")),
         (Ready, CONTROLLER, mute(), no("handshake failed")),
-        (Ready, CONTROLLER, Seen::Speaks, Yes),
-        (Ready, BROKER, Seen::Speaks, Yes),
+        (Ready, CONTROLLER, ProbeResult::Speaks, Yes),
+        (Ready, BROKER, ProbeResult::Speaks, Yes),
         (Ready, BROKER, cluster(Some(101), &[(100, false), (101, false)]), Yes),
         (
             Ready,
@@ -77,9 +87,9 @@ fn each_probe_has_the_expected_result() {
         ),
         (Ready, BROKER, cluster(None, &[(100, true), (101, true)]), Yes),
         (Ready, BROKER, cluster(None, &[]), Yes),
-        (Live, BROKER, Seen::Refused, no("port 9091 refuses connections")),
+        (Live, BROKER, ProbeResult::Refused, no("port 9091 refuses connections")),
         (Live, BROKER, mute(), Yes),
-        (Live, CONTROLLER, Seen::Speaks, Yes),
+        (Live, CONTROLLER, ProbeResult::Speaks, Yes),
         (Live, BROKER, cluster(Some(101), &[(100, true)]), Yes),
     ];
     for (kind, node, seen, expected) in cases {
@@ -140,7 +150,7 @@ impl Files {
     }
 }
 
-async fn seen(script: Script, about_the_cluster: bool) -> Seen {
+async fn seen(script: Script, about_the_cluster: bool) -> ProbeResult {
     let ca = TestCa::new();
     let files = Files::new(&ca);
     let broker = ScriptedBroker::tls(script, ca.server(&[HOST])).await;
@@ -157,8 +167,8 @@ async fn the_probe_uses_the_certificate_of_the_node() {
         assert!(request.include_fenced_brokers);
         Step::Reply(DescribeClusterResponse::default())
     });
-    assert!(matches!(seen(described, true).await, Seen::Cluster(_)));
-    assert_eq!(seen(Script::new(), false).await, Seen::Speaks);
+    assert!(matches!(seen(described, true).await, ProbeResult::Cluster(_)));
+    assert_eq!(seen(Script::new(), false).await, ProbeResult::Speaks);
 }
 
 #[tokio::test]
@@ -170,7 +180,7 @@ async fn a_node_that_cannot_describe_the_cluster_still_answers_the_probe() {
     ] as [fn() -> Step<DescribeClusterResponse>; 3]
     {
         let script = Script::new().on::<DescribeClusterRequest>(move |_, _| step());
-        assert_eq!(seen(script, true).await, Seen::Speaks);
+        assert_eq!(seen(script, true).await, ProbeResult::Speaks);
     }
 }
 
@@ -183,7 +193,7 @@ async fn a_node_with_a_certificate_for_another_name_fails_the_probe() {
     let client = client(&args, own(&args, format!("127.0.0.1:{}", broker.port())))
         .await
         .unwrap();
-    let Seen::Mute(why) = ask(&client, false).await else {
+    let ProbeResult::Mute(why) = ask(&client, false).await else {
         panic!("must not pass")
     };
     assert!(why.contains("not valid for name"), "{why}");
@@ -193,9 +203,9 @@ async fn a_node_with_a_certificate_for_another_name_fails_the_probe() {
 async fn only_a_closed_port_counts_as_refused() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    assert_eq!(connect(&address).await, Seen::Speaks);
+    assert_eq!(connect(&address).await, ProbeResult::Speaks);
     drop(listener);
-    assert_eq!(connect(&address).await, Seen::Refused);
+    assert_eq!(connect(&address).await, ProbeResult::Refused);
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
 use crate::backup::segment::{LARGEST_BATCH, Segment};
 use crate::kafka::log_client::{Edge, Log};
-use crate::kafka::records::{Committed, Unreadable};
+use crate::kafka::records::{CommittedBatches, Unreadable};
 use crate::kafka::{ErrorCode, KafkaClient, KafkaError, LogPart, LogPosition};
 use futures::future::join_all;
 use jiff::Timestamp;
@@ -24,7 +24,7 @@ const TRANSACTIONS: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// An end that an earlier round hasn't reached, and when it was read. By directory.
-pub type Pending = BTreeMap<String, (Timestamp, i64)>;
+pub type PendingLogEnds = BTreeMap<String, (Timestamp, i64)>;
 
 pub struct Job<'a> {
     pub clients: &'a Clients,
@@ -53,7 +53,7 @@ struct Draft {
 
 impl Job<'_> {
     /// Returns the problems. Partitions take turns, so that a large one keeps no other from being saved.
-    pub async fn save(&self, logs: Vec<Log>, state: &mut Checkpoint, pending: &mut Pending) -> Vec<String> {
+    pub async fn save(&self, logs: Vec<Log>, state: &mut Checkpoint, pending: &mut PendingLogEnds) -> Vec<String> {
         let work = |log: Log| {
             Some(Work {
                 partition: state.partition_mut(&log.partition)?.clone(),
@@ -214,7 +214,7 @@ impl Work {
 
 impl Draft {
     fn add(&mut self, part: &LogPart) -> Result<(), Unreadable> {
-        for batch in Committed::of(part) {
+        for batch in CommittedBatches::of(part) {
             let batch = batch?;
             if batch.is_visible {
                 self.records += batch.count_from(self.next.offset, LARGEST_BATCH)?;

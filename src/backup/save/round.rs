@@ -1,6 +1,6 @@
 //! One round after the other: observe, save, write a checkpoint, check samples, delete what is old, report.
 
-use super::partitions::{self, Pending};
+use super::partitions::{self, PendingLogEnds};
 use super::{maintenance, observe};
 use crate::backup::bucket::{Bucket, FORMAT, Owner, checkpoint_path};
 use crate::backup::checkpoint::{Checkpoint, FormerTopic};
@@ -29,7 +29,7 @@ struct Pod<'a> {
     schedule: Schedule,
     number: i32,
     clients: Clients,
-    pending: Pending,
+    pending: PendingLogEnds,
     swept: Option<Instant>,
     /// Rounds in a row that couldn't write.
     failures: u32,
@@ -58,7 +58,7 @@ pub async fn run(
             schedule,
             number,
             clients,
-            pending: Pending::default(),
+            pending: PendingLogEnds::default(),
             swept: None,
             failures: 0,
             report,

@@ -36,7 +36,7 @@ pub struct Snapshot {
 }
 
 #[derive(Debug, Default)]
-pub struct Made {
+pub struct ImportedResources {
     pub topics: Vec<KafkaTopic>,
     pub users: Vec<KafkaUser>,
     /// What the resources can't express, and what the user must still do.
@@ -44,14 +44,14 @@ pub struct Made {
 }
 
 /// Creates the resources, sorted by name in Kafka.
-pub fn of(snapshot: &Snapshot, cluster: &str, namespace: &str) -> Made {
-    let mut made = Made::default();
+pub fn of(snapshot: &Snapshot, cluster: &str, namespace: &str) -> ImportedResources {
+    let mut made = ImportedResources::default();
     topics(snapshot, cluster, namespace, &mut made);
     users(snapshot, cluster, namespace, &mut made);
     made
 }
 
-fn topics(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Made) {
+fn topics(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut ImportedResources) {
     let mut taken = BTreeSet::new();
     for (name, topic) in snapshot.topics.iter().filter(|(name, _)| !is_internal(name)) {
         let resource = resource_name(name, 253, &mut taken);
@@ -73,7 +73,7 @@ fn topics(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Made) 
     }
 }
 
-fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Made) {
+fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut ImportedResources) {
     let mut names: BTreeSet<String> = snapshot.passwords.clone();
     for acl in &snapshot.acls {
         match acl.principal.strip_prefix("User:") {
@@ -116,7 +116,7 @@ fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Made) {
 
 /// Kafka doesn't reveal passwords, so the password must come from a Secret. Until the Secret exists, the resource is
 /// rejected and the user in Kafka stays as it is.
-fn authentication(name: &str, resource: &str, scram: bool, made: &mut Made) -> UserAuthentication {
+fn authentication(name: &str, resource: &str, scram: bool, made: &mut ImportedResources) -> UserAuthentication {
     if scram {
         made.notes.push(format!(
             "user {name}: Kafka doesn't tell passwords. Put the present one into Secret {resource}-password, key password, with annotation \
@@ -140,7 +140,7 @@ fn authentication(name: &str, resource: &str, scram: bool, made: &mut Made) -> U
 }
 
 /// Combines ACLs with the same resource, permission and host into one rule.
-fn rules(name: &str, snapshot: &Snapshot, made: &mut Made) -> Vec<AclRule> {
+fn rules(name: &str, snapshot: &Snapshot, made: &mut ImportedResources) -> Vec<AclRule> {
     type Key = (
         kafka::AclResourceType,
         String,
@@ -190,7 +190,7 @@ fn rules(name: &str, snapshot: &Snapshot, made: &mut Made) -> Vec<AclRule> {
     alike.into_iter().filter_map(rule).collect()
 }
 
-fn quotas(name: &str, snapshot: &Snapshot, made: &mut Made) -> Option<Quotas> {
+fn quotas(name: &str, snapshot: &Snapshot, made: &mut ImportedResources) -> Option<Quotas> {
     let values = snapshot.quotas.get(&crate::planner::quotas::entity(name))?;
     #[expect(clippy::cast_possible_truncation, reason = "a rate below 2^53")]
     let whole = |key: &str| {

@@ -2,7 +2,7 @@
 
 use super::ask::{AT_ONCE, ask};
 use crate::planner::security_controls::live_objects::Rule;
-use crate::planner::security_controls::{Answer, Place, served};
+use crate::planner::security_controls::{Answer, NamespacePermissions, served};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::authorization::v1::{ResourceRule, SelfSubjectRulesReview, SelfSubjectRulesReviewSpec};
@@ -85,7 +85,7 @@ impl Clients {
         client: &Client,
         account: &Account,
         operator: &Answer<Value>,
-    ) -> Result<Vec<Place>, kube::Error> {
+    ) -> Result<Vec<NamespacePermissions>, kube::Error> {
         let Ok(deployment) = &operator.0 else {
             return Ok(Vec::new());
         };
@@ -99,7 +99,7 @@ impl Clients {
         let others = names.filter(|name| !served.contains(name.as_str()) && *name != account.namespace);
         let places = others.map(|namespace| async move {
             let rules = self.own_rules(&namespace).await?;
-            Ok(Place { namespace, rules })
+            Ok(NamespacePermissions { namespace, rules })
         });
         stream::iter(places).buffered(AT_ONCE).try_collect().await
     }

@@ -243,7 +243,7 @@ async fn grant(
 ) -> Result<(), ReconcileError> {
     let mut wanted = Vec::new();
     for names in [BACKUP, RESTORE] {
-        for principal in handle.identity.principals.of(names) {
+        for principal in handle.state.principals.of(names) {
             let own = active.iter().filter(|workload| workload.principal == names);
             let acls: BTreeSet<_> = own
                 .flat_map(|workload| permissions::bindings(&workload.settings, &principal))

@@ -175,7 +175,7 @@ impl<'a> Workload<'a> {
             .map(|(key, text)| (key.clone(), text.clone().into_bytes()));
         secrets::keep(context, &cluster.names, &group.secret(&name, files).into()).await?;
         let settings = Settings {
-            bootstrap: cluster.internal_bootstrap(&handle.identity),
+            bootstrap: cluster.internal_bootstrap(&handle.state),
             ..self.settings.clone()
         };
         let input = BackupInput {

@@ -22,7 +22,7 @@ use serde_json::Value;
 const LONGEST: usize = 768 * 1024;
 
 #[derive(Serialize, Deserialize)]
-struct Text {
+struct StoredSpec {
     generation: i64,
     /// `None` if the spec is too long to store: an older one would be wrong.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -39,7 +39,7 @@ pub struct AcceptedSpec {
 
 impl AcceptedSpec {
     pub fn new(cluster: &Cluster, spec: &ProductionKafkaSpec) -> Self {
-        let mut text = Text {
+        let mut text = StoredSpec {
             generation: cluster.generation,
             spec: Some(spec.clone()),
         };
@@ -92,7 +92,7 @@ pub async fn resource(
     Ok(Some(accepted))
 }
 
-async fn load(context: &Context, current: &ProductionKafka) -> Result<Option<Text>, ReconcileError> {
+async fn load(context: &Context, current: &ProductionKafka) -> Result<Option<StoredSpec>, ReconcileError> {
     let names = ClusterNames {
         cluster: current.name_any(),
         namespace: current.namespace().unwrap_or_default(),

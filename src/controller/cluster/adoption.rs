@@ -21,12 +21,12 @@ pub struct Adoption {
 /// Finds such brokers. Sends no request if there are none.
 pub async fn plan(
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     admin: &dyn KafkaAdmin,
-    facts: &KafkaSnapshot,
+    kafka: &KafkaSnapshot,
 ) -> Result<Adoption, ReconcileError> {
-    let seen = facts.brokers.iter().flat_map(|view| &view.brokers);
-    let seen = unknown(cluster, identity, seen.map(|broker| broker.id));
+    let seen = kafka.brokers.iter().flat_map(|view| &view.brokers);
+    let seen = unknown(cluster, state, seen.map(|broker| broker.id));
     if seen.is_empty() {
         return Ok(Adoption::default());
     }
@@ -39,23 +39,23 @@ pub async fn plan(
             source: Box::new(source),
         })?;
     let live = live.brokers.iter().map(|broker| broker.id);
-    let both = unknown(cluster, identity, live).intersection(&seen).copied().collect();
-    Ok(adopted(cluster, identity, &both))
+    let both = unknown(cluster, state, live).intersection(&seen).copied().collect();
+    Ok(adopted(cluster, state, &both))
 }
 
 /// Registered brokers that aren't nodes of the cluster and aren't being removed.
-fn unknown(cluster: &Cluster, identity: &ClusterState, registered: impl Iterator<Item = i32>) -> BTreeSet<i32> {
-    let nodes: BTreeSet<i32> = cluster.nodes(identity).iter().map(|node| node.id).collect();
+fn unknown(cluster: &Cluster, state: &ClusterState, registered: impl Iterator<Item = i32>) -> BTreeSet<i32> {
+    let nodes: BTreeSet<i32> = cluster.nodes(state).iter().map(|node| node.id).collect();
     registered
-        .filter(|id| !nodes.contains(id) && !identity.drained.contains(id))
+        .filter(|id| !nodes.contains(id) && !state.drained.contains(id))
         .collect()
 }
 
-fn adopted(cluster: &Cluster, identity: &ClusterState, brokers: &BTreeSet<i32>) -> Adoption {
-    let mut next = identity.clone();
+fn adopted(cluster: &Cluster, state: &ClusterState, brokers: &BTreeSet<i32>) -> Adoption {
+    let mut next = state.clone();
     let mut homeless = Vec::new();
     for id in brokers {
-        match pool_of(cluster, identity, *id) {
+        match pool_of(cluster, state, *id) {
             Some(pool) => {
                 next.leaving.insert(*id);
                 let disks = next.disks.entry(*id).or_default();
@@ -67,7 +67,7 @@ fn adopted(cluster: &Cluster, identity: &ClusterState, brokers: &BTreeSet<i32>) 
         }
     }
     let problem = homeless.first().map(|id| {
-        let pool = identity.pool_of(*id).unwrap_or("of its own");
+        let pool = state.pool_of(*id).unwrap_or("of its own");
         let all: Vec<String> = homeless.iter().map(ToString::to_string).collect();
         format!(
             "brokers {} are registered in Kafka and belong to no pool of the resource: add pool {pool} with the role Broker \
@@ -75,14 +75,14 @@ fn adopted(cluster: &Cluster, identity: &ClusterState, brokers: &BTreeSet<i32>) 
             all.join(", ")
         )
     });
-    let why = StateReason::BrokersAdopted(next.leaving.difference(&identity.leaving).copied().collect());
+    let why = StateReason::BrokersAdopted(next.leaving.difference(&state.leaving).copied().collect());
     Adoption {
-        change: (next != *identity).then_some(StateChange::new(next, why)),
+        change: (next != *state).then_some(StateChange::new(next, why)),
         problem,
     }
 }
 
-fn pool_of<'a>(cluster: &'a Cluster, identity: &ClusterState, id: i32) -> Option<&'a Pool> {
-    let name = identity.pool_of(id)?;
+fn pool_of<'a>(cluster: &'a Cluster, state: &ClusterState, id: i32) -> Option<&'a Pool> {
+    let name = state.pool_of(id)?;
     cluster.pools.iter().find(|pool| pool.name == name && pool.roles.broker)
 }

@@ -15,23 +15,23 @@ use std::collections::{BTreeMap, BTreeSet};
 /// changed step by step.
 const TRIED: [ObjectKind; 3] = [ObjectKind::Service, ObjectKind::NetworkPolicy, ObjectKind::StatefulSet];
 
-/// Returns what the API server rejects, by field of the resource. `identity` is the cluster's, if it has one already.
+/// Returns what the API server rejects, by field of the resource. `state` is the cluster's, if it has one already.
 pub async fn findings(
     context: &Context,
     cluster: &Cluster,
     zones: &Zones,
-    identity: Option<ClusterState>,
-    found: &ObservedListeners,
+    state: Option<ClusterState>,
+    addresses: &ObservedListeners,
 ) -> Result<Findings, ReconcileError> {
-    let identity = state::wanted(context, cluster, zones, identity)?;
+    let state = state::wanted(context, cluster, zones, state)?;
     let children = render::desired_objects(&Input {
         cluster,
-        identity: &identity,
+        state: &state,
         operator_image: &context.settings.operator_image,
         operator_namespace: context.settings.operator_namespace.as_deref(),
         certificates: &BTreeMap::new(),
         withhold_voters: &BTreeSet::new(),
-        found,
+        addresses,
     });
     let mut seen = BTreeSet::new();
     let one_of_each = children

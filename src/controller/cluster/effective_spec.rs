@@ -4,7 +4,7 @@
 use super::accepted_spec::{self, AcceptedSpec};
 use super::dry_run_apply;
 use super::snapshot::kafka::KafkaSnapshot;
-use super::snapshot::validation_facts::{self, Remembered};
+use super::snapshot::validation_facts::{self, CachedFacts};
 use super::snapshot::zones;
 use super::state::StateCache;
 use super::status::writer;
@@ -83,7 +83,7 @@ impl SpecReview<'_> {
     pub async fn effective_spec(
         &self,
         cache: &mut SpecCache,
-        state: &mut StateCache,
+        state_cache: &mut StateCache,
     ) -> Result<Option<EffectiveSpec>, ReconcileError> {
         let generation = self.generation();
         let now = self.context.now();
@@ -96,7 +96,7 @@ impl SpecReview<'_> {
         }
         let since = cache.refused.as_ref().filter(|known| known.generation == generation);
         let since = since.map_or(now, |known| known.since);
-        let findings = match Box::pin(self.validated(cache, state)).await? {
+        let findings = match Box::pin(self.validated(cache, state_cache)).await? {
             Ok((cluster, facts)) => {
                 let zones = places(self.resource, &facts);
                 let findings = self.tried(&cluster, &zones, &facts, cache).await?;
@@ -112,7 +112,7 @@ impl SpecReview<'_> {
             }
             Err(findings) => findings,
         };
-        let instead = Box::pin(self.last_accepted(cache, state)).await?;
+        let instead = Box::pin(self.last_accepted(cache, state_cache)).await?;
         cache.refused = Some(RejectedSpec {
             generation,
             findings,
@@ -127,14 +127,14 @@ impl SpecReview<'_> {
     async fn validated(
         &self,
         cache: &mut SpecCache,
-        state: &mut StateCache,
+        state_cache: &mut StateCache,
     ) -> Result<Result<(Cluster, ValidationFacts), Findings>, ReconcileError> {
         if let Some(message) = over_limit(self.resource) {
             let mut findings = Findings::default();
             findings.add("spec", message);
             return Ok(Err(findings));
         }
-        let facts = Box::pin(self.observed(cache, state)).await?;
+        let facts = Box::pin(self.observed(cache, state_cache)).await?;
         Ok(validate(self.resource, &facts).map(|cluster| (cluster, facts)))
     }
 
@@ -155,19 +155,25 @@ impl SpecReview<'_> {
         if remembered.or(stored) == Some(cluster.generation) {
             return Ok(Findings::default());
         }
-        dry_run_apply::findings(self.context, cluster, zones, facts.identity.clone(), self.listeners).await
+        dry_run_apply::findings(self.context, cluster, zones, facts.state.clone(), self.listeners).await
     }
 
     /// Returns the facts for this generation: the cached ones, or newly read ones.
-    async fn observed(&self, cache: &mut SpecCache, state: &mut StateCache) -> Result<ValidationFacts, ReconcileError> {
+    async fn observed(
+        &self,
+        cache: &mut SpecCache,
+        state_cache: &mut StateCache,
+    ) -> Result<ValidationFacts, ReconcileError> {
         let (context, resource) = (self.context, self.resource);
         if let Some((_, mut facts)) = cache.facts.take().filter(|(of, _)| *of == self.generation()) {
-            if let Err(error) = zones::follow(context, resource, &mut facts, state.state(), &mut cache.placed).await {
+            if let Err(error) =
+                zones::follow(context, resource, &mut facts, state_cache.state(), &mut cache.placed).await
+            {
                 tracing::warn!(cluster = %self.key.name, error = %error.chain(), "can't look up the zones of pods that aren't scheduled");
             }
             return Ok(facts);
         }
-        let facts = self.gather(resource, cache, state).await?;
+        let facts = self.gather(resource, cache, state_cache).await?;
         if let Some(note) = validate::empty_zones(&resource.spec, &facts) {
             writer::publish_event(context, resource, EventType::Warning, "ZoneWithoutNodes", &note).await;
         }
@@ -182,13 +188,13 @@ impl SpecReview<'_> {
         &self,
         resource: &ProductionKafka,
         cache: &mut SpecCache,
-        state: &mut StateCache,
+        state_cache: &mut StateCache,
     ) -> Result<ValidationFacts, ReconcileError> {
-        let remembered = Remembered {
+        let remembered = CachedFacts {
             accepted: cache.accepted.as_ref(),
             kafka: self.kafka,
         };
-        let facts = validation_facts::gather(self.context, resource, remembered, state).await?;
+        let facts = validation_facts::gather(self.context, resource, remembered, state_cache).await?;
         cache.placed = Some(self.context.now());
         Ok(facts)
     }
@@ -196,13 +202,13 @@ impl SpecReview<'_> {
     async fn last_accepted(
         &self,
         cache: &mut SpecCache,
-        state: &mut StateCache,
+        state_cache: &mut StateCache,
     ) -> Result<Option<EffectiveSpec>, ReconcileError> {
         let Some(accepted) = accepted_spec::resource(self.context, self.resource, cache.accepted.as_ref()).await?
         else {
             return Ok(None);
         };
-        let facts = self.gather(&accepted, cache, state).await?;
+        let facts = self.gather(&accepted, cache, state_cache).await?;
         let zones = places(&accepted, &facts);
         let (lenient, unmoved) = unmoved(&accepted, facts.clone());
         match validate(&lenient, &unmoved) {
@@ -224,10 +230,7 @@ impl SpecReview<'_> {
 /// Returns the resource and the facts with the environment that the spec was accepted in: missing StorageClasses, Secrets
 /// and zones don't make it invalid.
 fn unmoved(accepted: &ProductionKafka, facts: ValidationFacts) -> (ProductionKafka, ValidationFacts) {
-    let racks = facts
-        .identity
-        .iter()
-        .flat_map(|identity| identity.racks.values().cloned());
+    let racks = facts.state.iter().flat_map(|state| state.racks.values().cloned());
     let rack = accepted.spec.high_availability.rack.as_ref();
     let named = rack.into_iter().flat_map(|rack| rack.zones.iter().cloned());
     let there = facts.zones.iter().flatten().cloned();

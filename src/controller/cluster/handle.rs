@@ -16,12 +16,12 @@ use std::sync::Arc;
 pub struct ClusterHandle {
     pub key: ClusterKey,
     pub cluster: Arc<Cluster>,
-    pub identity: ClusterState,
+    pub state: ClusterState,
     pub certs: Arc<ClusterCertificates>,
     pub admin: Arc<dyn KafkaAdmin>,
     pub metadata_version: Option<i32>,
     /// Addresses and certificates that Kubernetes has assigned to the listeners.
-    pub found: ObservedListeners,
+    pub addresses: ObservedListeners,
     /// The last observation, perhaps without its partitions.
     pub kafka: Arc<KafkaSnapshot>,
     /// At least one broker has answered.
@@ -37,14 +37,14 @@ impl ClusterHandle {
         let features = kafka.features.as_ref();
         let level = features.and_then(|features| features.finalized.get(METADATA).copied());
         let (cluster, certs) = (cache.cluster.clone()?, cache.certificates.known.clone()?);
-        let identity = cache.state.state()?.clone();
+        let state = cache.state.state()?.clone();
         Some(Self {
             key: key.clone(),
             admin: Arc::clone(&cache.observed.client.as_ref()?.admin),
             metadata_version: level.map(i32::from),
-            mark: mark(&cluster, &identity, &certs, &cache.listeners.assigned),
-            found: cache.listeners.assigned.clone(),
-            identity,
+            mark: mark(&cluster, &state, &certs, &cache.listeners.addresses),
+            addresses: cache.listeners.addresses.clone(),
+            state,
             kafka,
             serves,
             cluster,
@@ -56,7 +56,7 @@ impl ClusterHandle {
     /// certificate.
     pub fn authorities(&self, listener: &ClientListener) -> Option<String> {
         let own = self.certs.cluster_ca.public()?;
-        Some(match self.found.authorities.get(&listener.name) {
+        Some(match self.addresses.authorities.get(&listener.name) {
             Some(given) => format!("{}\n{}\n", own.trim_end(), given.trim()),
             None => own.to_owned(),
         })
@@ -74,21 +74,21 @@ impl ClusterHandle {
     pub fn address(&self, wanted: &ClientAuth, named: Option<&str>) -> Option<(&ClientListener, String)> {
         render::client_address(
             &self.cluster,
-            &self.identity.observed.listeners,
-            &self.found,
+            &self.state.observed.listeners,
+            &self.addresses,
             wanted,
             named,
         )
     }
 }
 
-fn mark(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates, found: &ObservedListeners) -> u64 {
+fn mark(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates, addresses: &ObservedListeners) -> u64 {
     let mut hasher = DefaultHasher::new();
     for listener in &cluster.listeners {
         std::mem::discriminant(&listener.authentication).hash(&mut hasher);
-        found.authorities.get(&listener.name).hash(&mut hasher);
+        addresses.authorities.get(&listener.name).hash(&mut hasher);
     }
-    render::client_addresses(cluster, &state.observed.listeners, found).hash(&mut hasher);
+    render::client_addresses(cluster, &state.observed.listeners, addresses).hash(&mut hasher);
     certs.cluster_ca.public().hash(&mut hasher);
     certs
         .clients_ca

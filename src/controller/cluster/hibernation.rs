@@ -6,7 +6,7 @@ use super::cache::ClusterCache;
 use super::execute::feature_levels;
 use super::notices::{last_status, with_notices, write};
 use super::problems::{Problem, Problems};
-use super::reconcile_kafka::{CALM, KafkaReconcile, SOON, ended};
+use super::reconcile_kafka::{BUSY_INTERVAL, IDLE_INTERVAL, KafkaReconcile, ended};
 use super::snapshot::Snapshot;
 use super::snapshot::consumer_lag::ConsumerLag;
 use super::status::{self, metrics};
@@ -107,6 +107,11 @@ impl KafkaReconcile<'_> {
         let status = with_notices(status, self.resource, cache, self.context.now());
         write(self.context, self.resource, cache, status).await?;
         let is_done = *reached == Stage::Hibernated;
-        Ok(ended(&problems, is_done, if is_done { CALM } else { SOON }, cache))
+        Ok(ended(
+            &problems,
+            is_done,
+            if is_done { IDLE_INTERVAL } else { BUSY_INTERVAL },
+            cache,
+        ))
     }
 }

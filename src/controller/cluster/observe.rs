@@ -15,24 +15,24 @@ impl KafkaReconcile<'_> {
     /// Asks Kafka and its pods once for everything that the steps and the status need.
     pub(super) async fn observe(
         &self,
-        identity: &ClusterState,
+        state: &ClusterState,
         listeners: &ObservedListeners,
         served: &mut ServedCertificates,
         cache: &mut Observations,
     ) -> Snapshot {
         let access = KafkaAccess::open(
             self.context.connections.as_ref(),
-            self.nodes(identity),
+            self.nodes(state),
             self.certs,
             &mut cache.client,
         );
-        let facts = match &access {
+        let kafka = match &access {
             Some(access) => Some(access.observe(self.context.now()).await),
             None => None,
         };
         let admin = access.map(|access| access.admin);
-        let facts = facts.map(|facts| kafka::or_last_complete(facts, cache.kafka.as_ref()));
-        let before = std::mem::replace(&mut cache.kafka, facts.clone());
+        let kafka = kafka.map(|kafka| kafka::or_last_complete(kafka, cache.kafka.as_ref()));
+        let before = std::mem::replace(&mut cache.kafka, kafka.clone());
         let reported = self
             .resource
             .status
@@ -43,22 +43,22 @@ impl KafkaReconcile<'_> {
             .resume(reported.and_then(|reported| reported.days_until_full));
         cache
             .disk_usage
-            .observe(self.context, admin.as_deref(), facts.as_deref())
+            .observe(self.context, admin.as_deref(), kafka.as_deref())
             .await;
         if cache
             .consumer_lag
-            .observe(self.context, admin.as_deref(), facts.as_deref())
+            .observe(self.context, admin.as_deref(), kafka.as_deref())
             .await
         {
             metrics::lags(self.context, self.resource, &cache.consumer_lag);
         }
         cache.certificates_until = self.certs.first_end(self.pods);
         let last = std::mem::take(&mut cache.delays);
-        let delays = log_recovery::observe(self.context, self.cluster, identity, self.pods, &last).await;
+        let delays = log_recovery::observe(self.context, self.cluster, state, self.pods, &last).await;
         cache.delays.clone_from(&delays);
         let last = std::mem::take(&mut cache.log_ends);
-        let survivors = if facts.as_ref().is_some_and(|facts| facts.leaderless) {
-            controller_log_ends::observe(self.context, self.cluster, identity, self.pods, last).await
+        let survivors = if kafka.as_ref().is_some_and(|kafka| kafka.leaderless) {
+            controller_log_ends::observe(self.context, self.cluster, state, self.pods, last).await
         } else {
             ControllerLogEnds::default()
         };
@@ -66,33 +66,31 @@ impl KafkaReconcile<'_> {
         let asked = reload::CertificateReload {
             context: self.context,
             cluster: self.cluster,
-            identity,
+            state,
             certs: self.certs,
             pods: self.pods,
         };
         let (reloading, stale_certificate) = asked.run(admin.as_deref(), listeners, served).await;
         cache.resizes.observe(self.context, &self.cluster.names).await;
-        let growing = cache
-            .resizes
-            .pods(self.cluster, identity, self.pods, self.context.now());
-        let mut also: BTreeMap<String, Vec<RestartReason>> = BTreeMap::new();
+        let growing = cache.resizes.pods(self.cluster, state, self.pods, self.context.now());
+        let mut extra_restart_reasons: BTreeMap<String, Vec<RestartReason>> = BTreeMap::new();
         for (uids, reason) in [
             (stale_certificate, RestartReason::CertificateRenewed),
             (growing, RestartReason::FileSystemResizePending),
         ] {
             for uid in uids {
-                also.entry(uid).or_default().push(reason);
+                extra_restart_reasons.entry(uid).or_default().push(reason);
             }
         }
         cache.restart_requests.observe(self.context, &self.cluster.names).await;
         Snapshot {
             admin,
-            facts,
+            kafka,
             before,
             delays,
             survivors,
             reloading,
-            also,
+            extra_restart_reasons,
             restart_requests: cache.restart_requests.times.clone(),
         }
     }

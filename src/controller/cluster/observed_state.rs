@@ -15,14 +15,14 @@ impl KafkaReconcile<'_> {
         &self,
         state: &ClusterState,
         snapshot: &Snapshot,
-        found: &ObservedListeners,
+        addresses: &ObservedListeners,
         is_applied: bool,
     ) -> ObservedState {
         let mut observed = state.observed.clone();
         if !state.bootstrapped {
             return observed;
         }
-        let features = snapshot.facts.as_ref().and_then(|facts| facts.features.as_ref());
+        let features = snapshot.kafka.as_ref().and_then(|kafka| kafka.features.as_ref());
         let level = features
             .and_then(|features| features.finalized.get(METADATA))
             .map(|level| i32::from(*level));
@@ -31,40 +31,40 @@ impl KafkaReconcile<'_> {
             // People who raise levels themselves can also lower some of them.
             Finalize::Manual => level.or(observed.metadata_version),
         };
-        self.note_addresses(state, found, &mut observed.listeners);
+        self.note_addresses(state, addresses, &mut observed.listeners);
         if observed.listeners.is_changing()
             && is_applied
             && snapshot.reloading.is_none()
-            && self.brokers_are_current(state, found)
+            && self.brokers_are_current(state, addresses)
         {
             observed.listeners.note_served(&self.cluster.listeners);
-            let addresses = render::client_addresses(self.cluster, &observed.listeners, found);
+            let bootstrap = render::client_addresses(self.cluster, &observed.listeners, addresses);
             let secrets = self.users.secrets.as_ref();
             let are_written =
-                secrets.is_some_and(|secrets| secrets.addresses == addresses && secrets.outdated.is_none());
+                secrets.is_some_and(|secrets| secrets.addresses == bootstrap && secrets.outdated.is_none());
             observed.listeners.begin_overlap(are_written, self.context.now());
         }
         observed
     }
 
-    fn note_addresses(&self, state: &ClusterState, found: &ObservedListeners, records: &mut ListenerRecords) {
+    fn note_addresses(&self, state: &ClusterState, addresses: &ObservedListeners, records: &mut ListenerRecords) {
         for listener in &self.cluster.listeners {
             let Some(record) = records.of_mut(listener) else {
                 continue;
             };
-            record.address = render::bootstrap_servers(self.cluster, listener, found);
-            let brokers = state.disks.keys().map(|id| (*id, found.hosts_of(listener, *id)));
+            record.address = render::bootstrap_servers(self.cluster, listener, addresses);
+            let brokers = state.disks.keys().map(|id| (*id, addresses.hosts_of(listener, *id)));
             record.hosts = brokers.filter(|(_, hosts)| !hosts.is_empty()).collect();
         }
     }
 
     /// Whether every broker is ready, and has every listener with its own address.
-    fn brokers_are_current(&self, state: &ClusterState, found: &ObservedListeners) -> bool {
+    fn brokers_are_current(&self, state: &ClusterState, addresses: &ObservedListeners) -> bool {
         let nodes = self.cluster.nodes(state);
         nodes
             .iter()
             .filter(|node| node.roles.broker)
             .all(|node| self.is_current(node))
-            && found.missing(self.cluster, state).is_empty()
+            && addresses.missing(self.cluster, state).is_empty()
     }
 }

@@ -24,7 +24,7 @@ impl KafkaReconcile<'_> {
     ) -> Result<Option<Action>, ReconcileError> {
         match subject {
             Subject::Bootstrap => {
-                let quorum = snapshot.facts.as_ref().and_then(|facts| facts.quorum.as_ref());
+                let quorum = snapshot.kafka.as_ref().and_then(|kafka| kafka.quorum.as_ref());
                 let end = quorum_bootstrap::plan_end(self.cluster, &progress.state, quorum, self.pods);
                 Ok(end.map(Action::SaveState))
             }
@@ -66,10 +66,10 @@ impl KafkaReconcile<'_> {
         snapshot: &Snapshot,
         cache: &mut ClusterCache,
     ) -> Result<Option<Action>, ReconcileError> {
-        let Some((admin, facts)) = snapshot.with_partitions() else {
+        let Some((admin, kafka)) = snapshot.with_partitions() else {
             return Ok(None);
         };
-        let (brokers, now) = (broker_config::serving_brokers(self.pods, facts), self.context.now());
+        let (brokers, now) = (broker_config::serving_brokers(self.pods, kafka), self.context.now());
         let last = cache.broker_config.as_ref();
         if brokers.is_empty() || last.is_some_and(|last| last.holds(self.cluster, &brokers, now)) {
             return Ok(None);
@@ -88,10 +88,10 @@ impl KafkaReconcile<'_> {
         snapshot: &Snapshot,
         cache: &mut ClusterCache,
     ) -> Option<Action> {
-        let (_, facts) = snapshot.with_partitions()?;
+        let (_, kafka) = snapshot.with_partitions()?;
         let last = last_status(cache, self.resource).and_then(|status| status.upgrade.as_ref());
         let settled = self.settled(&progress.state);
-        match feature_levels::plan(self.cluster, facts, settled, last, self.context.now()) {
+        match feature_levels::plan(self.cluster, kafka, settled, last, self.context.now()) {
             FeatureLevelPlan::Wait(status) => cache.feature_levels.status = status,
             FeatureLevelPlan::Begun(status) => {
                 cache.feature_levels.status = Some(status);
@@ -122,7 +122,7 @@ impl KafkaReconcile<'_> {
         let policy = self.rolling_update(state, snapshot).policy();
         let input = volumes::VolumeInput {
             cluster: self.cluster,
-            identity: state,
+            state,
             policy: &policy,
             settled: self.settled(state),
         };

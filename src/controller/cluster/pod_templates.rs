@@ -23,7 +23,7 @@ use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply;
 use crate::k8s::apply::HashedObject;
-use crate::k8s::eviction::{self, How, Removal};
+use crate::k8s::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::owned_objects::CachedMeta;
 use crate::k8s::request;
 use crate::model::{Cluster, ClusterState, Node};
@@ -39,7 +39,7 @@ const TEMPLATE: &str = "/spec/template";
 pub struct Templates<'a> {
     pub context: &'a Context,
     pub cluster: &'a Cluster,
-    pub identity: &'a ClusterState,
+    pub state: &'a ClusterState,
     pub pods: &'a [KafkaPod],
     /// Revision that each StatefulSet should have, by its name.
     pub revisions: &'a BTreeMap<String, String>,
@@ -49,7 +49,7 @@ pub struct Templates<'a> {
 
 /// When a StatefulSet gets another pod template.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-enum Takes {
+enum TemplateUpdate {
     AtOnce,
     /// When the node is restarted. If the StatefulSet's revision isn't the one that the pod runs, immediately.
     InTurn {
@@ -66,13 +66,13 @@ enum Takes {
 impl Templates<'_> {
     /// Applies the StatefulSets. Those whose template has to wait keep the one that they have.
     pub async fn apply(&self, sets: &[&HashedObject]) -> Result<(), ReconcileError> {
-        let nodes = self.cluster.nodes(self.identity);
+        let nodes = self.cluster.nodes(self.state);
         let work = sets.iter().filter_map(|desired| {
             let node = nodes.iter().find(|node| node.names.stateful_set == desired.name);
-            let takes = node.map_or(Takes::AtOnce, |node| self.takes(node, desired));
+            let takes = node.map_or(TemplateUpdate::AtOnce, |node| self.takes(node, desired));
             let key = desired.key(&self.cluster.names.namespace);
             // No watch event reports that a pod can't be created, so the StatefulSet is read each time.
-            let waits = (!matches!(takes, Takes::Missing { .. })).then(|| mark(desired, &takes));
+            let waits = (!matches!(takes, TemplateUpdate::Missing { .. })).then(|| mark(desired, &takes));
             let mut settled = waits.into_iter().chain([desired.hash]);
             let is_settled = settled.any(|mark| apply::is_settled(self.context, &key, mark));
             (!is_settled).then(|| apply_template(self.context, key, desired, takes))
@@ -81,17 +81,17 @@ impl Templates<'_> {
         Ok(())
     }
 
-    fn takes(&self, node: &Node<'_>, desired: &HashedObject) -> Takes {
-        let recovery = self.identity.recovery.as_ref();
+    fn takes(&self, node: &Node<'_>, desired: &HashedObject) -> TemplateUpdate {
+        let recovery = self.state.recovery.as_ref();
         let is_given_up = recovery.is_some_and(|recovery| node.roles.controller && recovery.survivor != node.id);
-        if !self.identity.bootstrapped || is_given_up {
-            return Takes::AtOnce;
+        if !self.state.bootstrapped || is_given_up {
+            return TemplateUpdate::AtOnce;
         }
         let runs = self.pods.iter().find(|pod| pod.name == node.names.pod);
         match runs.map(|pod| pod.revision.clone().unwrap_or_default()) {
-            Some(runs) if Some(&runs) == self.revisions.get(&desired.name) => Takes::AtOnce,
-            Some(runs) => Takes::InTurn { runs },
-            None => Takes::Missing {
+            Some(runs) if Some(&runs) == self.revisions.get(&desired.name) => TemplateUpdate::AtOnce,
+            Some(runs) => TemplateUpdate::InTurn { runs },
+            None => TemplateUpdate::Missing {
                 is_untried: self.on_trial(node.id, |rollout| rollout.canary).is_some(),
                 fails_elsewhere: self.unstartable(node.id).is_some()
                     || self
@@ -103,7 +103,7 @@ impl Templates<'_> {
 
     /// Returns the node that must run the new revision first, before the StatefulSet of node `id` is created with it.
     pub fn begins_after(&self, id: i32) -> Option<i32> {
-        if !self.identity.bootstrapped {
+        if !self.state.bootstrapped {
             return None;
         }
         let has_run = self
@@ -117,7 +117,7 @@ impl Templates<'_> {
 
     /// Another node that the rolling update is replacing, if the rolling update meets the condition.
     fn on_trial(&self, id: i32, is_meant: impl Fn(&RolloutStatus) -> bool) -> Option<i32> {
-        let rollout = halt::last_rollout(self.cluster, self.identity, self.status).filter(is_meant)?;
+        let rollout = halt::last_rollout(self.cluster, self.state, self.status).filter(is_meant)?;
         let current: Vec<i32> = rollout.current.iter().map(|pod| pod.node).collect();
         let first = current.first().copied();
         first.filter(|_| !current.contains(&id))
@@ -133,7 +133,7 @@ impl Templates<'_> {
         let mut others = self.pods.iter().filter(|pod| pod.node_id != Some(id));
         let failing = others.clone().filter(is_newest).find(|pod| pod.unstartable)?;
         let is_older = others.any(|pod| pod.running && !is_newest(&pod));
-        let halted = halt::halted_node(self.cluster, self.identity);
+        let halted = halt::halted_node(self.cluster, self.state);
         failing.node_id.filter(|failing| is_older || halted == Some(*failing))
     }
 }
@@ -150,7 +150,7 @@ fn has_run(status: &ProductionKafkaStatus, generation: i64, id: i32) -> bool {
         && brokers.any(|node| node.phase == "Running")
 }
 
-impl Takes {
+impl TemplateUpdate {
     fn keeps(&self, live: &DynamicObject, wanted: &DesiredObject) -> bool {
         let revision_of_live = revision(&live.data);
         let created = live.data.pointer("/status/replicas").and_then(Value::as_i64);
@@ -188,7 +188,7 @@ fn loses_disk(live: &Value, wanted: &Value) -> bool {
 }
 
 /// The hash that the applied-object cache stores for a StatefulSet whose template waits.
-fn mark(desired: &HashedObject, takes: &Takes) -> u64 {
+fn mark(desired: &HashedObject, takes: &TemplateUpdate) -> u64 {
     let mut hasher = DefaultHasher::new();
     (desired.hash, takes).hash(&mut hasher);
     hasher.finish()
@@ -198,7 +198,7 @@ async fn apply_template(
     context: &Context,
     key: ObjectKey,
     desired: &HashedObject,
-    takes: Takes,
+    takes: TemplateUpdate,
 ) -> Result<(), ReconcileError> {
     let live = request::get(context, &key).await?;
     let kept = live.as_ref().filter(|live| takes.keeps(live, &desired.object()));
@@ -239,7 +239,7 @@ fn revision(set: &Value) -> Option<&str> {
 /// A node that has to wait must keep its current template, because its pod may crash in the meantime. So this first
 /// checks with a dry run whether Kubernetes would evict the pod. If the operator stops between the two writes, the next
 /// reconciliation finds the node in `status.rollout.current` and continues.
-pub struct Turn<'a> {
+pub struct NodeRestart<'a> {
     pub context: &'a Context,
     pub namespace: &'a str,
     /// The desired StatefulSet; `None` if the pod is recreated from the existing template.
@@ -251,14 +251,18 @@ pub struct Turn<'a> {
     pub is_repair: bool,
 }
 
-impl Turn<'_> {
+impl NodeRestart<'_> {
     /// Returns the reason if Kubernetes refuses to remove the pod now.
     pub async fn take(&self) -> Result<Option<String>, ReconcileError> {
         let change = match self.set {
             Some(set) => Change::of(self.context, self.namespace, set).await?,
             None => None,
         };
-        let how = if self.evict { How::Evict } else { How::Delete };
+        let how = if self.evict {
+            RemovalMethod::Evict
+        } else {
+            RemovalMethod::Delete
+        };
         let Some(change) = change else {
             return Ok(self.remove(how).await?.refusal());
         };
@@ -273,7 +277,7 @@ impl Turn<'_> {
         }
         if self.evict {
             // A webhook may not support dry runs. In that case only the eviction itself shows the answer.
-            match self.remove(How::DryRun).await {
+            match self.remove(RemovalMethod::DryRun).await {
                 Ok(Removal::Done) | Err(ReconcileError::Kubernetes { .. }) => {}
                 Ok(other) => return Ok(other.refusal()),
                 Err(error) => return Err(error),
@@ -287,7 +291,7 @@ impl Turn<'_> {
         Ok(refusal)
     }
 
-    async fn remove(&self, how: How) -> Result<Removal, ReconcileError> {
+    async fn remove(&self, how: RemovalMethod) -> Result<Removal, ReconcileError> {
         eviction::evict_or_delete(self.context, self.namespace, self.pod, self.uid, how).await
     }
 }
@@ -326,7 +330,8 @@ impl<'a> Change<'a> {
     async fn take_back(&self) -> Result<(), ReconcileError> {
         let runs = revision(&self.live.data).unwrap_or_default().to_owned();
         let child = with_template_of(&self.live, &self.desired.object());
-        self.write(&child, mark(self.desired, &Takes::InTurn { runs })).await
+        self.write(&child, mark(self.desired, &TemplateUpdate::InTurn { runs }))
+            .await
     }
 
     async fn write(&self, child: &DesiredObject, mark: u64) -> Result<(), ReconcileError> {

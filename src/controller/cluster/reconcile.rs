@@ -8,7 +8,7 @@ use super::effective_spec::{EffectiveSpec, SpecReview};
 use super::execute::quorum_bootstrap;
 use super::pod_templates::Templates;
 use super::problems::{Problem, Problems};
-use super::reconcile_kafka::{CALM, KafkaReconcile};
+use super::reconcile_kafka::{IDLE_INTERVAL, KafkaReconcile};
 use super::render_cache::RenderedCluster;
 use super::snapshot::volumes_in_use;
 use super::state::{self, StateCache};
@@ -69,7 +69,7 @@ pub async fn reconcile(
     if !ensure_protection(context, resource, cache).await? {
         return Ok(Requeue {
             outcome: Outcome::Completed,
-            again: CALM,
+            again: IDLE_INTERVAL,
         });
     }
     cache.observed.deleted_pvcs = context.objects.leaving_claims(&key);
@@ -140,27 +140,27 @@ async fn reconcile_objects(
     };
     let mut problems = Problems::default();
     let claims = cache.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
-    let identity = state::ensure(context, &cluster, &zones, claims, &mut cache.state).await;
-    let identity = problems.or_before(identity, state::last_stored(&cluster, &cache.state, context.now()))?;
+    let state = state::ensure(context, &cluster, &zones, claims, &mut cache.state).await;
+    let state = problems.or_before(state, state::last_stored(&cluster, &cache.state, context.now()))?;
     let pods = context.stores.pods_of(key);
-    let stage = hibernation::stage_of(&cluster, &identity, &pods, &cache.observed.deleted_pvcs, context.now());
-    let cluster = listeners::as_served(hibernation::rendered_as(cluster, &stage), &identity, &pods);
+    let stage = hibernation::stage_of(&cluster, &state, &pods, &cache.observed.deleted_pvcs, context.now());
+    let cluster = listeners::as_served(hibernation::rendered_as(cluster, &stage), &state, &pods);
     // While no pod needs them, deleted PVCs aren't created again, so that a person can restore them under their names.
     cache.observed.lost_pvcs = if stage.is_resting() {
-        volumes_in_use::lost(context, &cluster, &identity).await?
+        volumes_in_use::lost(context, &cluster, &state).await?
     } else {
         BTreeSet::new()
     };
     cache.status.hibernation_blocked = stage.blocked();
-    let found = listeners::ensure(context, &cluster, &identity, &pods, &mut cache.listeners).await;
-    let before = cache.rendered.is_some().then(|| cache.listeners.assigned.clone());
-    let found = problems.or_before(found, before)?;
-    cache.listeners.assigned.clone_from(&found);
+    let addresses = listeners::ensure(context, &cluster, &state, &pods, &mut cache.listeners).await;
+    let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
+    let addresses = problems.or_before(addresses, before)?;
+    cache.listeners.addresses.clone_from(&addresses);
     let known = &mut cache.certificates;
     let subjects = Subjects {
         cluster: &cluster,
-        identity: &identity,
-        found: &found,
+        state: &state,
+        addresses: &addresses,
     };
     let certs = certificates::ensure(context, resource, subjects, known).await;
     if let Ok(certs) = &certs {
@@ -170,29 +170,28 @@ async fn reconcile_objects(
     if certs.missing > 0 {
         return create_certificates(context, resource, certs.missing, cache).await;
     }
-    let (identity, withheld) =
-        quorum_bootstrap::permit_format(context, &cluster, identity, &pods, &mut cache.state).await?;
+    let (state, withheld) = quorum_bootstrap::permit_format(context, &cluster, state, &pods, &mut cache.state).await?;
     let input = Input {
         cluster: &cluster,
-        identity: &identity,
+        state: &state,
         operator_image: &context.settings.operator_image,
         operator_namespace: context.settings.operator_namespace.as_deref(),
         certificates: &certs.running.serials,
         withhold_voters: &withheld,
-        found: &found,
+        addresses: &addresses,
     };
     let rendered = RenderedCluster::of(&input, cache.rendered.take());
     cache.rendered = Some(Arc::clone(&rendered));
     let templates = Templates {
         context,
         cluster: &cluster,
-        identity: &identity,
+        state: &state,
         pods: &pods,
         revisions: &rendered.revisions,
         status: notices::last_status(cache, resource),
     };
-    let mut postponed = not_created(&templates, &found);
-    postponed.extend(hibernation::held_back(&cluster, &identity, &stage));
+    let mut postponed = not_created(&templates, &addresses);
+    postponed.extend(hibernation::held_back(&cluster, &state, &stage));
     apply_objects(&templates, &rendered, &postponed, cache, &mut problems).await?;
     cache.cluster = Some(cluster.clone());
     let steps = KafkaReconcile {
@@ -204,14 +203,14 @@ async fn reconcile_objects(
         pods: &pods,
         revisions: &rendered.revisions,
         sets: &rendered.stateful_sets,
-        weak: &rendered.weak,
+        failed_controls: &rendered.failed_controls,
         postponed: &postponed,
     };
     if stage.is_resting() {
-        return steps.rest(&stage, &identity, problems, cache).await;
+        return steps.rest(&stage, &state, problems, cache).await;
     }
     hibernation::resume_soak(resource, cache, context.now());
-    Box::pin(steps.reconcile(identity, problems, cache)).await
+    Box::pin(steps.reconcile(state, problems, cache)).await
 }
 
 /// Ends the reconciliation of a resource that is rejected and has no earlier spec to work with.
@@ -265,7 +264,7 @@ async fn effective_spec(
         resource,
         key,
         kafka: cache.observed.kafka.as_deref(),
-        listeners: &cache.listeners.assigned,
+        listeners: &cache.listeners.addresses,
     };
     review.effective_spec(&mut cache.spec, &mut cache.state).await
 }
@@ -283,9 +282,9 @@ async fn write_last_status(
 
 /// StatefulSets that have to wait before they're created, and why: for their address, or for another node that tries a new
 /// revision. A node that runs goes on without the listener until the address is there.
-fn not_created(templates: &Templates<'_>, found: &ObservedListeners) -> BTreeMap<String, String> {
+fn not_created(templates: &Templates<'_>, addresses: &ObservedListeners) -> BTreeMap<String, String> {
     let (context, cluster) = (templates.context, templates.cluster);
-    let missing = found.missing(cluster, templates.identity);
+    let missing = addresses.missing(cluster, templates.state);
     let is_new = |name: &String| {
         let key = ObjectKey::new(ObjectKind::StatefulSet, &cluster.names.namespace, name);
         !context.objects.has_child(&key)
@@ -295,7 +294,7 @@ fn not_created(templates: &Templates<'_>, found: &ObservedListeners) -> BTreeMap
         let trial = after.map(|first| format!("it starts once node {first} runs the new revision"));
         missing.get(&id).cloned().or(trial)
     };
-    let nodes = cluster.nodes(templates.identity).into_iter();
+    let nodes = cluster.nodes(templates.state).into_iter();
     let new = nodes.filter(|node| is_new(&node.names.stateful_set));
     new.filter_map(|node| Some((node.names.stateful_set.clone(), why(node.id)?)))
         .collect()

@@ -26,9 +26,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Interval between reconciliations while something is in progress.
-pub(crate) const SOON: Duration = Duration::from_secs(2);
+pub(crate) const BUSY_INTERVAL: Duration = Duration::from_secs(2);
 /// Interval between reconciliations of a healthy cluster.
-pub const CALM: Duration = Duration::from_secs(30);
+pub const IDLE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// A valid cluster whose Kubernetes objects are applied.
 pub struct KafkaReconcile<'a> {
@@ -43,7 +43,7 @@ pub struct KafkaReconcile<'a> {
     /// The wanted StatefulSets.
     pub sets: &'a [HashedObject],
     /// Security controls that fail for the rendered objects.
-    pub weak: &'a [security_controls::Outcome],
+    pub failed_controls: &'a [security_controls::Outcome],
     /// StatefulSets that aren't created yet, and why.
     pub postponed: &'a BTreeMap<String, String>,
 }
@@ -60,13 +60,13 @@ impl KafkaReconcile<'_> {
         let snapshot = self
             .observe(
                 &state,
-                &cache.listeners.assigned,
+                &cache.listeners.addresses,
                 &mut cache.certificates.served,
                 &mut cache.observed,
             )
             .await;
         let mut progress = Progress::new(state);
-        let found = &cache.listeners.assigned;
+        let found = &cache.listeners.addresses;
         let observed = self.observed_state(&progress.state, &snapshot, found, problems.first().is_none());
         progress.open |= observed.listeners != progress.state.observed.listeners && observed.listeners.is_changing();
         problems.or(self.record(observed, &mut progress, cache).await, ())?;
@@ -102,13 +102,13 @@ impl KafkaReconcile<'_> {
             )
             .await?;
         let waits = [
-            Some(again.unwrap_or(if is_calm { CALM } else { SOON })),
+            Some(again.unwrap_or(if is_calm { IDLE_INTERVAL } else { BUSY_INTERVAL })),
             // Kafka is also observed while an action waits for a long time, for example for a maintenance window.
-            Some(CALM),
-            progress.open.then_some(SOON),
+            Some(IDLE_INTERVAL),
+            progress.open.then_some(BUSY_INTERVAL),
             snapshot.reloading.is_some().then_some(reload::AGAIN),
         ];
-        let again = waits.into_iter().flatten().min().unwrap_or(SOON);
+        let again = waits.into_iter().flatten().min().unwrap_or(BUSY_INTERVAL);
         Ok(ended(&problems, ready, again, cache))
     }
 
@@ -203,7 +203,7 @@ impl KafkaReconcile<'_> {
                 .waits_for(self.cluster.maintenance.listener_overlap, outdated);
             status.next_action = waits.map(|why| format!("wait: {why}")).or(status.next_action.take());
         }
-        let missing = cache.listeners.assigned.missing(self.cluster, state);
+        let missing = cache.listeners.addresses.missing(self.cluster, state);
         let waits = missing.into_values().next();
         if let Some(why) = cache.scaling.adoption_blocked.clone().or(waits) {
             status.next_action = Some(format!("wait: {why}"));
@@ -219,8 +219,8 @@ impl KafkaReconcile<'_> {
     }
 
     /// Whether the pod of each node is ready and up to date.
-    pub(super) fn settled(&self, identity: &ClusterState) -> bool {
-        self.cluster.nodes(identity).iter().all(|node| self.is_current(node))
+    pub(super) fn settled(&self, state: &ClusterState) -> bool {
+        self.cluster.nodes(state).iter().all(|node| self.is_current(node))
     }
 
     /// Whether the pod of this node is ready and up to date.
@@ -241,21 +241,17 @@ impl KafkaReconcile<'_> {
         apply::all(self.context, &self.cluster.names.namespace, &objects).await
     }
 
-    pub(super) fn rolling_update<'r>(
-        &'r self,
-        identity: &'r ClusterState,
-        snapshot: &'r Snapshot,
-    ) -> RollingUpdate<'r> {
+    pub(super) fn rolling_update<'r>(&'r self, state: &'r ClusterState, snapshot: &'r Snapshot) -> RollingUpdate<'r> {
         RollingUpdate {
             context: self.context,
             resource: self.resource,
             cluster: self.cluster,
-            identity,
+            state,
             delays: &snapshot.delays,
             revisions: self.revisions,
             sets: self.sets,
             running: &self.certs.running,
-            also: snapshot.also.clone(),
+            extra_restart_reasons: snapshot.extra_restart_reasons.clone(),
             restart_requests: snapshot.restart_requests.clone(),
             settings: None,
         }
@@ -263,15 +259,15 @@ impl KafkaReconcile<'_> {
 
     pub(super) fn build_status(
         &self,
-        identity: &ClusterState,
+        state: &ClusterState,
         snapshot: &Snapshot,
         planned: Option<&PlannedRestart>,
         cache: &ClusterCache,
     ) -> ProductionKafkaStatus {
-        let unreadable = self.rolling_update(identity, snapshot).unreadable_request();
+        let unreadable = self.rolling_update(state, snapshot).unreadable_request();
         let unreadable = unreadable.or_else(|| RotationRequests::unreadable(self.resource));
         let unreadable = unreadable.or_else(|| cache.status.invalid_requests.clone());
-        let losses = self.certs.losses();
+        let ca_problems = self.certs.ca_problems();
         let certificates: Vec<String> = snapshot
             .reloading
             .iter()
@@ -283,19 +279,19 @@ impl KafkaReconcile<'_> {
         let impostors = impostors.unwrap_or_else(|| status::reported_impostors(self.resource));
         let observed = StatusInput {
             impostors: &impostors,
-            losses: &losses,
+            ca_problems: &ca_problems,
             stacked_cas: self.certs.are_stacked,
             unreachable: &unreachable,
             at_rest: cache.spec.at_rest.as_deref(),
             rollout: planned,
             unreadable: unreadable.as_deref().or(cache.quorum.recovery_refused.as_deref()),
             cluster: self.cluster,
-            identity,
-            assigned: &cache.listeners.assigned,
+            state,
+            addresses: &cache.listeners.addresses,
             pods: self.pods,
-            kafka: snapshot.facts.as_deref(),
+            kafka: snapshot.kafka.as_deref(),
             delays: &snapshot.delays,
-            also: &snapshot.also,
+            extra_restart_reasons: &snapshot.extra_restart_reasons,
             survivors: &snapshot.survivors.found,
             revisions: self.revisions,
             running: &self.certs.running,
@@ -303,7 +299,7 @@ impl KafkaReconcile<'_> {
             protected: self.resource.spec.maintenance.deletion_protection,
             held: !cache.status.finalizer_failed,
             leaving: &cache.observed.deleted_pvcs,
-            weak: self.weak,
+            failed_controls: self.failed_controls,
             postponed: self.postponed,
             disk_usage: &cache.observed.disk_usage,
             certificates: &certificates,

@@ -8,7 +8,7 @@ use crate::controller::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::model::names::cluster_key;
 use crate::model::principals::Principals;
-use crate::model::remaining_objects::{RemainingClaim, RemainingNode, Remains};
+use crate::model::remaining_objects::{RemainingClaim, RemainingNode, RemainingObjects};
 use crate::model::{ClusterNames, ClusterState};
 use crate::render::labels::CLUSTER as CLUSTER_LABEL;
 use crate::render::{CLUSTER_ID, INITIAL_VOTERS, ObjectKind, SOLE_VOTER, labels};
@@ -35,7 +35,7 @@ pub async fn identity(
     let (sets, claims) = read(context, names).await?;
     let topology = resource.spec.high_availability.rack.as_ref();
     let topology = topology.map(|rack| rack.topology_key.as_str());
-    let remains = Remains {
+    let remains = RemainingObjects {
         names,
         pools: &resource.spec.node_pools,
         nodes: sets.iter().filter_map(|set| node(set, topology)).collect(),
@@ -43,15 +43,15 @@ pub async fn identity(
         status,
     };
     match remains.identity() {
-        Ok(identity) => {
-            tracing::warn!(cluster = %names.cluster, id = %identity.cluster_id, "the identity ConfigMap is missing: its content was read back from the cluster");
-            Ok(Some(identity))
+        Ok(state) => {
+            tracing::warn!(cluster = %names.cluster, id = %state.cluster_id, "the identity ConfigMap is missing: its content was read back from the cluster");
+            Ok(Some(state))
         }
         Err(why) => Err(lost(names, &remains, &why)),
     }
 }
 
-fn lost(names: &ClusterNames, remains: &Remains<'_>, why: &str) -> ReconcileError {
+fn lost(names: &ClusterNames, remains: &RemainingObjects<'_>, why: &str) -> ReconcileError {
     let id = remains.cluster_id().unwrap_or("(unknown id)");
     ReconcileError::IdentityLost {
         namespace: names.namespace.clone(),

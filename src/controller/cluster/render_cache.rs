@@ -14,18 +14,18 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct RenderedCluster {
     cluster: Cluster,
-    identity: ClusterState,
+    state: ClusterState,
     operator_image: String,
     certificates: BTreeMap<i32, String>,
     withheld: BTreeSet<i32>,
-    found: ObservedListeners,
+    addresses: ObservedListeners,
     /// Objects that the pods mount or that protect them. They're applied before the StatefulSets.
     pub before: Vec<HashedObject>,
     pub stateful_sets: Vec<HashedObject>,
     /// Revision that each StatefulSet should have, by its name.
     pub revisions: BTreeMap<String, String>,
     /// Security controls that these objects violate.
-    pub weak: Vec<security_controls::Outcome>,
+    pub failed_controls: Vec<security_controls::Outcome>,
     /// Memory of these objects.
     pub bytes: usize,
 }
@@ -41,20 +41,20 @@ impl RenderedCluster {
 
     fn new(input: &Input<'_>) -> Self {
         let objects = render::desired_objects(input);
-        let weak = status::of_objects(&objects.iter().collect::<Vec<_>>());
+        let failed_controls = status::of_objects(&objects.iter().collect::<Vec<_>>());
         let revisions = objects.iter().filter_map(revision).collect();
         let (stateful_sets, before): (Vec<HashedObject>, Vec<HashedObject>) = HashedObject::compressed(&objects)
             .into_iter()
             .partition(|object| object.kind == ObjectKind::StatefulSet);
         Self {
             bytes: before.iter().chain(&stateful_sets).map(HashedObject::bytes).sum(),
-            weak,
+            failed_controls,
             cluster: input.cluster.clone(),
-            identity: input.identity.clone(),
+            state: input.state.clone(),
             operator_image: input.operator_image.to_owned(),
             certificates: input.certificates.clone(),
             withheld: input.withhold_voters.clone(),
-            found: input.found.clone(),
+            addresses: input.addresses.clone(),
             revisions,
             before,
             stateful_sets,
@@ -63,11 +63,11 @@ impl RenderedCluster {
 
     /// The operator's namespace isn't compared: it can't change while this process runs.
     fn follows_from(&self, input: &Input<'_>) -> bool {
-        self.identity == *input.identity
+        self.state == *input.state
             && self.operator_image == input.operator_image
             && self.certificates == *input.certificates
             && self.withheld == *input.withhold_voters
-            && self.found == *input.found
+            && self.addresses == *input.addresses
             && self.cluster == *input.cluster
     }
 
@@ -129,24 +129,24 @@ mod tests {
     #[test]
     fn objects_are_rendered_again_only_if_an_input_has_changed() {
         let cluster = valid_cluster();
-        let identity = identity_of(&cluster);
+        let state = identity_of(&cluster);
         let (none, serials, nothing) = (BTreeSet::new(), BTreeMap::new(), ObservedListeners::default());
         let input = Input {
             cluster: &cluster,
-            identity: &identity,
+            state: &state,
             operator_image: "operator:1",
             operator_namespace: None,
             certificates: &serials,
             withhold_voters: &none,
-            found: &nothing,
+            addresses: &nothing,
         };
         let first = RenderedCluster::of(&input, None);
         assert_eq!(first.revisions.len(), 6);
         assert_eq!(first.children().count(), render::desired_objects(&input).len());
-        let same = (cluster.clone(), identity.clone());
+        let same = (cluster.clone(), state.clone());
         let equal = Input {
             cluster: &same.0,
-            identity: &same.1,
+            state: &same.1,
             ..input
         };
         assert!(Arc::ptr_eq(
@@ -159,7 +159,7 @@ mod tests {
         };
         let formed = ClusterState {
             bootstrapped: true,
-            ..identity.clone()
+            ..state.clone()
         };
         let users = ObservedListeners {
             listener_files: Some("1".to_owned()),
@@ -177,7 +177,7 @@ mod tests {
             (
                 "identity",
                 Input {
-                    identity: &formed,
+                    state: &formed,
                     ..input
                 },
             ),
@@ -195,7 +195,13 @@ mod tests {
                     ..input
                 },
             ),
-            ("found", Input { found: &users, ..input }),
+            (
+                "found",
+                Input {
+                    addresses: &users,
+                    ..input
+                },
+            ),
             (
                 "withheld",
                 Input {

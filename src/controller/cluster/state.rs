@@ -47,21 +47,21 @@ pub async fn load(
 ) -> Result<Option<ClusterState>, ReconcileError> {
     let key = key_of(names);
     let seen = context.objects.child(&key).map(|meta| meta.resource_version);
-    if let (Some((version, identity)), Some(seen)) = (&cache.stored, &seen)
+    if let (Some((version, state)), Some(seen)) = (&cache.stored, &seen)
         && version == seen
     {
-        return Ok(Some(identity.clone()));
+        return Ok(Some(state.clone()));
     }
     let live = request::get(context, &key).await?;
     match live {
         Some(object) => {
-            let identity = read(&key, &object)?;
-            cache.stored = Some((object.resource_version().unwrap_or_default(), identity.clone()));
-            Ok(Some(identity))
+            let state = read(&key, &object)?;
+            cache.stored = Some((object.resource_version().unwrap_or_default(), state.clone()));
+            Ok(Some(state))
         }
         // The ConfigMap was deleted while this process runs: write the cached identity back.
         None => match cache.stored.take() {
-            Some((_, identity)) => Ok(Some(write(context, names, cache, identity).await?)),
+            Some((_, state)) => Ok(Some(write(context, names, cache, state).await?)),
             None => Ok(None),
         },
     }
@@ -212,12 +212,12 @@ pub async fn commit(
     context: &Context,
     cluster: &Cluster,
     cache: &mut StateCache,
-    mut identity: ClusterState,
+    mut state: ClusterState,
 ) -> Result<ClusterState, ReconcileError> {
     if let Some((_, last)) = &cache.stored {
-        identity.record_formats(last, cluster.version);
+        state.record_formats(last, cluster.version);
     }
-    write(context, &cluster.names, cache, identity).await
+    write(context, &cluster.names, cache, state).await
 }
 
 /// Creates the ConfigMap, or replaces the version that was read.
@@ -225,9 +225,9 @@ async fn write(
     context: &Context,
     names: &ClusterNames,
     cache: &mut StateCache,
-    identity: ClusterState,
+    state: ClusterState,
 ) -> Result<ClusterState, ReconcileError> {
-    let child = render::identity_config_map(names, &identity);
+    let child = render::identity_config_map(names, &state);
     let key = key_of(names);
     let written = if let Some((version, _)) = &cache.stored {
         apply::replace(context, &names.namespace, &child, version).await?
@@ -237,8 +237,8 @@ async fn write(
         };
         created
     };
-    cache.stored = Some((written.resource_version().unwrap_or_default(), identity.clone()));
-    Ok(identity)
+    cache.stored = Some((written.resource_version().unwrap_or_default(), state.clone()));
+    Ok(state)
 }
 
 /// Uses the identity that somebody else has created in the meantime.

@@ -89,7 +89,7 @@ pub fn refused(refusal: &Refusal, action: &Action, secrets: &Secrets) -> ReadySt
 }
 
 /// All that is known of one connector.
-pub struct Seen<'a> {
+pub struct ObservedConnector<'a> {
     pub live: Option<&'a Connector>,
     /// The desired settings, or why the operator rejects them.
     pub config: Result<Config, ReadyState>,
@@ -128,7 +128,7 @@ impl Report {
     }
 }
 
-impl Seen<'_> {
+impl ObservedConnector<'_> {
     pub fn report(&self, resource: Arc<KafkaConnector>) -> Report {
         let running = |live: &Connector| {
             live.tasks

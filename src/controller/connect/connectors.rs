@@ -4,7 +4,7 @@
 //! has disappeared while no worker ran.
 
 use super::cache::ConnectCache;
-use super::connector_status::{self as status, Report, Seen};
+use super::connector_status::{self as status, ObservedConnector, Report};
 use super::decide::{self, Action, History};
 use super::requests::Outcome;
 use crate::api::{InstalledPlugin, KafkaConnect, KafkaConnector};
@@ -130,7 +130,7 @@ pub async fn reconcile(
         if let Some(action) = action.filter(|_| context.leads() && cache.requests.has_room_for(&name, now)) {
             cache.requests.start(&observation.client, &name, action, now);
         }
-        let report = Seen {
+        let report = ObservedConnector {
             live,
             config,
             history,

@@ -47,7 +47,7 @@ async fn answers(draft: &Draft<'_>) -> Result<Asked, String> {
     let certs = stored.certs.as_ref().ok_or("there are no certificates yet")?;
     let nodes = ClusterNodes {
         cluster: draft.cluster,
-        state: &draft.identity,
+        state: &draft.state,
         pods: &draft.pods,
     };
     let access = KafkaAccess::open(draft.context.connections.as_ref(), nodes, certs, &mut None);

@@ -1,7 +1,7 @@
 //! The input of a dry run.
 
 use crate::api::ProductionKafka;
-use crate::controller::cluster::certificates::{NodeCertificates, Stored};
+use crate::controller::cluster::certificates::{NodeCertificates, StoredCertificates};
 use crate::controller::context::Context;
 use crate::controller::kafka_pods::KafkaPod;
 use crate::model::{Cluster, ClusterState, ObservedListeners, ValidationFacts};
@@ -15,11 +15,11 @@ pub(crate) struct Draft<'a> {
     pub(crate) cluster: &'a Cluster,
     pub(crate) facts: &'a ValidationFacts,
     /// The cluster's state as the operator would save it.
-    pub(crate) identity: ClusterState,
+    pub(crate) state: ClusterState,
     pub(crate) pods: Vec<KafkaPod>,
     /// `None`: there's no permission to read the Secrets.
-    pub(crate) certificates: Option<Stored>,
-    pub(crate) found: ObservedListeners,
+    pub(crate) certificates: Option<StoredCertificates>,
+    pub(crate) addresses: ObservedListeners,
     pub(crate) running: NodeCertificates,
     pub(crate) withheld: BTreeSet<i32>,
     pub(crate) operator_image: String,

@@ -26,7 +26,7 @@ use super::context::Context;
 use super::error::ReconcileError;
 use crate::api::ConditionType;
 use crate::api::ProductionKafka;
-use crate::controller::cluster::snapshot::validation_facts::Remembered;
+use crate::controller::cluster::snapshot::validation_facts::CachedFacts;
 use crate::controller::cluster::state::StateCache;
 use crate::k8s::request::allowed;
 use crate::model::names::{self, ClusterKey};
@@ -53,7 +53,8 @@ pub async fn draft(
     };
     let (resource, before) = live::as_applied(context, given).await?;
     live::fill(context, &key).await?;
-    let facts = validation_facts::gather(context, &resource, Remembered::default(), &mut StateCache::default()).await?;
+    let facts =
+        validation_facts::gather(context, &resource, CachedFacts::default(), &mut StateCache::default()).await?;
     let mut plan = Plan::of(&key.namespace, &key.name);
     plan.exists = resource.uid().is_some();
     if deletion_protection::is_deletion_blocked(&resource) {
@@ -77,7 +78,7 @@ pub async fn draft(
         context,
         &cluster,
         &effective_spec::places(&resource, &facts),
-        facts.identity.clone(),
+        facts.state.clone(),
     )?;
     let pods = context.stores.pods_of(&names::cluster_key(&cluster.names));
     let cluster = listeners::as_served(Arc::new(cluster), &state, &pods);
@@ -114,10 +115,10 @@ impl<'a> Draft<'a> {
         let key = names::cluster_key(&cluster.names);
         let pods = context.stores.pods_of(&key);
         let zones = effective_spec::places(resource, facts);
-        let identity = state::wanted(context, cluster, &zones, facts.identity.clone())?;
-        let (identity, withheld) = quorum_bootstrap::observe(context, cluster, &identity, &pods).await?;
-        let found = listeners::observe(context, cluster, &identity, &pods).await?;
-        let certificates = allowed(certificates::read(context, resource, cluster, &identity, &found).await)?;
+        let state = state::wanted(context, cluster, &zones, facts.state.clone())?;
+        let (state, withheld) = quorum_bootstrap::observe(context, cluster, &state, &pods).await?;
+        let addresses = listeners::observe(context, cluster, &state, &pods).await?;
+        let certificates = allowed(certificates::read(context, resource, cluster, &state, &addresses).await)?;
         let of_pods = || NodeCertificates {
             serials: pods
                 .iter()
@@ -135,12 +136,12 @@ impl<'a> Draft<'a> {
             resource,
             cluster,
             facts,
-            identity,
+            state,
             running: running.unwrap_or_else(of_pods),
             pods,
             certificates,
             withheld,
-            found,
+            addresses,
             operator_image,
             operator_namespace: live::operator_namespace(context, &key).await?,
         })
@@ -148,7 +149,7 @@ impl<'a> Draft<'a> {
 
     /// Fills in everything except the findings.
     async fn fill(&self, plan: &mut Plan) -> Result<(), ReconcileError> {
-        let rendered = self.rendered(&self.identity);
+        let rendered = self.rendered(&self.state);
         let roll = restarts::Rolling::observe(self, &rendered).await?;
         let asked = asked::ask(self).await;
         match self.hibernation() {
@@ -180,15 +181,15 @@ impl<'a> Draft<'a> {
         Ok(())
     }
 
-    fn rendered(&self, identity: &ClusterState) -> Arc<RenderedCluster> {
+    fn rendered(&self, state: &ClusterState) -> Arc<RenderedCluster> {
         let input = Input {
             cluster: self.cluster,
-            identity,
+            state,
             operator_image: &self.operator_image,
             operator_namespace: self.operator_namespace.as_deref(),
             certificates: &self.running.serials,
             withhold_voters: &self.withheld,
-            found: &self.found,
+            addresses: &self.addresses,
         };
         RenderedCluster::of(&input, None)
     }

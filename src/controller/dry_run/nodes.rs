@@ -18,13 +18,13 @@ impl Draft<'_> {
     /// Fills in the nodes that are added or removed, and changes of voters.
     pub(crate) fn voters_and_nodes(&self, asked: &Asked, plan: &mut Plan) {
         let voters = self.voters(asked);
-        for node in self.cluster.nodes(&self.identity) {
+        for node in self.cluster.nodes(&self.state) {
             if let Some(change) = self.change(&node, &voters, asked) {
                 plan.nodes.push(NodeChange { node: node.id, change });
             }
         }
         plan.dynamic_quorum = self.becomes_dynamic();
-        let wanted = self.identity.wanted_controllers(&self.cluster.pools);
+        let wanted = self.state.wanted_controllers(&self.cluster.pools);
         if self.has_formed() && voters != wanted && is_static(asked) && !plan.dynamic_quorum {
             plan.hold(quorum::BlockedReason::Static.to_string());
         }
@@ -32,7 +32,7 @@ impl Draft<'_> {
 
     /// Fills in the brokers that have no replicas left.
     pub(crate) fn empty_brokers(&self, plan: &mut Plan) {
-        for node in self.identity.drained.iter().copied() {
+        for node in self.state.drained.iter().copied() {
             let change = "is empty and is being removed".to_owned();
             plan.nodes.push(NodeChange { node, change });
         }
@@ -42,24 +42,22 @@ impl Draft<'_> {
     pub(crate) fn reassignment(&self, plan: &mut Plan) {
         let status = self.resource.status.as_ref();
         let moving = status.and_then(|status| status.rebalance.clone()).unwrap_or_default();
-        if moving.leaving.iter().any(|id| self.identity.leaving.contains(id)) {
+        if moving.leaving.iter().any(|id| self.state.leaving.contains(id)) {
             moving.blocked_by.into_iter().for_each(|why| plan.hold(why));
         }
     }
 
     /// Whether a user has requested a dynamic quorum and the voters are still static.
     fn becomes_dynamic(&self) -> bool {
-        kraft_version::is_requested(self.resource) && !self.identity.static_voters.is_empty()
+        kraft_version::is_requested(self.resource) && !self.state.static_voters.is_empty()
     }
 
     /// The decisions that the operator will take later, each of them once the restarts before it are complete.
     pub(crate) fn later_decisions(&self) -> Vec<StateChange> {
-        let list = self
-            .becomes_dynamic()
-            .then(|| kraft_version::without_list(&self.identity));
+        let list = self.becomes_dynamic().then(|| kraft_version::without_list(&self.state));
         let mut all = Vec::from_iter(list);
         loop {
-            let state = all.last().map_or(&self.identity, |change| change.next.as_ref());
+            let state = all.last().map_or(&self.state, |change| change.next.as_ref());
             match principals::plan(self.resource, state, true) {
                 Some(change) => all.push(change),
                 None => return all,
@@ -68,7 +66,7 @@ impl Draft<'_> {
     }
 
     fn has_formed(&self) -> bool {
-        self.identity.bootstrapped
+        self.state.bootstrapped
     }
 
     /// The current voters according to Kafka. If it can't be reached, according to the status or the saved cluster
@@ -86,7 +84,7 @@ impl Draft<'_> {
             .collect();
         let known = || {
             self.facts
-                .identity
+                .state
                 .iter()
                 .flat_map(|known| known.controllers.iter().copied())
         };
@@ -100,11 +98,11 @@ impl Draft<'_> {
     fn change(&self, node: &Node<'_>, voters: &BTreeSet<i32>, asked: &Asked) -> Option<String> {
         let id = node.id;
         let is_voter = voters.contains(&id);
-        let stays_controller = node.roles.controller && !self.identity.retiring.contains(&id);
+        let stays_controller = node.roles.controller && !self.state.retiring.contains(&id);
         if node.leaving {
             return Some(leaves(node, asked));
         }
-        if self.identity.retiring.contains(&id) {
+        if self.state.retiring.contains(&id) {
             return Some("loses its vote and stays a broker".to_owned());
         }
         let joins = self.has_formed() && stays_controller && !is_voter;
@@ -129,7 +127,7 @@ impl Draft<'_> {
     pub(crate) fn disks(&self, policy: &Policy, plan: &mut Plan) {
         let input = VolumeInput {
             cluster: self.cluster,
-            identity: &self.identity,
+            state: &self.state,
             policy,
             settled: true,
         };

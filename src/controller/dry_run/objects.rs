@@ -6,7 +6,7 @@ use super::removed::removed;
 use super::{Action, ObjectChange, Plan};
 use crate::api::{ConditionType, Reclaim, conditions};
 use crate::controller::cluster::accepted_spec::AcceptedSpec;
-use crate::controller::cluster::certificates::Stored;
+use crate::controller::cluster::certificates::StoredCertificates;
 use crate::controller::cluster::listeners::{files, tls_routes};
 use crate::controller::cluster::render_cache::RenderedCluster;
 use crate::controller::cluster::{deletion_protection, prune};
@@ -31,15 +31,15 @@ impl Draft<'_> {
         let accepted = AcceptedSpec::new(self.cluster, &self.resource.spec);
         let budgets = render::budgets(self.cluster, self.spare(), KafkaPod::any_combined(&self.pods));
         let budgets: Vec<HashedObject> = budgets.into_iter().map(HashedObject::from).collect();
-        let identity = render::identity_config_map(&self.cluster.names, &self.identity);
-        let identity = (self.facts.identity.as_ref() != Some(&self.identity)).then_some(identity);
+        let state = render::identity_config_map(&self.cluster.names, &self.state);
+        let state = (self.facts.state.as_ref() != Some(&self.state)).then_some(state);
         let stored = self.certificates.iter();
-        let secrets = stored.flat_map(Stored::kept).map(HashedObject::object);
-        let routes = render::routes(self.cluster, &self.identity);
+        let secrets = stored.flat_map(StoredCertificates::kept).map(HashedObject::object);
+        let routes = render::routes(self.cluster, &self.state);
         let own = rendered.children().chain(&budgets).chain([accepted.child()]);
         let all: Vec<DesiredObject> = own
             .map(HashedObject::object)
-            .chain(identity)
+            .chain(state)
             .chain(secrets)
             .chain(routes)
             .collect();
@@ -52,7 +52,7 @@ impl Draft<'_> {
         }
         self.certificates(plan);
         self.of_listeners(plan);
-        for route in tls_routes::left_over(self.context, self.cluster, &self.identity).await? {
+        for route in tls_routes::left_over(self.context, self.cluster, &self.state).await? {
             plan.objects.push(change(
                 Action::Delete,
                 &self.key(ObjectKind::TLSRoute, &route),
@@ -191,7 +191,7 @@ impl Draft<'_> {
 
     /// Adds the objects of removed nodes. They're deleted once the node has no replicas and no vote.
     fn of_nodes_that_leave(&self, rendered: &RenderedCluster, plan: &mut Plan) {
-        for node in self.cluster.nodes(&self.identity).iter().filter(|node| node.leaving) {
+        for node in self.cluster.nodes(&self.state).iter().filter(|node| node.leaving) {
             let files = rendered.children().filter(|child| is_file_of(child, node));
             let mut keys: Vec<ObjectKey> = files.map(|file| self.key(file.kind, &file.name)).collect();
             keys.push(self.key(ObjectKind::StatefulSet, &node.names.stateful_set));

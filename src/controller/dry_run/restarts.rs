@@ -39,26 +39,20 @@ impl<'a> Rolling<'a> {
     /// Lists the pods and checks why pods aren't ready.
     pub async fn observe(draft: &'a Draft<'a>, rendered: &'a RenderedCluster) -> Result<Self, ReconcileError> {
         let context = draft.context;
-        let delays = log_recovery::observe(
-            context,
-            draft.cluster,
-            &draft.identity,
-            &draft.pods,
-            &StartupDelays::new(),
-        )
-        .await;
+        let delays =
+            log_recovery::observe(context, draft.cluster, &draft.state, &draft.pods, &StartupDelays::new()).await;
         let mut requests = RestartRequests::default();
         requests.observe(context, &draft.cluster.names).await;
         let roll = RollingUpdate {
             context,
             resource: draft.resource,
             cluster: draft.cluster,
-            identity: &draft.identity,
+            state: &draft.state,
             delays: &delays,
             revisions: &rendered.revisions,
             sets: &rendered.stateful_sets,
             running: &draft.running,
-            also: BTreeMap::new(),
+            extra_restart_reasons: BTreeMap::new(),
             restart_requests: requests.times,
             settings: None,
         };
@@ -141,7 +135,7 @@ impl<'a> Rolling<'a> {
     }
 
     fn set_name(&self, id: i32) -> Option<String> {
-        let nodes = self.draft.cluster.nodes(&self.draft.identity);
+        let nodes = self.draft.cluster.nodes(&self.draft.state);
         nodes
             .into_iter()
             .find(|node| node.id == id)

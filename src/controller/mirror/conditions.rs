@@ -1,6 +1,6 @@
 //! The conditions of a `KafkaMirror`. One that depends on the pod is true only if its current report proves that. Pure.
 
-use super::seen::{NotKnown, Seen};
+use super::seen::{MirrorSnapshot, NotKnown};
 use crate::api::ConditionStatus::{False, True, Unknown};
 use crate::api::conditions::{condition, merge};
 use crate::api::{Condition, ConditionStatus, ConditionType, KafkaMirror, MirrorRole, MirrorSource};
@@ -21,7 +21,7 @@ const fn unknown((reason, message): NotKnown) -> Verdict<'static> {
     (Unknown, reason, message)
 }
 
-pub fn of(mirror: &KafkaMirror, old: &[Condition], seen: &Seen, now: Timestamp) -> Vec<Condition> {
+pub fn of(mirror: &KafkaMirror, old: &[Condition], seen: &MirrorSnapshot, now: Timestamp) -> Vec<Condition> {
     let generation = mirror.metadata.generation;
     let is_standby = mirror.spec.role == MirrorRole::Standby;
     let verdicts = [
@@ -37,7 +37,7 @@ pub fn of(mirror: &KafkaMirror, old: &[Condition], seen: &Seen, now: Timestamp) 
     all
 }
 
-fn caught_up(mirror: &KafkaMirror, seen: &Seen, now: Timestamp) -> Verdict<'static> {
+fn caught_up(mirror: &KafkaMirror, seen: &MirrorSnapshot, now: Timestamp) -> Verdict<'static> {
     if seen.is_drill() {
         let text = "nothing is copied during a drill; to end it, set spec.role: Standby";
         return (False, "Drill", text);
@@ -61,7 +61,7 @@ fn caught_up(mirror: &KafkaMirror, seen: &Seen, now: Timestamp) -> Verdict<'stat
     }
 }
 
-fn complete<'a>(mirror: &KafkaMirror, seen: &'a Seen, now: Timestamp) -> Verdict<'a> {
+fn complete<'a>(mirror: &KafkaMirror, seen: &'a MirrorSnapshot, now: Timestamp) -> Verdict<'a> {
     if seen.problem_count() > 0 {
         let first = seen.described_problems().next();
         return (False, "Incomplete", first.map_or("see problems", String::as_str));
@@ -73,7 +73,7 @@ fn complete<'a>(mirror: &KafkaMirror, seen: &'a Seen, now: Timestamp) -> Verdict
     }
 }
 
-fn switch_ready<'a>(mirror: &KafkaMirror, seen: &'a Seen, now: Timestamp) -> Verdict<'a> {
+fn switch_ready<'a>(mirror: &KafkaMirror, seen: &'a MirrorSnapshot, now: Timestamp) -> Verdict<'a> {
     let report = seen.current(mirror, now);
     match report.map(|report| (report.blocks_switch.as_deref(), report.checked)) {
         Ok((Some(problem), _)) => (False, "Blocked", problem),

@@ -1,6 +1,6 @@
 //! The metrics of a mirror.
 
-use super::seen::{Seen, is_recent};
+use super::seen::{MirrorSnapshot, is_recent};
 use crate::api::{KafkaMirror, MirrorRole};
 use crate::controller::context::Context;
 use crate::model::names::ClusterKey;
@@ -18,7 +18,7 @@ pub fn labels(cluster: &ClusterKey, mirror: &str) -> MirrorLabels {
 }
 
 /// Replaces the metrics. A hibernated cluster has none: its mirrors are stopped on purpose.
-pub fn set(context: &Context, cluster: &ClusterKey, mirror: &KafkaMirror, seen: &Seen) {
+pub fn set(context: &Context, cluster: &ClusterKey, mirror: &KafkaMirror, seen: &MirrorSnapshot) {
     let gauges = if context.stores.is_hibernated(cluster) {
         MirrorGauges::default()
     } else {
@@ -31,7 +31,7 @@ pub fn set(context: &Context, cluster: &ClusterKey, mirror: &KafkaMirror, seen: 
 
 /// Those that only a standby has are absent for a primary cluster. A standby always has the tolerated delay, so that an alert
 /// can notice that the other metrics are absent.
-pub fn of(mirror: &KafkaMirror, seen: &Seen, now: Timestamp) -> MirrorGauges {
+pub fn of(mirror: &KafkaMirror, seen: &MirrorSnapshot, now: Timestamp) -> MirrorGauges {
     let tolerated = quantities::duration(&mirror.spec.tolerated_delay);
     let tolerated = tolerated.and_then(|delay| delay.as_secs().try_into().ok());
     let problems = i64::try_from(seen.problem_count()).unwrap_or(i64::MAX);

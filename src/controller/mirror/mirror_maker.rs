@@ -29,7 +29,7 @@ pub struct Input<'a> {
 }
 
 /// What the mirror's pod needs of its workers.
-pub struct Applied {
+pub struct AppliedWorkers {
     /// `None` while the spec is rejected and there are no workers. The pod copies by itself then.
     pub settings: Option<WorkerSettings>,
     pub tls_secret: String,
@@ -42,7 +42,7 @@ pub async fn apply(
     context: &Context,
     input: &Input<'_>,
     cached: &mut MirrorCache,
-) -> Result<Option<Applied>, ReconcileError> {
+) -> Result<Option<AppliedWorkers>, ReconcileError> {
     let (mirror, group) = (input.mirror, render::group(input.mirror, input.cluster));
     let Some(spec) = &mirror.spec.mirror_maker else {
         cached.rest_certificate = None;
@@ -72,7 +72,7 @@ pub async fn apply(
     let exist = context
         .objects
         .has_child(&ObjectKey::new(ObjectKind::StatefulSet, &group.namespace, &group.name));
-    Ok(Some(Applied {
+    Ok(Some(AppliedWorkers {
         settings: (exist || !problem.as_ref().is_some_and(ReadyState::is_refused)).then_some(settings),
         tls_secret: group.tls_secret(),
         problem,

@@ -2,7 +2,7 @@
 
 use super::cache::{LastReport, MirrorCache, MirrorsCache};
 use super::ownership::{self, Ownership};
-use super::seen::Seen;
+use super::seen::MirrorSnapshot;
 use super::write_access::{still_denied, writers};
 use super::{certificate, gauges, mirror_maker, permissions, pod_settings, read_only_topics, reports, status};
 use crate::api::{KafkaMirror, MirrorRole, MirrorWrites};
@@ -134,18 +134,12 @@ async fn grant(
     let mut managed: Vec<String> = topics.objects.iter().map(|topic| name_of(topic)).collect();
     if topics.completeness == Completeness::Unknown {
         // A `KafkaTopic` that can't be read may manage any of the topics that are protected now.
-        for principal in handle.identity.principals.of(MIRROR) {
+        for principal in handle.state.principals.of(MIRROR) {
             managed.extend(internal_acls::denied_names(handle.admin.as_ref(), principal).await?);
         }
     }
     let with_acls = |principal: String| (permissions::bindings(mirrors, &managed, &principal), principal);
-    let wanted: Vec<_> = handle
-        .identity
-        .principals
-        .of(MIRROR)
-        .into_iter()
-        .map(with_acls)
-        .collect();
+    let wanted: Vec<_> = handle.state.principals.of(MIRROR).into_iter().map(with_acls).collect();
     let mut hasher = DefaultHasher::new();
     wanted.hash(&mut hasher);
     let hash = Some(hasher.finish());
@@ -167,15 +161,15 @@ async fn observe(
     cluster: Option<&ClusterHandle>,
     owner: &Ownership,
     cached: &mut MirrorCache,
-) -> Seen {
+) -> MirrorSnapshot {
     if let Some(message) = &owner.rejection {
-        return Seen::waiting(ReadyState::refused("TopicTaken", message));
+        return MirrorSnapshot::waiting(ReadyState::refused("TopicTaken", message));
     }
     let Some(handle) = cluster else {
-        return Seen::waiting(Absence::of(context, key).waiting(key));
+        return MirrorSnapshot::waiting(Absence::of(context, key).waiting(key));
     };
     let seen = one(context, handle, &owner.mirror, cached).await;
-    seen.unwrap_or_else(|error| Seen::waiting(ReadyState::waiting("Failed", &error.chain())))
+    seen.unwrap_or_else(|error| MirrorSnapshot::waiting(ReadyState::waiting("Failed", &error.chain())))
 }
 
 async fn one(
@@ -183,10 +177,10 @@ async fn one(
     handle: &ClusterHandle,
     mirror: &KafkaMirror,
     cached: &mut MirrorCache,
-) -> Result<Seen, ReconcileError> {
+) -> Result<MirrorSnapshot, ReconcileError> {
     let source = match source_secret(context, mirror).await? {
         Ok(source) => source,
-        Err(refusal) => return Ok(Seen::waiting(refusal)),
+        Err(refusal) => return Ok(MirrorSnapshot::waiting(refusal)),
     };
     let report = reports::read(handle, &mirror.name_any()).await?;
     let leads = report.as_ref().is_some_and(|report| report.mark.state == State::Leads);
@@ -197,16 +191,16 @@ async fn one(
         if !writers.is_empty() {
             let text = format!("wait: Kafka is about to reject writes of {}", few(&writers));
             let state = ReadyState::waiting("Closing", &text);
-            return Ok(Seen::waiting_for_acls(report, MirrorWrites::Closing, state));
+            return Ok(MirrorSnapshot::waiting_for_acls(report, MirrorWrites::Closing, state));
         }
     }
     let Some(serial) = certificate::ensure(context, handle, mirror, cached).await? else {
-        return Ok(Seen::waiting(ReadyState::waiting(
+        return Ok(MirrorSnapshot::waiting(ReadyState::waiting(
             "Preparing",
             "the certificate of the mirror's pod isn't issued yet",
         )));
     };
-    let mut settings = pod_settings::of(mirror, &handle.cluster, &handle.identity);
+    let mut settings = pod_settings::of(mirror, &handle.cluster, &handle.state);
     let input = mirror_maker::Input {
         mirror,
         cluster: &handle.cluster,
@@ -243,14 +237,14 @@ async fn with_writes(
     mirror: &KafkaMirror,
     report: Option<Report>,
     hands_over: bool,
-) -> Result<Seen, ReconcileError> {
+) -> Result<MirrorSnapshot, ReconcileError> {
     let was_open = mirror.status.as_ref().and_then(|status| status.writes) == Some(MirrorWrites::Allowed);
     if !was_open && mirror.spec.role == MirrorRole::Primary && report.as_ref().is_some_and(|report| report.open) {
         let denied = still_denied(context, handle, mirror).await?;
         if !denied.is_empty() {
             let text = format!("wait: Kafka is about to accept writes of {}", few(&denied));
             let state = ReadyState::waiting("Opening", &text);
-            return Ok(Seen::waiting_for_acls(report, MirrorWrites::Opening, state));
+            return Ok(MirrorSnapshot::waiting_for_acls(report, MirrorWrites::Opening, state));
         }
     }
     let pod = context
@@ -262,9 +256,9 @@ async fn with_writes(
     if writes == MirrorWrites::Closing && (hands_over || is_denied().await) {
         writes = MirrorWrites::Denied;
     }
-    Ok(Seen {
+    Ok(MirrorSnapshot {
         writes: Some(writes),
-        ..Seen::of(mirror, report, pod.as_ref(), context.now())
+        ..MirrorSnapshot::of(mirror, report, pod.as_ref(), context.now())
     })
 }
 

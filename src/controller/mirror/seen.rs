@@ -25,7 +25,7 @@ pub fn is_recent(at: Option<Timestamp>, now: Timestamp) -> bool {
 }
 
 /// What a reconciliation has found.
-pub struct Seen {
+pub struct MirrorSnapshot {
     pub report: Option<Report>,
     pub state: ReadyState,
     /// Overrides the phase of the report.
@@ -36,7 +36,7 @@ pub struct Seen {
     pub problems: Vec<String>,
 }
 
-impl Seen {
+impl MirrorSnapshot {
     pub const fn waiting(state: ReadyState) -> Self {
         Self {
             report: None,

@@ -3,7 +3,7 @@
 
 use super::cache::MirrorCache;
 use super::ownership::Ownership;
-use super::seen::Seen;
+use super::seen::MirrorSnapshot;
 use super::{conditions, read_only_topics};
 use crate::api::{KafkaMirrorStatus, MirrorPhase};
 use crate::controller::context::Context;
@@ -20,7 +20,7 @@ const NUMBERS: Duration = Duration::from_mins(1);
 pub(super) async fn write(
     context: &Context,
     owner: &Ownership,
-    seen: &Seen,
+    seen: &MirrorSnapshot,
     cached: &mut MirrorCache,
 ) -> Result<(), ReconcileError> {
     let Some(new) = changed(owner, seen, cached, context.now()) else {
@@ -32,7 +32,7 @@ pub(super) async fn write(
 /// The status to write, if there is one.
 pub(super) fn changed(
     owner: &Ownership,
-    seen: &Seen,
+    seen: &MirrorSnapshot,
     cached: &mut MirrorCache,
     now: Timestamp,
 ) -> Option<KafkaMirrorStatus> {
@@ -54,7 +54,7 @@ pub(super) fn changed(
     (new != old).then_some(new)
 }
 
-fn status(owner: &Ownership, old: &KafkaMirrorStatus, seen: &Seen, now: Timestamp) -> KafkaMirrorStatus {
+fn status(owner: &Ownership, old: &KafkaMirrorStatus, seen: &MirrorSnapshot, now: Timestamp) -> KafkaMirrorStatus {
     let (mirror, report) = (owner.mirror.as_ref(), seen.report.as_ref());
     let phase = seen.phase.or(report.map(|report| report.phase)).unwrap_or_default();
     let is_calm = matches!(phase, MirrorPhase::Mirroring | MirrorPhase::Primary);
@@ -84,7 +84,7 @@ fn status(owner: &Ownership, old: &KafkaMirrorStatus, seen: &Seen, now: Timestam
 }
 
 /// The first problems. If there are more, the last entry says how many.
-fn problems(seen: &Seen) -> Vec<String> {
+fn problems(seen: &MirrorSnapshot) -> Vec<String> {
     let count = seen.problem_count();
     let mut listed: Vec<String> = seen.described_problems().take(LISTED).cloned().collect();
     if count > listed.len() {

@@ -2,7 +2,7 @@
 
 use super::cache::MirrorCache;
 use super::ownership::{self, Ownership};
-use super::seen::Seen;
+use super::seen::MirrorSnapshot;
 use super::{gauges, permissions, pod_settings, read_only_topics, status};
 use crate::api::{CopiedCounts, KafkaMirror, KafkaMirrorStatus, MirrorPhase, MirrorRole, Pattern};
 use crate::controller::resource::ReadyState;
@@ -148,13 +148,13 @@ fn the_pod_may_change_the_settings_of_copies_without_a_kafka_topic() {
 fn the_pod_learns_its_revision_its_memory_and_the_retention_of_offsets() {
     let mut world = crate::render::tests::demo();
     let plain = mirror("east", &["pay"]);
-    let settings = pod_settings::of(&plain, &world.cluster, &world.identity);
+    let settings = pod_settings::of(&plain, &world.cluster, &world.state);
     assert_eq!((settings.memory, settings.offsets_retention_minutes), (None, None));
     assert_eq!((settings.revision.uid.as_str(), settings.revision.generation), ("1", 3));
     let config = &mut world.cluster.config;
     config.insert("offsets.retention.minutes".into(), "60".into());
     let limited = with_spec(&plain, |spec| spec["resources"] = json!({"limits": {"memory": "1Gi"}}));
-    let settings = pod_settings::of(&limited, &world.cluster, &world.identity);
+    let settings = pod_settings::of(&limited, &world.cluster, &world.state);
     assert_eq!(settings.memory, Some(1 << 30));
     assert_eq!(settings.offsets_retention_minutes, Some(60));
 }
@@ -177,19 +177,19 @@ fn healthy() -> Report {
     }
 }
 
-fn seen(mirror: &KafkaMirror, change: impl FnOnce(&mut Report)) -> Seen {
+fn seen(mirror: &KafkaMirror, change: impl FnOnce(&mut Report)) -> MirrorSnapshot {
     let mut report = healthy();
     change(&mut report);
-    Seen::of(mirror, Some(report), None, at(NOW))
+    MirrorSnapshot::of(mirror, Some(report), None, at(NOW))
 }
 
-fn status_of(mirror: &KafkaMirror, seen: &Seen) -> KafkaMirrorStatus {
+fn status_of(mirror: &KafkaMirror, seen: &MirrorSnapshot) -> KafkaMirrorStatus {
     let [owner] = owners([mirror.clone()]);
     status::changed(&owner, seen, &mut MirrorCache::default(), at(NOW)).unwrap()
 }
 
 /// The status of `Ready`, `CaughtUp`, `Complete` and `SwitchReady`.
-fn verdicts(mirror: &KafkaMirror, seen: &Seen) -> String {
+fn verdicts(mirror: &KafkaMirror, seen: &MirrorSnapshot) -> String {
     let all = status_of(mirror, seen).conditions;
     let of = |kind: &str| {
         let found = all.iter().find(|condition| condition.kind == kind);
@@ -227,7 +227,7 @@ fn conditions_are_true_only_if_a_current_report_proves_them() {
 
 #[test]
 fn a_standby_without_a_report_is_unknown_and_keeps_the_metric_for_its_alert() {
-    let seen = Seen::waiting(ReadyState::waiting("Failed", "no answer"));
+    let seen = MirrorSnapshot::waiting(ReadyState::waiting("Failed", "no answer"));
     assert_eq!(verdicts(&east(), &seen), "False Unknown Unknown Unknown");
     let gauges = gauges::of(&east(), &seen, at(NOW));
     assert_eq!((gauges.tolerated_delay, gauges.complete_until), (Some(30), None));
@@ -241,7 +241,7 @@ fn a_drill_is_behind_and_a_primary_cluster_is_not() {
             (report.open, report.phase, report.mark) = (true, MirrorPhase::Primary, Mark::new(role));
         })
     };
-    let delay = |seen: &Seen| {
+    let delay = |seen: &MirrorSnapshot| {
         let gauges = gauges::of(&primary, seen, at(NOW));
         (gauges.complete_until, gauges.tolerated_delay)
     };

@@ -7,14 +7,14 @@ use crate::kafka::{ConfigOp, TopicId};
 use std::collections::BTreeSet;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Applied {
+pub struct AppliedConfig {
     /// The topic that the resource created, or to which it was completely applied.
     pub topic: Option<TopicId>,
     /// Names of the settings that the resource has set.
     pub config: BTreeSet<String>,
 }
 
-impl Applied {
+impl AppliedConfig {
     /// The record of a resource that was completely applied.
     pub fn all(topic: &KafkaTopic, found: &ExistingTopic) -> Self {
         Self {

@@ -1,6 +1,6 @@
 //! What is remembered of a cluster's topics between reconciliations. All of it can be lost.
 
-use super::applied::Applied;
+use super::applied::AppliedConfig;
 use super::decide::name_of;
 use super::snapshot::TopicsSnapshot;
 use crate::api::KafkaTopic;
@@ -18,30 +18,30 @@ pub struct TopicsCache {
     /// Topics whose deletion Kafka has accepted, until they're gone.
     pub(crate) deleted: HashSet<TopicId>,
     /// Resources by name.
-    pub(crate) resources: HashMap<String, Remembered>,
+    pub(crate) resources: HashMap<String, CachedTopic>,
 }
 
 impl TopicsCache {
-    pub(crate) fn of(&mut self, topic: &KafkaTopic) -> &mut Remembered {
+    pub(crate) fn of(&mut self, topic: &KafkaTopic) -> &mut CachedTopic {
         self.resources.entry(topic.name_any()).or_default()
     }
 
     /// What the resource has applied to the existing topic.
-    pub(crate) fn applied(&self, topic: &KafkaTopic) -> Applied {
+    pub(crate) fn applied(&self, topic: &KafkaTopic) -> AppliedConfig {
         let found = self.snapshot.topics.get(&name_of(topic));
-        let is_other = |applied: &Applied| applied.topic.zip(found).is_some_and(|(id, found)| id != found.id);
+        let is_other = |applied: &AppliedConfig| applied.topic.zip(found).is_some_and(|(id, found)| id != found.id);
         let known = self.resources.get(&topic.name_any());
         match known.and_then(|known| known.applied.clone()) {
-            Some(applied) if is_other(&applied) => Applied::default(),
+            Some(applied) if is_other(&applied) => AppliedConfig::default(),
             Some(applied) => applied,
-            None => Applied::recorded(topic, found),
+            None => AppliedConfig::recorded(topic, found),
         }
     }
 }
 
 /// What is remembered of one resource. It starts empty if the resource is deleted and created again.
 #[derive(Default)]
-pub(crate) struct Remembered {
+pub(crate) struct CachedTopic {
     pub(crate) uid: String,
     /// The finalizer was added (`true`) or removed at this time, and the watch hasn't delivered that yet.
     pub(crate) finalizer: Option<(bool, jiff::Timestamp)>,
@@ -52,17 +52,17 @@ pub(crate) struct Remembered {
     /// When Kafka created the topic. Forgotten once the topic is observed to be as specified.
     pub(crate) created: Option<jiff::Timestamp>,
     /// What the resource has applied, if that's newer than its status.
-    pub(crate) applied: Option<Applied>,
+    pub(crate) applied: Option<AppliedConfig>,
     /// Hash of the last status written. The watch may not have delivered that status yet.
     pub(crate) said: Option<u64>,
     /// Generation of the resource when its topic last needed nothing.
     pub(crate) settled: Option<i64>,
     /// The last change that Kafka rejected.
-    pub(crate) refused: Option<Refused>,
+    pub(crate) refused: Option<RejectedChange>,
 }
 
 /// A change that Kafka rejected.
-pub(crate) struct Refused {
+pub(crate) struct RejectedChange {
     pub(crate) generation: Option<i64>,
     pub(crate) problem: String,
     pub(crate) count: u32,

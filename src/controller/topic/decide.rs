@@ -34,7 +34,7 @@ pub enum Step {
     /// Nothing to do: everything that the resource asks for is in place, except replicas that are still being moved.
     InPlace(ReadyState),
     /// Nothing to do at the moment; the state to report.
-    Say(ReadyState),
+    Report(ReadyState),
 }
 
 /// The topic's name in Kafka.
@@ -146,13 +146,13 @@ pub fn next_step(
         });
     };
     if let Some(refusal) = fewer_partitions(topic, found) {
-        return Step::Say(refusal);
+        return Step::Report(refusal);
     }
     if let Some(count) = topic.spec.partitions.filter(|count| *count > found.partitions) {
         return Step::AddPartitions(NewPartitions { topic: name, count });
     }
     let Some(config) = &found.config else {
-        return Step::Say(ReadyState::waiting(
+        return Step::Report(ReadyState::waiting(
             "NotObserved",
             "Kafka doesn't describe the topic yet",
         ));
@@ -237,7 +237,7 @@ mod tests {
         let applied = BTreeSet::from(["b".to_owned()]);
         let of = |spec: &str, found: Option<ExistingTopic>| next_step(&topic(spec), &cluster, found.as_ref(), &applied);
         let says = |step: Step| match step {
-            Step::Say(ready_state) | Step::InPlace(ready_state) => format!("{ready_state:?}"),
+            Step::Report(ready_state) | Step::InPlace(ready_state) => format!("{ready_state:?}"),
             other => format!("{other:?}"),
         };
         let Step::Create(new) = of("partitions: 3, config: {a: '1'}", None) else {

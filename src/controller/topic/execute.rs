@@ -1,8 +1,8 @@
 //! Collects what topics need in Kafka, and sends it in few requests. If Kafka rejects a change of one topic, the others
 //! aren't affected.
 
-use super::applied::Applied;
-use super::cache::Refused;
+use super::applied::AppliedConfig;
+use super::cache::RejectedChange;
 use super::decide::{self, Owners, Step};
 use super::snapshot::failed;
 use super::{AT_MOST, PENDING, Reconciliation};
@@ -36,7 +36,7 @@ pub struct Steps {
 }
 
 /// The results of these changes.
-pub struct Taken {
+pub struct ChangeResults {
     of: HashMap<String, Arc<KafkaTopic>>,
     outcomes: Vec<Outcome>,
     /// Why some changes weren't sent, or why their result is unknown.
@@ -70,11 +70,11 @@ impl Outcome {
 
 impl Steps {
     /// Sends the changes to Kafka.
-    pub async fn carry_out(mut self, admin: &dyn KafkaAdmin) -> Taken {
+    pub async fn carry_out(mut self, admin: &dyn KafkaAdmin) -> ChangeResults {
         let of = std::mem::take(&mut self.of);
         let mut outcomes = Vec::new();
         let problem = self.send(admin, &mut outcomes).await.err();
-        Taken { of, outcomes, problem }
+        ChangeResults { of, outcomes, problem }
     }
 
     async fn send(self, admin: &dyn KafkaAdmin, outcomes: &mut Vec<Outcome>) -> Result<(), ReconcileError> {
@@ -148,16 +148,16 @@ impl Reconciliation<'_> {
             match self.next(&topic, handle, owners, learnt) {
                 None => continue,
                 // Before the finalizer is in place, nothing is reported except why it can't be written.
-                Some(Step::Say(_) | Step::InPlace(_)) if !self.is_held(&topic) => continue,
+                Some(Step::Report(_) | Step::InPlace(_)) if !self.is_held(&topic) => continue,
                 Some(Step::InPlace(ready_state)) => {
                     let found = self.known.snapshot.topics.get(&decide::name_of(&topic));
-                    let applied = found.map(|found| Applied::all(&topic, found));
+                    let applied = found.map(|found| AppliedConfig::all(&topic, found));
                     let known = self.known.of(&topic);
                     (known.applied, known.created) = (applied, None);
                     ready_states.insert(topic.name_any(), ready_state);
                     continue;
                 }
-                Some(Step::Say(ready_state)) => {
+                Some(Step::Report(ready_state)) => {
                     ready_states.insert(topic.name_any(), ready_state);
                     continue;
                 }
@@ -192,14 +192,14 @@ impl Reconciliation<'_> {
             return None;
         }
         if let Some(refusal) = decide::rejection(topic, &handle.cluster, owners) {
-            return Some(Step::Say(refusal));
+            return Some(Step::Report(refusal));
         }
         let now = self.context.now();
         let refused = known.refused.as_ref();
         let refused =
             refused.filter(|refused| refused.generation == generation && is_waiting(refused.retry, LONGEST_RETRY, now));
         if let Some(refused) = refused {
-            return Some(Step::Say(ReadyState::refused("KafkaRefused", &refused.problem)));
+            return Some(Step::Report(ReadyState::refused("KafkaRefused", &refused.problem)));
         }
         if !learnt && known.asked {
             self.known.pending = true;
@@ -212,14 +212,17 @@ impl Reconciliation<'_> {
                 "topic {} is being deleted with an earlier KafkaTopic; it's created again afterwards",
                 decide::name_of(topic)
             );
-            return Some(Step::Say(ReadyState::waiting("Deleting", &message)));
+            return Some(Step::Report(ReadyState::waiting("Deleting", &message)));
         }
         let applied = self.known.applied(topic).config;
         Some(decide::next_step(topic, &handle.cluster, found, &applied))
     }
 
     /// Remembers the result of each change. Returns the states to report.
-    pub(crate) fn note_changes(&mut self, taken: Taken) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
+    pub(crate) fn note_changes(
+        &mut self,
+        taken: ChangeResults,
+    ) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
         let mut ready_states = BTreeMap::new();
         for outcome in taken.outcomes {
             if let Some(topic) = taken.of.get(&outcome.name)
@@ -259,7 +262,7 @@ impl Reconciliation<'_> {
         let before = before.filter(|refused| refused.generation == generation);
         let count = before.map_or(0, |refused| refused.count);
         let wait = backoff(FIRST_RETRY, count, LONGEST_RETRY);
-        known.refused = Some(Refused {
+        known.refused = Some(RejectedChange {
             generation,
             problem: problem.clone(),
             count: count.saturating_add(1),

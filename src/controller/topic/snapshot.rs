@@ -60,8 +60,8 @@ impl TopicsSnapshot {
     ) -> Result<bool, ReconcileError> {
         let mut learnt = false;
         let newer = known.filter(|known| self.at.is_none_or(|at| at < known.at) && known.problem.is_none());
-        if let Some((facts, view)) = newer.and_then(|facts| Some((facts, facts.partitions.as_ref()?))) {
-            self.take_in(&view.partitions, facts.at);
+        if let Some((kafka, view)) = newer.and_then(|kafka| Some((kafka, kafka.partitions.as_ref()?))) {
+            self.take_in(&view.partitions, kafka.at);
             learnt = true;
         }
         if is_older(self.at, if pending { PENDING } else { GOOD }, now) {

@@ -1,6 +1,6 @@
 //! The status of a `KafkaTopic`: its state, and what the topic has in Kafka. It's written only if it has changed.
 
-use super::applied::Applied;
+use super::applied::AppliedConfig;
 use super::decide::name_of;
 use super::snapshot::ExistingTopic;
 use super::{CHUNK, Reconciliation, SOON};
@@ -23,14 +23,17 @@ pub fn is_ready(topic: &KafkaTopic) -> bool {
 }
 
 /// A status to write, and its hash.
-pub struct Told {
+pub struct StatusUpdate {
     topic: Arc<KafkaTopic>,
     status: KafkaTopicStatus,
     hash: u64,
 }
 
 /// Writes the statuses in parallel. A failure of one doesn't affect the others.
-pub async fn write_all(context: &Context, statuses: Vec<Told>) -> Vec<(Told, Result<(), ReconcileError>)> {
+pub async fn write_all(
+    context: &Context,
+    statuses: Vec<StatusUpdate>,
+) -> Vec<(StatusUpdate, Result<(), ReconcileError>)> {
     let tasks = statuses.into_iter().map(|status| async move {
         let written = resource_status::write_status(context, status.topic.as_ref(), &status.status).await;
         (status, written)
@@ -50,7 +53,7 @@ impl Reconciliation<'_> {
     }
 
     /// Returns the statuses that have changed, a limited number of them.
-    pub(crate) fn changed_statuses(&mut self, mut ready_states: BTreeMap<String, ReadyState>) -> Vec<Told> {
+    pub(crate) fn changed_statuses(&mut self, mut ready_states: BTreeMap<String, ReadyState>) -> Vec<StatusUpdate> {
         let mut statuses = Vec::new();
         for topic in self.staying.clone() {
             let Some(ready_state) = ready_states.remove(&topic.name_any()) else {
@@ -73,7 +76,7 @@ impl Reconciliation<'_> {
                 self.requeue.sooner(Duration::ZERO);
                 continue;
             }
-            statuses.push(Told { topic, status, hash });
+            statuses.push(StatusUpdate { topic, status, hash });
         }
         statuses
     }
@@ -92,7 +95,7 @@ impl Reconciliation<'_> {
     /// Notes which statuses were written. The others are written again later.
     pub(crate) fn note_statuses(
         &mut self,
-        said: Vec<(Told, Result<(), ReconcileError>)>,
+        said: Vec<(StatusUpdate, Result<(), ReconcileError>)>,
     ) -> Result<(), ReconcileError> {
         let mut problem = None;
         for (status, written) in said {
@@ -114,7 +117,7 @@ pub async fn write(
     context: &Context,
     topic: &KafkaTopic,
     ready_state: &ReadyState,
-    applied: &Applied,
+    applied: &AppliedConfig,
 ) -> Result<(), ReconcileError> {
     let wanted = status(context, topic, ready_state, None, applied);
     if topic.status.as_ref() == Some(&wanted) {
@@ -128,7 +131,7 @@ fn status(
     topic: &KafkaTopic,
     ready_state: &ReadyState,
     found: Option<&ExistingTopic>,
-    applied: &Applied,
+    applied: &AppliedConfig,
 ) -> KafkaTopicStatus {
     let old = topic.status.clone().unwrap_or_default();
     let conditions = ready_state.conditions(&old.conditions, topic.metadata.generation, context.now());

@@ -41,7 +41,7 @@ const MOST_DELAYS: u8 = 3;
 type AclsByPrincipal = HashMap<String, BTreeSet<AclBinding>>;
 
 /// Principals whose ACLs have to change. The ACLs themselves are only computed for those that fit into the next Job.
-struct Missing {
+struct OutdatedPrincipals {
     principals: Vec<PrincipalAcls>,
     owners: HashMap<String, Owner>,
     /// ACLs that stay when their resource is deleted.
@@ -56,7 +56,7 @@ struct Owner {
     others: Option<Others>,
 }
 
-impl Missing {
+impl OutdatedPrincipals {
     fn bindings(&self, grant: &PrincipalAcls) -> BTreeSet<AclBinding> {
         match self.owners.get(&grant.principal) {
             Some(Owner { user, others }) if grant.size > 0 => {
@@ -131,7 +131,7 @@ impl Reconciliation<'_> {
     }
 
     /// Whether users that get their finalizer now can share the next Job. A Job that may take away an ACL never waits.
-    fn can_wait_for_more_users(&self, missing: &Missing, snapshot: &UsersSnapshot) -> bool {
+    fn can_wait_for_more_users(&self, missing: &OutdatedPrincipals, snapshot: &UsersSnapshot) -> bool {
         let is_new = |grant: &PrincipalAcls| !snapshot.principals.contains(&grant.principal);
         let follows = |user: &Arc<KafkaUser>| {
             let cached = self.cache.users.get(&user.name_any());
@@ -141,8 +141,8 @@ impl Reconciliation<'_> {
     }
 
     /// The ACLs of users that Kafka isn't known to have.
-    fn missing_acls(&self, refused: &HashMap<String, ReadyState>, is_full: bool) -> Missing {
-        let mut missing = Missing {
+    fn missing_acls(&self, refused: &HashMap<String, ReadyState>, is_full: bool) -> OutdatedPrincipals {
+        let mut missing = OutdatedPrincipals {
             principals: Vec::new(),
             owners: HashMap::new(),
             kept: self.kept(),
@@ -180,7 +180,7 @@ impl Reconciliation<'_> {
             leaving: &self.leaving,
             cached: &self.cache.users,
         };
-        let orphaned = validation::orphaned_acls(users, snapshot, self.prunes(handle), handle.identity.principals);
+        let orphaned = validation::orphaned_acls(users, snapshot, self.prunes(handle), handle.state.principals);
         let nothing = BTreeSet::new();
         let left = |principal: &String| PrincipalAcls::of(principal, kept.get(principal).unwrap_or(&nothing));
         orphaned
@@ -237,7 +237,7 @@ async fn run_acl_jobs(
     context: &Context,
     handle: &ClusterHandle,
     cache: &mut UsersCache,
-    missing: &Missing,
+    missing: &OutdatedPrincipals,
 ) -> Result<Option<Duration>, ReconcileError> {
     if cache.jobs.len() >= AT_ONCE {
         return Ok(Some(RUNNING));
@@ -266,7 +266,7 @@ async fn run_acl_jobs(
         cache.is_alone = false;
         return Ok(Some(RUNNING));
     }
-    acl_job_permissions::ensure(handle.admin.as_ref(), handle.identity.principals).await?;
+    acl_job_permissions::ensure(handle.admin.as_ref(), handle.state.principals).await?;
     for child in children(context, handle, &hash, &texts) {
         if let Err(error) = apply::child(context, &handle.key.namespace, &child).await {
             // The API server may have created the object all the same, and the Job may end before the next
@@ -290,7 +290,7 @@ async fn run_acl_jobs(
 }
 
 fn children(context: &Context, handle: &ClusterHandle, hash: &str, texts: &[String]) -> Vec<render::DesiredObject> {
-    let nodes = handle.cluster.nodes(&handle.identity);
+    let nodes = handle.cluster.nodes(&handle.state);
     let brokers = nodes.iter().filter(|node| node.roles.broker).take(5);
     let bootstrap: Vec<String> = brokers
         .map(|node| format!("{}:{}", node.names.host, ports::REPLICATION))

@@ -62,13 +62,17 @@ pub fn method(user: &KafkaUser) -> Option<ClientAuth> {
 }
 
 /// The user's credentials that exist already.
-pub struct Gathered {
+pub struct ExistingCredentials {
     own: Option<StoredCredentials>,
     source: Source,
 }
 
 /// Reads the user's Secret, unless it's remembered, and the Secret that `passwordFrom` refers to.
-pub async fn gather(context: &Context, user: &KafkaUser, cached: &mut UserCache) -> Result<Gathered, ReconcileError> {
+pub async fn gather(
+    context: &Context,
+    user: &KafkaUser,
+    cached: &mut UserCache,
+) -> Result<ExistingCredentials, ReconcileError> {
     let source = password_from::read(context, user, cached).await?;
     let own = if let Some(own) = cached.own.take() {
         Some(own)
@@ -78,7 +82,7 @@ pub async fn gather(context: &Context, user: &KafkaUser, cached: &mut UserCache)
         stored.flatten()
     };
     cached.own.clone_from(&own);
-    Ok(Gathered { own, source })
+    Ok(ExistingCredentials { own, source })
 }
 
 /// Content of the user's Secret; `None` if none is needed.
@@ -86,7 +90,7 @@ pub type Texts = Option<BTreeMap<String, String>>;
 
 /// The last observation of a user in Kafka.
 #[derive(Default)]
-pub struct Seen {
+pub struct ObservedUser {
     /// Since when Kafka has been observed to have everything that the current phase of the rotation needs.
     pub in_place_since: Option<Timestamp>,
     /// What Kafka had before the operator managed the user; `None` if the operator manages it already.
@@ -95,7 +99,7 @@ pub struct Seen {
     pub credentials: Vec<ScramCredential>,
 }
 
-impl Seen {
+impl ObservedUser {
     /// Whether the user logs in with a password, and Kafka has one.
     fn has_password(&self, user: &KafkaUser) -> bool {
         user.spec.authentication.kind == UserAuthenticationType::ScramSha512 && !self.credentials.is_empty()
@@ -120,8 +124,8 @@ pub async fn decide(
     context: &Context,
     ClusterUser { handle, user }: ClusterUser<'_>,
     cached: &mut UserCache,
-    gathered: Gathered,
-    seen: &Seen,
+    gathered: ExistingCredentials,
+    seen: &ObservedUser,
 ) -> Result<Result<Texts, ReadyState>, ReconcileError> {
     let Some(wanted) = method(user) else {
         return Ok(Ok(None));
@@ -168,7 +172,7 @@ pub async fn decide(
         _ => Some(with_password(context, user, gathered.own, source, seen)?),
     };
     let (Some(own), Some(authority)) = (own, handle.authorities(listener)) else {
-        let ready_state = ReadyState::waiting("AuthorityLost", &handle.certs.losses().join("; "));
+        let ready_state = ReadyState::waiting("AuthorityLost", &handle.certs.ca_problems().join("; "));
         return Ok(Err(ready_state));
     };
     let texts = texts(handle, user, &own, bootstrap, &authority);
@@ -266,7 +270,7 @@ fn with_password(
     user: &KafkaUser,
     own: Option<StoredCredentials>,
     source: Option<String>,
-    seen: &Seen,
+    seen: &ObservedUser,
 ) -> Result<StoredCredentials, ReconcileError> {
     let is_generated = source.is_none();
     let settings = user.spec.authentication.rotation.as_ref();

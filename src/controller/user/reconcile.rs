@@ -90,7 +90,7 @@ impl Reconciliation<'_> {
         self.note_foreign_access(is_full, self.prunes(handle));
         self.follow_certificates(handle).await?;
         self.note_predecessors();
-        let validation::Judged {
+        let validation::UserFindings {
             mut refused,
             mut tolerated,
         } = validation::of(&self.staying, handle, &self.cache.users);

@@ -1,7 +1,7 @@
 //! Finds the users whose Secrets have to be checked in this reconciliation, and writes a limited number of Secrets.
 
 use super::cache::{UserCache, changes};
-use super::credentials::{self, ClusterUser, Seen, Texts};
+use super::credentials::{self, ClusterUser, ObservedUser, Texts};
 use super::foreign_access::Others;
 use super::ownership::Before;
 use super::principals::{has_finalizer, name_of};
@@ -31,7 +31,7 @@ use std::time::{Duration, Instant};
 const KEYS: u32 = 15;
 
 /// A user whose Secret was checked.
-struct Ended {
+struct SecretCheck {
     user: Arc<KafkaUser>,
     cached: UserCache,
     result: Result<Option<ReadyState>, ReconcileError>,
@@ -84,7 +84,7 @@ impl Reconciliation<'_> {
     }
 
     /// Reads in parallel, decides one after the other, and writes in parallel.
-    async fn carry_out(&mut self, handle: &ClusterHandle, due: Vec<Arc<KafkaUser>>) -> Vec<Ended> {
+    async fn carry_out(&mut self, handle: &ClusterHandle, due: Vec<Arc<KafkaUser>>) -> Vec<SecretCheck> {
         let context = self.context;
         let former: HashMap<String, Arc<KafkaUser>> = self.predecessors();
         let taken: Vec<_> = due
@@ -92,7 +92,7 @@ impl Reconciliation<'_> {
             .filter_map(|user| {
                 let (before, credentials) = (self.before(handle, &user, &former), self.credentials(&user));
                 let cached = self.cache.users.remove(&user.name_any())?;
-                let seen = Seen {
+                let seen = ObservedUser {
                     in_place_since: cached.in_place_since,
                     before,
                     credentials,
@@ -137,7 +137,7 @@ impl Reconciliation<'_> {
                 Ok(Err(ready_state)) => Ok(Some(ready_state)),
                 Err(error) => Err(error),
             };
-            Ended { user, cached, result }
+            SecretCheck { user, cached, result }
         });
         bulk::send(writes.collect()).await
     }
@@ -208,7 +208,7 @@ impl Reconciliation<'_> {
 
     /// While a listener changes: whether every Secret has the address that users get now.
     pub(super) fn secrets_report(&self, handle: &ClusterHandle) -> Option<SecretsReport> {
-        let records = Some(&handle.identity.observed.listeners).filter(|records| records.is_changing())?;
+        let records = Some(&handle.state.observed.listeners).filter(|records| records.is_changing())?;
         let kept = records.kept();
         let is_outdated = |user: &&Arc<KafkaUser>| {
             let named = user.spec.listener.as_deref();
@@ -223,7 +223,7 @@ impl Reconciliation<'_> {
                 })
         };
         Some(SecretsReport {
-            addresses: render::client_addresses(&handle.cluster, records, &handle.found),
+            addresses: render::client_addresses(&handle.cluster, records, &handle.addresses),
             outdated: self.staying.iter().find(is_outdated).map(|user| user.name_any()),
         })
     }
@@ -264,11 +264,11 @@ impl Reconciliation<'_> {
     fn take_in(
         &mut self,
         handle: &ClusterHandle,
-        Ended {
+        SecretCheck {
             user,
             mut cached,
             result,
-        }: Ended,
+        }: SecretCheck,
         ready_states: &mut BTreeMap<String, ReadyState>,
     ) -> Result<(), ReconcileError> {
         let name = user.name_any();

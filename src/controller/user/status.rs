@@ -65,7 +65,7 @@ fn awaited(cache: &UsersCache, open: &PrincipalAcls) -> ReadyState {
 }
 
 /// A user, with the state to report.
-type Said = (Arc<KafkaUser>, ReadyState);
+type UserState = (Arc<KafkaUser>, ReadyState);
 
 impl Reconciliation<'_> {
     /// Writes the statuses that have changed, a limited number of them.
@@ -104,7 +104,7 @@ impl Reconciliation<'_> {
     }
 
     /// The users whose status may have changed, with their states.
-    fn changed_statuses(&mut self, ready_states: &mut BTreeMap<String, ReadyState>, is_full: bool) -> Vec<Said> {
+    fn changed_statuses(&mut self, ready_states: &mut BTreeMap<String, ReadyState>, is_full: bool) -> Vec<UserState> {
         let mut work = Vec::new();
         for user in &self.staying {
             let name = user.name_any();

@@ -47,7 +47,7 @@ enum Finding {
 
 /// Problems with the users of a cluster, by the users' names.
 #[derive(Default)]
-pub struct Judged {
+pub struct UserFindings {
     /// Users whose spec can't be applied.
     pub refused: HashMap<String, ReadyState>,
     /// Users that keep something which a new user wouldn't get.
@@ -73,7 +73,7 @@ pub fn names(staying: &[Arc<KafkaUser>], users: &HashMap<String, UserCache>) -> 
 }
 
 /// Checks all users of a cluster.
-pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<String, UserCache>) -> Judged {
+pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<String, UserCache>) -> UserFindings {
     let mut oldest: HashMap<String, &Arc<KafkaUser>> = HashMap::new();
     let age = |user: &KafkaUser| (user.creation_timestamp(), user.name_any());
     for user in staying.iter().filter(|user| blocked_until(user, users).is_none()) {
@@ -82,7 +82,7 @@ pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<St
             *first = user;
         }
     }
-    let mut judged = Judged::default();
+    let mut judged = UserFindings::default();
     for user in staying {
         let name = user.name_any();
         let other = oldest.get(&name_of(user)).filter(|first| first.name_any() != name);

@@ -5,7 +5,7 @@
 use super::batch::{Batch, Builder};
 use super::format::COMPRESSION;
 use super::record::Unreadable;
-use super::stored::{Committed, StoredBatch};
+use super::stored::{CommittedBatches, StoredBatch};
 use crate::kafka::log::{LogPart, LogPosition};
 use std::ops::ControlFlow;
 
@@ -48,11 +48,11 @@ pub fn extract_before(part: &LogPart, from: LogPosition, end: i64, sizes: Sizes)
         next: from,
         end,
         sizes,
-        room: part.records.len().saturating_mul(2),
-        merges: Committed::of(part).filter(is_visible).nth(FEW).is_some(),
+        budget: part.records.len().saturating_mul(2),
+        merges: CommittedBatches::of(part).filter(is_visible).nth(FEW).is_some(),
     };
     let mut unreadable = None;
-    for stored in Committed::of(part) {
+    for stored in CommittedBatches::of(part) {
         match stored.and_then(|stored| merger.add(&stored)) {
             Ok(ControlFlow::Continue(())) => {}
             Ok(ControlFlow::Break(())) => break,
@@ -81,7 +81,7 @@ struct Merger {
     end: i64,
     sizes: Sizes,
     /// Bytes that further batches may take.
-    room: usize,
+    budget: usize,
     merges: bool,
 }
 
@@ -113,7 +113,7 @@ impl Merger {
             }
             if !self.builder.fits(&record, limit) {
                 flushed = self.flush();
-                if flushed.is_err() || self.room == 0 {
+                if flushed.is_err() || self.budget == 0 {
                     return ControlFlow::Break(());
                 }
             }
@@ -134,7 +134,7 @@ impl Merger {
         let last = self.next.offset - 1;
         let batch = std::mem::take(&mut self.builder).finish();
         let batch = batch.ok_or(Unreadable::Damaged { last })?;
-        self.room = self.room.saturating_sub(batch.size());
+        self.budget = self.budget.saturating_sub(batch.size());
         self.batches.push(batch);
         Ok(())
     }

@@ -15,4 +15,4 @@ mod varint;
 pub use batch::{Batch, Origin, Run};
 pub use extract::{Extract, Sizes, extract, extract_before};
 pub use record::{Fields, Record, Unreadable};
-pub use stored::{Committed, StoredBatch};
+pub use stored::{CommittedBatches, StoredBatch};

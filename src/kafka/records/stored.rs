@@ -176,7 +176,7 @@ impl StoredBatch {
 }
 
 /// The complete batches of a part of a log, in order. It ends after the first one that can't be read.
-pub struct Committed {
+pub struct CommittedBatches {
     rest: Bytes,
     /// Aborted transactions that begin later. The next one comes last.
     later: Vec<AbortedTransaction>,
@@ -184,7 +184,7 @@ pub struct Committed {
     aborted: HashSet<i64>,
 }
 
-impl Committed {
+impl CommittedBatches {
     pub fn of(part: &LogPart) -> Self {
         let mut later = part.aborted.clone();
         later.sort_by_key(|one| std::cmp::Reverse(one.first));
@@ -209,7 +209,7 @@ impl Committed {
     }
 }
 
-impl Iterator for Committed {
+impl Iterator for CommittedBatches {
     type Item = Result<StoredBatch, Unreadable>;
 
     fn next(&mut self) -> Option<Self::Item> {

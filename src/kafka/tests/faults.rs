@@ -10,7 +10,7 @@ use kafka_protocol::messages::{
 };
 use kafka_protocol::protocol::StrBytes;
 
-use super::super::response_memory::Room;
+use super::super::response_memory::ResponseBudget;
 use super::super::scripted::{Script, ScriptedBroker, Step};
 use super::super::wire::registrations::UnregisterControllerRequest;
 use super::*;
@@ -182,7 +182,7 @@ async fn a_large_response_is_read_completely() {
 /// response of another cluster.
 #[tokio::test]
 async fn large_responses_of_all_clusters_share_one_memory_limit() {
-    let room = std::sync::Arc::new(Room::new(150_000));
+    let budget = std::sync::Arc::new(ResponseBudget::new(150_000));
     let client = |broker: &ScriptedBroker, attempt: u64| {
         let endpoints = brokers(vec![broker.endpoint(Some(100), HOST)]);
         let options = ClientOptions {
@@ -190,7 +190,7 @@ async fn large_responses_of_all_clusters_share_one_memory_limit() {
             retries: 0,
             ..quick()
         };
-        KafkaClient::within(std::sync::Arc::clone(&room), Transport::Plain, endpoints, options)
+        KafkaClient::within(std::sync::Arc::clone(&budget), Transport::Plain, endpoints, options)
     };
     let stalls = Script::new().on::<DescribeClusterRequest>(|_, _| Step::FrameLength(100_000));
     let stalls = ScriptedBroker::plain(stalls).await;

@@ -6,7 +6,7 @@ use crate::kafka::configs::{
     ConfigChange, ConfigEntry, ConfigOp, ConfigQuery, ConfigResource, ConfigSource, ConfigSynonym,
 };
 use crate::kafka::errors::{BrokerError, Outcomes, ProtocolFault};
-use crate::kafka::sizes::Listed;
+use crate::kafka::sizes::EntryCount;
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use kafka_protocol::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
@@ -26,7 +26,7 @@ pub(crate) struct DescribeConfigs {
     pub resources: Vec<ConfigResource>,
     pub query: ConfigQuery,
     /// Counts the settings of all resources that are asked for.
-    pub listed: Arc<Listed>,
+    pub listed: Arc<EntryCount>,
 }
 
 pub(crate) struct AlterConfigs {
@@ -34,13 +34,13 @@ pub(crate) struct AlterConfigs {
     pub validate_only: bool,
 }
 
-type Described = BTreeMap<ConfigResource, Result<Vec<ConfigEntry>, BrokerError>>;
+type ResourceConfigs = BTreeMap<ConfigResource, Result<Vec<ConfigEntry>, BrokerError>>;
 
 impl Api for DescribeConfigs {
     const NAME: &'static str = "DescribeConfigs";
     const REPEAT: Repeat = Repeat::Safe;
     type Request = DescribeConfigsRequest;
-    type Output = Described;
+    type Output = ResourceConfigs;
 
     fn request(&self, _version: i16) -> Result<DescribeConfigsRequest, ProtocolFault> {
         let keys = self.query.keys.as_ref();
@@ -57,14 +57,14 @@ impl Api for DescribeConfigs {
             .with_include_synonyms(self.query.synonyms))
     }
 
-    fn read(&self, response: DescribeConfigsResponse) -> Result<Described, Refusal> {
+    fn read(&self, response: DescribeConfigsResponse) -> Result<ResourceConfigs, Refusal> {
         self.listed
             .add(response.results.iter().map(|result| result.configs.len()).sum())?;
         let described = response
             .results
             .iter()
             .map(described)
-            .collect::<Result<Described, _>>()?;
+            .collect::<Result<ResourceConfigs, _>>()?;
         let common = common_refusal(described.values().map(|result| result.as_ref().err()));
         common.map_or(Ok(described), |error| Err(error.into()))
     }

@@ -16,7 +16,7 @@ use super::{by_topic, counted, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
 use crate::kafka::errors::{BrokerError, ProtocolFault};
 use crate::kafka::partition::TopicPartition;
-use crate::kafka::sizes::{Listed, check_names};
+use crate::kafka::sizes::{EntryCount, check_names};
 
 /// The type of share groups.
 const SHARE: &str = "share";
@@ -50,7 +50,7 @@ pub(crate) struct ListGroups;
 pub(crate) struct FetchOffsets {
     pub groups: Vec<String>,
     /// Counts the offsets of all groups of the cluster.
-    pub listed: Arc<Listed>,
+    pub listed: Arc<EntryCount>,
 }
 
 /// Reads the end or start offsets of these partitions. The broker must be their leader.
@@ -61,7 +61,7 @@ pub(crate) struct LogOffsets {
 }
 
 /// Committed offsets by group. A group whose coordinator has just moved is missing.
-pub(crate) type Committed = BTreeMap<String, BTreeMap<TopicPartition, i64>>;
+pub(crate) type GroupOffsets = BTreeMap<String, BTreeMap<TopicPartition, i64>>;
 
 impl Api for ListGroups {
     const NAME: &'static str = "ListGroups";
@@ -91,7 +91,7 @@ impl Api for FetchOffsets {
     const NAME: &'static str = "OffsetFetch";
     const REPEAT: Repeat = Repeat::Safe;
     type Request = OffsetFetchRequest;
-    type Output = Committed;
+    type Output = GroupOffsets;
 
     fn request(&self, version: i16) -> Result<OffsetFetchRequest, ProtocolFault> {
         if version < FIRST_WITH_GROUPS {
@@ -105,7 +105,7 @@ impl Api for FetchOffsets {
         Ok(OffsetFetchRequest::default().with_groups(self.groups.iter().map(group).collect()))
     }
 
-    fn read(&self, response: OffsetFetchResponse) -> Result<Committed, Refusal> {
+    fn read(&self, response: OffsetFetchResponse) -> Result<GroupOffsets, Refusal> {
         let topics = response.groups.iter().flat_map(|group| &group.topics);
         let names = topics.map(|topic| (&topic.name.0, topic.partitions.len()));
         self.listed.add(check_names(names)?)?;

@@ -4,7 +4,7 @@ use super::{by_topic, counted, settled, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
 use crate::kafka::errors::{Outcomes, ProtocolFault};
 use crate::kafka::partition::{LogDir, LogDirReplica, TopicPartition};
-use crate::kafka::sizes::{Listed, check_names};
+use crate::kafka::sizes::{EntryCount, check_names};
 use kafka_protocol::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use kafka_protocol::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use kafka_protocol::messages::{
@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 pub(crate) struct DescribeLogDirs {
     /// Counts the replicas of all brokers that are asked.
-    pub listed: Arc<Listed>,
+    pub listed: Arc<EntryCount>,
 }
 
 /// Moves replicas to other log dirs, given by path.

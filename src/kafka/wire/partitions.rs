@@ -17,7 +17,7 @@ use super::{ids, known, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
 use crate::kafka::errors::ProtocolFault;
 use crate::kafka::partition::TopicPartition;
-use crate::kafka::sizes::{Listed, check_names};
+use crate::kafka::sizes::{EntryCount, check_names};
 use crate::kafka::topic_id::TopicId;
 use crate::kafka::views::{PartitionState, PartitionsView};
 
@@ -33,7 +33,7 @@ pub(crate) struct PartitionPages {
     /// Where this page begins; `None` for the first page.
     pub from: Option<TopicPartition>,
     /// Counts the partitions of all pages.
-    pub listed: Arc<Listed>,
+    pub listed: Arc<EntryCount>,
 }
 
 /// The partitions that have been read, and where the next page begins.

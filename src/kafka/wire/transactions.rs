@@ -25,14 +25,14 @@ const NO_GENERATION: i32 = -1;
 
 /// What a broker coordinates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Coordinated {
+pub(crate) enum CoordinatorType {
     Groups = 0,
     Transactions = 1,
 }
 
 /// Asks which brokers coordinate these groups or transactional ids. Before Kafka 3.0, each name is a page.
 pub(crate) struct FindCoordinators {
-    pub kind: Coordinated,
+    pub kind: CoordinatorType,
     pub names: Vec<String>,
 }
 

@@ -9,7 +9,7 @@ use crate::kafka::log_client::{Log, by_leader};
 use crate::kafka::records::{Batch, Run};
 use crate::kafka::{KafkaError, Layout, LogPosition, Position, Positions, TopicPartition};
 use crate::mirror::clients::Clients;
-use crate::mirror::position::{self, Stored};
+use crate::mirror::position::{self, StoredPosition};
 use crate::mirror::settings::{Settings, offset_syncs_topic, workers_prefix};
 use futures::future::try_join_all;
 use jiff::Timestamp;
@@ -79,7 +79,7 @@ impl Lease {
 pub async fn commit(
     clients: &Clients,
     producer: &mut Transactional,
-    positions: &BTreeMap<TopicPartition, Stored>,
+    positions: &BTreeMap<TopicPartition, StoredPosition>,
     lease: Option<Lease>,
 ) -> Result<(), KafkaError> {
     let own = clients.settings.own_name();
@@ -102,7 +102,7 @@ pub async fn commit(
 }
 
 /// Returns the positions that the caller has to commit, once a report has the losses.
-pub async fn fence(clients: &Clients) -> Result<BTreeMap<TopicPartition, Stored>, KafkaError> {
+pub async fn fence(clients: &Clients) -> Result<BTreeMap<TopicPartition, StoredPosition>, KafkaError> {
     let Some(mut lease) = Lease::read(clients).await? else {
         return Ok(BTreeMap::new());
     };
@@ -203,7 +203,7 @@ async fn copies(clients: &Clients, ours: &Layout, offsets: Offsets) -> Result<Ve
                 count: 0,
             })
             .collect();
-            Some(Stored {
+            Some(StoredPosition {
                 next: LogPosition::at(0),
                 map,
                 ..positions.get(&first(&id))?.clone()

@@ -20,7 +20,7 @@ const SYNCS: usize = 16;
 
 /// What MirrorMaker has done in one partition since its connector started.
 #[derive(Clone, Debug, Default)]
-pub struct Copied {
+pub struct CopyProgress {
     /// The next offset that it reads.
     pub next: Option<i64>,
     /// It has gone back from this offset.
@@ -35,7 +35,7 @@ pub struct Offsets {
     pub(super) committed: Tail,
     pub(super) syncs: Tail,
     /// By the names of the copies.
-    pub partitions: BTreeMap<TopicPartition, Copied>,
+    pub partitions: BTreeMap<TopicPartition, CopyProgress>,
 }
 
 impl Offsets {
@@ -79,7 +79,7 @@ fn copy_of(settings: &Settings, topic: &str, partition: i32) -> TopicPartition {
 }
 
 /// The format is that of Kafka's class `OffsetSync`.
-fn note_sync(settings: &Settings, record: &Record<'_>, all: &mut BTreeMap<TopicPartition, Copied>) -> Option<()> {
+fn note_sync(settings: &Settings, record: &Record<'_>, all: &mut BTreeMap<TopicPartition, CopyProgress>) -> Option<()> {
     let (mut key, mut value) = (record.key()?, record.value()?);
     let length = usize::from(key.try_get_u16().ok()?);
     let topic = str::from_utf8(key.split_off(..length)?).ok()?;
@@ -100,7 +100,11 @@ fn note_sync(settings: &Settings, record: &Record<'_>, all: &mut BTreeMap<TopicP
 }
 
 /// A tombstone is ignored: it only says that a partition starts at its beginning.
-fn note_offset(settings: &Settings, record: &Record<'_>, all: &mut BTreeMap<TopicPartition, Copied>) -> Option<()> {
+fn note_offset(
+    settings: &Settings,
+    record: &Record<'_>,
+    all: &mut BTreeMap<TopicPartition, CopyProgress>,
+) -> Option<()> {
     #[derive(Deserialize)]
     struct Source {
         topic: String,

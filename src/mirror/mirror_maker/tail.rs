@@ -1,7 +1,7 @@
 //! Reads the committed records of a topic with one partition, each one once.
 
 use crate::kafka::log_client::Edge;
-use crate::kafka::records::{Committed, Record};
+use crate::kafka::records::{CommittedBatches, Record};
 use crate::kafka::{KafkaClient, KafkaError};
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -35,7 +35,7 @@ impl Tail {
         let unreadable = |_| KafkaError::missing("Fetch", &log.partition);
         while self.next < end && waits < WAITS {
             let (part, before) = (client.fetch_one(&log, self.next, BYTES).await?, self.next);
-            for batch in Committed::of(&part) {
+            for batch in CommittedBatches::of(&part) {
                 let batch = batch.map_err(unreadable)?;
                 let each = |record: Record<'_>| {
                     visit(&record);

@@ -1,12 +1,12 @@
 //! Moves positions to where MirrorMaker is, after checking them against the source. MirrorMaker itself passes over expired records
 //! and truncated logs in silence.
 
-use super::offsets::Copied;
+use super::offsets::CopyProgress;
 use crate::kafka::log_client::{Edge, Log};
-use crate::kafka::records::{Committed, Record, Run};
+use crate::kafka::records::{CommittedBatches, Record, Run};
 use crate::kafka::{BrokerError, ErrorCode, KafkaClient, KafkaError, LogPart, LogPosition};
 use crate::mirror::clients::Clients;
-use crate::mirror::position::Stored;
+use crate::mirror::position::StoredPosition;
 use crate::mirror::problems::no_answer;
 use crate::mirror::resume;
 use crate::mirror::scan::{self, Scan};
@@ -23,11 +23,11 @@ const LIMIT: Duration = Duration::from_secs(5);
 /// One partition, before and after it was checked.
 pub struct Check {
     pub log: Log,
-    pub stored: Stored,
+    pub stored: StoredPosition,
     pub verdict: Verdict,
     /// `None` while it has no leader.
     source: Option<Log>,
-    copied: Copied,
+    copied: CopyProgress,
 }
 
 pub enum Verdict {
@@ -92,7 +92,7 @@ async fn verify_at(clients: &Clients, leader: i32, mut copies: Vec<&mut Check>, 
 }
 
 impl Check {
-    pub fn new(log: Log, source: Option<Log>, stored: Stored, mut copied: Copied) -> Self {
+    pub fn new(log: Log, source: Option<Log>, stored: StoredPosition, mut copied: CopyProgress) -> Self {
         copied.syncs.retain(|sync| sync.to >= stored.copy_end());
         Self {
             log,
@@ -121,7 +121,7 @@ impl Check {
 
     fn advance(&mut self) {
         let (next, stored) = (self.next(), &mut self.stored);
-        let Copied { syncs, end, .. } = std::mem::take(&mut self.copied);
+        let CopyProgress { syncs, end, .. } = std::mem::take(&mut self.copied);
         if std::mem::replace(&mut stored.next.offset, next) == next {
             return;
         }
@@ -168,7 +168,7 @@ impl Check {
                 .await;
         }
         // MirrorMaker's offset stays before markers and aborted records.
-        for batch in Committed::of(part)
+        for batch in CommittedBatches::of(part)
             .map_while(Result::ok)
             .take_while(|batch| !batch.is_visible || batch.count_from(next, BYTES) == Ok(0))
         {
@@ -239,7 +239,7 @@ impl Check {
     }
 
     fn note_rewind(&mut self, clients: &Clients) {
-        if let Copied {
+        if let CopyProgress {
             rewound: Some(_),
             next: Some(next),
             end: Some(end),
@@ -247,7 +247,7 @@ impl Check {
         } = self.copied
         {
             clients.losses.add(twice(&self.log, self.stored.copy_end()));
-            (self.stored.next, self.copied) = (LogPosition::at(next), Copied::default());
+            (self.stored.next, self.copied) = (LogPosition::at(next), CopyProgress::default());
             self.stored.continue_at(end);
         }
     }
@@ -285,7 +285,7 @@ async fn epoch_before(client: &KafkaClient, log: &Log, next: i64, start: i64) ->
         return Ok(None);
     }
     let part = client.fetch_one(log, next - 1, 1).await?;
-    Ok(Committed::of(&part)
+    Ok(CommittedBatches::of(&part)
         .next()
         .and_then(Result::ok)
         .and_then(|batch| batch.epoch))
@@ -314,7 +314,7 @@ async fn fingerprint(client: &KafkaClient, log: &Log, offset: i64, largest: usiz
         part => part?,
     };
     let unreadable = || KafkaError::missing("Fetch", &log.partition);
-    let Some(batch) = Committed::of(&part).next() else {
+    let Some(batch) = CommittedBatches::of(&part).next() else {
         // A new leader shows its last records only once its followers have them.
         return if offset >= client.log_offset(Edge::End, log).await? {
             Ok(Fingerprint::Missing)

@@ -2,7 +2,7 @@
 //! during a drill.
 
 use super::partition::{Partition, Storage};
-use super::state::{Part, Shared};
+use super::state::{Part, SessionContext};
 use crate::kafka::TopicPartition;
 use crate::kafka::log_client::{Log, LogRange, by_leader};
 use crate::mirror::problems::{Problem, Severity};
@@ -23,7 +23,7 @@ struct Before {
     until: i64,
 }
 
-pub async fn run(shared: Arc<Shared>) {
+pub async fn run(shared: Arc<SessionContext>) {
     // The gap that is being read in each partition.
     let mut scans = BTreeMap::new();
     loop {
@@ -47,7 +47,7 @@ fn unchecked(id: &TopicPartition, why: &str) -> Problem {
 }
 
 /// Notes where each copy begins, and the offsets after the mirror's last write.
-async fn find_gaps(shared: &Shared) -> Vec<Problem> {
+async fn find_gaps(shared: &SessionContext) -> Vec<Problem> {
     let before = |(id, partition): (&TopicPartition, &Partition)| {
         let (log, serial, until) = (
             partition.copy.reachable()?.clone(),
@@ -88,7 +88,7 @@ pub fn note_end(partition: &mut Partition, end: i64) {
     }
 }
 
-async fn read_gaps(shared: &Shared, scans: &mut BTreeMap<TopicPartition, Scan>) -> Vec<Problem> {
+async fn read_gaps(shared: &SessionContext, scans: &mut BTreeMap<TopicPartition, Scan>) -> Vec<Problem> {
     {
         let (mut state, mut earlier) = (shared.state(), std::mem::take(scans));
         for (id, partition) in &mut state.partitions {
@@ -124,7 +124,7 @@ async fn read_gaps(shared: &Shared, scans: &mut BTreeMap<TopicPartition, Scan>) 
     problems
 }
 
-fn report(shared: &Shared, id: &TopicPartition, scan: &Scan) {
+fn report(shared: &SessionContext, id: &TopicPartition, scan: &Scan) {
     let Some(first) = scan.first else { return };
     let mut state = shared.state();
     shared.clients.losses.add(format!(

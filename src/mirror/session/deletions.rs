@@ -1,8 +1,8 @@
 //! Deletes the records of a copy that the source has deleted, by their age or with `DeleteRecords`. Kafka Streams shortens its
 //! repartition topics only in the second way.
 
-use super::search::{Place, Searcher};
-use super::state::{Part, Shared};
+use super::search::{SearchPartition, Searcher};
+use super::state::{Part, SessionContext};
 use crate::kafka::{KafkaError, TopicPartition};
 use crate::mirror::problems::{Problem, Severity};
 use futures::future::join_all;
@@ -24,10 +24,10 @@ struct Deletion {
     start: i64,
     before: i64,
     /// Is needed while `before` may be too early.
-    place: Option<Place>,
+    place: Option<SearchPartition>,
 }
 
-pub async fn run(shared: Arc<Shared>) {
+pub async fn run(shared: Arc<SessionContext>) {
     let searcher = Searcher::new(&shared.clients);
     let mut turn = 0;
     loop {
@@ -61,7 +61,7 @@ pub async fn run(shared: Arc<Shared>) {
     }
 }
 
-fn due(shared: &Shared) -> Vec<Deletion> {
+fn due(shared: &SessionContext) -> Vec<Deletion> {
     let (state, mut deletions) = (shared.state(), Vec::new());
     for (id, partition) in &state.partitions {
         let start = partition.source.start;
@@ -71,7 +71,7 @@ fn due(shared: &Shared) -> Vec<Deletion> {
             .is_some_and(|limits| limits.follows_deletions);
         let is_due = start > partition.deleted_until && start <= partition.stored.next.offset;
         let Some(place) = (follows && is_due && partition.restart.is_none())
-            .then(|| Place::of(partition))
+            .then(|| SearchPartition::of(partition))
             .flatten()
         else {
             continue;
@@ -89,7 +89,7 @@ fn due(shared: &Shared) -> Vec<Deletion> {
     deletions
 }
 
-async fn delete(shared: &Shared, leader: i32, mut deletions: Vec<Deletion>) -> Vec<Problem> {
+async fn delete(shared: &SessionContext, leader: i32, mut deletions: Vec<Deletion>) -> Vec<Problem> {
     {
         // A copy may have been replaced during the searches.
         let state = shared.state();

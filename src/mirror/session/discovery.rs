@@ -1,7 +1,7 @@
 //! Lists the topics and leaders of both clusters.
 
 use super::partition::Side;
-use super::state::{Copies, Listing, Part, Shared, SourceTopic, State, pause};
+use super::state::{Copies, Part, SessionContext, SourceTopic, SourceTopics, State, pause};
 use crate::api::Pattern;
 use crate::kafka::log_client::Log;
 use crate::kafka::{ErrorCode, KafkaError, Layout};
@@ -19,7 +19,7 @@ const SOON: Duration = Duration::from_millis(200);
 /// End of a name that nothing has. Kafka only says that it doesn't exist if the mirror's ACLs cover it.
 pub const PROBE: &str = "productionkafka-probe";
 
-pub async fn watch_target(shared: Arc<Shared>) {
+pub async fn watch_target(shared: Arc<SessionContext>) {
     loop {
         let begun = Instant::now();
         let problems = match shared.clients.target.layout(None).await {
@@ -42,7 +42,7 @@ pub async fn watch_target(shared: Arc<Shared>) {
     }
 }
 
-fn use_copies(shared: &Shared, copies: Copies) {
+fn use_copies(shared: &SessionContext, copies: Copies) {
     let state = &mut *shared.state();
     for (id, partition) in &mut state.partitions {
         let topic = copies
@@ -76,7 +76,7 @@ fn follow(side: &mut Side, log: Option<Log>) -> bool {
     side.has_leader && before != Some(side.log.leader)
 }
 
-pub async fn watch_source(shared: Arc<Shared>) {
+pub async fn watch_source(shared: Arc<SessionContext>) {
     let mut positioned = None;
     loop {
         let begun = Instant::now();
@@ -97,10 +97,10 @@ pub async fn watch_source(shared: Arc<Shared>) {
 
 /// `positioned`: the topics that have a position, once they were read.
 async fn list(
-    shared: &Shared,
+    shared: &SessionContext,
     copies: &Copies,
     positioned: &mut Option<BTreeSet<String>>,
-) -> Result<(Listing, Vec<Problem>), String> {
+) -> Result<(SourceTopics, Vec<Problem>), String> {
     let (clients, at) = (&shared.clients, Timestamp::now());
     let settings = &clients.settings;
     if positioned.is_none() {
@@ -121,7 +121,7 @@ async fn list(
     let known = copies
         .0
         .keys()
-        .filter(|name| shared.terms.led > 0 || positioned.contains(*name));
+        .filter(|name| shared.terms.primary_epoch > 0 || positioned.contains(*name));
     let known = known.filter_map(|name| settings.original_of(name)).map(str::to_owned);
     let named = known.chain(settings.spec.topics.iter().map(name_to_check));
     let named: BTreeSet<String> = named.filter(|name| !layout.topics.contains_key(name)).collect();
@@ -146,7 +146,7 @@ pub fn name_to_check(pattern: &Pattern) -> String {
         .map_or_else(|| pattern.name.clone(), |start| format!("{start}{PROBE}"))
 }
 
-async fn source_layout(shared: &Shared, of: Option<Vec<String>>) -> Result<Layout, String> {
+async fn source_layout(shared: &SessionContext, of: Option<Vec<String>>) -> Result<Layout, String> {
     let layout = shared.clients.source.layout(of).await;
     let layout = layout.map_err(|error| no_answer(SOURCE, &error))?;
     if layout.cluster_id != shared.terms.source_id {
@@ -159,7 +159,7 @@ async fn source_layout(shared: &Shared, of: Option<Vec<String>>) -> Result<Layou
     Ok(layout)
 }
 
-fn evaluate(shared: &Shared, layout: Layout, at: Timestamp) -> (Listing, Vec<Problem>) {
+fn evaluate(shared: &SessionContext, layout: Layout, at: Timestamp) -> (SourceTopics, Vec<Problem>) {
     let settings = &shared.clients.settings;
     let is_ours = |name: &str| shared.terms.excluded.iter().any(|start| name.starts_with(start));
     let topics = layout.topics.into_iter().filter(|(name, _)| !is_ours(name));
@@ -206,7 +206,7 @@ fn evaluate(shared: &Shared, layout: Layout, at: Timestamp) -> (Listing, Vec<Pro
     }
     let brokers = layout.brokers.iter().filter_map(|broker| broker.node_id).collect();
     (
-        Listing {
+        SourceTopics {
             at,
             brokers,
             topics,
@@ -216,7 +216,7 @@ fn evaluate(shared: &Shared, layout: Layout, at: Timestamp) -> (Listing, Vec<Pro
     )
 }
 
-fn use_listing(shared: &Shared, listing: Listing) {
+fn use_listing(shared: &SessionContext, listing: SourceTopics) {
     let state = &mut *shared.state();
     note_new_partitions(state, &listing);
     for (id, partition) in &mut state.partitions {
@@ -240,7 +240,7 @@ fn use_listing(shared: &Shared, listing: Listing) {
 }
 
 /// A partition that didn't exist at the last listing had no records then.
-fn note_new_partitions(state: &mut State, listing: &Listing) {
+fn note_new_partitions(state: &mut State, listing: &SourceTopics) {
     state.known_until.retain(|id, _| listing.has(id));
     let Some(before) = &state.source else { return };
     let findings = state.findings.get(&Part::Source).map(|findings| &findings.problems);

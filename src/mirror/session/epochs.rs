@@ -1,7 +1,7 @@
 //! Where the leader epochs of the source's logs end. A group whose position lies after the end of its own epoch has read
 //! records that an unclean election has removed. Kafka's consumer goes back then, and so must its position here.
 
-use super::state::Shared;
+use super::state::SessionContext;
 use crate::kafka::{ErrorCode, KafkaClient, LogPosition, ReadFrom, TopicPartition};
 use futures::future::join_all;
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ pub struct Epoch {
 pub type Ends = BTreeMap<Epoch, Option<i64>>;
 
 /// Finds one unknown end for each partition. A fetch from a later epoch returns it, and no records.
-pub async fn find_ends(shared: &Shared, client: &KafkaClient, ends: &mut Ends) {
+pub async fn find_ends(shared: &SessionContext, client: &KafkaClient, ends: &mut Ends) {
     let mut by_leader: BTreeMap<i32, BTreeMap<TopicPartition, (ReadFrom, &mut Option<i64>)>> = BTreeMap::new();
     for (epoch, end) in ends.iter_mut().filter(|(_, end)| end.is_none()) {
         let state = shared.state();

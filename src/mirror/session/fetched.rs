@@ -1,7 +1,7 @@
 //! What follows from the response to a fetch, for each of its partitions. It follows `FetchCollector` of Kafka's consumer.
 
-use super::partition::{Partition, Queued, Step, Storage};
-use super::state::{Shared, State};
+use super::partition::{Partition, QueuedBatch, Step, Storage};
+use super::state::{SessionContext, State};
 use crate::kafka::records::{Extract, Sizes, Unreadable, extract};
 use crate::kafka::{BrokerError, ErrorCode, LogPart, LogPosition, TopicPartition};
 use crate::mirror::resume::{self, Restart};
@@ -24,7 +24,7 @@ pub struct Response {
 }
 
 #[derive(Default)]
-pub struct Taken {
+pub struct FetchResult {
     /// Partitions that got records.
     pub served: BTreeSet<TopicPartition>,
     /// The response was full.
@@ -33,16 +33,16 @@ pub struct Taken {
 
 /// `ids`: the partitions of the request, by the names of their copies.
 pub fn take(
-    shared: &Shared,
+    shared: &SessionContext,
     response: &Response,
     ids: &BTreeSet<TopicPartition>,
     parts: Vec<(TopicPartition, Result<LogPart, BrokerError>)>,
-) -> Taken {
+) -> FetchResult {
     let settings = &shared.clients.settings;
     let renamed =
         |(id, part): (TopicPartition, _)| Some((TopicPartition::new(settings.copy_of(&id.topic)?, id.partition), part));
     let mut parts: BTreeMap<_, _> = parts.into_iter().filter_map(renamed).collect();
-    let (mut taken, mut is_behind) = (Taken::default(), false);
+    let (mut taken, mut is_behind) = (FetchResult::default(), false);
     let state = &mut *shared.state();
     let serial = state.next_serial();
     let State {
@@ -96,7 +96,7 @@ fn enqueue(partition: &mut Partition, part: &LogPart, sizes: Sizes, response: &R
         next,
         unreadable,
     } = extract(part, partition.fetched, sizes);
-    let queued = |batch| Queued {
+    let queued = |batch| QueuedBatch {
         batch,
         _memory: Arc::clone(&response.memory),
     };
@@ -119,7 +119,7 @@ fn enqueue(partition: &mut Partition, part: &LogPart, sizes: Sizes, response: &R
 }
 
 /// The source was truncated. Like Kafka's consumer, the mirror continues where the logs diverge.
-fn diverge(shared: &Shared, id: &TopicPartition, partition: &mut Partition, at: LogPosition, serial: u64) {
+fn diverge(shared: &SessionContext, id: &TopicPartition, partition: &mut Partition, at: LogPosition, serial: u64) {
     if !partition.is_idle() {
         return;
     }
@@ -137,7 +137,7 @@ fn diverge(shared: &Shared, id: &TopicPartition, partition: &mut Partition, at: 
     shared.wake.writer.notify_one();
 }
 
-pub fn rejected(shared: &Shared, partition: &mut Partition, leader: i32, error: &BrokerError) {
+pub fn rejected(shared: &SessionContext, partition: &mut Partition, leader: i32, error: &BrokerError) {
     let is_transient = error.code.is_transient() || error.code == ErrorCode::OFFSET_OUT_OF_RANGE;
     let cause = format!("broker {leader} of the other cluster doesn't let the mirror read it: {error}");
     partition.fail(Step::Read, cause.into(), is_transient);

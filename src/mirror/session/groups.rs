@@ -3,8 +3,8 @@
 use super::discovery::{PROBE, name_to_check};
 use super::epochs::{self, Ends, Epoch};
 use super::partition::Partition;
-use super::search::{Place, Searcher};
-use super::state::{Followed, Part, Shared, pause};
+use super::search::{SearchPartition, Searcher};
+use super::state::{GroupProgress, Part, SessionContext, pause};
 use crate::kafka::coordinators::Coordinator;
 use crate::kafka::{ErrorCode, KafkaError, LogPosition, Position, Positions, TopicPartition};
 use crate::mirror::problems::{Problem, Severity};
@@ -26,18 +26,18 @@ const AGAIN: Duration = Duration::from_secs(30);
 const AT_ONCE: usize = 8;
 
 struct Groups {
-    shared: Arc<Shared>,
+    shared: Arc<SessionContext>,
     searcher: Searcher,
     /// The last positions that were read, by the names of the copies. They still follow while the source is gone.
     known: BTreeMap<String, Positions>,
-    searched: BTreeMap<(String, TopicPartition), Searched>,
+    searched: BTreeMap<(String, TopicPartition), LastSearch>,
     ends: Ends,
     renewed: Option<Instant>,
 }
 
 /// The last search for a group in a partition.
 #[derive(Clone, Copy)]
-struct Searched {
+struct LastSearch {
     serial: u64,
     at: Instant,
     /// The position in the source, and its offset in the copy if there is one. `None` if the search has failed.
@@ -65,7 +65,7 @@ struct Round {
     problems: Vec<Problem>,
 }
 
-pub async fn run(shared: Arc<Shared>) {
+pub async fn run(shared: Arc<SessionContext>) {
     let mut groups = Groups {
         shared: Arc::clone(&shared),
         searcher: Searcher::new(&shared.clients),
@@ -108,7 +108,7 @@ impl Groups {
         let is_exact = !round.is_early && !round.entries.iter().any(|entry| entry.is_open);
         let mut state = self.shared.state();
         if has_read || !self.known.is_empty() {
-            state.followed = Some(Followed {
+            state.followed = Some(GroupProgress {
                 groups: self.known.len(),
                 reread: round.entries.iter().map(|entry| entry.reread).sum(),
                 unread: round.unread,
@@ -270,7 +270,7 @@ impl Groups {
             let outcomes = join_all(all).await;
             for (entry, outcome) in entries.iter_mut().zip(outcomes) {
                 let before = self.searched.get(&entry.key).and_then(|searched| searched.result);
-                let searched = Searched {
+                let searched = LastSearch {
                     serial: entry.serial,
                     at: Instant::now(),
                     result: outcome.as_ref().ok().map(|found| (entry.theirs, *found)).or(before),
@@ -296,7 +296,7 @@ impl Groups {
             .partitions
             .get(&entry.key.1)
             .filter(|it| it.serial == entry.serial)
-            .and_then(Place::of);
+            .and_then(SearchPartition::of);
         let place = place.ok_or("the partition has no leader")?;
         let search = self.searcher.find(&place, entry.theirs, entry.ours.next.offset);
         if is_draining {
@@ -346,7 +346,7 @@ impl Groups {
 
 impl Entry {
     /// Uses a search for this position, or for an earlier one.
-    fn improve(&mut self, searched: Searched) {
+    fn improve(&mut self, searched: LastSearch) {
         let Some((position, found)) = searched.result.filter(|(position, _)| *position <= self.theirs) else {
             return;
         };

@@ -33,7 +33,7 @@ use super::task::Task;
 use crate::kafka::KafkaError;
 use crate::kafka::coordinators::Transactional;
 pub use discovery::name_to_check;
-use state::Shared;
+use state::SessionContext;
 pub use state::{Drain, Terms};
 use std::sync::Arc;
 use std::time::Duration;
@@ -47,7 +47,7 @@ pub use topics::describe as describe_topics;
 const LAST: Duration = Duration::from_secs(20);
 
 pub struct Session {
-    shared: Arc<Shared>,
+    shared: Arc<SessionContext>,
     writer: Task<Result<(), KafkaError>>,
     others: Vec<Task<()>>,
 }
@@ -55,7 +55,7 @@ pub struct Session {
 impl Session {
     /// `producer` is the only writer of the copies. `report`: what the last session has found.
     pub fn start(clients: Arc<Clients>, producer: Transactional, terms: Terms, report: &Report) -> Self {
-        let shared = Arc::new(Shared::new(clients, terms, report));
+        let shared = Arc::new(SessionContext::new(clients, terms, report));
         let part = || Arc::clone(&shared);
         let mut others = vec![
             Task::spawn(discovery::watch_target(part())),

@@ -3,7 +3,7 @@
 use crate::kafka::LogPosition;
 use crate::kafka::log_client::{Log, LogRange};
 use crate::kafka::records::Batch;
-use crate::mirror::position::Stored;
+use crate::mirror::position::StoredPosition;
 use crate::mirror::progress::Progress;
 use crate::mirror::resume::Restart;
 use std::collections::VecDeque;
@@ -24,21 +24,21 @@ pub struct Partition {
     pub copy: Side,
     /// The copy has enough in-sync replicas.
     pub is_writable: bool,
-    pub stored: Stored,
+    pub stored: StoredPosition,
     pub storage: Storage,
     /// Where the next fetch begins. The records before it are stored, being written, or in the queue.
     pub fetched: LogPosition,
-    pub queue: VecDeque<Queued>,
+    pub queue: VecDeque<QueuedBatch>,
     /// The fetch that is under way. The response to any other is ignored.
     pub ticket: Option<u64>,
     pub is_writing: bool,
     /// Nothing is read until the starter has dealt with this.
     pub restart: Option<Restart>,
     pub failure: Option<Failure>,
-    pub narrowed: Option<Narrowed>,
+    pub narrowed: Option<BatchLimit>,
     pub last_read: Instant,
     pub progress: Progress,
-    pub audited: Audited,
+    pub audited: AuditPosition,
     /// Deletions in the source have followed up to this offset.
     pub deleted_until: i64,
 }
@@ -77,14 +77,14 @@ pub enum Storage {
 }
 
 /// A batch, with its share of the memory for records.
-pub struct Queued {
+pub struct QueuedBatch {
     pub batch: Batch,
     pub _memory: Arc<OwnedSemaphorePermit>,
 }
 
 /// After the copy has rejected a batch, smaller ones find the record that causes it.
 #[derive(Clone, Copy, Debug)]
-pub struct Narrowed {
+pub struct BatchLimit {
     pub bytes: usize,
     /// The offset after the rejected batch.
     pub until: i64,
@@ -108,7 +108,7 @@ pub struct Failure {
 
 /// How far it is known that the copy has only what the mirror wrote.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Audited {
+pub struct AuditPosition {
     pub until: i64,
     /// The marker of the mirror's last transaction comes after it.
     pub has_marker: bool,
@@ -116,7 +116,7 @@ pub struct Audited {
     pub gaps: Vec<LogRange>,
 }
 
-impl Audited {
+impl AuditPosition {
     /// The offsets up to `end` that aren't accounted for, if there are any.
     pub fn gap_before(&self, end: i64) -> Option<LogRange> {
         let start = self.until;
@@ -132,7 +132,7 @@ impl Audited {
 
 impl Partition {
     /// `end`: the end of the source's log.
-    pub fn new(serial: u64, source: Side, copy: Side, stored: Stored, end: i64) -> Self {
+    pub fn new(serial: u64, source: Side, copy: Side, stored: StoredPosition, end: i64) -> Self {
         Self {
             serial,
             source,
@@ -148,9 +148,9 @@ impl Partition {
             narrowed: None,
             last_read: Instant::now(),
             progress: Progress::at(stored.next.offset, end),
-            audited: Audited {
+            audited: AuditPosition {
                 until: stored.copy_end(),
-                ..Audited::default()
+                ..AuditPosition::default()
             },
             deleted_until: stored.map.start().unwrap_or(0),
             stored,

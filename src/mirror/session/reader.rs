@@ -3,7 +3,7 @@
 
 use super::fetched::{self, Response};
 use super::partition::Step;
-use super::state::{Shared, pause};
+use super::state::{SessionContext, pause};
 use crate::kafka::log_client::{Edge, by_leader};
 use crate::kafka::{KafkaClient, KafkaError, ReadFrom, TopicPartition};
 use crate::mirror::problems::no_answer;
@@ -52,7 +52,7 @@ impl Budget {
 
 /// One connection to one broker.
 struct Lane {
-    shared: Arc<Shared>,
+    shared: Arc<SessionContext>,
     client: Arc<KafkaClient>,
     budget: Arc<Budget>,
     leader: i32,
@@ -65,7 +65,7 @@ struct Lane {
 }
 
 /// Distributes the partitions among connections.
-pub async fn run(shared: Arc<Shared>) {
+pub async fn run(shared: Arc<SessionContext>) {
     let clients = &shared.clients;
     let readers: Vec<Arc<KafkaClient>> = (0..PER_BROKER)
         .map(|_| Arc::new(clients.reader(&clients.source)))
@@ -107,7 +107,7 @@ pub async fn run(shared: Arc<Shared>) {
 }
 
 /// The partitions of each connection, by the id of the broker and the number of the connection.
-fn assign(shared: &Shared) -> BTreeMap<(i32, usize), BTreeSet<TopicPartition>> {
+fn assign(shared: &SessionContext) -> BTreeMap<(i32, usize), BTreeSet<TopicPartition>> {
     let state = shared.state();
     let brokers = state.source.as_ref().map_or(1, |listing| listing.brokers.len());
     let connections = (IN_ALL / brokers.max(1)).clamp(1, PER_BROKER);
@@ -246,7 +246,7 @@ impl Lane {
 }
 
 /// Notes the ends of logs that aren't being read, so that the loss of a failover is known.
-pub async fn count_unread(shared: Arc<Shared>) {
+pub async fn count_unread(shared: Arc<SessionContext>) {
     loop {
         sleep(COUNT).await;
         let asked = Timestamp::now();

@@ -6,7 +6,7 @@
 
 use super::partition::Partition;
 use crate::kafka::log_client::{Edge, Log};
-use crate::kafka::records::{Committed, Record};
+use crate::kafka::records::{CommittedBatches, Record};
 use crate::kafka::{KafkaClient, KafkaError};
 use crate::mirror::clients::Clients;
 use crate::mirror::offset_map::OffsetMap;
@@ -21,7 +21,7 @@ const FIRST_FETCH: usize = 64 * 1024;
 const LARGEST_FETCH: usize = 2 * 1024 * 1024;
 
 /// What a search needs to know of a partition.
-pub struct Place {
+pub struct SearchPartition {
     source: Log,
     copy: Log,
     map: OffsetMap,
@@ -31,7 +31,7 @@ pub struct Place {
     copied: i64,
 }
 
-impl Place {
+impl SearchPartition {
     /// `None` while one side has no leader.
     pub fn of(partition: &Partition) -> Option<Self> {
         Some(Self {
@@ -81,7 +81,7 @@ impl Searcher {
 
     /// The offset in the copy of the first record at or after `position`, which is known not to be before `lowest`. `None` if
     /// one side no longer has the next records.
-    pub async fn find(&self, place: &Place, position: i64, lowest: i64) -> Result<Option<i64>, String> {
+    pub async fn find(&self, place: &SearchPartition, position: i64, lowest: i64) -> Result<Option<i64>, String> {
         let mut window: Vec<Print> = Vec::new();
         if position < place.source_start {
             return Ok(None);
@@ -127,7 +127,7 @@ impl Searcher {
         while !range.is_empty() {
             let part = client.fetch_one(log, range.start, bytes).await;
             let (part, before) = (part.map_err(|error: KafkaError| error.explain())?, range.start);
-            for batch in Committed::of(&part) {
+            for batch in CommittedBatches::of(&part) {
                 let batch = batch.map_err(|error| error.to_string())?;
                 let visit = |record: Record<'_>| {
                     if record.offset >= range.end || is_last(Print::of(&record)) {

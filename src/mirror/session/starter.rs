@@ -1,11 +1,11 @@
 //! Finds out where partitions continue that aren't being copied. It only trusts what Kafka has stored.
 
 use super::partition::{Partition, Side, Storage};
-use super::state::{Part, Shared, State, pause};
+use super::state::{Part, SessionContext, State, pause};
 use crate::kafka::log_client::{Edge, Log, LogRange, by_leader};
 use crate::kafka::{KafkaError, LogPosition, TopicPartition};
 use crate::mirror::divergence;
-use crate::mirror::position::{self, Stored};
+use crate::mirror::position::{self, StoredPosition};
 use crate::mirror::problems::{Problem, Severity};
 use crate::mirror::resume::{Facts, Restart, resume};
 use crate::mirror::scan::{self, Scan};
@@ -21,7 +21,7 @@ const SOON: Duration = Duration::from_millis(100);
 const NEW: Duration = Duration::from_mins(1);
 
 struct Starter {
-    shared: Arc<Shared>,
+    shared: Arc<SessionContext>,
     begun: Instant,
     restarts: BTreeMap<TopicPartition, Restart>,
     /// The partitions that begin at their newest record: those that a new mirror with `startAt: Newest` has found first.
@@ -54,7 +54,7 @@ impl Round {
     }
 }
 
-pub async fn run(shared: Arc<Shared>) {
+pub async fn run(shared: Arc<SessionContext>) {
     let mut starter = Starter {
         shared: Arc::clone(&shared),
         begun: Instant::now(),
@@ -85,7 +85,11 @@ impl Starter {
         let mut own = position::read(&clients.target, &clients.settings.own_name(), &ids).await?;
         let mut new = Vec::new();
         for one in candidates {
-            let Some(stored) = own.get(&one.id).filter(|stored| stored.led == terms.led).cloned() else {
+            let Some(stored) = own
+                .get(&one.id)
+                .filter(|stored| stored.primary_epoch == terms.primary_epoch)
+                .cloned()
+            else {
                 new.push(one);
                 continue;
             };
@@ -105,7 +109,11 @@ impl Starter {
         };
         for one in new.iter().filter(|_| terms.peer.is_some()) {
             // If the peer has copied nothing since this cluster last did, the position from back then is the last one.
-            let is_later = |own: &Stored| inherited.get(&one.id).is_none_or(|theirs| theirs.led < own.led);
+            let is_later = |own: &StoredPosition| {
+                inherited
+                    .get(&one.id)
+                    .is_none_or(|theirs| theirs.primary_epoch < own.primary_epoch)
+            };
             if let Some(own) = own
                 .remove(&one.id)
                 .filter(|own| own.topic == one.source.topic && is_later(own))
@@ -203,7 +211,7 @@ impl Starter {
     }
 
     /// Looks for records that the other cluster doesn't have. Removes positions of the peer that are for other topics.
-    async fn scan(&mut self, new: &[Candidate], inherited: &mut BTreeMap<TopicPartition, Stored>) {
+    async fn scan(&mut self, new: &[Candidate], inherited: &mut BTreeMap<TopicPartition, StoredPosition>) {
         let mut earlier = std::mem::take(&mut self.scans);
         for one in new {
             if inherited
@@ -234,7 +242,7 @@ impl Starter {
     async fn start_new(
         &mut self,
         new: Vec<Candidate>,
-        inherited: &BTreeMap<TopicPartition, Stored>,
+        inherited: &BTreeMap<TopicPartition, StoredPosition>,
         round: &mut Round,
     ) {
         let shared = Arc::clone(&self.shared);
@@ -260,9 +268,9 @@ impl Starter {
                         let next = map.end().map(|end| end.from).or(end).unwrap_or(one.theirs.start);
                         // The peer's last records are followed by a marker, which is no loss if it was deleted.
                         let next = next + i64::from(map.ends_with_records() && one.theirs.start == next + 1);
-                        let stored = Stored {
+                        let stored = StoredPosition {
                             next: LogPosition::at(next),
-                            led: shared.terms.led,
+                            primary_epoch: shared.terms.primary_epoch,
                             topic: one.source.topic,
                             map,
                         };
@@ -274,7 +282,7 @@ impl Starter {
         }
     }
 
-    fn start(&mut self, one: Candidate, mut stored: Stored, origin: Origin, round: &mut Round) {
+    fn start(&mut self, one: Candidate, mut stored: StoredPosition, origin: Origin, round: &mut Round) {
         let (shared, original, before) = (&self.shared, &one.source.partition, stored.clone());
         let skip = shared.clients.settings.spec.skip.iter();
         let mut skip: Vec<_> = skip

@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep, timeout};
 pub struct Terms {
     pub source_id: String,
     /// The last epoch in which this cluster accepted writes.
-    pub led: i64,
+    pub primary_epoch: i64,
     /// The mirror that copied from this cluster in that epoch.
     pub peer: Option<String>,
     /// Copying continues after records that the peer didn't get.
@@ -37,7 +37,7 @@ pub enum Drain {
     Quiet,
 }
 
-pub struct Shared {
+pub struct SessionContext {
     pub clients: Arc<Clients>,
     pub terms: Terms,
     pub wake: Wakeups,
@@ -62,7 +62,7 @@ pub async fn pause(wake: &Notify, shortest: Duration, longest: Duration) {
     let _elapsed = timeout(longest.saturating_sub(shortest), wake.notified()).await;
 }
 
-impl Shared {
+impl SessionContext {
     pub fn new(clients: Arc<Clients>, terms: Terms, report: &Report) -> Self {
         let state = State {
             was_complete_until: report.complete_until,
@@ -84,7 +84,7 @@ impl Shared {
 }
 
 /// The topics of the source that are copied.
-pub struct Listing {
+pub struct SourceTopics {
     /// It has all topics that existed at this time.
     pub at: Timestamp,
     pub brokers: Vec<i32>,
@@ -99,7 +99,7 @@ pub struct SourceTopic {
     pub layout: TopicLayout,
 }
 
-impl Listing {
+impl SourceTopics {
     pub fn partitions(&self) -> impl Iterator<Item = TopicPartition> {
         self.topics.iter().flat_map(|(name, topic)| {
             let numbers = topic.layout.partitions.keys();
@@ -173,7 +173,7 @@ pub struct Findings {
 
 /// What is known of the groups.
 #[derive(Clone, Copy, Debug)]
-pub struct Followed {
+pub struct GroupProgress {
     pub groups: usize,
     /// Records that groups would read again.
     pub reread: i64,
@@ -185,7 +185,7 @@ pub struct Followed {
 
 #[derive(Default)]
 pub struct State {
-    pub source: Option<Arc<Listing>>,
+    pub source: Option<Arc<SourceTopics>>,
     pub copies: Option<Arc<Copies>>,
     pub limits: BTreeMap<String, CopyLimits>,
     /// Limits of topics that have rejected a record, and when.
@@ -201,7 +201,7 @@ pub struct State {
     pub known_until: BTreeMap<TopicPartition, Timestamp>,
     pub was_complete_until: Option<Timestamp>,
     pub findings: BTreeMap<Part, Findings>,
-    pub followed: Option<Followed>,
+    pub followed: Option<GroupProgress>,
     /// When the last complete check of the settings began.
     pub settings_at: Option<Timestamp>,
     /// When a log of the source has last grown.

@@ -2,7 +2,7 @@
 
 use super::partition::{Failure, Partition, Step};
 use super::starter::NO_LEADER;
-use super::state::{Drain, Listing, Part, State};
+use super::state::{Drain, Part, SourceTopics, State};
 use crate::api::{CopiedCounts, TopicBehind};
 use crate::kafka::TopicPartition;
 use crate::mirror::problems::{Problem, SOURCE, Severity};
@@ -69,7 +69,7 @@ pub fn of(state: &State) -> Summary {
     }
 }
 
-fn lag(state: &State, listing: &Listing) -> Lag {
+fn lag(state: &State, listing: &SourceTopics) -> Lag {
     let mut missing: BTreeMap<&str, i64> = BTreeMap::new();
     let (mut complete_until, mut counted_at) = (listing.hidden.is_empty().then_some(listing.at), listing.at);
     let (mut topics, mut listed) = (BTreeSet::new(), 0);

@@ -2,12 +2,12 @@
 
 use super::fetched;
 use super::partition::{Partition, Step, Storage};
-use super::state::{Part, Shared, State};
+use super::state::{Part, SessionContext, State};
 use crate::kafka::coordinators::Transactional;
 use crate::kafka::log_client::{LogRange, by_leader};
 use crate::kafka::{KafkaError, TopicPartition};
 use crate::mirror::mirror_maker::{self, Check, Lease, Offsets, Verdict, Workers};
-use crate::mirror::position::{self, Stored};
+use crate::mirror::position::{self, StoredPosition};
 use crate::mirror::problems::{Problem, Severity};
 use crate::mirror::resume::Restart;
 use crate::mirror::settings::WorkerSettings;
@@ -28,10 +28,10 @@ const LONGEST_STALL: Duration = Duration::from_mins(10);
 const TASKS_PER_WORKER: usize = 2;
 
 struct Supervisor {
-    shared: Arc<Shared>,
+    shared: Arc<SessionContext>,
     settings: WorkerSettings,
     producer: Transactional,
-    running: Option<Running>,
+    running: Option<RunningTask>,
     /// When the connector was last started or fenced.
     changed: Instant,
     /// Partitions whose position was valid in the last round.
@@ -43,7 +43,7 @@ struct Supervisor {
     problem: Option<(String, Instant)>,
 }
 
-struct Running {
+struct RunningTask {
     lease: Lease,
     offsets: Offsets,
     checked: Instant,
@@ -51,7 +51,11 @@ struct Running {
 }
 
 /// Returns when the session stops, or the producer can't continue. The caller has fenced any earlier connector.
-pub async fn run(shared: Arc<Shared>, settings: WorkerSettings, producer: Transactional) -> Result<(), KafkaError> {
+pub async fn run(
+    shared: Arc<SessionContext>,
+    settings: WorkerSettings,
+    producer: Transactional,
+) -> Result<(), KafkaError> {
     let (clients, mut renewal) = (&shared.clients, Instant::now());
     let mut supervisor = Supervisor {
         shared: Arc::clone(&shared),
@@ -192,7 +196,7 @@ impl Supervisor {
         partition.is_writing
     }
 
-    async fn store(&mut self, positions: BTreeMap<TopicPartition, Stored>) -> Result<(), KafkaError> {
+    async fn store(&mut self, positions: BTreeMap<TopicPartition, StoredPosition>) -> Result<(), KafkaError> {
         while !self.shared.clients.losses.are_saved() {
             sleep(ROUND / 10).await;
         }
@@ -308,7 +312,7 @@ impl Supervisor {
         mirror_maker::commit(clients, &mut self.producer, &BTreeMap::new(), Some(lease)).await?;
         let started = workers.start(&clients.settings, &next, tasks, largest_batch).await;
         self.changed = Instant::now();
-        self.running = Some(Running {
+        self.running = Some(RunningTask {
             lease,
             offsets: lease.offsets(&clients.settings),
             checked: self.changed,
@@ -400,7 +404,7 @@ fn needs_starter(state: &State) -> bool {
             .any(|(id, it)| is_delegated(id) && it.restart.is_some())
 }
 
-fn adopt(partition: &mut Partition, mut stored: Stored) {
+fn adopt(partition: &mut Partition, mut stored: StoredPosition) {
     let (audited, end) = (&mut partition.audited, stored.copy_end());
     if end > audited.until {
         audited.note(LogRange {

@@ -1,6 +1,6 @@
 //! Creates the copies of topics, and lets their settings and their numbers of partitions follow.
 
-use super::state::{Copies, CopyLimits, Listing, Part, Shared, SourceTopic, pause};
+use super::state::{Copies, CopyLimits, Part, SessionContext, SourceTopic, SourceTopics, pause};
 use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::kafka::{
     BrokerError, ConfigChange, ConfigOp, ConfigQuery, ConfigResource, ErrorCode, KafkaAdmin, KafkaClient, KafkaError,
@@ -28,7 +28,7 @@ const CHUNK: usize = 200;
 type Configs = BTreeMap<String, Result<Config, KafkaError>>;
 
 struct Topics {
-    shared: Arc<Shared>,
+    shared: Arc<SessionContext>,
     /// What Kafka has stored, once it was read.
     overrides: Option<Overrides>,
     renewed: Instant,
@@ -47,7 +47,7 @@ struct Pair<'a> {
     plan: Option<Plan>,
 }
 
-pub async fn run(shared: Arc<Shared>) {
+pub async fn run(shared: Arc<SessionContext>) {
     let mut topics = Topics {
         shared: Arc::clone(&shared),
         overrides: None,
@@ -69,7 +69,7 @@ pub async fn run(shared: Arc<Shared>) {
 }
 
 impl Topics {
-    async fn round(&mut self, listing: &Listing, copies: &Copies) {
+    async fn round(&mut self, listing: &SourceTopics, copies: &Copies) {
         let begun = Timestamp::now();
         let is_full = self.is_due(listing);
         let names = self.select(listing, copies, is_full);
@@ -94,7 +94,7 @@ impl Topics {
         }
     }
 
-    fn is_due(&self, listing: &Listing) -> bool {
+    fn is_due(&self, listing: &SourceTopics) -> bool {
         let interval = INTERVAL + PER_TOPIC * u32::try_from(listing.topics.len()).unwrap_or(0);
         let state = self.shared.state();
         let is_awaited = state.drain.is_some_and(|(_, since)| state.settings_at < Some(since));
@@ -102,7 +102,7 @@ impl Topics {
     }
 
     /// The topics to check now. Those with a lasting problem wait for the next check of all.
-    fn select(&self, listing: &Listing, copies: &Copies, is_full: bool) -> Vec<String> {
+    fn select(&self, listing: &SourceTopics, copies: &Copies, is_full: bool) -> Vec<String> {
         let mut state = self.shared.state();
         let lifted = std::mem::take(&mut state.newly_lifted);
         let is_due = |name: &String, topic: &SourceTopic| {
@@ -121,7 +121,7 @@ impl Topics {
         topics.map(|(name, _)| name.clone()).collect()
     }
 
-    async fn check(&mut self, names: &[String], listing: &Listing, copies: &Copies) -> Result<(), KafkaError> {
+    async fn check(&mut self, names: &[String], listing: &SourceTopics, copies: &Copies) -> Result<(), KafkaError> {
         let clients = Arc::clone(&self.shared.clients);
         let topics = names.iter().filter_map(|name| listing.topics.get_key_value(name));
         let topics: Vec<(&String, &SourceTopic)> = topics.collect();

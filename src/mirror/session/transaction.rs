@@ -4,12 +4,12 @@
 //! uncommitted records see nothing twice. A batch that Kafka may have written is sent again, to whichever broker leads the
 //! partition, until that is certain. Only if it stays uncertain is the transaction aborted.
 
-use super::partition::{Audited, Queued};
+use super::partition::{AuditPosition, QueuedBatch};
 use crate::kafka::coordinators::{Coordinator, Transactional};
 use crate::kafka::log_client::{Log, LogRange};
 use crate::kafka::records::{Origin, Run};
 use crate::kafka::{BrokerError, ErrorCode, KafkaClient, KafkaError, LogPosition, Positions};
-use crate::mirror::position::Stored;
+use crate::mirror::position::StoredPosition;
 use futures::future::join_all;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -49,12 +49,12 @@ const FATAL: [ErrorCode; 9] = [
 /// What one partition adds to a transaction.
 pub struct Write {
     pub copy: Log,
-    pub stored: Stored,
+    pub stored: StoredPosition,
     /// Kafka doesn't have `stored` yet.
     pub is_changed: bool,
-    pub audited: Audited,
+    pub audited: AuditPosition,
     /// Those that aren't written yet.
-    pub batches: VecDeque<Queued>,
+    pub batches: VecDeque<QueuedBatch>,
     /// The position after all of them.
     pub end: LogPosition,
     pub sequence: i32,
@@ -93,7 +93,7 @@ impl Write {
     }
 
     fn note_written(&mut self, offset: i64) {
-        let Some(Queued { batch, .. }) = self.batches.pop_front() else {
+        let Some(QueuedBatch { batch, .. }) = self.batches.pop_front() else {
             return;
         };
         if offset < self.audited.until {
@@ -228,7 +228,7 @@ impl Transactions {
         while !waiting.is_empty() {
             let (mut sent, mut batches, mut size) = (Vec::new(), Vec::new(), 0);
             while let Some(write) = waiting.pop_front_if(|_| size < REQUEST) {
-                let Some(Queued { batch, .. }) = write.batches.front() else {
+                let Some(QueuedBatch { batch, .. }) = write.batches.front() else {
                     continue;
                 };
                 let origin = Origin {

@@ -1,7 +1,7 @@
 //! Commits what the readers have fetched, one transaction after the other.
 
-use super::partition::{Audited, Narrowed, Partition, Step, Storage};
-use super::state::{Part, Shared, pause};
+use super::partition::{AuditPosition, BatchLimit, Partition, Step, Storage};
+use super::state::{Part, SessionContext, pause};
 use super::transaction::{Obstacle, Outcome, Transactions, Write};
 use crate::kafka::coordinators::{Coordinator, Transactional};
 use crate::kafka::{BrokerError, ErrorCode, KafkaError};
@@ -23,7 +23,7 @@ const LIFTING: Duration = Duration::from_secs(2);
 const RETRY: Duration = Duration::from_secs(10);
 
 /// Returns when the session stops, or the producer can't continue.
-pub async fn run(shared: Arc<Shared>, producer: Transactional) -> Result<(), KafkaError> {
+pub async fn run(shared: Arc<SessionContext>, producer: Transactional) -> Result<(), KafkaError> {
     let clients = &shared.clients;
     let group = clients.settings.own_name();
     let mut transactions = Transactions {
@@ -54,7 +54,7 @@ pub async fn run(shared: Arc<Shared>, producer: Transactional) -> Result<(), Kaf
     Ok(())
 }
 
-fn collect(shared: &Shared) -> Vec<Write> {
+fn collect(shared: &SessionContext) -> Vec<Write> {
     let mut state = shared.state();
     let mut writes = Vec::new();
     if !shared.clients.losses.are_saved() {
@@ -75,7 +75,7 @@ fn collect(shared: &Shared) -> Vec<Write> {
             copy: partition.copy.log.clone(),
             stored: partition.stored.clone(),
             is_changed: partition.storage != Storage::Current,
-            audited: Audited {
+            audited: AuditPosition {
                 gaps: Vec::new(),
                 ..partition.audited
             },
@@ -89,7 +89,7 @@ fn collect(shared: &Shared) -> Vec<Write> {
     writes
 }
 
-fn finish(shared: &Shared, mut write: Write, outcome: Outcome) {
+fn finish(shared: &SessionContext, mut write: Write, outcome: Outcome) {
     let state = &mut *shared.state();
     let id = write.copy.partition.clone();
     let Some(partition) = state.partitions.get_mut(&id) else {
@@ -158,7 +158,7 @@ fn rejected(partition: &mut Partition, write: &Write, error: &BrokerError) -> Op
         .is_some_and(|failure| failure.since.elapsed() > LIFTING);
     if batch.count > 1 && (lift.is_none() || has_waited) {
         let before = partition.narrowed.filter(|narrowed| narrowed.until >= batch.end.offset);
-        partition.narrowed = Some(Narrowed {
+        partition.narrowed = Some(BatchLimit {
             bytes: before.map_or(batch.size(), |narrowed| narrowed.bytes.min(batch.size())) / 2,
             until: batch.end.offset,
         });

@@ -75,7 +75,7 @@ fn has_racks(spec: &ProductionKafkaSpec, facts: &ValidationFacts) -> bool {
         .accepted
         .as_ref()
         .is_none_or(|accepted| label(&accepted.spec) == label(spec));
-    let Some(state) = facts.identity.as_ref().filter(|state| is_same && state.bootstrapped) else {
+    let Some(state) = facts.state.as_ref().filter(|state| is_same && state.bootstrapped) else {
         return false;
     };
     spec.node_pools.iter().all(|pool| {

@@ -8,9 +8,9 @@ use crate::model::{ClusterNames, ClusterState, Pool};
 use std::collections::BTreeMap;
 
 pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, findings: &mut Findings) {
-    let Some(identity) = &facts.identity else { return };
+    let Some(state) = &facts.state else { return };
     for pool in pools {
-        let Some(&first) = identity.pools.get(&pool.name) else {
+        let Some(&first) = state.pools.get(&pool.name) else {
             continue;
         };
         if pool.first_node_id.is_some_and(|given| given != first) {
@@ -21,16 +21,16 @@ pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, find
             );
         }
         roles(pool, facts, findings);
-        volumes::check(pool, names, identity, facts, findings);
+        volumes::check(pool, names, state, facts, findings);
     }
-    static_quorum(pools, identity, findings);
+    static_quorum(pools, state, findings);
     removed(pools, facts, findings);
 }
 
 /// The voters of a static quorum can't change: a new controller that isn't in the list doesn't start, and a removed
 /// one stays in the lists of the others.
-fn static_quorum(pools: &[Pool], identity: &ClusterState, findings: &mut Findings) {
-    if identity.static_voters.is_empty() || identity.wanted_controllers(pools) == identity.static_voters {
+fn static_quorum(pools: &[Pool], state: &ClusterState, findings: &mut Findings) {
+    if state.static_voters.is_empty() || state.wanted_controllers(pools) == state.static_voters {
         return;
     }
     findings.add(

@@ -63,7 +63,7 @@ pub struct ValidationFacts {
     pub own_secrets: BTreeSet<String>,
     /// Why brokers can't use the certificate in a Secret, by name of the Secret.
     pub unusable: BTreeMap<String, String>,
-    pub identity: Option<ClusterState>,
+    pub state: Option<ClusterState>,
     /// Finalized `metadata.version`, as observed last.
     pub metadata_version: Option<i32>,
     /// DNS domain of the Kubernetes cluster.

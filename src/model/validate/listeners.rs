@@ -234,7 +234,7 @@ fn is_network(text: &str) -> bool {
 }
 
 /// A Secret that a listener refers to.
-pub struct Named {
+pub struct SecretReference {
     /// Path of the field, relative to the listener.
     field: &'static str,
     pub secret: String,
@@ -248,7 +248,7 @@ pub const CERTIFICATE: &[&str] = &["tls.crt", "tls.key"];
 /// Secrets that brokers mount must exist before validation passes. Otherwise pods would wait for them.
 fn secrets(listener: &Listener, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
     let Some(known) = &facts.secrets else { return };
-    for Named { field, secret, keys } in named(listener) {
+    for SecretReference { field, secret, keys } in named(listener) {
         let path = format!("{path}.{field}");
         let Some(there) = known.get(&secret) else {
             findings.wait(
@@ -285,9 +285,9 @@ fn plain_users(path: &str, secret: &str, users: &BTreeSet<String>, findings: &mu
 }
 
 /// All Secrets that a listener refers to.
-pub fn named(listener: &Listener) -> Vec<Named> {
+pub fn named(listener: &Listener) -> Vec<SecretReference> {
     let given = &listener.authentication;
-    let one = |field, secret: &str, keys| Named {
+    let one = |field, secret: &str, keys| SecretReference {
         field,
         secret: secret.to_owned(),
         keys,

@@ -14,18 +14,18 @@ pub fn check(names: &ClusterNames, pools: &[Pool], facts: &ValidationFacts, find
         zones: &[],
     };
     // The ids generated here are discarded: only the blocks matter.
-    let identity = plan.complete(facts.identity.clone(), &mut || [1; 16]);
+    let state = plan.complete(facts.state.clone(), &mut || [1; 16]);
     for pool in pools {
-        if let Some(&first) = identity.pools.get(&pool.name) {
+        if let Some(&first) = state.pools.get(&pool.name) {
             foreign(pool, first, findings);
         }
     }
     for pool in pools.iter().filter(|pool| pool.first_node_id.is_some()) {
-        let Some(&first) = identity.pools.get(&pool.name) else {
+        let Some(&first) = state.pools.get(&pool.name) else {
             continue;
         };
         let meets = |(name, other): &(&String, &i32)| **name != pool.name && (first - **other).abs() < BLOCK;
-        if let Some((name, other)) = identity.pools.iter().find(meets) {
+        if let Some((name, other)) = state.pools.iter().find(meets) {
             findings.add(
                 format!("spec.nodePools[{}].firstNodeId", pool.name),
                 format!("{first} is less than {BLOCK} from {other}, where the ids of pool {name} start: move it"),

@@ -142,10 +142,10 @@ fn volumes(pool: &NodePool, path: &str, facts: &ValidationFacts, findings: &mut 
 
 /// Whether at least one node of the pool still needs a volume of this class. If not, the class needn't exist any more.
 fn asks_for_volumes(pool: &NodePool, index: usize, volume: &Volume, facts: &ValidationFacts) -> bool {
-    let Some(identity) = &facts.identity else { return true };
+    let Some(state) = &facts.state else { return true };
     let nodes = facts.existing.iter().filter(|node| node.pool == pool.name);
     let has_it = |node: &&ExistingNode| {
-        let disks = identity.disks.get(&node.id);
+        let disks = state.disks.get(&node.id);
         let disk = disks.and_then(|disks| disks.disks.get(index));
         disk.is_some_and(|disk| disk.class == volume.storage_class_name)
     };

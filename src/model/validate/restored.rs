@@ -8,13 +8,13 @@ use crate::model::{ClusterNames, ClusterState, Pool};
 use std::collections::BTreeMap;
 
 pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, findings: &mut Findings) {
-    let Some(identity) = &facts.identity else { return };
-    voters(pools, identity, facts, findings);
+    let Some(state) = &facts.state else { return };
+    voters(pools, state, facts, findings);
     let runs = facts.existing.iter().any(|node| node.owned);
-    if runs || !identity.bootstrapped {
+    if runs || !state.bootstrapped {
         return;
     }
-    if let Some(namespace) = other_namespace(names, identity) {
+    if let Some(namespace) = other_namespace(names, state) {
         findings.add(
             "metadata.namespace",
             format!(
@@ -24,7 +24,7 @@ pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, find
                 names.identity()
             ),
         );
-    } else if volumes_are_gone(names, identity, facts) {
+    } else if volumes_are_gone(names, state, facts) {
         findings.add(
             "metadata.name",
             format!(
@@ -38,10 +38,10 @@ pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, find
 }
 
 /// The pools of all voters in the identity must be in the spec. Pools that still have nodes are reported elsewhere.
-fn voters(pools: &[Pool], identity: &ClusterState, facts: &ValidationFacts, findings: &mut Findings) {
+fn voters(pools: &[Pool], state: &ClusterState, facts: &ValidationFacts, findings: &mut Findings) {
     let mut missing: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for id in &identity.controllers {
-        let Some(pool) = identity.pool_of(*id) else { continue };
+    for id in &state.controllers {
+        let Some(pool) = state.pool_of(*id) else { continue };
         let is_known =
             pools.iter().any(|known| known.name == pool) || facts.existing.iter().any(|node| node.pool == pool);
         if !is_known {
@@ -62,23 +62,23 @@ fn voters(pools: &[Pool], identity: &ClusterState, facts: &ValidationFacts, find
 
 /// The namespace in the identity's voter endpoints, if it's another one. Voters find each other by the addresses in
 /// their metadata log. A single voter doesn't need them.
-fn other_namespace<'a>(names: &ClusterNames, identity: &'a ClusterState) -> Option<&'a str> {
-    let first = identity.initial_voters.split(',').next()?;
+fn other_namespace<'a>(names: &ClusterNames, state: &'a ClusterState) -> Option<&'a str> {
+    let first = state.initial_voters.split(',').next()?;
     let host = first.split_once('@')?.1.split(':').next()?;
     let mut parts = host.rsplit('.');
     let is_service = parts.next() == Some("svc");
     let namespace = parts.next()?;
-    (is_service && namespace != names.namespace && identity.controllers.len() > 1).then_some(namespace)
+    (is_service && namespace != names.namespace && state.controllers.len() > 1).then_some(namespace)
 }
 
 /// Whether the metadata volumes of all controllers are gone. If some are left, the quorum can be recovered.
-fn volumes_are_gone(names: &ClusterNames, identity: &ClusterState, facts: &ValidationFacts) -> bool {
+fn volumes_are_gone(names: &ClusterNames, state: &ClusterState, facts: &ValidationFacts) -> bool {
     let exists = |id: &i32| {
-        let pool = identity.pool_of(*id)?;
-        let disk = identity.disks.get(id).and_then(|known| known.disks.first());
+        let pool = state.pool_of(*id)?;
+        let disk = state.disks.get(id).and_then(|known| known.disks.first());
         let generation = disk.map_or(0, |disk| disk.generation);
         let claim = names.node(pool, *id).claim(0, generation);
         facts.claims.iter().find(|one| one.name == claim)
     };
-    !identity.controllers.is_empty() && identity.controllers.iter().all(|id| exists(id).is_none())
+    !state.controllers.is_empty() && state.controllers.iter().all(|id| exists(id).is_none())
 }

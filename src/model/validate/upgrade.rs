@@ -51,17 +51,17 @@ fn downgrade(version: KafkaVersion, level: Option<i32>, findings: &mut Findings)
 /// Rejects a version that can't read volumes which a newer version has formatted: those of nodes that were added, or
 /// got a new volume, after an upgrade that isn't finalized.
 fn formatted(version: KafkaVersion, facts: &ValidationFacts, findings: &mut Findings) {
-    let Some(identity) = facts.identity.as_ref().filter(|_| !version.formats_for_itself()) else {
+    let Some(state) = facts.state.as_ref().filter(|_| !version.formats_for_itself()) else {
         return;
     };
     let exists = |id: i32| facts.existing.iter().any(|node| node.id == id);
-    let nodes: Vec<String> = identity
+    let nodes: Vec<String> = state
         .formatted_by
         .keys()
         .filter(|id| exists(**id))
         .map(ToString::to_string)
         .collect();
-    let Some(newest) = identity.formatted_by.values().max().filter(|_| !nodes.is_empty()) else {
+    let Some(newest) = state.formatted_by.values().max().filter(|_| !nodes.is_empty()) else {
         return;
     };
     findings.add(

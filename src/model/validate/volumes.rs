@@ -11,13 +11,13 @@ use std::collections::BTreeSet;
 pub fn check(
     pool: &Pool,
     names: &ClusterNames,
-    identity: &ClusterState,
+    state: &ClusterState,
     facts: &ValidationFacts,
     findings: &mut Findings,
 ) {
     let mut reported = BTreeSet::new();
     for node in facts.existing.iter().filter(|node| node.pool == pool.name) {
-        let known = identity.disks.get(&node.id).map(|known| known.disks.as_slice());
+        let known = state.disks.get(&node.id).map(|known| known.disks.as_slice());
         for (index, disk) in known.unwrap_or_default().iter().enumerate() {
             let name = names.node(&pool.name, node.id).claim(index, disk.generation);
             let claim = facts.claims.iter().find(|claim| claim.name == name);

@@ -42,9 +42,9 @@ pub fn rules(role: &UserRole) -> Vec<AclRule> {
     all.into_iter().flatten().collect()
 }
 
-type Named = (String, AclPatternType);
+type ResourcePattern = (String, AclPatternType);
 
-fn of(pattern: &Pattern) -> Named {
+fn of(pattern: &Pattern) -> ResourcePattern {
     let kind = match pattern.pattern_type {
         PatternType::Literal => AclPatternType::Literal,
         PatternType::Prefixed => AclPatternType::Prefixed,
@@ -52,7 +52,11 @@ fn of(pattern: &Pattern) -> Named {
     (pattern.name.clone(), kind)
 }
 
-fn rule(resource_type: AclResourceType, named: Option<Named>, operations: &[AclOperation]) -> Option<AclRule> {
+fn rule(
+    resource_type: AclResourceType,
+    named: Option<ResourcePattern>,
+    operations: &[AclOperation],
+) -> Option<AclRule> {
     let (resource_name, pattern_type) = named?;
     Some(AclRule {
         resource_type,

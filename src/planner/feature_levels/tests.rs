@@ -33,7 +33,7 @@ fn case() -> Case {
 }
 
 fn decided(case: &Case) -> Decision {
-    decide(&World {
+    decide(&FeatureLevelInput {
         now: case.now,
         version: KafkaVersion::parse("4.4.0").unwrap(),
         settled: case.settled,

@@ -9,7 +9,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::candidates::{self, Candidates, Found, Replicas, Size};
+use super::candidates::{self, CandidateReplica, Candidates, Replicas, Size};
 use super::input::Rules;
 use super::placement::{BrokerLoad, Placement};
 
@@ -147,7 +147,7 @@ fn hand_over(
     candidates: &mut Candidates,
     giver: i32,
     taker: i32,
-    choose: impl FnOnce(&Replicas, &dyn Fn(usize) -> bool) -> Option<Found>,
+    choose: impl FnOnce(&Replicas, &dyn Fn(usize) -> bool) -> Option<CandidateReplica>,
 ) -> bool {
     let (Some(replicas), Some(rack)) = (candidates.get_mut(&giver), placement.rack(taker)) else {
         return false;

@@ -24,7 +24,7 @@ pub(super) struct Size {
 
 /// A replica that was found, with the difference between its size and the wanted one. The smaller is the better one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Found {
+pub(super) struct CandidateReplica {
     pub difference: u64,
     pub leads: bool,
     pub index: usize,
@@ -63,8 +63,8 @@ impl Replicas {
 
     /// The replica that is closest to the wanted size, of those that `may_go`. Only those are compared that are or
     /// aren't preferred leaders.
-    pub fn closest(&self, leads: bool, size: &Size, may_go: impl Fn(usize) -> bool) -> Option<Found> {
-        let found = |bytes: u64, index: usize| Found {
+    pub fn closest(&self, leads: bool, size: &Size, may_go: impl Fn(usize) -> bool) -> Option<CandidateReplica> {
+        let found = |bytes: u64, index: usize| CandidateReplica {
             difference: bytes.abs_diff(size.wanted),
             leads,
             index,

@@ -21,7 +21,7 @@ pub struct RequestedGoal {
 pub fn requested_goal(
     request: Option<Timestamp>,
     resized: bool,
-    identity: &ClusterState,
+    state: &ClusterState,
     last: Option<&RebalanceStatus>,
     now: Timestamp,
 ) -> Option<RequestedGoal> {
@@ -30,8 +30,8 @@ pub fn requested_goal(
         .and_then(|text| text.parse().ok());
     let request = request.filter(|request| *request <= now && answered.is_none_or(|answered| answered < *request));
     let begun = last.is_some_and(|last| last.phase != RebalancePhase::Finished);
-    let leaving: BTreeSet<i32> = identity.leaving.union(&identity.drained).copied().collect();
-    let goal = if !identity.leaving.is_empty() {
+    let leaving: BTreeSet<i32> = state.leaving.union(&state.drained).copied().collect();
+    let goal = if !state.leaving.is_empty() {
         Some(RebalanceGoal::Drain)
     } else if request.is_some() {
         Some(RebalanceGoal::Spread)
@@ -70,10 +70,10 @@ mod tests {
             pools: &cluster.pools,
             zones: &[],
         };
-        let mut identity = plan.complete(None, &mut || [1; 16]);
-        identity.leaving = leaving.iter().copied().collect();
-        identity.drained = drained.iter().copied().collect();
-        identity
+        let mut state = plan.complete(None, &mut || [1; 16]);
+        state.leaving = leaving.iter().copied().collect();
+        state.drained = drained.iter().copied().collect();
+        state
     }
 
     fn status(phase: RebalancePhase, answered: Option<i64>) -> RebalanceStatus {

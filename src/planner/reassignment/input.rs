@@ -49,7 +49,7 @@ pub struct Partition {
 
 /// An ongoing reassignment, whoever requested it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Ongoing {
+pub struct OngoingReassignment {
     pub adding: Vec<i32>,
     pub removing: Vec<i32>,
 }
@@ -59,7 +59,7 @@ pub struct Ongoing {
 pub struct PlannerInput {
     pub brokers: Vec<Broker>,
     pub partitions: Vec<Partition>,
-    pub ongoing: BTreeMap<PartitionId, Ongoing>,
+    pub ongoing: BTreeMap<PartitionId, OngoingReassignment>,
 }
 
 /// What a plan should achieve.

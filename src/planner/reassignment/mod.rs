@@ -22,7 +22,7 @@ mod tests;
 mod throttle;
 
 pub use batches::{Limits, next_batch};
-pub use input::{Broker, BrokerState, Goal, Ongoing, Partition, PartitionId, PlannerInput, Rules};
+pub use input::{Broker, BrokerState, Goal, OngoingReassignment, Partition, PartitionId, PlannerInput, Rules};
 pub use placement::Infeasible;
 pub use plan::{Move, Plan, Work, plan};
 pub use progress::{Progress, Sample, progress, under_way};

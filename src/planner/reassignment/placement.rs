@@ -51,7 +51,7 @@ pub(crate) struct Placement<'a> {
 
 /// A broker for another replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct TargetBroker {
     pub id: i32,
     /// No other broker has fewer of the partition's replicas in its rack, not even one without enough space.
     pub is_spread: bool,
@@ -199,7 +199,7 @@ impl<'a> Placement<'a> {
 
     /// The best open broker for one more replica beside `others`: the one with the fewest of them in its rack, then
     /// the least loaded one.
-    pub fn place(&self, others: &[i32], bytes: u64, heed_room: bool) -> Result<Place, Obstacle> {
+    pub fn place(&self, others: &[i32], bytes: u64, heed_room: bool) -> Result<TargetBroker, Obstacle> {
         let (replicas, held) = self.totals;
         let load = |seat: &BrokerLoad| {
             u128::from(seat.replicas) * u128::from(held.max(1)) + u128::from(seat.bytes) * u128::from(replicas.max(1))
@@ -219,7 +219,7 @@ impl<'a> Placement<'a> {
         }
         let least_sharing = least_sharing.ok_or(Obstacle::Brokers)?;
         let (sharing, _, id) = best.ok_or(Obstacle::Room)?;
-        Ok(Place {
+        Ok(TargetBroker {
             id,
             is_spread: sharing == least_sharing,
         })

@@ -6,7 +6,7 @@ use super::decision::node_list;
 use super::index::Index;
 use super::input::{Disks, KafkaView, Node, Phase, PlannerInput, Recovery, RestartReason, SingleReplica};
 use super::partition_availability;
-use super::partition_availability::Spare;
+use super::partition_availability::UnavailabilityPolicy;
 use super::restart_reasons::OutdatedPod;
 use jiff::SignedDuration;
 
@@ -201,8 +201,8 @@ fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '
             verdict.against.push(reason.clone());
         }
     }
-    let (losses, costs) = partition_availability::restart_impact(index, &ids, spare(input, proposal));
-    for reason in losses {
+    let (ca_problems, costs) = partition_availability::restart_impact(index, &ids, spare(input, proposal));
+    for reason in ca_problems {
         verdict.against.push(reason);
     }
     verdict.warnings.extend(costs);
@@ -222,16 +222,16 @@ fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '
 }
 
 /// How to treat partitions without a spare replica.
-fn spare(input: &PlannerInput<'_>, proposal: &Proposal<'_, '_>) -> Spare {
+fn spare(input: &PlannerInput<'_>, proposal: &Proposal<'_, '_>) -> UnavailabilityPolicy {
     let mut nodes = proposal.go.iter().map(|due| due.node);
     if nodes.clone().any(|node| node.disks == Disks::Replaced) {
-        Spare::Lost
+        UnavailabilityPolicy::BlockDataLoss
     } else if input.policy.single_replica == SingleReplica::Restart {
-        Spare::Pause
+        UnavailabilityPolicy::Allow
     } else if nodes.all(|node| node.urgent) {
-        Spare::PauseForCertificate
+        UnavailabilityPolicy::AllowForCertificate
     } else {
-        Spare::Block
+        UnavailabilityPolicy::Block
     }
 }
 

@@ -127,7 +127,7 @@ pub struct Node {
     /// The cluster was never bootstrapped, so none of its pods was ever ready.
     pub is_new: bool,
     /// Restart reasons that `wants` doesn't show and that a restart resolves.
-    pub also: Vec<RestartReason>,
+    pub extra_restart_reasons: Vec<RestartReason>,
     /// When a user requested a restart by annotation. Pods created before that are due.
     pub restart_asked: Option<Timestamp>,
     /// Its certificate is about to expire, so neither a closed maintenance window nor partitions without a spare

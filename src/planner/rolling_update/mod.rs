@@ -42,7 +42,7 @@ pub use input::{
 };
 pub use plan::plan;
 pub use restart_reasons::{STUCK, reasons as reasons_to_restart};
-pub use simulate::{Held, SimulatedUpdate, simulate, unseen};
+pub use simulate::{BlockedStep, SimulatedUpdate, simulate, unseen};
 pub use state::{Batch, Member, State};
 
 #[cfg(test)]

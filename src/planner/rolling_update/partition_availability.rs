@@ -7,29 +7,29 @@ use super::input::Partition;
 
 /// What a restart may do to partitions that have no more replicas than must be in sync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Spare {
+pub(crate) enum UnavailabilityPolicy {
     /// Nothing: they block the restart.
     Block,
     /// They may be unavailable during the restart, because the policy allows it.
-    Pause,
+    Allow,
     /// They may be unavailable during the restart. Otherwise the broker's certificate expires, and all its partitions
     /// become unavailable.
-    PauseForCertificate,
+    AllowForCertificate,
     /// Nothing, whatever the policy allows: the broker loses a disk, and restarts without its replicas.
-    Lost,
+    BlockDataLoss,
 }
 
 /// Returns the reasons against stopping all brokers of `batch` at once, and the cost where that is allowed.
 pub(crate) fn restart_impact(
     index: &Index<'_>,
     batch: &[i32],
-    spare: Spare,
+    spare: UnavailabilityPolicy,
 ) -> (Vec<BlockedReason>, Vec<BlockedReason>) {
-    let mut losses = Losses::default();
+    let mut ca_problems = Losses::default();
     for partition in index.hosted_by(batch) {
-        losses.judge(partition, batch, spare);
+        ca_problems.judge(partition, batch, spare);
     }
-    losses.reasons(batch, spare)
+    ca_problems.reasons(batch, spare)
 }
 
 #[derive(Default)]
@@ -42,7 +42,7 @@ struct Losses {
 }
 
 impl Losses {
-    fn judge(&mut self, partition: &Partition, batch: &[i32], spare: Spare) {
+    fn judge(&mut self, partition: &Partition, batch: &[i32], spare: UnavailabilityPolicy) {
         let without = |ids: &[i32]| ids.iter().filter(|id| !batch.contains(id)).count();
         let left = without(&partition.isr);
         let required = partition.required();
@@ -52,7 +52,12 @@ impl Losses {
         if partition.replicas.len() <= required {
             let full = partition.replicas.iter().all(|id| partition.isr.contains(id));
             let one = partition.isr.len() - left <= 1;
-            if matches!(spare, Spare::Pause | Spare::PauseForCertificate) && full && one {
+            if matches!(
+                spare,
+                UnavailabilityPolicy::Allow | UnavailabilityPolicy::AllowForCertificate
+            ) && full
+                && one
+            {
                 self.allowed.push(|| partition.name());
             } else {
                 self.single.push(|| partition.name());
@@ -70,7 +75,7 @@ impl Losses {
         }
     }
 
-    fn reasons(self, batch: &[i32], spare: Spare) -> (Vec<BlockedReason>, Vec<BlockedReason>) {
+    fn reasons(self, batch: &[i32], spare: UnavailabilityPolicy) -> (Vec<BlockedReason>, Vec<BlockedReason>) {
         let what = if batch.len() == 1 { "broker" } else { "brokers" };
         let nodes = format!("{what} {}", node_list(batch));
         let mut against = Vec::new();
@@ -88,7 +93,9 @@ impl Losses {
             partitions,
         });
         let single: fn(String, ShortList) -> BlockedReason = match spare {
-            Spare::Lost => |nodes, partitions| BlockedReason::DiskReplaced { nodes, partitions },
+            UnavailabilityPolicy::BlockDataLoss => {
+                |nodes, partitions| BlockedReason::DiskReplaced { nodes, partitions }
+            }
             _ => |nodes, partitions| BlockedReason::SingleReplica { nodes, partitions },
         };
         reason(self.single, single);
@@ -98,7 +105,7 @@ impl Losses {
         });
         let allowed = self.allowed;
         let costs = (!allowed.is_empty()).then(|| {
-            if spare == Spare::PauseForCertificate {
+            if spare == UnavailabilityPolicy::AllowForCertificate {
                 BlockedReason::CertificateFirst { partitions: allowed }
             } else {
                 BlockedReason::Unavailable { partitions: allowed }

@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 pub struct SimulatedUpdate {
     /// The restarts in order; the pods of one step restart together.
     pub steps: Vec<Restart>,
-    pub holds: Vec<Held>,
+    pub holds: Vec<BlockedStep>,
     /// Pods that are due but stay blocked even in a healthy cluster.
     pub left: Vec<PodToRestart>,
     /// The nodes after the update.
@@ -33,7 +33,7 @@ pub struct SimulatedUpdate {
 
 /// A decision to wait, and the number of steps before it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Held {
+pub struct BlockedStep {
     pub after: usize,
     pub decision: Decision,
 }
@@ -60,7 +60,7 @@ pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
             held => {
                 let after = steps.len();
                 if !repeats(holds.last(), &held) {
-                    holds.push(Held { after, decision: held });
+                    holds.push(BlockedStep { after, decision: held });
                 }
                 if !simulation.lift() {
                     break;
@@ -91,7 +91,7 @@ pub fn unseen(nodes: &[Node], leader: Option<i32>, at: Timestamp) -> KafkaView {
 }
 
 /// Whether a pause has already reported this decision as what would happen without it.
-fn repeats(last: Option<&Held>, held: &Decision) -> bool {
+fn repeats(last: Option<&BlockedStep>, held: &Decision) -> bool {
     let said = last.map(|last| last.decision.to_string()).unwrap_or_default();
     said.ends_with(&format!("would {held}"))
 }
@@ -148,7 +148,7 @@ impl Simulation {
                 node.disks = Disks::Kept;
             }
             node.pod = Some(pod);
-            node.also.clear();
+            node.extra_restart_reasons.clear();
         }
         let Some(kafka) = &mut self.kafka else { return };
         if kafka.quorum.leader.is_some_and(|leader| ids.contains(&leader)) {

@@ -1,6 +1,6 @@
 //! An answer of the API server, or the reason why there is none. What can't be read is never judged.
 
-use super::verdict::{Judged, Verdict};
+use super::verdict::{ControlResult, Verdict};
 
 /// What the API server returned, or the reason why that is unknown.
 #[derive(Clone, Debug)]
@@ -13,7 +13,7 @@ impl<T> Default for Answer<T> {
 }
 
 impl<T> Answer<T> {
-    pub(crate) fn judge(&self, judge: impl FnOnce(&T) -> Judged) -> Judged {
+    pub(crate) fn judge(&self, judge: impl FnOnce(&T) -> ControlResult) -> ControlResult {
         match &self.0 {
             Ok(found) => judge(found),
             Err(why) => (Verdict::NotChecked, why.clone()),

@@ -3,11 +3,11 @@
 
 use super::live_objects::{LiveObjects, Rule};
 use super::pods::selects;
-use super::verdict::{Judged, Verdict, items, name, text, unless};
+use super::verdict::{ControlResult, Verdict, items, name, text, unless};
 use crate::api::ConditionType;
 use crate::api::DELETION_PROTECTION;
 
-fn rules(seen: &LiveObjects, against: impl Fn(&[Rule]) -> Vec<String>, fine: &str) -> Judged {
+fn rules(seen: &LiveObjects, against: impl Fn(&[Rule]) -> Vec<String>, fine: &str) -> ControlResult {
     match &seen.rules {
         None => (
             Verdict::NotChecked,
@@ -37,7 +37,7 @@ fn may<'a>(rules: &'a [Rule], verbs: &'a [&'a str], resources: &'a [&'a str]) ->
         .map(|(verb, resource)| format!("it may {verb} {resource}"))
 }
 
-pub fn no_wildcards(seen: &LiveObjects) -> Judged {
+pub fn no_wildcards(seen: &LiveObjects) -> ControlResult {
     let against = |rules: &[Rule]| {
         let wild = |rule: &&Rule| {
             [&rule.groups, &rule.resources, &rule.verbs]
@@ -66,7 +66,7 @@ pub(crate) const INTO_PODS: &[&str] = &[
 /// Verbs that read Secrets without naming them.
 pub(crate) const SECRET_LISTS: &[&str] = &["list", "watch"];
 
-pub fn no_roles(seen: &LiveObjects) -> Judged {
+pub fn no_roles(seen: &LiveObjects) -> ControlResult {
     const VERBS: &[&str] = &["create", "update", "patch", "delete", "bind", "escalate"];
     rules(
         seen,
@@ -75,7 +75,7 @@ pub fn no_roles(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn no_exec(seen: &LiveObjects) -> Judged {
+pub fn no_exec(seen: &LiveObjects) -> ControlResult {
     let against = |rules: &[Rule]| {
         let other = may(rules, &["impersonate"], &["users", "groups", "serviceaccounts"]);
         may(rules, &["create", "get"], INTO_PODS).chain(other).collect()
@@ -87,7 +87,7 @@ pub fn no_exec(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn no_listing_of_secrets(seen: &LiveObjects) -> Judged {
+pub fn no_listing_of_secrets(seen: &LiveObjects) -> ControlResult {
     rules(
         seen,
         |rules| may(rules, SECRET_LISTS, &["secrets"]).collect(),
@@ -95,7 +95,7 @@ pub fn no_listing_of_secrets(seen: &LiveObjects) -> Judged {
     )
 }
 
-fn policy(seen: &LiveObjects, ends: &[&str], fine: &str) -> Judged {
+fn policy(seen: &LiveObjects, ends: &[&str], fine: &str) -> ControlResult {
     let Some(bound) = &seen.admission else {
         return (Verdict::NotChecked, "admission policies can't be read".into());
     };
@@ -106,7 +106,7 @@ fn policy(seen: &LiveObjects, ends: &[&str], fine: &str) -> Judged {
     unless(&against, fine.to_owned())
 }
 
-pub fn jailed(seen: &LiveObjects) -> Judged {
+pub fn jailed(seen: &LiveObjects) -> ControlResult {
     policy(
         seen,
         &["-workloads", "-objects", "-resources"],
@@ -114,7 +114,7 @@ pub fn jailed(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn protected(seen: &LiveObjects) -> Judged {
+pub fn protected(seen: &LiveObjects) -> ControlResult {
     let on = seen
         .resource
         .pointer("/spec/maintenance/deletionProtection")
@@ -148,7 +148,7 @@ pub fn protected(seen: &LiveObjects) -> Judged {
     )
 }
 
-fn condition(seen: &LiveObjects, kind: ConditionType, is_fine: impl Fn(&str, &str) -> bool) -> Judged {
+fn condition(seen: &LiveObjects, kind: ConditionType, is_fine: impl Fn(&str, &str) -> bool) -> ControlResult {
     let kind = kind.as_str();
     let mut all = items(&seen.resource, "/status/conditions").filter(|one| text(one, "/type") == kind);
     let Some(found) = all.next() else {
@@ -166,20 +166,20 @@ fn condition(seen: &LiveObjects, kind: ConditionType, is_fine: impl Fn(&str, &st
     (verdict, evidence.chars().take(300).collect())
 }
 
-pub fn version(seen: &LiveObjects) -> Judged {
+pub fn version(seen: &LiveObjects) -> ControlResult {
     condition(seen, ConditionType::Upgradeable, |_, reason| reason != "Vulnerable")
 }
 
-pub fn certificates(seen: &LiveObjects) -> Judged {
+pub fn certificates(seen: &LiveObjects) -> ControlResult {
     condition(seen, ConditionType::CertificatesValid, |status, _| status == "True")
 }
 
-pub fn at_rest(seen: &LiveObjects) -> Judged {
+pub fn at_rest(seen: &LiveObjects) -> ControlResult {
     condition(seen, ConditionType::EncryptedAtRest, |status, _| status == "True")
 }
 
 /// Policies must select every pod for both directions. Then Kubernetes denies all traffic that no policy allows.
-pub fn default_deny(seen: &LiveObjects) -> Judged {
+pub fn default_deny(seen: &LiveObjects) -> ControlResult {
     let closed = |pod: &serde_json::Value, direction: &str| {
         seen.policies.iter().any(|policy| {
             selects(policy.pointer("/spec/podSelector"), pod)

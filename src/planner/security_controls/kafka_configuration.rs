@@ -1,7 +1,7 @@
 //! Controls of Kafka's configuration, read from the files that the pods mount.
 
 use super::live_objects::LiveObjects;
-use super::verdict::{Judged, Verdict, items, name, text, unless};
+use super::verdict::{ControlResult, Verdict, items, name, text, unless};
 use crate::api::RESERVE_PRINCIPALS;
 use crate::model::principals::{self, Principals};
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ fn properties(seen: &LiveObjects) -> Vec<(&str, Properties<'_>)> {
 }
 
 /// Fails for each pod in whose configuration `what` finds a problem.
-fn each(seen: &LiveObjects, what: impl Fn(&Properties<'_>) -> Option<String>, fine: &str) -> Judged {
+fn each(seen: &LiveObjects, what: impl Fn(&Properties<'_>) -> Option<String>, fine: &str) -> ControlResult {
     let all = properties(seen);
     if all.is_empty() {
         return (Verdict::Fail, "there are no pods".into());
@@ -46,7 +46,7 @@ fn is_broker(properties: &Properties<'_>) -> bool {
         .is_some_and(|roles| roles.contains("broker"))
 }
 
-fn wants(seen: &LiveObjects, key: &str, value: &str) -> Judged {
+fn wants(seen: &LiveObjects, key: &str, value: &str) -> ControlResult {
     let differs = |properties: &Properties<'_>| {
         let is = properties.get(key).copied().unwrap_or("not set");
         (is != value).then(|| format!("{key} is {is}"))
@@ -54,7 +54,7 @@ fn wants(seen: &LiveObjects, key: &str, value: &str) -> Judged {
     each(seen, differs, &format!("{key}={value}"))
 }
 
-pub fn no_plaintext(seen: &LiveObjects) -> Judged {
+pub fn no_plaintext(seen: &LiveObjects) -> ControlResult {
     each(
         seen,
         |properties| {
@@ -68,7 +68,7 @@ pub fn no_plaintext(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn tls_versions(seen: &LiveObjects) -> Judged {
+pub fn tls_versions(seen: &LiveObjects) -> ControlResult {
     each(
         seen,
         |properties| {
@@ -82,7 +82,7 @@ pub fn tls_versions(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn mutual_tls(seen: &LiveObjects) -> Judged {
+pub fn mutual_tls(seen: &LiveObjects) -> ControlResult {
     each(
         seen,
         |properties| {
@@ -99,11 +99,11 @@ pub fn mutual_tls(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn host_names(seen: &LiveObjects) -> Judged {
+pub fn host_names(seen: &LiveObjects) -> ControlResult {
     wants(seen, "ssl.endpoint.identification.algorithm", "https")
 }
 
-pub fn authorizer(seen: &LiveObjects) -> Judged {
+pub fn authorizer(seen: &LiveObjects) -> ControlResult {
     wants(
         seen,
         "authorizer.class.name",
@@ -111,7 +111,7 @@ pub fn authorizer(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn deny_by_default(seen: &LiveObjects) -> Judged {
+pub fn deny_by_default(seen: &LiveObjects) -> ControlResult {
     wants(seen, "allow.everyone.if.no.acl.found", "false")
 }
 
@@ -124,7 +124,7 @@ fn gives_any_name<'p>(properties: &Properties<'p>) -> Option<&'p str> {
     key.strip_prefix("listener.name.")?.split('.').next()
 }
 
-pub fn super_users(seen: &LiveObjects) -> Judged {
+pub fn super_users(seen: &LiveObjects) -> ControlResult {
     let own = Principals::Subjects.super_users();
     let asked: Vec<&str> = items(&seen.resource, "/spec/security/authorization/superUsers")
         .filter_map(|user| user.as_str())
@@ -153,7 +153,7 @@ pub fn super_users(seen: &LiveObjects) -> Judged {
     each(seen, against, "nodes and the operator alone are super users")
 }
 
-pub fn creation_and_elections(seen: &LiveObjects) -> Judged {
+pub fn creation_and_elections(seen: &LiveObjects) -> ControlResult {
     each(
         seen,
         |properties| {
@@ -168,7 +168,7 @@ pub fn creation_and_elections(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn durability(seen: &LiveObjects) -> Judged {
+pub fn durability(seen: &LiveObjects) -> ControlResult {
     let number = |pointer: &str| seen.resource.pointer(pointer).and_then(serde_json::Value::as_i64);
     let brokers = items(&seen.resource, "/status/nodes")
         .filter(|node| text(node, "/roles").contains("Broker"))
@@ -183,7 +183,7 @@ pub fn durability(seen: &LiveObjects) -> Judged {
     }
 }
 
-pub fn properties_of_java(seen: &LiveObjects) -> Judged {
+pub fn properties_of_java(seen: &LiveObjects) -> ControlResult {
     const NEEDED: [&str; 2] = [
         "-Dorg.apache.kafka.automatic.config.providers=none",
         "-Dorg.apache.kafka.allowed.login.modules=",
@@ -201,7 +201,7 @@ pub fn properties_of_java(seen: &LiveObjects) -> Judged {
     unless(&against, "login modules and configuration providers are limited".into())
 }
 
-pub fn no_jmx(seen: &LiveObjects) -> Judged {
+pub fn no_jmx(seen: &LiveObjects) -> ControlResult {
     let opens = |pod: &&serde_json::Value| {
         let all = items(pod, "/spec/containers").flat_map(|container| items(container, "/env"));
         all.map(|one| text(one, "/value"))
@@ -216,7 +216,7 @@ pub fn no_jmx(seen: &LiveObjects) -> Judged {
     unless(&against, "no JVM opens JMX".into())
 }
 
-pub fn connection_limits(seen: &LiveObjects) -> Judged {
+pub fn connection_limits(seen: &LiveObjects) -> ControlResult {
     const KEYS: [&str; 5] = [
         "max.connections.per.ip",
         "max.connections",
@@ -237,7 +237,7 @@ pub fn connection_limits(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn denials_are_logged(seen: &LiveObjects) -> Judged {
+pub fn denials_are_logged(seen: &LiveObjects) -> ControlResult {
     let logs = |file: &String| {
         let mut lines = file
             .lines()

@@ -1,7 +1,7 @@
 //! Controls of certificates, and of access to the keys of the CAs. Of a Secret, only the certificates are used.
 
 use super::live_objects::{Certificates, LiveObjects};
-use super::verdict::{Judged, Verdict, items, name, text, unless};
+use super::verdict::{ControlResult, Verdict, items, name, text, unless};
 use crate::pki::{CertificateFacts, PublicKeyAlgorithm, Usages, inspect, trusts};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -74,7 +74,7 @@ fn problem(pem: &str, usages: Option<Usages>) -> Option<String> {
     }
 }
 
-pub fn strong_and_for_one_purpose(seen: &LiveObjects) -> Judged {
+pub fn strong_and_for_one_purpose(seen: &LiveObjects) -> ControlResult {
     let cluster = name(&seen.resource);
     seen.certificates.judge(|all| {
         let mut judged = vec![
@@ -99,7 +99,7 @@ pub fn strong_and_for_one_purpose(seen: &LiveObjects) -> Judged {
     })
 }
 
-pub fn one_authority_is_trusted(seen: &LiveObjects) -> Judged {
+pub fn one_authority_is_trusted(seen: &LiveObjects) -> ControlResult {
     let cluster = name(&seen.resource);
     seen.certificates.judge(|all| {
         // The first certificate in each file is the CA; the others are the CAs that have signed it.
@@ -124,7 +124,7 @@ pub fn one_authority_is_trusted(seen: &LiveObjects) -> Judged {
     })
 }
 
-pub fn readers_of_keys(seen: &LiveObjects) -> Judged {
+pub fn readers_of_keys(seen: &LiveObjects) -> ControlResult {
     seen.readers.judge(|readers| {
         let against = readers.iter().filter(|reader| !reader.administrator);
         let against: Vec<String> = against

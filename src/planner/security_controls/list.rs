@@ -1,10 +1,10 @@
 //! The 50 controls, in the order and with the numbers that reviews use. The meaning of a number never changes.
 
 use super::live_objects::LiveObjects;
-use super::verdict::Judged;
+use super::verdict::ControlResult;
 use super::{environment, kafka_configuration, keys, operator, pods, resources, workers};
 
-type Check = fn(&LiveObjects) -> Judged;
+type Check = fn(&LiveObjects) -> ControlResult;
 
 const fn control(id: u8, title: &'static str, check: Check, advice: &'static str) -> Control {
     Control {
@@ -327,7 +327,7 @@ pub struct Control {
     pub id: u8,
     pub title: &'static str,
     /// `None` if objects can't show the result.
-    pub check: Option<fn(&LiveObjects) -> Judged>,
+    pub check: Option<fn(&LiveObjects) -> ControlResult>,
     /// What to do if the control fails, or how to check it by hand.
     pub advice: &'static str,
 }

@@ -24,7 +24,7 @@ pub struct LiveObjects {
     /// Those of `rules` that not every account has.
     pub own_rules: Answer<Vec<Rule>>,
     /// Permissions of the operator's account in namespaces that the operator doesn't watch.
-    pub elsewhere: Answer<Vec<Place>>,
+    pub elsewhere: Answer<Vec<NamespacePermissions>>,
     /// The operator's Deployment.
     pub operator: Answer<Value>,
     /// The custom resource definitions of this operator.
@@ -51,7 +51,7 @@ pub struct Rule {
 
 /// The permissions of the operator's account in a namespace that the operator doesn't watch.
 #[derive(Clone, Debug)]
-pub struct Place {
+pub struct NamespacePermissions {
     pub namespace: String,
     pub rules: Vec<Rule>,
 }

@@ -21,7 +21,7 @@ pub use keys::{public_part, secrets};
 pub use list::CONTROLS;
 use list::Control;
 use live_objects::LiveObjects;
-pub use live_objects::{Attempt, Certificates, Place, Reader};
+pub use live_objects::{Attempt, Certificates, NamespacePermissions, Reader};
 pub use operator::served;
 pub use pods::of_workload;
 use verdict::Verdict;

@@ -3,7 +3,7 @@
 use super::environment::{INTO_PODS, ROLES, SECRET_LISTS};
 use super::live_objects::{LiveObjects, Rule};
 use super::pods;
-use super::verdict::{Judged, Verdict, items, text, unless};
+use super::verdict::{ControlResult, Verdict, items, text, unless};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -122,7 +122,7 @@ fn pairs(rules: &[Rule]) -> impl Iterator<Item = (&str, &str, &str)> {
     })
 }
 
-pub fn nothing_elsewhere(seen: &LiveObjects) -> Judged {
+pub fn nothing_elsewhere(seen: &LiveObjects) -> ControlResult {
     seen.operator.judge(|deployment| {
         if served(deployment).is_empty() {
             let why = "the operator serves all namespaces; the chart's watchNamespaces limits it to some";
@@ -140,7 +140,7 @@ pub fn nothing_elsewhere(seen: &LiveObjects) -> Judged {
     })
 }
 
-pub fn nothing_unused(seen: &LiveObjects) -> Judged {
+pub fn nothing_unused(seen: &LiveObjects) -> ControlResult {
     seen.own_rules.judge(|rules| {
         if rules.is_empty() {
             return (Verdict::NotChecked, "no such account has rights here".into());
@@ -174,7 +174,7 @@ fn has_its_own_control((group, resource, verb): (&str, &str, &str)) -> bool {
         || (resource == "secrets" && SECRET_LISTS.contains(&verb))
 }
 
-pub fn hardened(seen: &LiveObjects) -> Judged {
+pub fn hardened(seen: &LiveObjects) -> ControlResult {
     seen.operator.judge(|deployment| {
         let inner = LiveObjects {
             pods: vec![pods::of_workload("operator", deployment)],

@@ -1,7 +1,7 @@
 //! Controls of the namespace, and of what pods may do on their Kubernetes node.
 
 use super::live_objects::LiveObjects;
-use super::verdict::{Judged, Verdict, items, name, text, unless};
+use super::verdict::{ControlResult, Verdict, items, name, text, unless};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ pub fn of_workload(name: &str, workload: &Value) -> Value {
     pod
 }
 
-pub fn namespace_enforces(seen: &LiveObjects) -> Judged {
+pub fn namespace_enforces(seen: &LiveObjects) -> ControlResult {
     if seen.namespace.is_null() {
         return (Verdict::NotChecked, "the namespace can't be read".into());
     }
@@ -35,7 +35,7 @@ fn containers(pod: &Value) -> impl Iterator<Item = (String, &Value)> {
 }
 
 /// Fails for each container in which `what` finds a problem.
-fn each_container(seen: &LiveObjects, what: impl Fn(&Value) -> Option<String>, fine: &str) -> Judged {
+fn each_container(seen: &LiveObjects, what: impl Fn(&Value) -> Option<String>, fine: &str) -> ControlResult {
     let all = seen.pods.iter().flat_map(containers);
     let mut count = 0;
     let mut against = Vec::new();
@@ -49,7 +49,7 @@ fn each_container(seen: &LiveObjects, what: impl Fn(&Value) -> Option<String>, f
     unless(&against, format!("{count} containers {fine}"))
 }
 
-fn each_pod(seen: &LiveObjects, what: impl Fn(&Value) -> Option<String>, fine: &str) -> Judged {
+fn each_pod(seen: &LiveObjects, what: impl Fn(&Value) -> Option<String>, fine: &str) -> ControlResult {
     if seen.pods.is_empty() {
         return (Verdict::Fail, "there are no pods".into());
     }
@@ -62,7 +62,7 @@ fn is(object: &Value, pointer: &str, wanted: bool) -> bool {
     object.pointer(pointer).and_then(Value::as_bool) == Some(wanted)
 }
 
-pub fn restricted(seen: &LiveObjects) -> Judged {
+pub fn restricted(seen: &LiveObjects) -> ControlResult {
     let of_container = each_container(
         seen,
         |container| {
@@ -103,7 +103,7 @@ pub fn restricted(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn read_only_root(seen: &LiveObjects) -> Judged {
+pub fn read_only_root(seen: &LiveObjects) -> ControlResult {
     let writable = |container: &Value| {
         let fixed = is(container, "/securityContext/readOnlyRootFilesystem", true);
         (!fixed).then(|| "has a writable root file system".to_owned())
@@ -111,7 +111,7 @@ pub fn read_only_root(seen: &LiveObjects) -> Judged {
     each_container(seen, writable, "have a read-only root file system")
 }
 
-pub fn unprivileged_user(seen: &LiveObjects) -> Judged {
+pub fn unprivileged_user(seen: &LiveObjects) -> ControlResult {
     each_pod(
         seen,
         |pod| {
@@ -127,14 +127,14 @@ pub fn unprivileged_user(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn user_namespaces(_: &LiveObjects) -> Judged {
+pub fn user_namespaces(_: &LiveObjects) -> ControlResult {
     (
         Verdict::NotApplicable,
         "the operator doesn't ask for user namespaces yet".into(),
     )
 }
 
-pub fn no_token(seen: &LiveObjects) -> Judged {
+pub fn no_token(seen: &LiveObjects) -> ControlResult {
     each_pod(
         seen,
         |pod| {
@@ -153,12 +153,12 @@ fn lacks_limit(container: &Value, kinds: &[&str]) -> Option<String> {
     missing.map(|kind| format!("has no limit of {kind}"))
 }
 
-pub fn limits(seen: &LiveObjects) -> Judged {
+pub fn limits(seen: &LiveObjects) -> ControlResult {
     let lacks = |container: &Value| lacks_limit(container, &["memory", "ephemeral-storage"]);
     each_container(seen, lacks, "have limits of memory and local storage")
 }
 
-pub fn memory_limit(seen: &LiveObjects) -> Judged {
+pub fn memory_limit(seen: &LiveObjects) -> ControlResult {
     each_container(
         seen,
         |container| lacks_limit(container, &["memory"]),
@@ -166,7 +166,7 @@ pub fn memory_limit(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn digests(seen: &LiveObjects) -> Judged {
+pub fn digests(seen: &LiveObjects) -> ControlResult {
     let by_tag = |container: &Value| {
         let image = text(container, "/image");
         (!image.contains("@sha256:")).then(|| format!("runs {image}, by tag"))
@@ -178,7 +178,7 @@ fn value_of<'a>(pod: &'a Value, label: &str) -> Option<&'a str> {
     pod.pointer("/metadata/labels")?.get(label)?.as_str()
 }
 
-pub fn budgets(seen: &LiveObjects) -> Judged {
+pub fn budgets(seen: &LiveObjects) -> ControlResult {
     let mut against = Vec::new();
     for role in ["broker", "controller"] {
         let label = format!("productionkafka.dev/{role}");
@@ -203,7 +203,7 @@ pub fn selects(selector: Option<&Value>, pod: &Value) -> bool {
     labels.is_some_and(|labels| labels.iter().all(|(key, value)| value_of(pod, key) == value.as_str()))
 }
 
-pub fn spread(seen: &LiveObjects) -> Judged {
+pub fn spread(seen: &LiveObjects) -> ControlResult {
     let mut racks: BTreeMap<&str, usize> = BTreeMap::new();
     let nodes = items(&seen.resource, "/status/nodes").filter(|node| text(node, "/roles").contains("Controller"));
     let mut voters = 0;
@@ -227,7 +227,7 @@ pub fn spread(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn keys_of_one_pod(seen: &LiveObjects) -> Judged {
+pub fn keys_of_one_pod(seen: &LiveObjects) -> ControlResult {
     let mut holders: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     let mut against = Vec::new();
     for pod in &seen.pods {
@@ -252,7 +252,7 @@ pub fn keys_of_one_pod(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn no_passwords(seen: &LiveObjects) -> Judged {
+pub fn no_passwords(seen: &LiveObjects) -> ControlResult {
     const WORDS: [&str; 4] = ["password", "secret=", "-----begin", "sasl.jaas"];
     let tells = |container: &Value| {
         let texts = items(container, "/env")

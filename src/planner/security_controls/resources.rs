@@ -1,7 +1,7 @@
 //! Controls of what users may request: by the custom resource definitions, and by how the API server responds.
 
 use super::live_objects::LiveObjects;
-use super::verdict::{Judged, Verdict, items, name, text, unless};
+use super::verdict::{ControlResult, Verdict, items, name, text, unless};
 use serde_json::Value;
 
 /// Collects the paths of fields that could name another namespace. `namespaces` and `namespaceSelector` don't count:
@@ -23,7 +23,7 @@ fn namespace_fields(schema: &Value, path: &str, found: &mut Vec<String>) {
     }
 }
 
-pub fn nothing_in_other_namespaces(seen: &LiveObjects) -> Judged {
+pub fn nothing_in_other_namespaces(seen: &LiveObjects) -> ControlResult {
     seen.definitions.judge(|definitions| {
         let mut against = Vec::new();
         for definition in definitions {
@@ -39,7 +39,7 @@ pub fn nothing_in_other_namespaces(seen: &LiveObjects) -> Judged {
     })
 }
 
-pub fn dangerous_settings_are_rejected(seen: &LiveObjects) -> Judged {
+pub fn dangerous_settings_are_rejected(seen: &LiveObjects) -> ControlResult {
     seen.attempts.judge(|attempts| {
         let against = attempts.iter().filter(|attempt| !attempt.rejected);
         let against: Vec<String> = against
@@ -78,7 +78,7 @@ fn administration(user: &Value) -> impl Iterator<Item = String> {
     all.map(|operation| format!("KafkaUser {} has {operation} on the cluster", name(user)))
 }
 
-pub fn administration_of_kafka(seen: &LiveObjects) -> Judged {
+pub fn administration_of_kafka(seen: &LiveObjects) -> ControlResult {
     seen.users.judge(|users| {
         let of_cluster = users
             .iter()
@@ -106,7 +106,7 @@ fn weaknesses(mirror: &Value) -> impl Iterator<Item = String> {
     found.map(|(_, _, what)| format!("KafkaMirror {} {what}", name(mirror)))
 }
 
-pub fn sources_of_mirrors(seen: &LiveObjects) -> Judged {
+pub fn sources_of_mirrors(seen: &LiveObjects) -> ControlResult {
     seen.mirrors.judge(|mirrors| {
         let of_cluster = mirrors
             .iter()

@@ -192,7 +192,7 @@ fn sound() -> LiveObjects {
             rule(&["secrets"], &["create", "get", "patch"]),
             rule(&["nodes"], &["get", "list"]),
         ])),
-        elsewhere: Answer(Ok(vec![Place {
+        elsewhere: Answer(Ok(vec![NamespacePermissions {
             namespace: "kube-system".into(),
             rules: vec![rule(&["nodes"], &["get", "list"])],
         }])),

@@ -24,10 +24,10 @@ impl Verdict {
 }
 
 /// A verdict with its evidence.
-pub type Judged = (Verdict, String);
+pub type ControlResult = (Verdict, String);
 
 /// Passes if there are no problems; otherwise fails with the first three.
-pub(crate) fn unless(against: &[String], fine: String) -> Judged {
+pub(crate) fn unless(against: &[String], fine: String) -> ControlResult {
     if against.is_empty() {
         return (Verdict::Pass, fine);
     }

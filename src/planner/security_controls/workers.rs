@@ -2,12 +2,12 @@
 
 use super::live_objects::LiveObjects;
 use super::pods;
-use super::verdict::{Judged, Verdict, items, name, text, unless};
+use super::verdict::{ControlResult, Verdict, items, name, text, unless};
 use crate::model::connect::SECRETS;
 use crate::model::properties::Properties;
 use serde_json::Value;
 
-fn of_workers(seen: &LiveObjects, judge: impl Fn(&LiveObjects) -> Judged) -> Judged {
+fn of_workers(seen: &LiveObjects, judge: impl Fn(&LiveObjects) -> ControlResult) -> ControlResult {
     seen.workers.judge(|workers| {
         if workers.pods.is_empty() {
             return (Verdict::NotApplicable, "there are no Connect workers".into());
@@ -21,7 +21,7 @@ fn each(
     seen: &LiveObjects,
     problem: impl Fn(&Value, &Properties, &Value) -> Option<&'static str>,
     fine: &str,
-) -> Judged {
+) -> ControlResult {
     of_workers(seen, |workers| {
         let against = workers.pods.iter().filter_map(|pod| {
             let content = items(pod, "/spec/volumes").find_map(|volume| {
@@ -45,7 +45,7 @@ fn each(
     })
 }
 
-pub fn closed_rest_api(seen: &LiveObjects) -> Judged {
+pub fn closed_rest_api(seen: &LiveObjects) -> ControlResult {
     let problem = |_: &Value, settings: &Properties, policy: &Value| {
         let is_https = settings
             .get("listeners")
@@ -63,7 +63,7 @@ pub fn closed_rest_api(seen: &LiveObjects) -> Judged {
     each(seen, problem, "require a client certificate, behind a NetworkPolicy")
 }
 
-pub fn confined_connectors(seen: &LiveObjects) -> Judged {
+pub fn confined_connectors(seen: &LiveObjects) -> ControlResult {
     let problem = |pod: &Value, settings: &Properties, policy: &Value| {
         let options: String = items(pod, "/spec/containers/0/env")
             .map(|variable| text(variable, "/value"))
@@ -99,7 +99,7 @@ pub fn confined_connectors(seen: &LiveObjects) -> Judged {
     )
 }
 
-pub fn restricted(seen: &LiveObjects) -> Judged {
+pub fn restricted(seen: &LiveObjects) -> ControlResult {
     of_workers(seen, |workers| {
         let others = [pods::read_only_root, pods::unprivileged_user, pods::limits].map(|check| check(workers));
         others

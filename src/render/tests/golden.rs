@@ -109,7 +109,7 @@ fn an_acl_job() {
 #[test]
 fn the_identity() {
     let world = demo();
-    let child = identity_config_map(&world.cluster.names, &world.identity);
+    let child = identity_config_map(&world.cluster.names, &world.state);
     insta::assert_snapshot!("identity", documents(&[child], |_| true));
 }
 

@@ -46,7 +46,10 @@ fn pod_of<'a>(children: &'a [DesiredObject], set: &str) -> &'a Value {
 
 fn has(text: &str, lines: &[&str]) {
     for line in lines {
-        assert!(text.lines().any(|found| found == *line), "{line} isn't in\n{text}");
+        assert!(
+            text.lines().any(|addresses| addresses == *line),
+            "{line} isn't in\n{text}"
+        );
     }
 }
 
@@ -74,7 +77,7 @@ fn each_authentication_type_has_the_settings_that_kafka_needs() {
         listener("oauth", 9097, ClientAuth::OAuth(oauth), internal),
         listener("krb", 9098, ClientAuth::Kerberos(kerberos), internal),
     ]);
-    world.found.listener_files = Some("0123456789".into());
+    world.addresses.listener_files = Some("0123456789".into());
     let children = world.children();
     let text = text_of(&children, "orders-brokers-100-config");
     has(
@@ -135,9 +138,9 @@ fn changed_plain_users_restart_brokers_only() {
     let revisions = |world: &World| {
         [100, 0].map(|id| world.template(id)["metadata"]["annotations"]["productionkafka.dev/revision"].clone())
     };
-    world.found.listener_files = Some("one".into());
+    world.addresses.listener_files = Some("one".into());
     let before = revisions(&world);
-    world.found.listener_files = Some("other".into());
+    world.addresses.listener_files = Some("other".into());
     let after = revisions(&world);
     assert_ne!(before[0], after[0]);
     assert_eq!(before[1], after[1]);
@@ -167,7 +170,7 @@ fn brokers_advertise_exposed_listeners_once_their_address_is_known() {
         !text.contains("LB") && !text.contains("NP"),
         "nothing is advertised that isn't there: {text}"
     );
-    let missing = world.found.missing(&world.cluster, &world.identity);
+    let missing = world.addresses.missing(&world.cluster, &world.state);
     assert_eq!(missing.keys().copied().collect::<Vec<_>>(), [100, 101, 102]);
     assert!(
         missing[&100].contains("Service orders-lb-100 a load balancer's address"),
@@ -184,15 +187,15 @@ fn brokers_advertise_exposed_listeners_once_their_address_is_known() {
     };
     for id in [100, 101, 102] {
         world
-            .found
+            .addresses
             .brokers
             .insert(("lb".into(), id), address(Some("203.0.113.7"), 9096));
         world
-            .found
+            .addresses
             .brokers
             .insert(("np".into(), id), address(None, 31_000 + id));
     }
-    assert!(world.found.missing(&world.cluster, &world.identity).is_empty());
+    assert!(world.addresses.missing(&world.cluster, &world.state).is_empty());
     let children = world.children();
     let text = text_of(&children, "orders-brokers-100-config");
     assert!(
@@ -248,7 +251,7 @@ fn brokers_behind_node_ports_advertise_their_names() {
     let mut world = world(listeners);
     let host = Some("broker-100.kafka.example.com".to_owned());
     let address = ListenerAddress { host, port: 31_100 };
-    world.found.brokers.insert(("np".into(), 100), address);
+    world.addresses.brokers.insert(("np".into(), 100), address);
     let children = world.children();
     let text = text_of(&children, "orders-brokers-100-config");
     assert!(text.contains(",NP://broker-100.kafka.example.com:31100\n"), "{text}");
@@ -264,7 +267,10 @@ fn brokers_behind_node_ports_advertise_their_names() {
     });
     assert_eq!(annotations("orders-np-100"), expected);
     assert_eq!(annotations("orders-np-bootstrap"), Value::Null);
-    assert_eq!(world.found.hosts(&world.cluster, 100), ["broker-100.kafka.example.com"]);
+    assert_eq!(
+        world.addresses.hosts(&world.cluster, 100),
+        ["broker-100.kafka.example.com"]
+    );
 }
 
 #[test]
@@ -282,7 +288,7 @@ fn each_node_port_advertises_its_own_type_of_address() {
     let mut world = world(listeners.into());
     for (name, port, _) in kinds {
         world
-            .found
+            .addresses
             .brokers
             .insert((name.into(), 100), ListenerAddress { host: None, port });
     }

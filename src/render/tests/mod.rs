@@ -88,25 +88,25 @@ pub fn identity_of(cluster: &Cluster) -> ClusterState {
 /// Owns everything that an [`Input`] borrows.
 pub struct World {
     pub cluster: Cluster,
-    pub identity: ClusterState,
+    pub state: ClusterState,
     pub operator_image: String,
     pub operator_namespace: Option<String>,
     pub certificates: BTreeMap<i32, String>,
     pub withhold_voters: BTreeSet<i32>,
-    pub found: ObservedListeners,
+    pub addresses: ObservedListeners,
 }
 
 impl World {
     pub fn of(cluster: Cluster) -> Self {
-        let identity = identity_of(&cluster);
-        let ids: Vec<i32> = cluster.nodes(&identity).iter().map(|node| node.id).collect();
+        let state = identity_of(&cluster);
+        let ids: Vec<i32> = cluster.nodes(&state).iter().map(|node| node.id).collect();
         Self {
-            identity,
+            state,
             operator_image: "docker.io/productionkafka/operator:0.1.0".into(),
             operator_namespace: Some("operators".into()),
             certificates: ids.into_iter().map(|id| (id, format!("0{id}af"))).collect(),
             withhold_voters: BTreeSet::new(),
-            found: ObservedListeners::default(),
+            addresses: ObservedListeners::default(),
             cluster,
         }
     }
@@ -114,12 +114,12 @@ impl World {
     pub fn input(&self) -> Input<'_> {
         Input {
             cluster: &self.cluster,
-            identity: &self.identity,
+            state: &self.state,
             operator_image: &self.operator_image,
             operator_namespace: self.operator_namespace.as_deref(),
             certificates: &self.certificates,
             withhold_voters: &self.withhold_voters,
-            found: &self.found,
+            addresses: &self.addresses,
         }
     }
 
@@ -128,7 +128,7 @@ impl World {
     }
 
     pub fn node(&self, id: i32) -> Node<'_> {
-        let nodes = self.cluster.nodes(&self.identity);
+        let nodes = self.cluster.nodes(&self.state);
         nodes.into_iter().find(|node| node.id == id).unwrap()
     }
 

@@ -124,7 +124,7 @@ fn complete() -> World {
         host: None,
         port: 30_000,
     };
-    world.found.brokers.insert(("scram".into(), 100), address);
+    world.addresses.brokers.insert(("scram".into(), 100), address);
     world.cluster.security.delegation_tokens = Some(TokenLifetimes {
         expiry: Duration::from_secs(1),
         max_lifetime: Duration::from_secs(1),

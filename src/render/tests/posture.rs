@@ -147,7 +147,7 @@ fn only_identity_cas_and_volumes_survive_the_deletion_of_the_resource() {
         assert_eq!(reference["controller"], true);
     }
     let kept = [
-        identity_config_map(&world.cluster.names, &world.identity),
+        identity_config_map(&world.cluster.names, &world.state),
         cluster_ca_secret(&world.cluster.names, &texts),
         clients_ca_secret(&world.cluster.names, &texts),
     ];

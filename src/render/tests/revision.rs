@@ -24,7 +24,7 @@ const RESTARTS: [Edit; 26] = [
     ("topology key", |w| w.cluster.topology_key = Some("rack".into())),
     ("no topology key", |w| w.cluster.topology_key = None),
     ("rack of the node", |w| {
-        w.identity.racks.insert(100, "z".into());
+        w.state.racks.insert(100, "z".into());
     }),
     ("TLS version", |w| w.cluster.security.minimum_tls = TlsVersion::V12),
     ("super user", |w| {
@@ -58,14 +58,12 @@ const RESTARTS: [Edit; 26] = [
             storage_class: None,
         });
         let volumes = &w.cluster.pools[1].volumes;
-        w.identity.disks.get_mut(&100).unwrap().extend(volumes);
+        w.state.disks.get_mut(&100).unwrap().extend(volumes);
     }),
     ("another disk in the place of one", |w| {
         w.cluster.pools[1].volumes[0].storage_class = Some("fast".into());
-        let disks = w.identity.disks.remove(&100).unwrap();
-        w.identity
-            .disks
-            .insert(100, disks.replaced(&w.cluster.pools[1].volumes));
+        let disks = w.state.disks.remove(&100).unwrap();
+        w.state.disks.insert(100, disks.replaced(&w.cluster.pools[1].volumes));
     }),
     ("label", |w| {
         w.cluster.pools[1].template.labels.insert("a".into(), "b".into());
@@ -93,14 +91,14 @@ const NO_RESTART: [Edit; 17] = [
     ("voters withheld", |w| {
         w.withhold_voters.insert(0);
     }),
-    ("quorum stands", |w| w.identity.bootstrapped = true),
+    ("quorum stands", |w| w.state.bootstrapped = true),
     ("certificate renewed", |w| {
         w.certificates.insert(100, "other".into());
         w.certificates.insert(0, "other".into());
     }),
     ("certificate not known", |w| w.certificates.clear()),
     ("volume seen", |w| {
-        w.identity.volumes.insert(0, "uid".into());
+        w.state.volumes.insert(0, "uid".into());
     }),
     ("order of listeners", |w| w.cluster.listeners.reverse()),
     ("more room", |w| w.cluster.pools[1].volumes[0].size = "9Gi".into()),
@@ -163,7 +161,7 @@ fn pods_are_spread_over_zones_if_the_spec_names_no_failure_domain() {
     world.cluster.topology_key = None;
     assert_eq!(keys(&world), ["kubernetes.io/hostname", "topology.kubernetes.io/zone"]);
     world.cluster.topology_key = Some("room".into());
-    world.identity.racks.clear();
+    world.state.racks.clear();
     assert_eq!(keys(&world), ["kubernetes.io/hostname", "room"]);
 }
 
@@ -190,14 +188,14 @@ fn initial_voters_are_set_only_during_the_quorum_bootstrap() {
         voters.map(|one| one["value"].as_str().unwrap().to_owned())
     };
     let mut world = demo();
-    assert_eq!(offered(&world, 0), Some(world.identity.initial_voters.clone()));
+    assert_eq!(offered(&world, 0), Some(world.state.initial_voters.clone()));
     assert_eq!(offered(&world, 100), None);
     world.withhold_voters.insert(0);
     assert_eq!((offered(&world, 0), offered(&world, 1).is_some()), (None, true));
     world.withhold_voters.clear();
-    world.identity.directory_ids.remove(&2);
+    world.state.directory_ids.remove(&2);
     assert_eq!((offered(&world, 0).is_some(), offered(&world, 2)), (true, None));
-    world.identity.bootstrapped = true;
+    world.state.bootstrapped = true;
     assert_eq!((offered(&world, 0), offered(&world, 1)), (None, None));
 }
 

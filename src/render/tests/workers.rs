@@ -3,11 +3,11 @@
 use super::*;
 use crate::api::{KafkaConnect, KafkaMirror};
 use crate::render::workers::mirror_maker::{self, Logins};
-use crate::render::workers::{Rendered, connect, objects};
+use crate::render::workers::{WorkerObjects, connect, objects};
 use serde_json::json;
 
 /// The workers of `examples/connect.yaml`, beside the example cluster.
-pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> Rendered {
+pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> WorkerObjects {
     let example = include_str!("../../../examples/connect.yaml")
         .split("\n---\n")
         .next()
@@ -23,7 +23,7 @@ pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> Render
 
 #[test]
 fn the_objects_of_two_workers() {
-    let Rendered {
+    let WorkerObjects {
         prerequisites,
         stateful_set,
         ..

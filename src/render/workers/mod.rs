@@ -9,4 +9,4 @@ mod pod;
 mod properties;
 
 pub use group::{Group, STORE, STORE_PASSWORD, Workers};
-pub use objects::{Rendered, objects};
+pub use objects::{WorkerObjects, objects};

@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Service, ServicePort, ServiceSpec};
 use serde_json::json;
 use std::collections::BTreeMap;
 
-pub struct Rendered {
+pub struct WorkerObjects {
     /// They must be in place before the pods.
     pub prerequisites: Vec<DesiredObject>,
     pub stateful_set: DesiredObject,
@@ -19,7 +19,7 @@ pub struct Rendered {
 }
 
 /// `secrets`: a text that changes with the content of the mounted Secrets. Workers read them only when they start.
-pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Rendered {
+pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> WorkerObjects {
     let (group, cluster) = (&workers.group, workers.cluster);
     let files = BTreeMap::from([
         (pod::PROPERTIES.to_owned(), properties::text(workers)),
@@ -45,7 +45,7 @@ pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Re
     ];
     let policy = || network_policies::workers(cluster, group.metadata(), &workers.manager, &workers.egress);
     prerequisites.extend(cluster.security.network_policy.then(policy));
-    Rendered {
+    WorkerObjects {
         prerequisites,
         stateful_set: group.stateful_set(workers.replicas, template),
         revision,

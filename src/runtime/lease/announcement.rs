@@ -27,7 +27,7 @@ const LOOK_AGAIN: Duration = Duration::from_mins(1);
 
 /// Result of one attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Told {
+enum AnnouncementResult {
     Named,
     /// The Lease names another process, or another write came first.
     NotUs,
@@ -65,12 +65,12 @@ impl Announcement {
         self.named = None;
         let outcome = tokio::time::timeout(config.retry_period, Box::pin(self.tell(config))).await;
         let problem = match outcome {
-            Ok(Ok(Told::Named)) => {
+            Ok(Ok(AnnouncementResult::Named)) => {
                 self.named = Some(Instant::now());
                 self.failed = false;
                 return;
             }
-            Ok(Ok(Told::NotUs)) => "another write came first, or the Lease names another".to_owned(),
+            Ok(Ok(AnnouncementResult::NotUs)) => "another write came first, or the Lease names another".to_owned(),
             Ok(Err(error)) => error.to_string(),
             Err(_) => "no answer in time".to_owned(),
         };
@@ -83,15 +83,15 @@ impl Announcement {
         }
     }
 
-    async fn tell(&self, config: &LeaseConfig) -> Result<Told, kube::Error> {
+    async fn tell(&self, config: &LeaseConfig) -> Result<AnnouncementResult, kube::Error> {
         let metadata = self.accounts.get_metadata(&self.account).await?.metadata;
         let told = metadata.annotations.as_ref().and_then(|all| all.get(ANNOTATION));
         if told == Some(&config.identity) {
-            return Ok(Told::Named);
+            return Ok(AnnouncementResult::Named);
         }
         let lease = self.leases.get(&config.name).await?;
         if protocol::holder(&lease) != Some(&config.identity) {
-            return Ok(Told::NotUs);
+            return Ok(AnnouncementResult::NotUs);
         }
         let patch = json!({"metadata": {
             "resourceVersion": metadata.resource_version,
@@ -106,8 +106,8 @@ impl Announcement {
             .patch_metadata(&self.account, &params, &Patch::Merge(&patch))
             .await
         {
-            Ok(_) => Ok(Told::Named),
-            Err(kube::Error::Api(status)) if status.is_conflict() => Ok(Told::NotUs),
+            Ok(_) => Ok(AnnouncementResult::Named),
+            Err(kube::Error::Api(status)) if status.is_conflict() => Ok(AnnouncementResult::NotUs),
             Err(error) => Err(error),
         }
     }

@@ -26,7 +26,7 @@ pub(super) enum Attempt {
 
 /// A Lease, and since when it's unchanged.
 #[derive(Debug)]
-struct Observed {
+struct ObservedLease {
     record: Lease,
     since: Instant,
 }
@@ -35,7 +35,7 @@ struct Observed {
 pub struct LeaderElection {
     api: Api<Lease>,
     config: LeaseConfig,
-    observed: Option<Observed>,
+    observed: Option<ObservedLease>,
     announcement: Option<Box<Announcement>>,
 }
 
@@ -166,7 +166,7 @@ impl LeaderElection {
             }
             _ => now,
         };
-        self.observed = read.map(|record| Observed {
+        self.observed = read.map(|record| ObservedLease {
             record,
             since: unchanged_since,
         });

@@ -20,11 +20,11 @@ struct GroupLabels {
 #[derive(Clone)]
 pub(crate) struct LagMetrics {
     family: Family<GroupLabels, Gauge>,
-    named: Arc<Mutex<Named>>,
+    named: Arc<Mutex<GroupsByCluster>>,
 }
 
 /// Groups that have a series, by namespace and name of their cluster.
-type Named = BTreeMap<(String, String), Vec<GroupLabels>>;
+type GroupsByCluster = BTreeMap<(String, String), Vec<GroupLabels>>;
 
 impl LagMetrics {
     pub(crate) fn register(registry: &mut Registry) -> Self {

@@ -120,10 +120,7 @@ fn fixed_disks() -> ValidationFacts {
     for claim in facts.claims.iter_mut().filter(|claim| claim.name.contains("brokers")) {
         claim.class = Some("fixed".into());
     }
-    let disks = facts
-        .identity
-        .iter_mut()
-        .flat_map(|identity| identity.disks.range_mut(100..));
+    let disks = facts.state.iter_mut().flat_map(|state| state.disks.range_mut(100..));
     for disk in disks.flat_map(|(_, disks)| &mut disks.disks) {
         disk.class = Some("fixed".into());
     }

@@ -52,7 +52,7 @@ const fn change(name: &'static str, edits: &'static [Edit], findings: &'static [
 /// Facts about the valid cluster after its creation.
 fn existing() -> ValidationFacts {
     let cluster = valid_cluster();
-    let identity = identity();
+    let state = identity();
     let node = |node: crate::model::Node<'_>| ExistingNode {
         id: node.id,
         pool: node.pool.name.clone(),
@@ -68,9 +68,9 @@ fn existing() -> ValidationFacts {
         request: None,
     };
     ValidationFacts {
-        claims: cluster.nodes(&identity).into_iter().map(claim).collect(),
-        existing: cluster.nodes(&identity).into_iter().map(node).collect(),
-        identity: Some(identity),
+        claims: cluster.nodes(&state).into_iter().map(claim).collect(),
+        existing: cluster.nodes(&state).into_iter().map(node).collect(),
+        state: Some(state),
         metadata_version: Some(30),
         ..facts()
     }
@@ -79,8 +79,8 @@ fn existing() -> ValidationFacts {
 /// Broker 101 got a new volume after an upgrade.
 fn upgraded_once() -> ValidationFacts {
     let mut facts = existing();
-    let identity = facts.identity.as_mut().unwrap();
-    identity.formatted_by.insert(101, "4.4.0".to_owned());
+    let state = facts.state.as_mut().unwrap();
+    state.formatted_by.insert(101, "4.4.0".to_owned());
     facts
 }
 

@@ -26,7 +26,7 @@ fn set(ids: &[i32]) -> VotersRecord {
 }
 
 fn of(ids: &[i32], end: i64, epoch: i32) -> Vec<u8> {
-    let seen = Seen {
+    let seen = LogSummary {
         end,
         epoch,
         voters: None,
@@ -85,7 +85,7 @@ impl Log {
 
     /// Offset after the last record, its epoch, and the ids of the voters.
     fn read(&self, name: &str) -> (i64, i32, Vec<i32>) {
-        let mut seen = Seen::default();
+        let mut seen = LogSummary::default();
         let path = self.0.path().join(name);
         let length = scan(&path, &mut seen).unwrap();
         assert_eq!(

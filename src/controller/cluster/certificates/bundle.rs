@@ -19,8 +19,8 @@ use std::collections::BTreeMap;
 #[derive(Clone, Copy)]
 pub struct Subjects<'a> {
     pub cluster: &'a Cluster,
-    pub identity: &'a ClusterState,
-    pub found: &'a ObservedListeners,
+    pub state: &'a ClusterState,
+    pub addresses: &'a ObservedListeners,
 }
 
 /// What the certificates were issued for. The names in a node's certificate depend on its roles.
@@ -28,21 +28,21 @@ pub struct Subjects<'a> {
 pub(crate) struct CertificateInputs {
     pub(crate) cluster: Cluster,
     nodes: Vec<(i32, Roles)>,
-    found: ObservedListeners,
+    addresses: ObservedListeners,
     pub(crate) requests: RotationRequests,
 }
 
 impl CertificateInputs {
     pub(crate) fn of(
         cluster: &Cluster,
-        identity: &ClusterState,
-        found: ObservedListeners,
+        state: &ClusterState,
+        addresses: ObservedListeners,
         requests: RotationRequests,
     ) -> Self {
         Self {
             cluster: cluster.clone(),
-            nodes: nodes(cluster, identity),
-            found,
+            nodes: nodes(cluster, state),
+            addresses,
             requests,
         }
     }
@@ -74,7 +74,7 @@ pub struct ClusterCertificates {
     pub(crate) secrets: Vec<HashedObject>,
 }
 
-pub(crate) fn secrets_of(cluster: &Cluster, identity: &ClusterState, certs: &ClusterCertificates) -> Vec<HashedObject> {
+pub(crate) fn secrets_of(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates) -> Vec<HashedObject> {
     let names = &cluster.names;
     let mut secrets = Vec::new();
     if let Some(ca) = certs.cluster_ca.rotation() {
@@ -90,7 +90,7 @@ pub(crate) fn secrets_of(cluster: &Cluster, identity: &ClusterState, certs: &Clu
     let texts = |name: &str| certs.leaves.get(name).map(|leaf| &leaf.data.0);
     secrets.extend(texts(&names.operator_tls()).map(|texts| render::operator_tls_secret(cluster, texts)));
     secrets.extend(texts(&names.acl_sync_tls()).map(|texts| render::acl_sync_tls_secret(cluster, texts)));
-    for node in cluster.nodes(identity) {
+    for node in cluster.nodes(state) {
         for name in [&node.names.tls_secret, &node.names.server_tls_secret] {
             secrets.extend(texts(name).map(|texts| render::node_tls_secret(cluster, &node, name, texts)));
         }
@@ -98,8 +98,8 @@ pub(crate) fn secrets_of(cluster: &Cluster, identity: &ClusterState, certs: &Clu
     HashedObject::compressed(&secrets)
 }
 
-pub(crate) fn nodes(cluster: &Cluster, identity: &ClusterState) -> Vec<(i32, Roles)> {
-    let nodes = cluster.nodes(identity);
+pub(crate) fn nodes(cluster: &Cluster, state: &ClusterState) -> Vec<(i32, Roles)> {
+    let nodes = cluster.nodes(state);
     nodes.iter().map(|node| (node.id, node.roles)).collect()
 }
 
@@ -196,12 +196,12 @@ impl ClusterCertificates {
     pub fn operator(&self, cluster: &Cluster) -> Option<(ClientIdentity, String)> {
         let leaf = self.leaves.get(&cluster.names.operator_tls())?;
         let text = |key: &str| leaf.data.0.get(key).cloned().unwrap_or_default();
-        let identity = ClientIdentity {
+        let certificate = ClientIdentity {
             ca: self.cluster_ca.trusted()?.as_bytes().to_vec(),
             chain: text("tls.crt").into_bytes(),
             key: Secret::new(text("tls.key")),
         };
-        Some((identity, leaf.serial.clone()))
+        Some((certificate, leaf.serial.clone()))
     }
 
     /// Whether this is complete, was issued for this input, and has nothing that must be checked yet.
@@ -210,20 +210,20 @@ impl ClusterCertificates {
         now: Timestamp,
         Subjects {
             cluster,
-            identity,
-            found,
+            state,
+            addresses,
         }: Subjects<'_>,
         requests: &RotationRequests,
     ) -> bool {
         let made_for = &self.made_for;
         self.missing == 0
             && self.next.is_some_and(|next| now < next)
-            && self.losses().is_empty()
+            && self.ca_problems().is_empty()
             && !self.is_changing()
             && made_for.requests == *requests
             && made_for.cluster == *cluster
-            && made_for.nodes == nodes(cluster, identity)
-            && made_for.found == *found
+            && made_for.nodes == nodes(cluster, state)
+            && made_for.addresses == *addresses
     }
 
     /// Whether a CA rotation is in progress.
@@ -232,7 +232,7 @@ impl ClusterCertificates {
     }
 
     /// Problems with the CAs, and what to do about them.
-    pub fn losses(&self) -> Vec<&str> {
+    pub fn ca_problems(&self) -> Vec<&str> {
         [&self.cluster_ca, &self.clients_ca]
             .into_iter()
             .filter_map(StoredCa::loss)

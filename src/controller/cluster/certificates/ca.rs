@@ -83,7 +83,7 @@ type Leaves = BTreeMap<String, StoredLeaf>;
 pub async fn both(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     known: Option<(&StoredCa, &StoredCa)>,
     leaves: &Leaves,
 ) -> Result<(StoredCa, StoredCa), ReconcileError> {
@@ -92,22 +92,22 @@ pub async fn both(
         all.find(|(key, _)| keys.contains(&key.as_str()))
             .map(|(_, pem)| pem.clone())
     };
-    let started = has_started(context, cluster, identity);
+    let started = has_started(context, cluster, state);
     if !started && known.is_none() {
         reject_stacked(context, cluster).await?;
     }
     let names = &cluster.names;
-    let of = async |known: Option<&StoredCa>, wanted: Wanted| match known {
+    let of = async |known: Option<&StoredCa>, wanted: DesiredCa| match known {
         Some(known) if known.rotation.is_some() => Ok(known.clone()),
         _ => load(context, cluster, started, wanted).await,
     };
-    let cluster_ca = Wanted {
+    let cluster_ca = DesiredCa {
         name: names.cluster_ca(),
         secret: render::cluster_ca_secret,
         trusted: trusted(&[CA, CLUSTER_CA]),
         given: cluster.security.authorities.cluster.clone(),
     };
-    let clients_ca = Wanted {
+    let clients_ca = DesiredCa {
         name: names.clients_ca(),
         secret: render::clients_ca_secret,
         trusted: trusted(&[CLIENTS_CA]),
@@ -137,7 +137,7 @@ async fn reject_stacked(context: &Context, cluster: &Cluster) -> Result<(), Reco
     Ok(())
 }
 
-struct Wanted {
+struct DesiredCa {
     name: String,
     secret: RenderSecret,
     /// Certificate of the CA that the nodes trust.
@@ -147,8 +147,8 @@ struct Wanted {
 }
 
 /// Whether `both` would create no CA.
-pub async fn are_made(context: &Context, cluster: &Cluster, identity: &ClusterState) -> Result<bool, ReconcileError> {
-    if has_started(context, cluster, identity) {
+pub async fn are_made(context: &Context, cluster: &Cluster, state: &ClusterState) -> Result<bool, ReconcileError> {
+    if has_started(context, cluster, state) {
         return Ok(true);
     }
     let (namespace, names) = (&cluster.names.namespace, &cluster.names);
@@ -162,12 +162,17 @@ pub async fn are_made(context: &Context, cluster: &Cluster, identity: &ClusterSt
 }
 
 /// Whether a node may have started. From then on the nodes trust the existing CAs.
-fn has_started(context: &Context, cluster: &Cluster, identity: &ClusterState) -> bool {
+fn has_started(context: &Context, cluster: &Cluster, state: &ClusterState) -> bool {
     let children = context.objects.children_of(&cluster_key(&cluster.names));
-    identity.bootstrapped || children.iter().any(|(child, _)| child.kind == ObjectKind::StatefulSet)
+    state.bootstrapped || children.iter().any(|(child, _)| child.kind == ObjectKind::StatefulSet)
 }
 
-async fn load(context: &Context, cluster: &Cluster, started: bool, wanted: Wanted) -> Result<StoredCa, ReconcileError> {
+async fn load(
+    context: &Context,
+    cluster: &Cluster,
+    started: bool,
+    wanted: DesiredCa,
+) -> Result<StoredCa, ReconcileError> {
     let (namespace, name) = (&cluster.names.namespace, &wanted.name);
     let problem = match secrets::read(context, namespace, name).await? {
         Some(data) => match parse(&data) {
@@ -195,7 +200,7 @@ async fn load(context: &Context, cluster: &Cluster, started: bool, wanted: Wante
     })
 }
 
-async fn make(context: &Context, cluster: &Cluster, wanted: &Wanted) -> Result<StoredCa, ReconcileError> {
+async fn make(context: &Context, cluster: &Cluster, wanted: &DesiredCa) -> Result<StoredCa, ReconcileError> {
     let (namespace, name) = (&cluster.names.namespace, &wanted.name);
     let made = match &wanted.given {
         Some(secret) => {

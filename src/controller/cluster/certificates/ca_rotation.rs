@@ -39,14 +39,14 @@ impl ServedEverywhere {
     pub fn of(
         context: &Context,
         cluster: &Cluster,
-        identity: &ClusterState,
+        state: &ClusterState,
         known: Option<&ClusterCertificates>,
         served: &ServedCertificates,
     ) -> Self {
         // No node can serve a certificate that isn't created yet.
         let known = known.filter(|known| known.missing == 0);
         let pods = context.stores.pods_of(&cluster_key(&cluster.names));
-        let nodes = cluster.nodes(identity);
+        let nodes = cluster.nodes(state);
         // A former certificate that the node may keep was issued while the same CAs were trusted.
         let newest = |pod: &KafkaPod, id: i32| {
             let runs = pod.certificate.as_deref();
@@ -60,7 +60,7 @@ impl ServedEverywhere {
         let between_nodes = each.all(|(id, pod)| pod.filter(runs).is_some_and(|pod| newest(pod, id)));
         Self {
             between_nodes,
-            to_clients: known.is_some_and(|known| served.all_shown(cluster, identity, known, &pods)),
+            to_clients: known.is_some_and(|known| served.all_shown(cluster, state, known, &pods)),
         }
     }
 }
@@ -77,7 +77,7 @@ pub(crate) async fn rotate(
     let overlap = cluster.security.trust_overlap;
     // Clients must have time to trust the next cluster CA before it signs, and to get certificates of the next clients CA
     // before the former one is no longer trusted.
-    let of_cluster = Asked {
+    let of_cluster = CaRequest {
         secret: cluster.names.cluster_ca(),
         at: requests.cluster_ca,
         given: cluster.security.authorities.cluster.clone(),
@@ -88,7 +88,7 @@ pub(crate) async fn rotate(
     };
     let mut external_ca_problems = Vec::new();
     let (cluster_ca, one) = moved(context, cluster, cluster_ca, &of_cluster, &mut external_ca_problems).await?;
-    let of_clients = Asked {
+    let of_clients = CaRequest {
         secret: cluster.names.clients_ca(),
         at: requests.clients_ca,
         given: cluster.security.authorities.clients.clone(),
@@ -120,7 +120,7 @@ pub(crate) async fn rotate(
 }
 
 /// What is requested for one CA.
-struct Asked {
+struct CaRequest {
     /// Name of its Secret, which is also its common name.
     pub secret: String,
     /// When a new key was requested.
@@ -134,7 +134,7 @@ struct Asked {
     pub other: Option<CaRotation>,
 }
 
-impl Asked {
+impl CaRequest {
     /// Whether `ca` must not become this CA, because it isn't independent of the other one.
     fn rejects(&self, ca: &CertificateAuthority) -> bool {
         self.other
@@ -150,7 +150,7 @@ async fn moved(
     context: &Context,
     cluster: &Cluster,
     authority: StoredCa,
-    asked: &Asked,
+    asked: &CaRequest,
     external_ca_problems: &mut Vec<String>,
 ) -> Result<(StoredCa, Option<Timestamp>), ReconcileError> {
     let (Some(secret), Some(rotation)) = (&asked.given, authority.rotation()) else {
@@ -185,7 +185,7 @@ async fn step(
     context: &Context,
     cluster: &Cluster,
     authority: StoredCa,
-    asked: &Asked,
+    asked: &CaRequest,
 ) -> Result<(StoredCa, Option<Timestamp>), ReconcileError> {
     let Some(rotation) = authority.rotation() else {
         return Ok((authority, None));
@@ -211,7 +211,7 @@ async fn carried_out(
     cluster: &Cluster,
     rotation: CaRotation,
     step: Step,
-    asked: &Asked,
+    asked: &CaRequest,
 ) -> Result<CaRotation, ReconcileError> {
     let now = context.now();
     Ok(match step {
@@ -290,7 +290,7 @@ fn outlook(rotation: &CaRotation, given: bool, asked: Option<Timestamp>, now: Ti
 }
 
 /// Returns what a CA rotation waits for, as a sentence. `None` if there is no rotation. `what`: which CA it is.
-fn waits_for(authority: &StoredCa, what: &str, asked: &Asked, now: Timestamp) -> Option<String> {
+fn waits_for(authority: &StoredCa, what: &str, asked: &CaRequest, now: Timestamp) -> Option<String> {
     let waits = |since: Timestamp, time: Duration, then: &str, lacks: &str| {
         let due = since.checked_add(time).unwrap_or(Timestamp::MAX);
         if now < due {

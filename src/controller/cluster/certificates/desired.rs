@@ -67,8 +67,8 @@ impl DesiredCertificate {
 
 pub fn desired_certificates(
     cluster: &Cluster,
-    identity: &ClusterState,
-    found: &ObservedListeners,
+    state: &ClusterState,
+    addresses: &ObservedListeners,
 ) -> Vec<DesiredCertificate> {
     let names = &cluster.names;
     let client = |secret: String, common_name: &str| DesiredCertificate {
@@ -82,10 +82,10 @@ pub fn desired_certificates(
         client(names.operator_tls(), "kafka-operator"),
         client(names.acl_sync_tls(), "kafka-acl-sync"),
     ];
-    for node in cluster.nodes(identity) {
+    for node in cluster.nodes(state) {
         wanted.push(between_nodes(cluster, &node));
         if node.roles.broker {
-            wanted.push(of_listeners(cluster, &node, found));
+            wanted.push(of_listeners(cluster, &node, addresses));
         }
     }
     wanted
@@ -132,11 +132,11 @@ fn between_nodes(cluster: &Cluster, node: &Node<'_>) -> DesiredCertificate {
     }
 }
 
-fn of_listeners(cluster: &Cluster, node: &Node<'_>, found: &ObservedListeners) -> DesiredCertificate {
+fn of_listeners(cluster: &Cluster, node: &Node<'_>, addresses: &ObservedListeners) -> DesiredCertificate {
     let names = &cluster.names;
     let mut request = request(cluster, "kafka-server", Usages::Server);
     request.dns_names = node.names.dns_names();
-    let reachable = |listener: &&ClientListener| found.is_reachable(listener, node.id);
+    let reachable = |listener: &&ClientListener| addresses.is_reachable(listener, node.id);
     let mut services = vec![names.nodes_service()];
     for listener in cluster.listeners.iter().filter(reachable) {
         services.extend(
@@ -157,7 +157,7 @@ fn of_listeners(cluster: &Cluster, node: &Node<'_>, found: &ObservedListeners) -
         .chain(&others)
         .flat_map(|host| names.short_names(host));
     let aliases = short.chain(others.iter().cloned()).collect();
-    for host in found.hosts(cluster, node.id) {
+    for host in addresses.hosts(cluster, node.id) {
         match host.parse() {
             Ok(address) => request.ip_addresses.push(address),
             Err(_) => request.dns_names.push(host),
@@ -183,7 +183,7 @@ mod tests {
         (ca.is_ca, ca.name_constraints) = (IsCa::Ca(BasicConstraints::Unconstrained), name_constraints);
         let ca = CertificateAuthority::from_pem(&ca.self_signed(&key).unwrap().pem(), &key.serialize_pem()).unwrap();
         let world = demo();
-        of_listeners(&world.cluster, &world.node(100), &world.found)
+        of_listeners(&world.cluster, &world.node(100), &world.addresses)
             .request_to(&ca)
             .dns_names
     }

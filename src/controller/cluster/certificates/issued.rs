@@ -3,7 +3,7 @@
 use super::bundle::ClusterCertificates;
 use super::desired::{DesiredCertificate, Layout};
 use super::keys::{StoredLeaf, off_thread};
-use super::pace::Pace;
+use super::pace::KeyBudget;
 use super::{PreviousCertificate, node_certificates};
 use crate::controller::context::Context;
 use crate::controller::error::ReconcileError;
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 pub(crate) async fn leaf(
     context: &Context,
     certs: &ClusterCertificates,
-    pace: &mut Pace,
+    pace: &mut KeyBudget,
     wanted: &DesiredCertificate,
     stored: Option<StoredLeaf>,
 ) -> Result<Option<(StoredLeaf, Timestamp)>, ReconcileError> {

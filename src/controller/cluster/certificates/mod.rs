@@ -33,11 +33,11 @@ pub use desired::of_helper;
 use issued::leaf;
 use keys::StoredLeaf;
 pub use node_certificates::{NodeCertificates, PreviousCertificate};
-use pace::Pace;
+use pace::KeyBudget;
 use reload::ServedCertificates;
 use std::sync::Arc;
 use stored::stored_leaves;
-pub use stored::{Stored, read};
+pub use stored::{StoredCertificates, read};
 pub use user_certificates::user_leaf;
 
 /// What is remembered of a cluster's certificates.
@@ -61,8 +61,8 @@ pub async fn ensure(
 ) -> Result<Arc<ClusterCertificates>, ReconcileError> {
     let Subjects {
         cluster,
-        identity,
-        found,
+        state,
+        addresses,
     } = subjects;
     let known = cache.known.clone();
     let requests = RotationRequests::of(resource);
@@ -71,14 +71,14 @@ pub async fn ensure(
         write(context, cluster, known).await?;
         return Ok(Arc::clone(known));
     }
-    let wanted = desired_certificates(cluster, identity, found);
+    let wanted = desired_certificates(cluster, state, addresses);
     let mut stored = stored_leaves(context, cluster, &wanted, known.as_deref()).await?;
     let authorities = known.as_deref().map(|known| (&known.cluster_ca, &known.clients_ca));
-    let (cluster_ca, clients_ca) = ca::both(context, cluster, identity, authorities, &stored).await?;
-    let shown = ca_rotation::ServedEverywhere::of(context, cluster, identity, known.as_deref(), &cache.served);
-    let made_for = CertificateInputs::of(cluster, identity, found.clone(), requests);
+    let (cluster_ca, clients_ca) = ca::both(context, cluster, state, authorities, &stored).await?;
+    let shown = ca_rotation::ServedEverywhere::of(context, cluster, state, known.as_deref(), &cache.served);
+    let made_for = CertificateInputs::of(cluster, state, addresses.clone(), requests);
     let mut certs = ca_rotation::rotate(context, cluster_ca, clients_ca, made_for, shown).await?;
-    let mut pace = Pace::of(context);
+    let mut pace = KeyBudget::of(context);
     for wanted in wanted {
         let stored = stored.remove(&wanted.secret);
         let Some((leaf, until)) = leaf(context, &certs, &mut pace, &wanted, stored).await? else {
@@ -89,7 +89,7 @@ pub async fn ensure(
     }
     certs.missing = pace.missing;
     cache.is_unfinished = pace.is_unfinished;
-    certs.secrets = secrets_of(cluster, identity, &certs);
+    certs.secrets = secrets_of(cluster, state, &certs);
     let certs = Arc::new(certs);
     // Cached before it's written: if writing a Secret fails, it's written later with the same content.
     cache.known = Some(Arc::clone(&certs));
@@ -109,7 +109,7 @@ pub async fn helper_leaf(
         Some(known) => Some(known),
         None => stored::read_leaf(context, cluster, wanted).await?,
     };
-    let leaf = leaf(context, certs, &mut Pace::of(context), wanted, stored).await?;
+    let leaf = leaf(context, certs, &mut KeyBudget::of(context), wanted, stored).await?;
     Ok(leaf.map(|(leaf, _)| leaf))
 }
 

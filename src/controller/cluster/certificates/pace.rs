@@ -8,7 +8,7 @@ use crate::pki::IssueReason;
 use std::time::{Duration, Instant};
 
 /// Measures the time since the first certificate, and counts those that are left for later.
-pub(crate) struct Pace {
+pub(crate) struct KeyBudget {
     began: Instant,
     time: Duration,
     created: usize,
@@ -17,7 +17,7 @@ pub(crate) struct Pace {
     pub is_unfinished: bool,
 }
 
-impl Pace {
+impl KeyBudget {
     pub fn of(context: &Context) -> Self {
         Self {
             began: Instant::now(),

@@ -30,11 +30,11 @@ const LIMIT: Duration = Duration::from_secs(3);
 
 /// What each listener serves, by uid of the pod and port.
 #[derive(Clone, Debug, Default)]
-pub struct ServedCertificates(BTreeMap<(String, i32), Seen>);
+pub struct ServedCertificates(BTreeMap<(String, i32), ServedCertificate>);
 
 /// Whether a listener serves the certificate with this serial number.
 #[derive(Clone, Debug)]
-struct Seen {
+struct ServedCertificate {
     serial: String,
     is_shown: bool,
     /// Since when the listener should serve it.
@@ -64,7 +64,7 @@ impl Listener<'_> {
 pub struct CertificateReload<'a> {
     pub context: &'a Context,
     pub cluster: &'a Cluster,
-    pub identity: &'a ClusterState,
+    pub state: &'a ClusterState,
     pub certs: &'a ClusterCertificates,
     pub pods: &'a [KafkaPod],
 }
@@ -74,11 +74,11 @@ impl ServedCertificates {
     pub fn all_shown(
         &self,
         cluster: &Cluster,
-        identity: &ClusterState,
+        state: &ClusterState,
         certs: &ClusterCertificates,
         pods: &[KafkaPod],
     ) -> bool {
-        let nodes = cluster.nodes(identity);
+        let nodes = cluster.nodes(state);
         nodes.iter().filter(|node| node.roles.broker).all(|node| {
             let pod = pods.iter().find(|pod| pod.name == node.names.pod);
             let serial = certs.servers.get(&node.id);
@@ -103,11 +103,11 @@ impl CertificateReload<'_> {
     pub async fn run(
         &self,
         admin: Option<&dyn KafkaAdmin>,
-        found: &ObservedListeners,
+        addresses: &ObservedListeners,
         reloads: &mut ServedCertificates,
     ) -> (Option<String>, BTreeSet<String>) {
-        let nodes = self.cluster.nodes(self.identity);
-        let listeners = self.listeners(&nodes, found);
+        let nodes = self.cluster.nodes(self.state);
+        let listeners = self.listeners(&nodes, addresses);
         let known: BTreeSet<(String, i32)> = listeners.iter().map(Listener::key).collect();
         reloads.0.retain(|key, _| known.contains(key));
         self.observe(&listeners, reloads).await;
@@ -147,7 +147,7 @@ impl CertificateReload<'_> {
         (sentence(&hidden), stuck)
     }
 
-    fn listeners<'a>(&'a self, nodes: &[Node<'a>], found: &'a ObservedListeners) -> Vec<Listener<'a>> {
+    fn listeners<'a>(&'a self, nodes: &[Node<'a>], addresses: &'a ObservedListeners) -> Vec<Listener<'a>> {
         let mut all = Vec::new();
         for node in nodes.iter().filter(|node| node.roles.broker) {
             let pod = self.pods.iter().find(|pod| pod.name == node.names.pod);
@@ -155,7 +155,7 @@ impl CertificateReload<'_> {
                 continue;
             };
             for listener in &self.cluster.listeners {
-                let own = found.own_serials.get(&listener.name);
+                let own = addresses.own_serials.get(&listener.name);
                 let shown = if listener.certificate.is_some() {
                     own.map(|serial| (serial.as_str(), None))
                 } else {
@@ -187,7 +187,7 @@ impl CertificateReload<'_> {
         let looks: Vec<_> = open.iter().map(|listener| self.shown_by(listener)).collect();
         let now = self.context.now();
         for (listener, shown) in open.iter().zip(futures::future::join_all(looks).await) {
-            let seen = reloads.0.entry(listener.key()).or_insert_with(|| Seen {
+            let seen = reloads.0.entry(listener.key()).or_insert_with(|| ServedCertificate {
                 serial: listener.serial.to_owned(),
                 is_shown: false,
                 since: now,

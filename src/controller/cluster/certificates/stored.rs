@@ -23,7 +23,7 @@ use std::collections::BTreeMap;
 const TO_COME: &str = "to be issued";
 
 /// The stored certificates, and what would change.
-pub struct Stored {
+pub struct StoredCertificates {
     /// `None`: the CAs would have to be created first.
     pub certs: Option<ClusterCertificates>,
     /// Certificates that nodes use among themselves. One that would be reissued has a placeholder as its serial number.
@@ -34,7 +34,7 @@ pub struct Stored {
     pub authorities: Vec<String>,
 }
 
-impl Stored {
+impl StoredCertificates {
     /// The Secrets that wouldn't change.
     pub fn kept(&self) -> impl Iterator<Item = &HashedObject> {
         let all = self.certs.iter().flat_map(|certs| &certs.secrets);
@@ -59,29 +59,29 @@ pub async fn read(
     context: &Context,
     resource: &ProductionKafka,
     cluster: &Cluster,
-    identity: &ClusterState,
-    found: &ObservedListeners,
-) -> Result<Stored, ReconcileError> {
-    let wanted = desired_certificates(cluster, identity, found);
+    state: &ClusterState,
+    addresses: &ObservedListeners,
+) -> Result<StoredCertificates, ReconcileError> {
+    let wanted = desired_certificates(cluster, state, addresses);
     let mut leaves = stored_leaves(context, cluster, &wanted, None).await?;
     let mut due = Vec::new();
-    if !ca::are_made(context, cluster, identity).await? {
+    if !ca::are_made(context, cluster, state).await? {
         let names = &cluster.names;
         let authorities = [names.cluster_ca(), names.clients_ca(), names.cluster_ca_cert()];
         let all = authorities
             .into_iter()
             .chain(wanted.into_iter().map(|wanted| wanted.secret));
         due.extend(all.map(|secret| (secret, IssueReason::Missing)));
-        return Ok(Stored {
+        return Ok(StoredCertificates {
             certs: None,
             running: NodeCertificates::default(),
             due,
             authorities: Vec::new(),
         });
     }
-    let (cluster_ca, clients_ca) = ca::both(context, cluster, identity, None, &leaves).await?;
+    let (cluster_ca, clients_ca) = ca::both(context, cluster, state, None, &leaves).await?;
     let requests = RotationRequests::of(resource);
-    let made_for = CertificateInputs::of(cluster, identity, found.clone(), requests);
+    let made_for = CertificateInputs::of(cluster, state, addresses.clone(), requests);
     let mut certs = ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for);
     for wanted in &wanted {
         let stored = leaves.remove(&wanted.secret);
@@ -103,7 +103,7 @@ pub async fn read(
             }
         }
     }
-    certs.secrets = secrets_of(cluster, identity, &certs);
+    certs.secrets = secrets_of(cluster, state, &certs);
 
     let authorities = &cluster.security.authorities;
     let given = futures::future::try_join(
@@ -126,7 +126,7 @@ pub async fn read(
         costs: "nothing restarts, and every mTLS user gets another certificate",
     };
     let authorities = [of_cluster, of_clients].map(|ca| ca_rotation::planned_rotation(&ca, cluster, context.now()));
-    Ok(Stored {
+    Ok(StoredCertificates {
         authorities: authorities.into_iter().flatten().collect(),
         running: certs.running.clone(),
         certs: Some(certs),

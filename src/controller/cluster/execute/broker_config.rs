@@ -34,12 +34,12 @@ pub struct BrokerConfigState {
     pub on_the_way: bool,
     /// Settings that Kafka rejected.
     pub refused: Vec<RejectedConfig>,
-    pub brokers: BTreeMap<i32, Standing>,
+    pub brokers: BTreeMap<i32, BrokerCheck>,
 }
 
 /// The result of the check of one broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct BrokerCheck {
     /// The process that was checked.
     pub process: String,
     /// What the broker runs with instead of the wanted settings, as text for the user; `None` if all of them are in
@@ -71,7 +71,7 @@ impl BrokerConfigState {
     /// recent.
     pub fn holds(&self, cluster: &Cluster, brokers: &BTreeMap<i32, String>, now: Timestamp) -> bool {
         let standing = |(id, process): (&i32, &String)| self.brokers.get(id).filter(|known| known.process == *process);
-        let known: Vec<Option<&Standing>> = brokers.iter().map(standing).collect();
+        let known: Vec<Option<&BrokerCheck>> = brokers.iter().map(standing).collect();
         let in_force = known.iter().flatten().all(|known| known.differs.is_none());
         let bound = if in_force { CHECK } else { AGAIN };
         self.generation == cluster.generation
@@ -95,8 +95,8 @@ impl BrokerConfigState {
 }
 
 /// The serving brokers, each with its process.
-pub fn serving_brokers(pods: &[KafkaPod], facts: &KafkaSnapshot) -> BTreeMap<i32, String> {
-    let serving: BTreeSet<i32> = facts.all_serving().collect();
+pub fn serving_brokers(pods: &[KafkaPod], kafka: &KafkaSnapshot) -> BTreeMap<i32, String> {
+    let serving: BTreeSet<i32> = kafka.all_serving().collect();
     let process = |pod: &KafkaPod| Some((pod.node_id?, pod.process.clone()?));
     let staying = pods.iter().filter(|pod| !pod.terminating).filter_map(process);
     staying.filter(|(id, _)| serving.contains(id)).collect()
@@ -106,7 +106,7 @@ pub fn serving_brokers(pods: &[KafkaPod], facts: &KafkaSnapshot) -> BTreeMap<i32
 pub struct BrokerConfigPlan {
     at: Timestamp,
     brokers: BTreeMap<i32, String>,
-    seen: Seen,
+    seen: BrokerSettings,
     edits: Vec<ConfigOp>,
 }
 
@@ -118,7 +118,7 @@ impl BrokerConfigPlan {
         brokers: BTreeMap<i32, String>,
         now: Timestamp,
     ) -> Result<Self, ReconcileError> {
-        let seen = Seen::observe(cluster, admin, brokers.keys().copied()).await?;
+        let seen = BrokerSettings::observe(cluster, admin, brokers.keys().copied()).await?;
         Ok(Self {
             at: now,
             edits: seen.edits(cluster),
@@ -177,7 +177,7 @@ impl BrokerConfigPlan {
 }
 
 /// The settings that Kafka has stored, and those that the brokers run with.
-struct Seen {
+struct BrokerSettings {
     /// The cluster-wide settings; `None` if Kafka returned an error for them.
     held: Option<Vec<ConfigEntry>>,
     brokers: Brokers,
@@ -185,7 +185,7 @@ struct Seen {
     silent: BTreeMap<i32, String>,
 }
 
-impl Seen {
+impl BrokerSettings {
     /// Queries all brokers at the same time, for the wanted keys and all thread pools.
     async fn observe(
         cluster: &Cluster,
@@ -238,7 +238,7 @@ impl Seen {
         held.chain(pools).find(|entry| entry.name == key)
     }
 
-    fn standing(&self, id: i32, process: &str, wanted: &BTreeMap<String, String>) -> Standing {
+    fn standing(&self, id: i32, process: &str, wanted: &BTreeMap<String, String>) -> BrokerCheck {
         let held = self.held.as_deref().unwrap_or_default();
         let found = self
             .brokers
@@ -251,7 +251,7 @@ impl Seen {
                 .get(&id)
                 .map(|why| format!("doesn't report its settings: {why}")),
         };
-        Standing {
+        BrokerCheck {
             process: process.to_owned(),
             differs,
             has_rejected: found.iter().flatten().any(|one| one.is_rejected(held)),
@@ -272,7 +272,7 @@ pub struct ConfigEdit {
 async fn send(
     cluster: &Cluster,
     admin: &dyn KafkaAdmin,
-    seen: &Seen,
+    seen: &BrokerSettings,
     edits: &[ConfigOp],
 ) -> Result<Vec<RejectedConfig>, ReconcileError> {
     let keys: Vec<&str> = edits.iter().map(broker_config::key).collect();
@@ -293,9 +293,13 @@ async fn send(
 }
 
 /// Sends the changes in one request. Returns Kafka's error message if it rejects them.
-async fn alter(admin: &dyn KafkaAdmin, seen: &Seen, edits: Vec<ConfigOp>) -> Result<Option<String>, ReconcileError> {
+async fn alter(
+    admin: &dyn KafkaAdmin,
+    seen: &BrokerSettings,
+    edits: Vec<ConfigOp>,
+) -> Result<Option<String>, ReconcileError> {
     let held = seen.held.as_deref().unwrap_or_default();
-    let Some(via) = broker_config::judge(held, &edits, &seen.brokers) else {
+    let Some(via) = broker_config::validating_broker(held, &edits, &seen.brokers) else {
         return Ok(None);
     };
     let outcomes = admin.alter_broker_defaults(via, edits).await.map_err(failed)?;

@@ -12,7 +12,7 @@ use crate::api::ProductionKafkaStatus;
 use crate::controller::cluster::cache::ClusterCache;
 use crate::controller::cluster::halt;
 use crate::controller::cluster::notices::{self, last_status};
-use crate::controller::cluster::reconcile_kafka::{KafkaReconcile, SOON};
+use crate::controller::cluster::reconcile_kafka::{BUSY_INTERVAL, KafkaReconcile};
 use crate::controller::cluster::snapshot::Snapshot;
 use crate::controller::cluster::state;
 use crate::controller::cluster::status::{metrics, writer};
@@ -69,7 +69,7 @@ impl KafkaReconcile<'_> {
                 progress.open |= settings.on_the_way;
                 cache.broker_config = Some(settings);
             }
-            (Action::RaiseFeatureLevel(level), Some((admin, facts))) => {
+            (Action::RaiseFeatureLevel(level), Some((admin, kafka))) => {
                 let refusal = level.refusal(admin).await?;
                 if refusal.is_none() && level.raise.feature == METADATA {
                     // Recorded first, because the answer may get lost.
@@ -87,7 +87,7 @@ impl KafkaReconcile<'_> {
                 let input = RaiseInput {
                     cluster: self.cluster,
                     admin,
-                    facts,
+                    kafka,
                     controllers: &progress.state.controllers,
                     now: self.context.now(),
                 };
@@ -113,8 +113,8 @@ impl KafkaReconcile<'_> {
                 let change = decommission::release(brokers, &progress.state, admin).await;
                 self.save(change, progress, cache).await?;
             }
-            (Action::RemoveBrokers(brokers), Some((admin, facts))) => {
-                let decommission = self.decommission(&progress.state, facts);
+            (Action::RemoveBrokers(brokers), Some((admin, kafka))) => {
+                let decommission = self.decommission(&progress.state, kafka);
                 if let Some(change) = decommission.remove(&brokers, admin).await? {
                     self.save(change, progress, cache).await?;
                 }
@@ -176,22 +176,22 @@ impl KafkaReconcile<'_> {
             Some(Action::UpdatePods(planned)) => self.update_pods(&planned, basis, status, cache).await,
             Some(Action::ChangeVoters(step)) => {
                 if self.announce(status, cache).await?
-                    && let Some((admin, facts)) = snapshot.kafka()
+                    && let Some((admin, kafka)) = snapshot.kafka()
                 {
                     let caches = VoterCaches {
                         last: &mut cache.quorum.voter_change,
                         state: &mut cache.state,
                     };
-                    let change = self.voter_change(facts, snapshot);
+                    let change = self.voter_change(kafka, snapshot);
                     Box::pin(change.execute(state.clone(), &step, admin, caches)).await?;
                 }
-                Ok(Some(SOON))
+                Ok(Some(BUSY_INTERVAL))
             }
             Some(Action::DeletePods(pods)) => {
                 if self.announce(status, cache).await? {
                     cache.quorum.deletion_refused = pods.carry_out(self.context).await?;
                 }
-                Ok(Some(SOON))
+                Ok(Some(BUSY_INTERVAL))
             }
             _ => {
                 notices::write(self.context, self.resource, cache, status).await?;
@@ -236,7 +236,7 @@ impl KafkaReconcile<'_> {
         let events = events(planned, &mut cache.restarts.blocked_by, now);
         if planned.is_disruptive() {
             if !self.announce(status, cache).await? {
-                return Ok(Some(SOON));
+                return Ok(Some(BUSY_INTERVAL));
             }
             let update = self.rolling_update(state, snapshot);
             let words = update.act(planned, snapshot.admin.as_deref()).await?;

@@ -25,14 +25,14 @@ const FORGETS: i16 = 33;
 pub async fn register_again(
     cluster: &Cluster,
     admin: &dyn KafkaAdmin,
-    facts: &KafkaSnapshot,
+    kafka: &KafkaSnapshot,
     controllers: &BTreeSet<i32>,
 ) -> Result<usize, ReconcileError> {
     let failed = |source: KafkaError| ReconcileError::Kafka {
         what: "renew the registration of controllers that have left",
         source: Box::new(source),
     };
-    let Some(quorum) = &facts.quorum else {
+    let Some(quorum) = &kafka.quorum else {
         return Ok(0);
     };
     let (registered, features) = futures::future::join(
@@ -73,25 +73,25 @@ fn registration(one: &BrokerState, features: &BTreeMap<String, FeatureLevels>) -
 
 /// The removed controllers to unregister. None if Kafka doesn't support that. `alone`: each node has an up-to-date pod,
 /// and there are no other Kafka pods.
-pub fn to_unregister(identity: &ClusterState, facts: &KafkaSnapshot, alone: bool) -> BTreeSet<i32> {
-    let features = facts.features.as_ref();
+pub fn to_unregister(state: &ClusterState, kafka: &KafkaSnapshot, alone: bool) -> BTreeSet<i32> {
+    let features = kafka.features.as_ref();
     let level = features.and_then(|features| features.finalized.get(METADATA));
     let supported = level.is_some_and(|level| *level >= FORGETS);
-    let quorum = facts.quorum.as_ref().filter(|_| facts.problem.is_none());
+    let quorum = kafka.quorum.as_ref().filter(|_| kafka.problem.is_none());
     let Some(quorum) = quorum.filter(|_| alone && supported) else {
         return BTreeSet::new();
     };
     let votes = |id: &i32| quorum.voters.iter().any(|voter| voter.id == *id);
-    identity.departed.iter().copied().filter(|id| !votes(id)).collect()
+    state.departed.iter().copied().filter(|id| !votes(id)).collect()
 }
 
 /// Unregisters these controllers. Returns the cluster state without them.
 pub async fn unregister(
     admin: &dyn KafkaAdmin,
     controllers: BTreeSet<i32>,
-    identity: &ClusterState,
+    state: &ClusterState,
 ) -> Result<StateChange, ReconcileError> {
-    let mut next = identity.clone();
+    let mut next = state.clone();
     for id in &controllers {
         if let Err(source) = admin.unregister_controller(*id).await
             && !is_unknown(&source)

@@ -32,7 +32,7 @@ const BROKER: Roles = Roles {
 pub struct Decommission<'a> {
     pub context: &'a Context,
     pub cluster: &'a Cluster,
-    pub identity: &'a ClusterState,
+    pub state: &'a ClusterState,
     pub pods: &'a [KafkaPod],
     /// Finalized `metadata.version`.
     pub metadata_version: Option<i16>,
@@ -65,9 +65,9 @@ impl Decommission<'_> {
             return Ok(DecommissionPlan::Wait);
         }
         let holds = |id: &i32| partitions.partitions.iter().any(|one| one.replicas.contains(id));
-        let refilled: BTreeSet<i32> = self.identity.drained.iter().copied().filter(holds).collect();
+        let refilled: BTreeSet<i32> = self.state.drained.iter().copied().filter(holds).collect();
         if !refilled.is_empty() {
-            let mut next = self.identity.clone();
+            let mut next = self.state.clone();
             next.drained.retain(|id| !refilled.contains(id));
             next.leaving.extend(&refilled);
             let why = StateReason::BrokersRefilled(refilled);
@@ -75,7 +75,7 @@ impl Decommission<'_> {
         }
         let registered = |id: i32| brokers.brokers.iter().find(|broker| broker.id == id).cloned();
         let empty = |id: &i32| {
-            let pool = self.identity.pool_of(*id)?;
+            let pool = self.state.pool_of(*id)?;
             let known = self.cluster.pools.iter().find(|known| known.name == *pool);
             Some(EmptyBroker {
                 id: *id,
@@ -84,7 +84,7 @@ impl Decommission<'_> {
                 registered: registered(*id),
             })
         };
-        let brokers = self.identity.drained.iter().filter_map(empty);
+        let brokers = self.state.drained.iter().filter_map(empty);
         Ok(DecommissionPlan::Remove(brokers.collect()))
     }
 
@@ -103,10 +103,10 @@ impl Decommission<'_> {
                 removed.insert(broker.id);
             }
         }
-        let mut next = self.identity.clone();
+        let mut next = self.state.clone();
         next.drained.retain(|id| !removed.contains(id));
         let why = StateReason::BrokersRemoved(removed);
-        Ok((next != *self.identity).then_some(StateChange::new(next, why)))
+        Ok((next != *self.state).then_some(StateChange::new(next, why)))
     }
 
     /// Takes the next step for a broker. Returns true once there is none left.
@@ -122,7 +122,7 @@ impl Decommission<'_> {
         }
         let left = self.delete(ObjectKind::Secret, &names.tls_secret).await?
             || self.delete(ObjectKind::Secret, &names.server_tls_secret).await?
-            || volume_reclaim::of_removed(self.context, id, names, broker.roles, self.identity).await?
+            || volume_reclaim::of_removed(self.context, id, names, broker.roles, self.state).await?
             || self.is_cached(&names.stateful_set);
         Ok(!left)
     }
@@ -171,13 +171,13 @@ impl Decommission<'_> {
 /// happens while the brokers run, because only a running broker reports its configuration. If it can't be read, it
 /// stays in Kafka, which is harmless: no broker with data has this id. Returns the cluster state in which they can be
 /// removed.
-pub async fn release(brokers: BTreeSet<i32>, identity: &ClusterState, admin: &dyn KafkaAdmin) -> StateChange {
+pub async fn release(brokers: BTreeSet<i32>, state: &ClusterState, admin: &dyn KafkaAdmin) -> StateChange {
     for &id in &brokers {
         if let Err(error) = forget(id, admin).await {
             tracing::warn!(broker = id, %error, "can't read the settings of a broker that is being decommissioned");
         }
     }
-    let mut next = identity.clone();
+    let mut next = state.clone();
     next.leaving.retain(|id| !brokers.contains(id));
     next.drained.extend(&brokers);
     let why = StateReason::BrokersDrained(brokers);

@@ -11,7 +11,7 @@ use crate::kafka::KafkaAdmin;
 use crate::kafka::errors::KafkaError;
 use crate::kafka::features::{FeatureChange, FeatureUpgrade};
 use crate::model::Cluster;
-use crate::planner::feature_levels::{Decision, Raise, World, decide};
+use crate::planner::feature_levels::{Decision, FeatureLevelInput, Raise, decide};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -20,7 +20,7 @@ use std::fmt;
 pub struct RaiseInput<'a> {
     pub cluster: &'a Cluster,
     pub admin: &'a dyn KafkaAdmin,
-    pub facts: &'a KafkaSnapshot,
+    pub kafka: &'a KafkaSnapshot,
     /// Ids of the controllers that the cluster has now.
     pub controllers: &'a BTreeSet<i32>,
     pub now: Timestamp,
@@ -75,22 +75,22 @@ impl fmt::Display for RaiseOutcome {
 /// Decides on the next step. `settled`: every node runs the version and is ready. `last`: the upgrade in the last status.
 pub fn plan(
     cluster: &Cluster,
-    facts: &KafkaSnapshot,
+    kafka: &KafkaSnapshot,
     settled: bool,
     last: Option<&UpgradeStatus>,
     now: Timestamp,
 ) -> FeatureLevelPlan {
     let version = cluster.version.to_string();
     let last = last.filter(|status| status.version == version);
-    let supported = facts.features.as_ref().map(|features| {
+    let supported = kafka.features.as_ref().map(|features| {
         let levels = features.supported.iter();
         levels.map(|(name, levels)| (name.clone(), levels.max)).collect()
     });
-    let decision = decide(&World {
+    let decision = decide(&FeatureLevelInput {
         now,
         version: cluster.version,
         settled,
-        finalized: facts.features.as_ref().map(|features| &features.finalized),
+        finalized: kafka.features.as_ref().map(|features| &features.finalized),
         supported: &supported.unwrap_or_default(),
         policy: cluster.upgrade.finalize,
         soak: SignedDuration::try_from(cluster.upgrade.soak).unwrap_or(SignedDuration::MAX),
@@ -176,7 +176,7 @@ async fn renew(
         return Ok(false);
     }
     let renewed =
-        controller_registrations::register_again(input.cluster, input.admin, input.facts, input.controllers).await?;
+        controller_registrations::register_again(input.cluster, input.admin, input.kafka, input.controllers).await?;
     *last = Some((raise, now));
     Ok(renewed > 0)
 }

@@ -40,7 +40,7 @@ pub struct StaticQuorum<'a> {
     pub pods: &'a [KafkaPod],
     /// Revision that each StatefulSet should have, by its name.
     pub revisions: &'a BTreeMap<String, String>,
-    pub facts: &'a KafkaSnapshot,
+    pub kafka: &'a KafkaSnapshot,
     pub asked: bool,
 }
 
@@ -57,8 +57,8 @@ pub enum DynamicQuorumPlan {
 
 impl StaticQuorum<'_> {
     /// Returns what comes next or has to happen first.
-    pub fn plan(&self, identity: &ClusterState) -> DynamicQuorumPlan {
-        let (Some(quorum), Some(features)) = (&self.facts.quorum, &self.facts.features) else {
+    pub fn plan(&self, state: &ClusterState) -> DynamicQuorumPlan {
+        let (Some(quorum), Some(features)) = (&self.kafka.quorum, &self.kafka.features) else {
             return if self.asked {
                 DynamicQuorumPlan::Wait("wait: no controller answers".to_owned())
             } else {
@@ -66,20 +66,20 @@ impl StaticQuorum<'_> {
             };
         };
         if features.finalized.get(KRAFT).is_some_and(|level| *level >= 1) {
-            return ended(identity, quorum);
+            return ended(state, quorum);
         }
         if !self.asked {
             return DynamicQuorumPlan::Nothing;
         }
-        match self.waits(identity, quorum) {
+        match self.waits(state, quorum) {
             Some(why) => DynamicQuorumPlan::Wait(format!("wait: the quorum becomes dynamic once {why}")),
             None => DynamicQuorumPlan::Raise,
         }
     }
 
     /// Returns what has to happen before the level can be raised.
-    fn waits(&self, identity: &ClusterState, quorum: &QuorumView) -> Option<String> {
-        for node in self.cluster.nodes(identity) {
+    fn waits(&self, state: &ClusterState, quorum: &QuorumView) -> Option<String> {
+        for node in self.cluster.nodes(state) {
             let pod = self.pods.iter().find(|pod| pod.name == node.names.pod);
             let wanted = self.revisions.get(&node.names.stateful_set);
             if !pod.is_some_and(|pod| pod.runs(wanted)) {
@@ -95,17 +95,17 @@ impl StaticQuorum<'_> {
 }
 
 /// Removes the static list of voters, unless Kafka doesn't know the volume of a voter yet.
-fn ended(identity: &ClusterState, quorum: &QuorumView) -> DynamicQuorumPlan {
+fn ended(state: &ClusterState, quorum: &QuorumView) -> DynamicQuorumPlan {
     if let Some(voter) = quorum.voters.iter().find(|voter| voter.directory_id == UNKNOWN) {
         let why = format!("wait: Kafka doesn't know the disk of controller {} yet", voter.id);
         return DynamicQuorumPlan::Wait(why);
     }
-    DynamicQuorumPlan::RemoveList(without_list(identity))
+    DynamicQuorumPlan::RemoveList(without_list(state))
 }
 
 /// The cluster state in which the nodes have no list of voters.
-pub fn without_list(identity: &ClusterState) -> StateChange {
-    let mut next = identity.clone();
+pub fn without_list(state: &ClusterState) -> StateChange {
+    let mut next = state.clone();
     next.static_voters.clear();
     let why = StateReason::VoterListRemoved;
     StateChange::new(next, why)

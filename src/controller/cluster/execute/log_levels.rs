@@ -8,7 +8,7 @@ use crate::k8s::age::is_recent;
 use crate::kafka::{KafkaAdmin, Target};
 use crate::model::log_levels::covers;
 use crate::model::{Cluster, ClusterState};
-use crate::planner::log_levels::{self, Levels, Wanted};
+use crate::planner::log_levels::{self, DesiredLevels, Levels};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -97,7 +97,7 @@ impl LogLevelCheck {
 
     /// Reads the levels of each node, and sets those that differ.
     pub async fn carry_out(self, cluster: &Cluster, admin: &dyn KafkaAdmin, last: Option<&LogLevels>) -> LogLevels {
-        let wanted = Wanted {
+        let wanted = DesiredLevels {
             levels: &cluster.log_levels,
             audit: cluster.security.audit,
             managed: &self.managed,
@@ -127,7 +127,7 @@ fn running(cluster: &Cluster, state: &ClusterState, pods: &[KafkaPod]) -> BTreeM
     running.collect()
 }
 
-async fn check(admin: &dyn KafkaAdmin, node: Running, wanted: &Wanted<'_>) -> Checked {
+async fn check(admin: &dyn KafkaAdmin, node: Running, wanted: &DesiredLevels<'_>) -> Checked {
     let silent = |process| Checked {
         process,
         changes: None,

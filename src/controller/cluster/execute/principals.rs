@@ -7,15 +7,15 @@ use crate::model::ClusterState;
 use kube::ResourceExt;
 
 /// Returns the next step, if there is one. `settled`: every node is ready and runs what the resource asks for.
-pub fn plan(resource: &ProductionKafka, identity: &ClusterState, settled: bool) -> Option<StateChange> {
+pub fn plan(resource: &ProductionKafka, state: &ClusterState, settled: bool) -> Option<StateChange> {
     let is_asked_for = resource
         .annotations()
         .get(RESERVE_PRINCIPALS)
         .is_some_and(|value| value == "true");
-    let principals = identity.principals.next().filter(|_| is_asked_for && settled)?;
+    let principals = state.principals.next().filter(|_| is_asked_for && settled)?;
     let next = ClusterState {
         principals,
-        ..identity.clone()
+        ..state.clone()
     };
     let why = StateReason::PrincipalsReserved;
     Some(StateChange::new(next, why))

@@ -27,7 +27,7 @@ impl KafkaReconcile<'_> {
             cluster: self.cluster,
             pods: self.pods,
             revisions: self.revisions,
-            facts: snapshot.facts.as_deref(),
+            kafka: snapshot.kafka.as_deref(),
             survivors: &snapshot.survivors.found,
             asked: self
                 .resource
@@ -58,13 +58,13 @@ impl KafkaReconcile<'_> {
 
     /// Finds the next change of voters. There is none while the voters are the requested ones.
     fn plan_voters(&self, progress: &mut Progress, snapshot: &Snapshot, cache: &mut QuorumCache) -> Option<Action> {
-        let (_, facts) = snapshot.kafka().filter(|_| progress.state.bootstrapped)?;
+        let (_, kafka) = snapshot.kafka().filter(|_| progress.state.bootstrapped)?;
         if !progress.state.static_voters.is_empty() {
-            return self.plan_dynamic_quorum(progress, facts, cache);
+            return self.plan_dynamic_quorum(progress, kafka, cache);
         }
-        let change = self.voter_change(facts, snapshot);
+        let change = self.voter_change(kafka, snapshot);
         let (action, next) = match change.plan(&progress.state, &cache.voter_change) {
-            VoterPlan::Settled => (self.plan_registrations(&progress.state, facts), None),
+            VoterPlan::Settled => (self.plan_registrations(&progress.state, kafka), None),
             VoterPlan::Wait(next) => (None, Some(next)),
             VoterPlan::Save(change, next) => (Some(Action::SaveState(change)), Some(next.to_owned())),
             VoterPlan::Change(step, next) => (Some(Action::ChangeVoters(step)), Some(next)),
@@ -78,14 +78,14 @@ impl KafkaReconcile<'_> {
     fn plan_dynamic_quorum(
         &self,
         progress: &mut Progress,
-        facts: &KafkaSnapshot,
+        kafka: &KafkaSnapshot,
         cache: &mut QuorumCache,
     ) -> Option<Action> {
         let quorum = kraft_version::StaticQuorum {
             cluster: self.cluster,
             pods: self.pods,
             revisions: self.revisions,
-            facts,
+            kafka,
             asked: kraft_version::is_requested(self.resource),
         };
         let (action, next) = match quorum.plan(&progress.state) {
@@ -104,22 +104,22 @@ impl KafkaReconcile<'_> {
     }
 
     /// Unregisters removed controllers once each node has an up-to-date pod, and there are no other Kafka pods.
-    fn plan_registrations(&self, state: &ClusterState, facts: &KafkaSnapshot) -> Option<Action> {
+    fn plan_registrations(&self, state: &ClusterState, kafka: &KafkaSnapshot) -> Option<Action> {
         if state.departed.is_empty() {
             return None;
         }
         let pods = self.pods.iter().filter(|pod| pod.node_id.is_some());
         let alone = self.settled(state) && pods.count() == self.cluster.nodes(state).len();
-        let controllers = controller_registrations::to_unregister(state, facts, alone);
+        let controllers = controller_registrations::to_unregister(state, kafka, alone);
         (!controllers.is_empty()).then_some(Action::UnregisterControllers(controllers))
     }
 
-    pub(super) fn voter_change<'s>(&'s self, facts: &'s KafkaSnapshot, snapshot: &'s Snapshot) -> VoterChange<'s> {
+    pub(super) fn voter_change<'s>(&'s self, kafka: &'s KafkaSnapshot, snapshot: &'s Snapshot) -> VoterChange<'s> {
         VoterChange {
             context: self.context,
             cluster: self.cluster,
             pods: self.pods,
-            facts,
+            kafka,
             before: snapshot.before.as_deref(),
         }
     }

@@ -23,45 +23,45 @@ use std::collections::{BTreeMap, BTreeSet};
 pub async fn permit_format(
     context: &Context,
     cluster: &Cluster,
-    identity: ClusterState,
+    state: ClusterState,
     pods: &[KafkaPod],
     cache: &mut StateCache,
 ) -> Result<(ClusterState, BTreeSet<i32>), ReconcileError> {
-    let (wanted, withheld) = observe(context, cluster, &identity, pods).await?;
-    let identity = if wanted == identity {
-        identity
+    let (wanted, withheld) = observe(context, cluster, &state, pods).await?;
+    let state = if wanted == state {
+        state
     } else {
         state::commit(context, cluster, cache, wanted).await?
     };
-    Ok((identity, withheld))
+    Ok((state, withheld))
 }
 
 /// Returns the cluster state to save, and the controllers that don't get the list of initial voters.
 pub async fn observe(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     pods: &[KafkaPod],
 ) -> Result<(ClusterState, BTreeSet<i32>), ReconcileError> {
-    if identity.bootstrapped || pods.is_empty() {
-        return Ok((identity.clone(), BTreeSet::new()));
+    if state.bootstrapped || pods.is_empty() {
+        return Ok((state.clone(), BTreeSet::new()));
     }
     let key = names::cluster_key(&cluster.names);
     let claims = volume_claims::claims(context, &key).await?;
-    Ok(permitted(cluster, identity, pods, &claims))
+    Ok(permitted(cluster, state, pods, &claims))
 }
 
 /// Returns the cluster state with the permissions of these pods, and the controllers whose volume isn't the first one.
 /// Pure.
 fn permitted(
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     pods: &[KafkaPod],
     claims: &BTreeMap<String, String>,
 ) -> (ClusterState, BTreeSet<i32>) {
-    let mut wanted = identity.clone();
+    let mut wanted = state.clone();
     let mut withheld = BTreeSet::new();
-    for node in controllers(cluster, identity) {
+    for node in controllers(cluster, state) {
         let Some(claim) = node.disks.first().and_then(|disk| claims.get(&disk.claim)) else {
             continue;
         };
@@ -86,8 +86,8 @@ fn permitted(
     (wanted, withheld)
 }
 
-fn controllers<'a>(cluster: &'a Cluster, identity: &'a ClusterState) -> impl Iterator<Item = Node<'a>> {
-    let nodes = cluster.nodes(identity).into_iter();
+fn controllers<'a>(cluster: &'a Cluster, state: &'a ClusterState) -> impl Iterator<Item = Node<'a>> {
+    let nodes = cluster.nodes(state).into_iter();
     nodes.filter(|node| node.roles.controller)
 }
 
@@ -95,13 +95,13 @@ fn controllers<'a>(cluster: &'a Cluster, identity: &'a ClusterState) -> impl Ite
 /// needs a majority, but the other voters must have formatted their volumes, too, before the initial voters are removed
 /// from the pod templates. Controllers that were added in the meantime get their vote afterwards, and removed ones lose
 /// theirs.
-fn is_bootstrapped(cluster: &Cluster, identity: &ClusterState, quorum: Option<&QuorumView>, pods: &[KafkaPod]) -> bool {
+fn is_bootstrapped(cluster: &Cluster, state: &ClusterState, quorum: Option<&QuorumView>, pods: &[KafkaPod]) -> bool {
     let leads = quorum.is_some_and(|quorum| quorum.leader_id.is_some());
-    let wanted = identity.wanted_controllers(&cluster.pools);
-    let is_awaited = |node: &Node<'_>| identity.directory_ids.contains_key(&node.id) && wanted.contains(&node.id);
-    !identity.bootstrapped
+    let wanted = state.wanted_controllers(&cluster.pools);
+    let is_awaited = |node: &Node<'_>| state.directory_ids.contains_key(&node.id) && wanted.contains(&node.id);
+    !state.bootstrapped
         && leads
-        && controllers(cluster, identity)
+        && controllers(cluster, state)
             .filter(is_awaited)
             .all(|node| pods.iter().any(|pod| pod.name == node.names.pod && pod.running))
 }
@@ -109,14 +109,14 @@ fn is_bootstrapped(cluster: &Cluster, identity: &ClusterState, quorum: Option<&Q
 /// Ends the bootstrap once the quorum has formed. After this no volume is formatted as an initial voter.
 pub fn plan_end(
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     quorum: Option<&QuorumView>,
     pods: &[KafkaPod],
 ) -> Option<StateChange> {
-    if !is_bootstrapped(cluster, identity, quorum, pods) {
+    if !is_bootstrapped(cluster, state, quorum, pods) {
         return None;
     }
-    let mut next = identity.clone();
+    let mut next = state.clone();
     next.bootstrapped = true;
     next.formats.clear();
     let why = StateReason::QuorumFormed;
@@ -137,11 +137,11 @@ mod tests {
             zones: &[],
         };
         let mut next = 0;
-        let identity = plan.complete(None, &mut || {
+        let state = plan.complete(None, &mut || {
             next += 1;
             [next; 16]
         });
-        (cluster, identity)
+        (cluster, state)
     }
 
     fn pod(uid: &str, scheduled: bool) -> KafkaPod {
@@ -159,14 +159,14 @@ mod tests {
 
     #[test]
     fn only_a_scheduled_pod_with_the_first_volume_may_format_a_voter() {
-        let (cluster, identity) = input();
-        let (unscheduled, withheld) = permitted(&cluster, &identity, &[pod("p1", false)], &claims("v1"));
+        let (cluster, state) = input();
+        let (unscheduled, withheld) = permitted(&cluster, &state, &[pod("p1", false)], &claims("v1"));
         assert_eq!(
             (&unscheduled, withheld.len()),
-            (&identity, 0),
+            (&state, 0),
             "its volume may still change"
         );
-        let (first, withheld) = permitted(&cluster, &identity, &[pod("p1", true)], &claims("v1"));
+        let (first, withheld) = permitted(&cluster, &state, &[pod("p1", true)], &claims("v1"));
         assert_eq!(
             (first.volumes[&0].as_str(), first.formats[&0].as_str()),
             ("v1", "p1 Voter")

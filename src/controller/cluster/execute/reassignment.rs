@@ -19,7 +19,7 @@ use crate::planner::reassignment::goal;
 use crate::planner::reassignment::status;
 
 use crate::api::{ProductionKafka, REBALANCE, REBALANCE_THROTTLE, RebalanceGoal, RebalanceStatus};
-use crate::controller::cluster::snapshot::replicas::Seen;
+use crate::controller::cluster::snapshot::replicas::ReplicaSnapshot;
 use crate::controller::context::Context;
 use crate::kafka::configs::ConfigChange;
 use crate::kafka::errors::KafkaError;
@@ -50,7 +50,7 @@ pub struct ReassignmentRun<'a> {
     pub context: &'a Context,
     pub resource: &'a ProductionKafka,
     pub cluster: &'a Cluster,
-    pub identity: &'a ClusterState,
+    pub state: &'a ClusterState,
     /// Finalized `metadata.version`.
     pub metadata_version: Option<i16>,
     /// Topics whose replication factor has to change, with the wanted factor.
@@ -106,7 +106,7 @@ impl ReassignmentRun<'_> {
         let given = self.resource.annotations().get(REBALANCE);
         let request = given.and_then(|text| text.parse().ok());
         let now = self.context.now();
-        let Some(mut asked) = goal::requested_goal(request, !self.resized.is_empty(), self.identity, last, now) else {
+        let Some(mut asked) = goal::requested_goal(request, !self.resized.is_empty(), self.state, last, now) else {
             return ReassignmentPlan::Nothing;
         };
         if self.blocks_drain {
@@ -144,7 +144,7 @@ impl ReassignmentRun<'_> {
         last: Option<&RebalanceStatus>,
     ) -> Result<(Step, Requests), KafkaError> {
         let former: BTreeSet<i32> = last.into_iter().flat_map(|last| &last.leaving).copied().collect();
-        let seen = replicas::observe(admin, &asked.leaving, &self.identity.drained).await?;
+        let seen = replicas::observe(admin, &asked.leaving, &self.state.drained).await?;
         let mut step = Step {
             leaving: self.marked(asked, &seen, &former),
             moving: !seen.input.ongoing.is_empty(),
@@ -197,7 +197,7 @@ impl ReassignmentRun<'_> {
     }
 
     /// Brokers that are being decommissioned, and those that stay after all but may still be cordoned.
-    fn marked(&self, asked: &RequestedGoal, seen: &Seen, former: &BTreeSet<i32>) -> BTreeSet<i32> {
+    fn marked(&self, asked: &RequestedGoal, seen: &ReplicaSnapshot, former: &BTreeSet<i32>) -> BTreeSet<i32> {
         let stays = |id: &&i32| self.brokers().any(|stays| stays == **id);
         let open = |id: &&i32| seen.up.contains(id) && !seen.cordoned.contains(id);
         let back = former.iter().filter(stays).filter(|id| !open(id)).copied();
@@ -206,7 +206,7 @@ impl ReassignmentRun<'_> {
 
     /// Brokers that aren't being decommissioned.
     fn brokers(&self) -> impl Iterator<Item = i32> {
-        let nodes = self.cluster.nodes(self.identity).into_iter();
+        let nodes = self.cluster.nodes(self.state).into_iter();
         nodes
             .filter(|node| node.roles.broker && !node.leaving)
             .map(|node| node.id)
@@ -214,7 +214,7 @@ impl ReassignmentRun<'_> {
 
     /// Returns the moves that are left to request, or the reasons why none can be planned. Plans outside the threads of
     /// the async runtime, because that takes up to a second of CPU time for 100 000 partitions.
-    async fn planned(&self, seen: &Seen, asked: &RequestedGoal) -> (Plan, Vec<String>) {
+    async fn planned(&self, seen: &ReplicaSnapshot, asked: &RequestedGoal) -> (Plan, Vec<String>) {
         let goal = match asked.goal {
             Some(RebalanceGoal::Spread) => Goal::Spread,
             Some(RebalanceGoal::Drain) => Goal::Drain(asked.leaving.clone()),
@@ -232,13 +232,13 @@ impl ReassignmentRun<'_> {
 
     /// Returns which brokers don't serve although they should. Nothing is moved in the meantime: such a broker may be
     /// back soon, and its partitions already have one in-sync replica fewer.
-    fn absent(&self, seen: &Seen) -> Vec<String> {
+    fn absent(&self, seen: &ReplicaSnapshot) -> Vec<String> {
         let absent = self.brokers().filter(|id| !seen.up.contains(id));
         absent.map(|id| format!("broker {id} doesn't serve")).collect()
     }
 
     /// Returns how to change the current throttles for this batch. Only brokers that are up get a throttle.
-    fn throttles(&self, seen: &Seen, batch: &[&Move]) -> Vec<ThrottleChange> {
+    fn throttles(&self, seen: &ReplicaSnapshot, batch: &[&Move]) -> Vec<ThrottleChange> {
         let given = self.resource.annotations().get(REBALANCE_THROTTLE);
         let rate = given.and_then(|text| validate::throttle(text)).unwrap_or(RATE);
         let mut needed: Throttle = needed_throttle(&seen.input, batch, rate);
@@ -249,7 +249,7 @@ impl ReassignmentRun<'_> {
 
 /// Returns what blocks the end: partitions without an available in-sync replica to copy from, and replicas that are
 /// removed from Kafka's metadata but not yet from disk.
-fn held(planned: &Plan, seen: &Seen) -> Vec<String> {
+fn held(planned: &Plan, seen: &ReplicaSnapshot) -> Vec<String> {
     let held = planned
         .held
         .iter()

@@ -8,10 +8,10 @@
 //! - save the intent in the status, which fails if the resource has changed since it was read
 //! - carry out one decision; a restart also applies the node's new pod template (see `pod_templates`)
 
-use super::broker_config::Standing;
+use super::broker_config::BrokerCheck;
 use crate::api::{ProductionKafka, RolloutPhase, RolloutStatus};
 use crate::controller::cluster::certificates::NodeCertificates;
-use crate::controller::cluster::pod_templates::Turn;
+use crate::controller::cluster::pod_templates::NodeRestart;
 use crate::controller::cluster::snapshot::deleted_volumes;
 use crate::controller::cluster::snapshot::log_recovery::StartupDelays;
 use crate::controller::cluster::snapshot::partitions;
@@ -20,7 +20,7 @@ use crate::controller::error::ReconcileError;
 use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::eviction;
-use crate::k8s::eviction::How;
+use crate::k8s::eviction::RemovalMethod;
 use crate::k8s::request::bounded;
 use crate::kafka::KafkaAdmin;
 use crate::kafka::partition::TopicPartition;
@@ -40,7 +40,7 @@ pub struct RollingUpdate<'a> {
     pub context: &'a Context,
     pub resource: &'a ProductionKafka,
     pub cluster: &'a Cluster,
-    pub identity: &'a ClusterState,
+    pub state: &'a ClusterState,
     /// Running pods that take long to become ready, and why.
     pub delays: &'a StartupDelays,
     /// Revision that each StatefulSet should have, by its name.
@@ -50,11 +50,11 @@ pub struct RollingUpdate<'a> {
     /// Certificates that nodes use among themselves.
     pub running: &'a NodeCertificates,
     /// Further reasons to restart a pod, which can't be found by its revision. By the pod's uid.
-    pub also: BTreeMap<String, Vec<RestartReason>>,
+    pub extra_restart_reasons: BTreeMap<String, Vec<RestartReason>>,
     /// Times of `kubectl rollout restart`, by name of the StatefulSet.
     pub restart_requests: BTreeMap<String, Timestamp>,
     /// The settings that each broker runs with. `None`: not known to this caller, and not checked.
-    pub settings: Option<BTreeMap<i32, Standing>>,
+    pub settings: Option<BTreeMap<i32, BrokerCheck>>,
 }
 
 /// A decision, with the status to save before it's carried out.
@@ -111,7 +111,7 @@ impl RollingUpdate<'_> {
     /// Whether the planner has to be called, according to the watch cache and the last status.
     pub fn is_needed(&self, pods: &[KafkaPod], last: Option<&RolloutStatus>) -> bool {
         last.is_some_and(|last| last.phase != RolloutPhase::Settled || last.restore_leaders)
-            || self.cluster.nodes(self.identity).iter().any(|node| {
+            || self.cluster.nodes(self.state).iter().any(|node| {
                 let pod = pods.iter().find(|pod| pod.name == node.names.pod);
                 pod.is_some_and(|pod| self.is_outdated(node, pod, last))
             })
@@ -157,7 +157,7 @@ impl RollingUpdate<'_> {
 
     /// Marks nodes whose previous volume no longer has data. A restart can't lose anything there.
     async fn find_lost_disks(&self, live: &[Pod], nodes: &mut [rolling_update::Node]) -> Result<(), ReconcileError> {
-        let wanted = self.cluster.nodes(self.identity);
+        let wanted = self.cluster.nodes(self.state);
         for node in nodes.iter_mut().filter(|node| node.disks == Disks::Replaced) {
             let known = wanted.iter().find(|known| known.id == node.id);
             let pod = known.and_then(|known| Some((known, live.iter().find(|pod| pod.name_any() == known.names.pod)?)));
@@ -195,7 +195,7 @@ impl RollingUpdate<'_> {
         live: &[Pod],
         nodes: &mut [rolling_update::Node],
     ) -> Result<bool, ReconcileError> {
-        let wanted = self.cluster.nodes(self.identity);
+        let wanted = self.cluster.nodes(self.state);
         let mut any = false;
         for chosen in &restart.pods {
             let Some(node) = wanted.iter().find(|node| node.id == chosen.node) else {
@@ -245,7 +245,7 @@ impl RollingUpdate<'_> {
     /// This uses up the budget, so the other pods of the batch are deleted. The planner has checked that all of them
     /// may restart together.
     async fn restart(&self, restart: &Restart, planned: &PlannedRestart) -> Result<Option<String>, ReconcileError> {
-        let wanted = self.cluster.nodes(self.identity);
+        let wanted = self.cluster.nodes(self.state);
         let mut others = planned.current().len().saturating_sub(restart.pods.len());
         for chosen in &restart.pods {
             let Some(node) = wanted.iter().find(|node| node.id == chosen.node) else {
@@ -254,7 +254,7 @@ impl RollingUpdate<'_> {
             let (cluster, pod) = (&self.cluster.names.cluster, node.names.pod.as_str());
             let evict = others == 0 && planned.ready.contains(&chosen.uid);
             tracing::info!(%cluster, pod, evict, %restart, "evicting a pod");
-            let turn = Turn {
+            let turn = NodeRestart {
                 context: self.context,
                 namespace: &self.cluster.names.namespace,
                 set: self.set(&node.names.stateful_set, restart),
@@ -291,7 +291,7 @@ pub async fn live_pods(context: &Context, names: &ClusterNames) -> Result<Vec<Po
 /// Evicts the pod if it still has this uid. For callers that have their own checks instead of the planner's. Returns
 /// the reason if Kubernetes refuses.
 pub async fn evict(context: &Context, namespace: &str, pod: &str, uid: &str) -> Result<Option<String>, ReconcileError> {
-    let removal = eviction::evict_or_delete(context, namespace, pod, uid, How::Evict).await?;
+    let removal = eviction::evict_or_delete(context, namespace, pod, uid, RemovalMethod::Evict).await?;
     Ok(removal.refusal())
 }
 
@@ -303,7 +303,7 @@ pub async fn delete(
     pod: &str,
     uid: &str,
 ) -> Result<Option<String>, ReconcileError> {
-    let removal = eviction::evict_or_delete(context, namespace, pod, uid, How::Delete).await?;
+    let removal = eviction::evict_or_delete(context, namespace, pod, uid, RemovalMethod::Delete).await?;
     Ok(removal.refusal())
 }
 

@@ -34,14 +34,14 @@ impl RollingUpdate<'_> {
         differs(revision, &pod.revision)
             || serial.is_some() && serial != runs
             || self.running.has_ended(node.id, runs, self.context.now())
-            || self.also.contains_key(&pod.uid)
+            || self.extra_restart_reasons.contains_key(&pod.uid)
             || pod.restart_asked
             || self.last_request(node).is_some_and(asked_anew)
     }
 
     /// All nodes, each with its pod.
     pub fn nodes(&self, live: &[Pod]) -> Vec<rolling_update::Node> {
-        let nodes = self.cluster.nodes(self.identity);
+        let nodes = self.cluster.nodes(self.state);
         nodes.iter().map(|node| self.node(node, live)).collect()
     }
 
@@ -61,7 +61,10 @@ impl RollingUpdate<'_> {
         let pod = found.map(|pod| pods::pod(pod, lost.clone(), recovery, now));
         let runs = pod.as_ref().and_then(|pod| pod.runs.certificate.as_deref());
         let certificate = self.running.wanted(node.id, runs, now).map(str::to_owned);
-        let also = pod.as_ref().and_then(|pod| self.also.get(&pod.uid)).cloned();
+        let extra_restart_reasons = pod
+            .as_ref()
+            .and_then(|pod| self.extra_restart_reasons.get(&pod.uid))
+            .cloned();
         rolling_update::Node {
             id: node.id,
             pool: node.pool.name.clone(),
@@ -76,8 +79,8 @@ impl RollingUpdate<'_> {
             ended: self.running.has_ended(node.id, runs, now),
             urgent: self.running.is_pressing(node.id, runs, now),
             disks: found.map_or(Disks::Kept, |pod| deleted_volumes::disks(node, pod)),
-            is_new: !self.identity.bootstrapped,
-            also: also.unwrap_or_default(),
+            is_new: !self.state.bootstrapped,
+            extra_restart_reasons: extra_restart_reasons.unwrap_or_default(),
             pod,
             restart_asked: self.last_request(node).into_iter().chain(asked_of(found)).max(),
             refused: None,

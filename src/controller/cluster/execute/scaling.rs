@@ -30,27 +30,27 @@ impl KafkaReconcile<'_> {
         progress: &mut Progress,
         snapshot: &Snapshot,
     ) -> Result<Option<Action>, ReconcileError> {
-        let Some((admin, facts)) = snapshot
+        let Some((admin, kafka)) = snapshot
             .with_partitions()
             .filter(|_| !progress.state.drained.is_empty())
         else {
             return Ok(None);
         };
         progress.open = true;
-        Ok(match self.decommission(&progress.state, facts).plan(admin).await? {
+        Ok(match self.decommission(&progress.state, kafka).plan(admin).await? {
             DecommissionPlan::Wait => None,
             DecommissionPlan::Refilled(change) => Some(Action::SaveState(change)),
             DecommissionPlan::Remove(brokers) => Some(Action::RemoveBrokers(brokers)),
         })
     }
 
-    pub(super) fn decommission<'s>(&'s self, state: &'s ClusterState, facts: &KafkaSnapshot) -> Decommission<'s> {
+    pub(super) fn decommission<'s>(&'s self, state: &'s ClusterState, kafka: &KafkaSnapshot) -> Decommission<'s> {
         Decommission {
             context: self.context,
             cluster: self.cluster,
-            identity: state,
+            state,
             pods: self.pods,
-            metadata_version: metadata_version(facts),
+            metadata_version: metadata_version(kafka),
         }
     }
 
@@ -62,24 +62,24 @@ impl KafkaReconcile<'_> {
         last: Option<RebalanceStatus>,
         cache: &mut ScalingCache,
     ) -> Result<Option<Action>, ReconcileError> {
-        let Some((admin, facts)) = snapshot.with_partitions() else {
+        let Some((admin, kafka)) = snapshot.with_partitions() else {
             return Ok(None);
         };
-        let adoption = adoption::plan(self.cluster, &progress.state, admin, facts).await?;
+        let adoption = adoption::plan(self.cluster, &progress.state, admin, kafka).await?;
         cache.adoption_blocked = adoption.problem;
         if let Some(change) = adoption.change {
             return Ok(Some(Action::SaveState(change)));
         }
 
-        let mut resized = changed_replication_factors(self, facts);
+        let mut resized = changed_replication_factors(self, kafka);
         let is_shrinking = !progress.state.leaving.is_empty();
-        resized.extend(internal_factors(self.cluster, facts, is_shrinking));
+        resized.extend(internal_factors(self.cluster, kafka, is_shrinking));
         // A partition also has more replicas while it is moved, so this counts only once the moves can't go on.
         let is_held = last
             .as_ref()
             .is_some_and(|last| last.phase == RebalancePhase::Waiting || last.goal == RebalanceGoal::ReplicationFactor);
         let brokers = usize::try_from(self.cluster.brokers()).unwrap_or_default();
-        let mut partitions = facts.partitions.iter().flat_map(|view| &view.partitions);
+        let mut partitions = kafka.partitions.iter().flat_map(|view| &view.partitions);
         let blocks_drain = is_shrinking
             && is_held
             && partitions.any(|one| one.replicas.len() > brokers && resized.contains_key(&one.topic));
@@ -87,10 +87,10 @@ impl KafkaReconcile<'_> {
             context: self.context,
             resource: self.resource,
             cluster: self.cluster,
-            identity: &progress.state,
+            state: &progress.state,
             resized,
             blocks_drain,
-            metadata_version: metadata_version(facts),
+            metadata_version: metadata_version(kafka),
         };
         let (status, action) = match run.plan(admin, last.as_ref()).await {
             ReassignmentPlan::Nothing => (last, None),
@@ -112,20 +112,20 @@ impl KafkaReconcile<'_> {
     }
 }
 
-fn metadata_version(facts: &KafkaSnapshot) -> Option<i16> {
-    facts.features.as_ref()?.finalized.get(METADATA).copied()
+fn metadata_version(kafka: &KafkaSnapshot) -> Option<i16> {
+    kafka.features.as_ref()?.finalized.get(METADATA).copied()
 }
 
 /// Kafka's own topics that need the cluster's replication factor. They keep more replicas than that as long as the resource has
 /// the brokers for them.
-fn internal_factors(cluster: &Cluster, facts: &KafkaSnapshot, is_shrinking: bool) -> BTreeMap<String, usize> {
+fn internal_factors(cluster: &Cluster, kafka: &KafkaSnapshot, is_shrinking: bool) -> BTreeMap<String, usize> {
     let (Ok(wanted), Ok(brokers)) = (
         usize::try_from(cluster.replication_factor),
         usize::try_from(cluster.brokers()),
     ) else {
         return BTreeMap::new();
     };
-    let partitions = facts.partitions.iter().flat_map(|view| &view.partitions);
+    let partitions = kafka.partitions.iter().flat_map(|view| &view.partitions);
     let differing = partitions.filter(|one| {
         is_internal(&one.topic) && (one.replicas.len() < wanted || (is_shrinking && one.replicas.len() > brokers))
     });
@@ -134,7 +134,7 @@ fn internal_factors(cluster: &Cluster, facts: &KafkaSnapshot, is_shrinking: bool
 
 /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor. KafkaTopics that are invalid
 /// or being deleted are left out.
-fn changed_replication_factors(reconcile: &KafkaReconcile<'_>, facts: &KafkaSnapshot) -> BTreeMap<String, usize> {
+fn changed_replication_factors(reconcile: &KafkaReconcile<'_>, kafka: &KafkaSnapshot) -> BTreeMap<String, usize> {
     let key = names::cluster_key(&reconcile.cluster.names);
     let selection = reconcile.context.stores.select_topics(&key);
     let topics = selection.objects;
@@ -148,7 +148,7 @@ fn changed_replication_factors(reconcile: &KafkaReconcile<'_>, facts: &KafkaSnap
     }
     let owners = decide::owners(&topics);
     let mut snapshot = TopicsSnapshot::default();
-    snapshot.take_in(facts.partitions.iter().flat_map(|view| &view.partitions), facts.at);
+    snapshot.take_in(kafka.partitions.iter().flat_map(|view| &view.partitions), kafka.at);
     let wanted = topics.iter().filter(|topic| named(topic)).filter_map(|topic| {
         decide::rejection(topic, reconcile.cluster, &owners)
             .is_none()

@@ -42,7 +42,7 @@ pub struct UnsafeRecovery<'a> {
     pub pods: &'a [KafkaPod],
     /// Revision that each StatefulSet should have, by its name.
     pub revisions: &'a BTreeMap<String, String>,
-    pub facts: Option<&'a KafkaSnapshot>,
+    pub kafka: Option<&'a KafkaSnapshot>,
     pub survivors: &'a [ControllerLogEnd],
     /// Value of the annotation.
     pub asked: Option<&'a str>,
@@ -103,34 +103,34 @@ impl PodsToDelete {
 
 impl UnsafeRecovery<'_> {
     /// Finds the next step. Sends no request if no recovery is requested.
-    pub async fn plan(&self, identity: &ClusterState) -> Result<RecoveryPlan, ReconcileError> {
-        let asked = self.asked.filter(|asked| identity.recovered.as_deref() != Some(asked));
-        if identity.recovery.is_none() && asked.is_none() {
+    pub async fn plan(&self, state: &ClusterState) -> Result<RecoveryPlan, ReconcileError> {
+        let asked = self.asked.filter(|asked| state.recovered.as_deref() != Some(asked));
+        if state.recovery.is_none() && asked.is_none() {
             return Ok(RecoveryPlan::Nothing);
         }
         // Read before the pods. If every StatefulSet is up to date now, all pods from previous templates are in the
         // list.
-        let outdated = match &identity.recovery {
-            Some(_) => self.outdated_set(identity).await?,
+        let outdated = match &state.recovery {
+            Some(_) => self.outdated_set(state).await?,
             None => None,
         };
         let pods = rolling_update::live_pods(self.context, &self.cluster.names).await?;
         let pods: Vec<KafkaPod> = pods.iter().map(KafkaPod::of).collect();
         let live = UnsafeRecovery { pods: &pods, ..*self };
-        Ok(match (&identity.recovery, asked) {
-            (Some(recovery), _) => live.go_on(identity, recovery, outdated),
-            (None, Some(asked)) => live.begin(identity, asked),
+        Ok(match (&state.recovery, asked) {
+            (Some(recovery), _) => live.go_on(state, recovery, outdated),
+            (None, Some(asked)) => live.begin(state, asked),
             (None, None) => RecoveryPlan::Nothing,
         })
     }
 
-    fn begin(&self, identity: &ClusterState, asked: &str) -> RecoveryPlan {
+    fn begin(&self, state: &ClusterState, asked: &str) -> RecoveryPlan {
         let Some(chosen) = asked.parse::<LogEnd>().ok() else {
             let why =
                 format!("metadata.annotations[{ANNOTATION}]: {asked:?} isn't like `controller=2 epoch=7 offset=4711`");
             return RecoveryPlan::Rejected(why);
         };
-        let against = self.reasons_against(identity, &chosen);
+        let against = self.reasons_against(state, &chosen);
         if !against.is_empty() {
             let why = format!("metadata.annotations[{ANNOTATION}]: {}", against.join("; "));
             return RecoveryPlan::Rejected(why);
@@ -141,7 +141,7 @@ impl UnsafeRecovery<'_> {
             since: self.context.now().to_string(),
             asked: asked.to_owned(),
         };
-        let mut next = identity.clone();
+        let mut next = state.clone();
         next.abandon_others(&recovery);
         let why = StateReason::RecoveryBegun(chosen.id);
         RecoveryPlan::Save(
@@ -150,8 +150,8 @@ impl UnsafeRecovery<'_> {
         )
     }
 
-    fn reasons_against(&self, identity: &ClusterState, chosen: &LogEnd) -> Vec<String> {
-        let controllers: Vec<Node<'_>> = self.controllers(identity);
+    fn reasons_against(&self, state: &ClusterState, chosen: &LogEnd) -> Vec<String> {
+        let controllers: Vec<Node<'_>> = self.controllers(state);
         let both = controllers.iter().filter(|node| node.roles.broker).map(|node| node.id);
         let may_run = |node: &&Node<'_>| self.pod(node).is_some_and(|pod| pod.worker_node.is_some());
         let running = controllers.iter().filter(may_run).map(|node| node.id);
@@ -161,8 +161,8 @@ impl UnsafeRecovery<'_> {
             offset: one.log_end,
         };
         let stranded = LostQuorum {
-            leaderless: self.facts.is_some_and(|facts| facts.leaderless),
-            controllers: &identity.controllers,
+            leaderless: self.kafka.is_some_and(|kafka| kafka.leaderless),
+            controllers: &state.controllers,
             brokers: &both.collect(),
             running: &running.collect::<BTreeSet<i32>>(),
             standing: &self.survivors.iter().map(standing).collect::<Vec<_>>(),
@@ -170,8 +170,8 @@ impl UnsafeRecovery<'_> {
         objections(&stranded, chosen).iter().map(ToString::to_string).collect()
     }
 
-    fn controllers<'s>(&'s self, identity: &'s ClusterState) -> Vec<Node<'s>> {
-        let nodes = self.cluster.nodes(identity).into_iter();
+    fn controllers<'s>(&'s self, state: &'s ClusterState) -> Vec<Node<'s>> {
+        let nodes = self.cluster.nodes(state).into_iter();
         nodes.filter(|node| node.roles.controller).collect()
     }
 
@@ -179,15 +179,15 @@ impl UnsafeRecovery<'_> {
         self.pods.iter().find(|pod| pod.name == node.names.pod)
     }
 
-    fn go_on(&self, identity: &ClusterState, recovery: &RecoveryDecision, outdated: Option<String>) -> RecoveryPlan {
+    fn go_on(&self, state: &ClusterState, recovery: &RecoveryDecision, outdated: Option<String>) -> RecoveryPlan {
         if self.leads_alone(recovery.survivor) {
-            let mut next = identity.clone();
+            let mut next = state.clone();
             next.recovered = Some(recovery.asked.clone());
             next.recovery = None;
             let why = StateReason::RecoveryEnded(recovery.survivor);
             return RecoveryPlan::Save(StateChange::new(next, why), "go on: the other controllers join again");
         }
-        let controllers = self.controllers(identity);
+        let controllers = self.controllers(state);
         let former = controllers
             .iter()
             .filter(|node| node.id != recovery.survivor)
@@ -215,14 +215,14 @@ impl UnsafeRecovery<'_> {
 
     /// Finds a controller's StatefulSet that may still create a pod from its previous template: it has that template,
     /// or Kubernetes hasn't observed the new one.
-    async fn outdated_set(&self, identity: &ClusterState) -> Result<Option<String>, ReconcileError> {
+    async fn outdated_set(&self, state: &ClusterState) -> Result<Option<String>, ReconcileError> {
         let namespace = self.cluster.names.namespace.as_str();
         let api: Api<StatefulSet> = Api::namespaced(self.context.client.clone(), namespace);
-        for node in self.controllers(identity) {
+        for node in self.controllers(state) {
             let name = node.names.stateful_set.as_str();
             let set = bounded("get", "StatefulSet", namespace, name, api.get_opt(name)).await?;
             // The survivor keeps its revision until its turn in a rolling update.
-            let is_survivor = identity
+            let is_survivor = state
                 .recovery
                 .as_ref()
                 .is_some_and(|recovery| recovery.survivor == node.id);
@@ -241,7 +241,7 @@ impl UnsafeRecovery<'_> {
     }
 
     fn leads_alone(&self, survivor: i32) -> bool {
-        let quorum = self.facts.and_then(|facts| facts.quorum.as_ref());
+        let quorum = self.kafka.and_then(|kafka| kafka.quorum.as_ref());
         let voters =
             |quorum: &crate::kafka::views::QuorumView| quorum.voters.iter().map(|voter| voter.id).collect::<Vec<_>>();
         quorum.is_some_and(|quorum| quorum.leader_id == Some(survivor) && voters(quorum) == [survivor])

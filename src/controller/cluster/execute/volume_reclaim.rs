@@ -58,9 +58,9 @@ pub async fn of_removed(
     id: i32,
     names: &NodeNames,
     roles: Roles,
-    identity: &ClusterState,
+    state: &ClusterState,
 ) -> Result<bool, ReconcileError> {
-    let Some(known) = identity.disks.get(&id).filter(|_| context.settings.may_delete_volumes) else {
+    let Some(known) = state.disks.get(&id).filter(|_| context.settings.may_delete_volumes) else {
         return Ok(false);
     };
     let mut left = false;
@@ -82,14 +82,14 @@ pub struct ReplacedVolume {
 }
 
 /// Returns the replaced volumes that may be deleted now. Every pod must have the revision that was rendered from
-/// `identity`. Sends no request if there are no such volumes.
+/// `state`. Sends no request if there are no such volumes.
 pub async fn plan(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     admin: &dyn KafkaAdmin,
 ) -> Vec<ReplacedVolume> {
-    let leftover = leftovers(context, &cluster.names, cluster, identity);
+    let leftover = leftovers(context, &cluster.names, cluster, state);
     if leftover.is_empty() || !context.settings.may_delete_volumes {
         return Vec::new();
     }
@@ -113,15 +113,10 @@ fn is_whole(partition: &PartitionState) -> bool {
 }
 
 /// Replaced PVCs that still exist according to the watch cache and have the annotation `Delete`.
-fn leftovers(
-    context: &Context,
-    names: &ClusterNames,
-    cluster: &Cluster,
-    identity: &ClusterState,
-) -> Vec<ReplacedVolume> {
+fn leftovers(context: &Context, names: &ClusterNames, cluster: &Cluster, state: &ClusterState) -> Vec<ReplacedVolume> {
     let mut found = Vec::new();
-    for node in cluster.nodes(identity).iter().filter(|node| !node.roles.controller) {
-        let Some(known) = identity.disks.get(&node.id) else {
+    for node in cluster.nodes(state).iter().filter(|node| !node.roles.controller) {
+        let Some(known) = state.disks.get(&node.id) else {
             continue;
         };
         for name in former(&node.names, known) {

@@ -31,7 +31,7 @@ pub enum Turn {
 /// What the choice depends on besides Kafka's replicas.
 pub struct VolumeInput<'a> {
     pub cluster: &'a Cluster,
-    pub identity: &'a ClusterState,
+    pub state: &'a ClusterState,
     pub policy: &'a Policy,
     /// Every pod is ready and runs what the resource asks for.
     pub settled: bool,
@@ -44,9 +44,9 @@ impl VolumeInput<'_> {
 
     /// Brokers whose volumes differ from the resource, sorted by id. Nodes with the controller role are left out.
     pub fn candidates(&self) -> Vec<Node<'_>> {
-        let nodes = self.cluster.nodes(self.identity).into_iter();
+        let nodes = self.cluster.nodes(self.state).into_iter();
         let differs = |node: &Node<'_>| {
-            let disks = self.identity.disks.get(&node.id);
+            let disks = self.state.disks.get(&node.id);
             !node.leaving && !node.roles.controller && disks.is_some_and(|disks| disks.differs(&node.pool.volumes))
         };
         nodes.filter(differs).collect()
@@ -154,13 +154,13 @@ pub async fn plan(
 }
 
 fn known(input: &VolumeInput<'_>, node: &Node<'_>) -> NodeVolumes {
-    input.identity.disks.get(&node.id).cloned().unwrap_or_default()
+    input.state.disks.get(&node.id).cloned().unwrap_or_default()
 }
 
 /// Assigns these volumes to the node. Until the pod is observed to be outdated, the message is the only sign that the
 /// replacement is in progress.
 fn replace(input: &VolumeInput<'_>, id: i32, disks: NodeVolumes) -> VolumePlan {
-    let mut next = input.identity.clone();
+    let mut next = input.state.clone();
     next.disks.insert(id, disks);
     let why = StateReason::VolumesReplaced(id);
     VolumePlan {
@@ -198,7 +198,7 @@ async fn named(
     input: &VolumeInput<'_>,
     candidates: &[Node<'_>],
 ) -> Result<Option<StateChange>, ReconcileError> {
-    let (mut next, mut changed) = (input.identity.clone(), BTreeSet::new());
+    let (mut next, mut changed) = (input.state.clone(), BTreeSet::new());
     for node in candidates {
         let Some(known) = next.disks.get_mut(&node.id) else {
             continue;
@@ -219,7 +219,7 @@ async fn named(
         }
     }
     let why = StateReason::StorageClassNamed(changed);
-    Ok((next != *input.identity).then_some(StateChange::new(next, why)))
+    Ok((next != *input.state).then_some(StateChange::new(next, why)))
 }
 
 /// Positions of volumes for which the resource names another storage class than the cluster state, with that class.
@@ -268,11 +268,11 @@ mod tests {
             pools: &cluster.pools,
             zones: &[],
         };
-        let identity = plan.complete(None, &mut || [1; 16]);
+        let state = plan.complete(None, &mut || [1; 16]);
         for volume in &mut cluster.pools[1].volumes {
             volume.storage_class = Some("fast".into());
         }
-        let nodes = cluster.nodes(&identity);
+        let nodes = cluster.nodes(&state);
         let brokers: Vec<Node<'_>> = nodes.into_iter().filter(|node| node.roles.broker).collect();
         let full = || partition("full", &[100, 101, 102], &[102, 100, 101]);
         let wait = |why: &str| Turn::Wait(why.to_owned());

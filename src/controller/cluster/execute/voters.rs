@@ -43,7 +43,7 @@ pub struct VoterChange<'a> {
     pub context: &'a Context,
     pub cluster: &'a Cluster,
     pub pods: &'a [KafkaPod],
-    pub facts: &'a KafkaSnapshot,
+    pub kafka: &'a KafkaSnapshot,
     /// What the previous reconciliation observed.
     pub before: Option<&'a KafkaSnapshot>,
 }
@@ -78,7 +78,7 @@ impl VoterChange<'_> {
     /// Finds the next step.
     pub fn plan(&self, state: &ClusterState, last: &VoterChangeCache) -> VoterPlan {
         let wanted = state.wanted_controllers(&self.cluster.pools);
-        let seen = seen(self.facts);
+        let seen = seen(self.kafka);
         let before = self.before.and_then(seen_of);
         let now = self.context.now();
         let at = state.voting.as_ref().and_then(|at| at.parse().ok());
@@ -172,7 +172,7 @@ impl VoterChange<'_> {
         admin: &dyn KafkaAdmin,
     ) -> Result<Result<Option<String>, KafkaError>, ReconcileError> {
         let cluster = state.cluster_id.as_str().to_owned();
-        let leader = self.facts.quorum.as_ref().and_then(|quorum| quorum.leader_id);
+        let leader = self.kafka.quorum.as_ref().and_then(|quorum| quorum.leader_id);
         let leader = leader.map_or(Target::Controllers, Target::Controller);
         match step {
             Step::Add(voter) => {
@@ -258,17 +258,17 @@ fn key(voter: &VoterId) -> VoterKey {
 }
 
 /// The quorum as Kafka just described it; `None` if the snapshot is older because the last request failed.
-fn seen(facts: &KafkaSnapshot) -> Option<QuorumSnapshot> {
-    seen_of(facts).filter(|_| facts.problem.is_none())
+fn seen(kafka: &KafkaSnapshot) -> Option<QuorumSnapshot> {
+    seen_of(kafka).filter(|_| kafka.problem.is_none())
 }
 
-fn seen_of(facts: &KafkaSnapshot) -> Option<QuorumSnapshot> {
-    let quorum = facts.quorum.as_ref()?;
+fn seen_of(kafka: &KafkaSnapshot) -> Option<QuorumSnapshot> {
+    let quorum = kafka.quorum.as_ref()?;
     let leader = quorum.leader_id?;
-    let features = facts.features.as_ref()?;
+    let features = kafka.features.as_ref()?;
     let log_end = quorum.voters.iter().find(|voter| voter.id == leader)?.log_end_offset;
     Some(QuorumSnapshot {
-        at: facts.at,
+        at: kafka.at,
         leader,
         epoch: quorum.leader_epoch,
         high_watermark: quorum.high_watermark,

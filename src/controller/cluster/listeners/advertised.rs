@@ -16,21 +16,17 @@ const KEY: &str = "advertised.listeners=";
 
 /// The `advertised.listeners` in each node's ConfigMap, by name of the ConfigMap. These ConfigMaps never change.
 #[derive(Clone, Debug, Default)]
-pub struct Known(HashMap<String, String>);
+pub struct AdvertisedListeners(HashMap<String, String>);
 
 /// Adds the previous address of each exposed listener that has none.
 pub async fn keep(
     context: &Context,
-    ClusterNodes {
-        cluster,
-        state: identity,
-        pods,
-    }: ClusterNodes<'_>,
-    known: &mut Known,
+    ClusterNodes { cluster, state, pods }: ClusterNodes<'_>,
+    known: &mut AdvertisedListeners,
     found: &mut ObservedListeners,
     before: &ObservedListeners,
 ) -> Result<(), ReconcileError> {
-    for node in cluster.nodes(identity).iter().filter(|node| node.roles.broker) {
+    for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
         for listener in &cluster.listeners {
             if found.is_reachable(listener, node.id) {
                 continue;
@@ -70,7 +66,7 @@ async fn read(
     cluster: &Cluster,
     node: &Node<'_>,
     pods: &[KafkaPod],
-    known: &mut Known,
+    known: &mut AdvertisedListeners,
 ) -> Result<String, ReconcileError> {
     let pod = pods.iter().find(|pod| pod.name == node.names.pod);
     let start = node.names.config_map("");

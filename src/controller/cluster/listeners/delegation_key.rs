@@ -15,7 +15,7 @@ const KEY: &str = "delegation.token.secret.key";
 
 /// What is remembered between reconciliations.
 #[derive(Clone, Debug, Default)]
-pub struct Known {
+pub struct DelegationKeyCache {
     kept: Option<SecretData>,
     is_empty: bool,
 }
@@ -26,7 +26,7 @@ pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
     pods: &[KafkaPod],
-    known: &mut Known,
+    known: &mut DelegationKeyCache,
 ) -> Result<Option<String>, ReconcileError> {
     if cluster.security.delegation_tokens.is_none() {
         known.kept = None;

@@ -31,7 +31,7 @@ const AUTHORITY: &str = "authority-";
 
 /// What is remembered between reconciliations.
 #[derive(Clone, Debug, Default)]
-pub struct Known {
+pub struct ListenerFileCache {
     /// The content of the Secret, and when it was read.
     kept: Option<(Timestamp, SecretData)>,
     is_empty: bool,
@@ -106,7 +106,7 @@ pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
     pods: &[KafkaPod],
-    known: &mut Known,
+    known: &mut ListenerFileCache,
 ) -> Result<Files, ReconcileError> {
     if !any(cluster) {
         known.kept = None;
@@ -173,7 +173,7 @@ async fn gather(
         Some(before) => Some(before),
         None => secrets::read(context, namespace, &cluster.names.listener_files()).await?,
     };
-    let mut gathered = Gathered::default();
+    let mut gathered = ListenerFiles::default();
     for (listener, source) in sources(cluster) {
         let secret = source.secret();
         let found = match source {
@@ -215,13 +215,13 @@ async fn gather(
 
 /// The files that were read so far.
 #[derive(Default)]
-struct Gathered {
+struct ListenerFiles {
     files: BTreeMap<String, String>,
     /// Content of the Secrets that are mounted directly, in base64. It's only hashed.
     mounted: String,
 }
 
-impl Gathered {
+impl ListenerFiles {
     fn add(&mut self, listener: &str, source: &Source<'_>, found: &BTreeMap<String, String>) {
         let text = |key: &str| found.get(key).map(String::as_str).unwrap_or_default();
         match source {
@@ -307,7 +307,7 @@ mod tests {
     }
 
     fn gathered(salt: &str, keytab: &str, chain: &str) -> BTreeMap<String, String> {
-        let mut all = Gathered::default();
+        let mut all = ListenerFiles::default();
         let texts = |pairs: &[(&str, &str)]| -> BTreeMap<String, String> {
             let owned = |(key, text): &(&str, &str)| ((*key).to_owned(), (*text).to_owned());
             pairs.iter().map(owned).collect()

@@ -31,12 +31,12 @@ pub struct ListenerCache {
     /// Services with the resourceVersion at which they were read.
     services: HashMap<String, (String, Value)>,
     /// The last result.
-    pub assigned: ObservedListeners,
-    files: files::Known,
-    worker_nodes: node_addresses::Known,
-    routes: tls_routes::Known,
-    advertised: advertised::Known,
-    delegation: delegation_key::Known,
+    pub addresses: ObservedListeners,
+    files: files::ListenerFileCache,
+    worker_nodes: node_addresses::BrokerPlacement,
+    routes: tls_routes::RouteCache,
+    advertised: advertised::AdvertisedListeners,
+    delegation: delegation_key::DelegationKeyCache,
 }
 
 /// The cluster to render: while listeners change, it has what clients need of the former ones.
@@ -56,68 +56,67 @@ pub fn as_served(cluster: Arc<Cluster>, state: &ClusterState, pods: &[KafkaPod])
 pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     pods: &[KafkaPod],
     known: &mut ListenerCache,
 ) -> Result<ObservedListeners, ReconcileError> {
-    let found = addresses(context, cluster, identity, pods, known).await;
+    let addresses = read_addresses(context, cluster, state, pods, known).await;
     let files = files::ensure(context, cluster, pods, &mut known.files).await;
-    let routes = tls_routes::ensure(context, cluster, identity, &mut known.routes).await;
+    let routes = tls_routes::ensure(context, cluster, state, &mut known.routes).await;
     let delegation_key = delegation_key::ensure(context, cluster, pods, &mut known.delegation).await;
-    let (mut found, files, routes) = (found?, files?, routes?);
-    found.delegation_key = delegation_key?;
-    by_routes(&mut found, cluster, identity, routes);
-    let nodes = ClusterNodes {
-        cluster,
-        state: identity,
-        pods,
-    };
-    advertised::keep(context, nodes, &mut known.advertised, &mut found, &known.assigned).await?;
-    found.listener_files = files.mark;
-    found.authorities = files.authorities;
-    found.own_serials = files.serials;
-    Ok(found)
+    let (mut addresses, files, routes) = (addresses?, files?, routes?);
+    addresses.delegation_key = delegation_key?;
+    by_routes(&mut addresses, cluster, state, routes);
+    let nodes = ClusterNodes { cluster, state, pods };
+    advertised::keep(context, nodes, &mut known.advertised, &mut addresses, &known.addresses).await?;
+    addresses.listener_files = files.mark;
+    addresses.authorities = files.authorities;
+    addresses.own_serials = files.serials;
+    Ok(addresses)
 }
 
 /// Reads the addresses, for `plan`. It must not change anything.
 pub async fn observe(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     pods: &[KafkaPod],
 ) -> Result<ObservedListeners, ReconcileError> {
-    let mut found = addresses(context, cluster, identity, pods, &mut ListenerCache::default()).await?;
+    let mut addresses = read_addresses(context, cluster, state, pods, &mut ListenerCache::default()).await?;
     by_routes(
-        &mut found,
+        &mut addresses,
         cluster,
-        identity,
-        tls_routes::observe(context, cluster, identity).await?,
+        state,
+        tls_routes::observe(context, cluster, state).await?,
     );
-    let mut known = advertised::Known::default();
-    let nodes = ClusterNodes {
-        cluster,
-        state: identity,
-        pods,
-    };
-    advertised::keep(context, nodes, &mut known, &mut found, &ObservedListeners::default()).await?;
+    let mut known = advertised::AdvertisedListeners::default();
+    let nodes = ClusterNodes { cluster, state, pods };
+    advertised::keep(
+        context,
+        nodes,
+        &mut known,
+        &mut addresses,
+        &ObservedListeners::default(),
+    )
+    .await?;
     let key = pods.iter().find_map(|pod| pod.delegation_key.clone());
-    found.delegation_key = key.filter(|_| cluster.security.delegation_tokens.is_some());
+    addresses.delegation_key = key.filter(|_| cluster.security.delegation_tokens.is_some());
     let running = pods.iter().find_map(|pod| pod.listener_files.clone());
-    found.listener_files = running.filter(|_| files::any(cluster));
-    Ok(found)
+    addresses.listener_files = running.filter(|_| files::any(cluster));
+    Ok(addresses)
 }
 
-async fn addresses(
+async fn read_addresses(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     pods: &[KafkaPod],
     known: &mut ListenerCache,
 ) -> Result<ObservedListeners, ReconcileError> {
-    let mut found = ObservedListeners::default();
-    let nodes = cluster.nodes(identity);
+    let mut addresses = ObservedListeners::default();
+    let nodes = cluster.nodes(state);
     let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
-    found.node_addresses = known.worker_nodes.read(context, cluster, &brokers, pods).await?;
+    addresses.node_addresses = known.worker_nodes.read(context, cluster, &brokers, pods).await?;
     let mut read = HashMap::new();
     for listener in cluster.listeners.iter().filter(|listener| listener.is_exposed()) {
         if listener.exposure.kind == ExposureType::Gateway {
@@ -127,7 +126,7 @@ async fn addresses(
             let name = cluster.names.bootstrap_service(&listener.name);
             if let Some((version, service)) = service(context, cluster, &name, known).await? {
                 let address = address(listener, &service, None);
-                to_bootstrap(&mut found, listener, named(listener, None, address));
+                to_bootstrap(&mut addresses, listener, named(listener, None, address));
                 read.insert(name, (version, service));
             }
         }
@@ -136,33 +135,33 @@ async fn addresses(
             let Some((version, service)) = self::service(context, cluster, &name, known).await? else {
                 continue;
             };
-            let address = address(listener, &service, worker_node(listener, node, pods, &found));
+            let address = address(listener, &service, worker_node(listener, node, pods, &addresses));
             if let Some(address) = named(listener, Some(node.id), address) {
-                found.brokers.insert((listener.name.clone(), node.id), address);
+                addresses.brokers.insert((listener.name.clone(), node.id), address);
             }
             read.insert(name, (version, service));
         }
         if listener.exposure.kind == ExposureType::NodePort {
-            by_kubernetes_nodes(&mut found, listener);
+            by_kubernetes_nodes(&mut addresses, listener);
         }
     }
     known.services = read;
     for listener in &cluster.listeners {
         if matches!(listener.authentication, ClientAuth::Kerberos(_)) {
-            by_own_names(&mut found, listener, &brokers);
+            by_own_names(&mut addresses, listener, &brokers);
         }
     }
-    Ok(found)
+    Ok(addresses)
 }
 
 /// Adds the addresses of the TLSRoutes that the Gateway has accepted.
 fn by_routes(
-    found: &mut ObservedListeners,
+    addresses: &mut ObservedListeners,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     accepted: Option<BTreeSet<String>>,
 ) {
-    found.no_routes = accepted.is_none();
+    addresses.no_routes = accepted.is_none();
     let accepted = accepted.unwrap_or_default();
     for listener in &cluster.listeners {
         let Some(gateway) = &listener.exposure.gateway else {
@@ -171,7 +170,7 @@ fn by_routes(
         if accepted.contains(&cluster.names.bootstrap_service(&listener.name)) {
             let host = Some(gateway.bootstrap_host());
             to_bootstrap(
-                found,
+                addresses,
                 listener,
                 Some(ListenerAddress {
                     host,
@@ -179,14 +178,14 @@ fn by_routes(
                 }),
             );
         }
-        for node in cluster.nodes(identity) {
+        for node in cluster.nodes(state) {
             if accepted.contains(&cluster.names.broker_service(&listener.name, node.id)) {
                 let host = Some(gateway.broker_host(node.id));
                 let address = ListenerAddress {
                     host,
                     port: gateway.port,
                 };
-                found.brokers.insert((listener.name.clone(), node.id), address);
+                addresses.brokers.insert((listener.name.clone(), node.id), address);
             }
         }
     }
@@ -194,12 +193,12 @@ fn by_routes(
 
 /// Sets the bootstrap address to the host names of the first brokers. A Kerberos ticket is valid for one host name, and a
 /// broker would reject one for the name of a Service.
-fn by_own_names(found: &mut ObservedListeners, listener: &ClientListener, brokers: &[&Node<'_>]) {
+fn by_own_names(addresses: &mut ObservedListeners, listener: &ClientListener, brokers: &[&Node<'_>]) {
     let first = brokers.iter().take(FIRST_BROKERS);
     let servers: Vec<String> = first
         .map(|node| with_port(&node.names.host, listener.pod_port()))
         .collect();
-    found.bootstrap.insert(listener.name.clone(), servers.join(","));
+    addresses.bootstrap.insert(listener.name.clone(), servers.join(","));
 }
 
 /// Returns the Service. It's only read if the watch has reported another resourceVersion.
@@ -254,24 +253,24 @@ fn named(listener: &ClientListener, broker: Option<i32>, address: Option<Listene
 }
 
 /// Sets the bootstrap address. Any broker may answer there, so the host is added to the certificate of every broker.
-fn to_bootstrap(found: &mut ObservedListeners, listener: &ClientListener, address: Option<ListenerAddress>) {
+fn to_bootstrap(addresses: &mut ObservedListeners, listener: &ClientListener, address: Option<ListenerAddress>) {
     let Some(ListenerAddress { host: Some(host), port }) = address else {
         return;
     };
     let name = &listener.name;
-    found.bootstrap.insert(name.clone(), with_port(&host, port));
-    found.bootstrap_hosts.insert(name.clone(), vec![host]);
+    addresses.bootstrap.insert(name.clone(), with_port(&host, port));
+    addresses.bootstrap_hosts.insert(name.clone(), vec![host]);
 }
 
 /// Sets the bootstrap address to each broker's own node port on its own Kubernetes node. A port shared by all brokers could
 /// lead to a broker whose certificate doesn't have the address of that Kubernetes node.
-fn by_kubernetes_nodes(found: &mut ObservedListeners, listener: &ClientListener) {
-    let own = found.brokers.iter().filter(|((name, _), _)| *name == listener.name);
+fn by_kubernetes_nodes(addresses: &mut ObservedListeners, listener: &ClientListener) {
+    let own = addresses.brokers.iter().filter(|((name, _), _)| *name == listener.name);
     let servers: Vec<String> = own
         .filter_map(|(_, address)| Some(with_port(address.host.as_ref()?, address.port)))
         .collect();
     if !servers.is_empty() {
-        found.bootstrap.insert(listener.name.clone(), servers.join(","));
+        addresses.bootstrap.insert(listener.name.clone(), servers.join(","));
     }
 }
 
@@ -280,13 +279,13 @@ fn worker_node(
     listener: &ClientListener,
     node: &Node<'_>,
     pods: &[KafkaPod],
-    found: &ObservedListeners,
+    addresses: &ObservedListeners,
 ) -> Option<String> {
     let pod = pods.iter().find(|pod| pod.name == node.names.pod)?;
     match listener.exposure.node_port.clone().unwrap_or_default().address_type {
         NodeAddressType::InternalIP => pod.host_ip.clone(),
         NodeAddressType::Hostname => pod.worker_node.clone(),
-        kind => found
+        kind => addresses
             .node_addresses
             .get(&node_address_key(pod.worker_node.as_ref()?, kind))
             .cloned(),

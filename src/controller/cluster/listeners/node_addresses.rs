@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 /// The last Kubernetes node of each broker. It stays while a broker has no pod, so that the next pod there needn't wait.
 #[derive(Clone, Debug, Default)]
-pub struct Known(BTreeMap<i32, WorkerNode>);
+pub struct BrokerPlacement(BTreeMap<i32, WorkerNode>);
 
 #[derive(Clone, Debug)]
 struct WorkerNode {
@@ -23,7 +23,7 @@ struct WorkerNode {
     addresses: Vec<NodeAddress>,
 }
 
-impl Known {
+impl BrokerPlacement {
     /// The addresses that the listeners need. A ready broker keeps the address that it started with, so it costs no request.
     pub async fn read(
         &mut self,

@@ -25,14 +25,14 @@ const SOON: Duration = Duration::from_secs(5);
 
 /// What is remembered between reconciliations.
 #[derive(Clone, Debug, Default)]
-pub struct Known {
+pub struct RouteCache {
     looked: Option<Timestamp>,
     /// Names of the routes, with the hash of the wanted object.
     wanted: BTreeMap<String, u64>,
     accepted: BTreeSet<String>,
 }
 
-impl Known {
+impl RouteCache {
     fn is_current(&self, wanted: &BTreeMap<String, u64>, now: Timestamp) -> bool {
         let settled = self.accepted.len() == wanted.len();
         let limit = if settled { AGAIN } else { SOON };
@@ -47,10 +47,10 @@ impl Known {
 pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
-    known: &mut Known,
+    state: &ClusterState,
+    known: &mut RouteCache,
 ) -> Result<Option<BTreeSet<String>>, ReconcileError> {
-    let objects: Vec<HashedObject> = render::routes(cluster, identity)
+    let objects: Vec<HashedObject> = render::routes(cluster, state)
         .into_iter()
         .map(HashedObject::from)
         .collect();
@@ -79,7 +79,7 @@ pub async fn ensure(
         tracing::info!(name = %key.name, "deleting a TLSRoute that is no longer needed");
         apply::delete(context, &key, &route.uid().unwrap_or_default()).await?;
     }
-    *known = Known {
+    *known = RouteCache {
         looked: Some(context.now()),
         accepted,
         wanted,
@@ -91,9 +91,9 @@ pub async fn ensure(
 pub async fn observe(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
 ) -> Result<Option<BTreeSet<String>>, ReconcileError> {
-    let routes = render::routes(cluster, identity);
+    let routes = render::routes(cluster, state);
     if routes.is_empty() {
         return Ok(Some(BTreeSet::new()));
     }
@@ -106,9 +106,9 @@ pub async fn observe(
 pub async fn left_over(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
 ) -> Result<Vec<String>, ReconcileError> {
-    let routes = render::routes(cluster, identity);
+    let routes = render::routes(cluster, state);
     let wanted = routes.into_iter().map(|route| (route.name, 0)).collect();
     let live = list(context, cluster).await?.unwrap_or_default();
     let gone = live.iter().filter(|route| is_left_over(route, cluster, &wanted));

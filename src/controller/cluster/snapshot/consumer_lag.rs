@@ -27,14 +27,14 @@ impl ConsumerLag {
         &mut self,
         context: &Context,
         admin: Option<&dyn KafkaAdmin>,
-        facts: Option<&KafkaSnapshot>,
+        kafka: Option<&KafkaSnapshot>,
     ) -> bool {
         let now = context.now();
         if self.at.is_some_and(|at| is_recent(at, EVERY, now)) {
             return false;
         }
-        let view = facts.and_then(|facts| facts.partitions.as_ref());
-        let serving: Vec<i32> = facts.iter().flat_map(|facts| facts.all_serving()).collect();
+        let view = kafka.and_then(|kafka| kafka.partitions.as_ref());
+        let serving: Vec<i32> = kafka.iter().flat_map(|kafka| kafka.all_serving()).collect();
         let (Some(admin), Some(view), false) = (admin, view, serving.is_empty()) else {
             self.groups.clear();
             return true;

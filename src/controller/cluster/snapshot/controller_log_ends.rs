@@ -41,7 +41,7 @@ pub struct ControllerLogEnds {
 pub async fn observe(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     pods: &[KafkaPod],
     last: ControllerLogEnds,
 ) -> ControllerLogEnds {
@@ -52,7 +52,7 @@ pub async fn observe(
     if !cluster.jmx_exporter {
         return ControllerLogEnds::default();
     }
-    let nodes = cluster.nodes(identity).into_iter().filter(|node| node.roles.controller);
+    let nodes = cluster.nodes(state).into_iter().filter(|node| node.roles.controller);
     let asked = nodes.filter_map(|node| {
         let pod = pods
             .iter()

@@ -36,12 +36,12 @@ struct Scope {
 }
 
 impl Scope {
-    fn of(facts: &KafkaSnapshot) -> Option<Self> {
-        let brokers = &facts.brokers.as_ref()?.brokers;
+    fn of(kafka: &KafkaSnapshot) -> Option<Self> {
+        let brokers = &kafka.brokers.as_ref()?.brokers;
         Some(Self {
-            serving: facts.all_serving().collect(),
+            serving: kafka.all_serving().collect(),
             registered: brokers.iter().map(|broker| broker.id).collect(),
-            partitions: facts.partitions.as_ref()?.partitions.len(),
+            partitions: kafka.partitions.as_ref()?.partitions.len(),
         })
     }
 }
@@ -60,10 +60,10 @@ impl DiskUsage {
     }
 
     /// Asks the unfenced brokers if the last values are outdated.
-    pub async fn observe(&mut self, context: &Context, admin: Option<&dyn KafkaAdmin>, facts: Option<&KafkaSnapshot>) {
+    pub async fn observe(&mut self, context: &Context, admin: Option<&dyn KafkaAdmin>, kafka: Option<&KafkaSnapshot>) {
         let now = context.now();
         self.seen.take_if(|(at, _)| !is_recent(*at, HOLDS, now));
-        let (Some(admin), Some(scope)) = (admin, facts.and_then(Scope::of)) else {
+        let (Some(admin), Some(scope)) = (admin, kafka.and_then(Scope::of)) else {
             return;
         };
         let is_fresh = |(at, about): &(Timestamp, Scope)| *about == scope && is_recent(*at, EVERY, now);

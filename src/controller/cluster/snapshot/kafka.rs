@@ -83,19 +83,15 @@ impl KafkaAccess {
     /// reconciliation.
     pub fn open(
         connections: &dyn Connections,
-        ClusterNodes {
-            cluster,
-            state: identity,
-            pods,
-        }: ClusterNodes<'_>,
+        ClusterNodes { cluster, state, pods }: ClusterNodes<'_>,
         certs: &ClusterCertificates,
         open: &mut Option<CachedClient>,
     ) -> Option<Self> {
-        let endpoints = endpoints(cluster, identity, pods);
+        let endpoints = endpoints(cluster, state, pods);
         let controllers = endpoints.controllers.iter().filter_map(|one| one.node_id).collect();
         Some(Self {
             admin: client(connections, cluster, certs, endpoints, open)?,
-            brokers_up: brokers_up(cluster, identity, pods),
+            brokers_up: brokers_up(cluster, state, pods),
             controllers,
         })
     }
@@ -111,7 +107,7 @@ impl KafkaAccess {
 
     /// Reads the state of Kafka.
     pub async fn observe(&self, now: jiff::Timestamp) -> KafkaSnapshot {
-        let mut facts = KafkaSnapshot {
+        let mut kafka = KafkaSnapshot {
             at: now,
             quorum: None,
             brokers: None,
@@ -124,25 +120,25 @@ impl KafkaAccess {
         let (admin, target) = (self.admin.as_ref(), self.target());
         let (quorum, features) =
             futures::future::join(admin.describe_quorum(target), admin.describe_features(target)).await;
-        facts.quorum = keep(quorum, &mut facts.problem);
-        facts.features = keep(features, &mut facts.problem);
-        if facts.quorum.as_ref().is_none_or(|quorum| quorum.leader_id.is_none()) {
-            facts.leaderless = is_leaderless(admin, &self.controllers).await;
+        kafka.quorum = keep(quorum, &mut kafka.problem);
+        kafka.features = keep(features, &mut kafka.problem);
+        if kafka.quorum.as_ref().is_none_or(|quorum| quorum.leader_id.is_none()) {
+            kafka.leaderless = is_leaderless(admin, &self.controllers).await;
         }
-        if self.brokers_up && facts.quorum.is_some() {
+        if self.brokers_up && kafka.quorum.is_some() {
             let (brokers, partitions) = futures::future::join(admin.describe_cluster(true), admin.partitions()).await;
-            facts.brokers = keep(brokers, &mut facts.problem);
-            facts.partitions = keep(partitions, &mut facts.problem);
-            facts.failed_dirs = failed_dirs(admin, &facts).await;
+            kafka.brokers = keep(brokers, &mut kafka.problem);
+            kafka.partitions = keep(partitions, &mut kafka.problem);
+            kafka.failed_dirs = failed_dirs(admin, &kafka).await;
         }
-        facts
+        kafka
     }
 }
 
 /// Endpoints of the running pods, with the server names that are in their certificates.
-fn endpoints(cluster: &Cluster, identity: &ClusterState, pods: &[KafkaPod]) -> Endpoints {
+fn endpoints(cluster: &Cluster, state: &ClusterState, pods: &[KafkaPod]) -> Endpoints {
     let mut endpoints = Endpoints::default();
-    for node in cluster.nodes(identity) {
+    for node in cluster.nodes(state) {
         let Some(pod) = pods.iter().find(|pod| pod.name == node.names.pod && !pod.terminating) else {
             continue;
         };
@@ -165,8 +161,8 @@ fn endpoints(cluster: &Cluster, identity: &ClusterState, pods: &[KafkaPod]) -> E
 }
 
 /// Whether at least one broker's pod is ready.
-fn brokers_up(cluster: &Cluster, identity: &ClusterState, pods: &[KafkaPod]) -> bool {
-    let nodes = cluster.nodes(identity);
+fn brokers_up(cluster: &Cluster, state: &ClusterState, pods: &[KafkaPod]) -> bool {
+    let nodes = cluster.nodes(state);
     let mut brokers = nodes.iter().filter(|node| node.roles.broker);
     brokers.any(|node| pods.iter().any(|pod| pod.name == node.names.pod && pod.ready))
 }
@@ -184,12 +180,12 @@ fn client(
         *open = None;
         return None;
     }
-    let (identity, serial) = certs.operator(cluster)?;
+    let (certificate, serial) = certs.operator(cluster)?;
     let opened_for = format!("{serial} {endpoints:?}");
     if let Some(known) = open.as_ref().filter(|known| known.opened_for == opened_for) {
         return Some(Arc::clone(&known.admin));
     }
-    match connections.open(&identity, endpoints) {
+    match connections.open(&certificate, endpoints) {
         Ok(admin) => {
             *open = Some(CachedClient {
                 admin: Arc::clone(&admin),
@@ -213,14 +209,14 @@ const STANDS_IN: jiff::SignedDuration = jiff::SignedDuration::from_secs(20);
 
 /// Returns the last complete observation for a while if this one is incomplete: a single lost answer doesn't mean that the
 /// cluster has changed. Nothing that could do harm is decided from it.
-pub fn or_last_complete(facts: KafkaSnapshot, last: Option<&Arc<KafkaSnapshot>>) -> Arc<KafkaSnapshot> {
+pub fn or_last_complete(kafka: KafkaSnapshot, last: Option<&Arc<KafkaSnapshot>>) -> Arc<KafkaSnapshot> {
     match last {
         Some(last)
-            if facts.problem.is_some() && last.partitions.is_some() && is_recent(last.at, STANDS_IN, facts.at) =>
+            if kafka.problem.is_some() && last.partitions.is_some() && is_recent(last.at, STANDS_IN, kafka.at) =>
         {
             Arc::clone(last)
         }
-        _ => Arc::new(facts),
+        _ => Arc::new(kafka),
     }
 }
 
@@ -246,11 +242,11 @@ fn lacks_metadata(error: &KafkaError) -> bool {
 }
 
 /// Reads which log directories have failed, from unfenced brokers that have offline replicas.
-async fn failed_dirs(admin: &dyn KafkaAdmin, facts: &KafkaSnapshot) -> BTreeMap<i32, Vec<String>> {
-    let Some(partitions) = &facts.partitions else {
+async fn failed_dirs(admin: &dyn KafkaAdmin, kafka: &KafkaSnapshot) -> BTreeMap<i32, Vec<String>> {
+    let Some(partitions) = &kafka.partitions else {
         return BTreeMap::new();
     };
-    let serving: BTreeSet<i32> = facts.all_serving().collect();
+    let serving: BTreeSet<i32> = kafka.all_serving().collect();
     let offline = partitions.partitions.iter().flat_map(|one| &one.offline);
     let suspects: BTreeSet<i32> = offline.filter(|id| serving.contains(id)).copied().collect();
     if suspects.is_empty() {

@@ -50,13 +50,13 @@ pub type StartupDelays = BTreeMap<String, StartupDelay>;
 pub async fn observe(
     context: &Context,
     cluster: &Cluster,
-    identity: &ClusterState,
+    state: &ClusterState,
     pods: &[KafkaPod],
     last: &StartupDelays,
 ) -> StartupDelays {
     let mut delays = StartupDelays::new();
     let now = context.now();
-    for node in cluster.nodes(identity) {
+    for node in cluster.nodes(state) {
         let Some(pod) = pods.iter().find(|pod| pod.name == node.names.pod) else {
             let known = last.get(&node.names.pod).filter(|known| known.uid.is_empty());
             delays.insert(node.names.pod.clone(), missing(context, cluster, &node, known).await);

@@ -31,7 +31,7 @@ use std::sync::Arc;
 #[derive(Default)]
 pub(crate) struct Snapshot {
     pub(crate) admin: Option<Arc<dyn KafkaAdmin>>,
-    pub(crate) facts: Option<Arc<KafkaSnapshot>>,
+    pub(crate) kafka: Option<Arc<KafkaSnapshot>>,
     /// What an earlier reconciliation has observed.
     pub(crate) before: Option<Arc<KafkaSnapshot>>,
     /// Pods that run and take long to become ready.
@@ -41,7 +41,7 @@ pub(crate) struct Snapshot {
     /// Which brokers still serve their previous certificate to clients.
     pub(crate) reloading: Option<String>,
     /// Reasons to restart a pod that don't change its revision, by the pod's uid.
-    pub(crate) also: BTreeMap<String, Vec<RestartReason>>,
+    pub(crate) extra_restart_reasons: BTreeMap<String, Vec<RestartReason>>,
     /// Times of `kubectl rollout restart`, by name of the StatefulSet.
     pub(crate) restart_requests: BTreeMap<String, jiff::Timestamp>,
 }
@@ -49,11 +49,11 @@ pub(crate) struct Snapshot {
 impl Snapshot {
     /// Kafka and what it has answered. `None` if it can't be reached.
     pub(crate) fn kafka(&self) -> Option<(&dyn KafkaAdmin, &KafkaSnapshot)> {
-        Some((self.admin.as_deref()?, self.facts.as_deref()?))
+        Some((self.admin.as_deref()?, self.kafka.as_deref()?))
     }
 
     /// Like `kafka`, but `None` while the partitions aren't known.
     pub(crate) fn with_partitions(&self) -> Option<(&dyn KafkaAdmin, &KafkaSnapshot)> {
-        self.kafka().filter(|(_, facts)| facts.partitions.is_some())
+        self.kafka().filter(|(_, kafka)| kafka.partitions.is_some())
     }
 }

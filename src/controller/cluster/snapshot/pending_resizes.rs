@@ -48,17 +48,11 @@ impl Resizes {
     }
 
     /// Uids of the pods that must be restarted so that a file system can grow.
-    pub fn pods(
-        &self,
-        cluster: &Cluster,
-        identity: &ClusterState,
-        pods: &[KafkaPod],
-        now: Timestamp,
-    ) -> BTreeSet<String> {
+    pub fn pods(&self, cluster: &Cluster, state: &ClusterState, pods: &[KafkaPod], now: Timestamp) -> BTreeSet<String> {
         if self.waiting.is_empty() {
             return BTreeSet::new();
         }
-        let nodes = cluster.nodes(identity).into_iter();
+        let nodes = cluster.nodes(state).into_iter();
         let uid = nodes.filter_map(|node| {
             let pod = pods.iter().find(|pod| pod.name == node.names.pod)?;
             let mut waiting = node.disks.iter().filter_map(|disk| self.waiting.get(&disk.claim));

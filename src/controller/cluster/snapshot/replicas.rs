@@ -7,14 +7,14 @@ use crate::kafka::{ClusterView, KafkaAdmin, LogDir, PartitionsView, Reassignment
 use crate::planner::reassignment::config_changes;
 use crate::planner::reassignment::config_changes::CORDONED;
 use crate::planner::reassignment::{
-    Broker, BrokerState, Ongoing, Partition, PartitionId, PlannerInput, Throttle, ThrottleTarget,
+    Broker, BrokerState, OngoingReassignment, Partition, PartitionId, PlannerInput, Throttle, ThrottleTarget,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Brokers that get no further replicas.
 #[derive(Clone, Copy)]
-struct Excluded<'a> {
+struct ExcludedBrokers<'a> {
     cordoned: &'a BTreeSet<i32>,
     leaving: &'a BTreeSet<i32>,
 }
@@ -23,7 +23,7 @@ struct Excluded<'a> {
 const SPARE: u64 = 10;
 
 /// The state of Kafka at one moment.
-pub struct Seen {
+pub struct ReplicaSnapshot {
     /// Shared with the thread that plans.
     pub input: Arc<PlannerInput>,
     /// The replication throttle that is set in Kafka.
@@ -45,7 +45,7 @@ pub async fn observe(
     admin: &dyn KafkaAdmin,
     leaving: &BTreeSet<i32>,
     removed: &BTreeSet<i32>,
-) -> Result<Seen, KafkaError> {
+) -> Result<ReplicaSnapshot, KafkaError> {
     let ongoing = admin.list_partition_reassignments().await?;
     let (cluster, partitions) = futures::future::try_join(admin.describe_cluster(true), admin.partitions()).await?;
     let again = admin.list_partition_reassignments().await?;
@@ -75,14 +75,14 @@ pub async fn observe(
         }
     }
     let cordoned = cordoned(&settings);
-    Ok(Seen {
+    Ok(ReplicaSnapshot {
         left: held(&dirs, leaving),
         input: Arc::new(input(
             &cluster,
             &partitions,
             &ongoing,
             &dirs,
-            Excluded {
+            ExcludedBrokers {
                 cordoned: &cordoned,
                 leaving,
             },
@@ -152,7 +152,7 @@ fn input(
     partitions: &PartitionsView,
     ongoing: &BTreeMap<TopicPartition, Reassignment>,
     dirs: &LogDirs,
-    Excluded { cordoned, leaving }: Excluded<'_>,
+    ExcludedBrokers { cordoned, leaving }: ExcludedBrokers<'_>,
 ) -> PlannerInput {
     let state = |id: i32, fenced: bool| match (fenced, leaving.contains(&id), cordoned.contains(&id)) {
         (true, _, _) => BrokerState::Down,
@@ -168,7 +168,7 @@ fn input(
         capacity_bytes: dirs_of(broker.id).and_then(|dirs| capacity(dirs)),
     });
     let moving = ongoing.iter().map(|(id, one)| {
-        let ongoing = Ongoing {
+        let ongoing = OngoingReassignment {
             adding: one.adding.clone(),
             removing: one.removing.clone(),
         };

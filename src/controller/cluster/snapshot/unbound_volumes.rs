@@ -19,7 +19,7 @@ use kube::core::DynamicObject;
 const SOURCES: [&str; 3] = ["/spec/dataSource", "/spec/dataSourceRef", "/spec/selector"];
 
 /// A volume that needs a new PVC.
-struct Outdated {
+struct OutdatedClaim {
     node: i32,
     index: usize,
     class: Option<String>,
@@ -31,10 +31,10 @@ struct Outdated {
 pub async fn replaced(
     context: &Context,
     cluster: &Cluster,
-    identity: ClusterState,
+    state: ClusterState,
     claims: &[Claim],
 ) -> Result<ClusterState, ReconcileError> {
-    let mut next = identity;
+    let mut next = state;
     for one in outdated(cluster, &next, claims) {
         let key = ObjectKey::new(ObjectKind::PersistentVolumeClaim, &cluster.names.namespace, &one.claim);
         let live = request::get(context, &key).await?;
@@ -72,15 +72,15 @@ fn is_bound(claim: &DynamicObject) -> bool {
     volume.is_some_and(|name| !name.is_empty())
 }
 
-fn outdated(cluster: &Cluster, identity: &ClusterState, claims: &[Claim]) -> Vec<Outdated> {
+fn outdated(cluster: &Cluster, state: &ClusterState, claims: &[Claim]) -> Vec<OutdatedClaim> {
     let mut found = Vec::new();
-    for node in cluster.nodes(identity) {
+    for node in cluster.nodes(state) {
         for (index, (disk, wanted)) in node.disks.iter().zip(&node.pool.volumes).enumerate() {
             let unbound = claims
                 .iter()
                 .find(|claim| claim.name == disk.claim && claim.volume.is_none());
             if unbound.is_some_and(|claim| disk.size.as_ref() != Some(&claim.size)) {
-                found.push(Outdated {
+                found.push(OutdatedClaim {
                     node: node.id,
                     index,
                     class: wanted.storage_class.clone(),

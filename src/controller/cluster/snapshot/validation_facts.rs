@@ -36,7 +36,7 @@ const DEFAULT_CLASS: [&str; 2] = [
 
 /// What is cached. Anything missing is read from the API server or the resource's status.
 #[derive(Clone, Copy, Default)]
-pub struct Remembered<'a> {
+pub struct CachedFacts<'a> {
     pub accepted: Option<&'a accepted_spec::AcceptedSpec>,
     pub kafka: Option<&'a KafkaSnapshot>,
 }
@@ -44,8 +44,8 @@ pub struct Remembered<'a> {
 pub async fn gather(
     context: &Context,
     resource: &ProductionKafka,
-    remembered: Remembered<'_>,
-    state: &mut StateCache,
+    remembered: CachedFacts<'_>,
+    state_cache: &mut StateCache,
 ) -> Result<ValidationFacts, ReconcileError> {
     let names = ClusterNames {
         cluster: resource.name_any(),
@@ -65,20 +65,20 @@ pub async fn gather(
             None => Ok(None),
         }
     };
-    let (storage_classes, worker_nodes, existing, claims, identity) = Box::pin(futures::future::try_join5(
+    let (storage_classes, worker_nodes, existing, claims, state) = Box::pin(futures::future::try_join5(
         storage_classes(context),
         worker_nodes,
         existing(context, key, resource),
         claims_of(context, key),
-        state::load(context, &names, state),
+        state::load(context, &names, state_cache),
     ))
     .await?;
-    let identity = if identity.is_some() {
-        identity
+    let state = if state.is_some() {
+        state
     } else {
         let exists = !existing.is_empty() || !claims.is_empty();
-        state.recalled = remaining_objects::identity(context, resource, &names, exists).await?;
-        state.recalled.clone()
+        state_cache.recalled = remaining_objects::identity(context, resource, &names, exists).await?;
+        state_cache.recalled.clone()
     };
     let places = match topology {
         Some(topology) => {
@@ -89,7 +89,7 @@ pub async fn gather(
                 topology,
                 worker_nodes: worker_nodes.as_deref().unwrap_or_default(),
                 claims: &claims,
-                identity: identity.as_ref(),
+                state: state.as_ref(),
             };
             lookup.zones().await?
         }
@@ -114,8 +114,8 @@ pub async fn gather(
         secrets: secrets.keys,
         unusable: secrets.unusable,
         own_secrets: secrets.own,
-        metadata_version: metadata_version(resource, remembered.kafka, identity.as_ref()),
-        identity,
+        metadata_version: metadata_version(resource, remembered.kafka, state.as_ref()),
+        state,
         cluster_domain: context.settings.cluster_domain.clone(),
         may_delete_volumes: context.settings.may_delete_volumes,
         protects: context.settings.protects,

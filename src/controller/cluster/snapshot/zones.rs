@@ -11,7 +11,7 @@ use crate::k8s::apply;
 use crate::k8s::request::{allowed, bounded};
 use crate::model::names::ClusterKey;
 use crate::model::validate::facts::Claim;
-use crate::model::zones::{Home, WorkerNode, Zones};
+use crate::model::zones::{VolumeZone, WorkerNode, Zones};
 use crate::model::{ClusterNames, ClusterState, ValidationFacts};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Node, NodeSelector, PersistentVolume};
@@ -68,7 +68,7 @@ pub async fn follow(
     context: &Context,
     resource: &ProductionKafka,
     facts: &mut ValidationFacts,
-    identity: Option<&ClusterState>,
+    state: Option<&ClusterState>,
     last: &mut Option<Timestamp>,
 ) -> Result<(), ReconcileError> {
     let rack = resource.spec.high_availability.rack.as_ref();
@@ -98,7 +98,7 @@ pub async fn follow(
         topology,
         worker_nodes: worker_nodes.as_deref().unwrap_or_default(),
         claims: &volume_claims::claims_of(context, key).await?,
-        identity,
+        state,
     };
     facts.places = lookup.zones().await?;
     Ok(())
@@ -120,7 +120,7 @@ pub struct ZoneLookup<'a> {
     pub topology: &'a str,
     pub worker_nodes: &'a [WorkerNode],
     pub claims: &'a [Claim],
-    pub identity: Option<&'a ClusterState>,
+    pub state: Option<&'a ClusterState>,
 }
 
 impl ZoneLookup<'_> {
@@ -148,8 +148,8 @@ impl ZoneLookup<'_> {
             .collect()
     }
 
-    async fn homes(&self) -> Result<BTreeMap<i32, Home>, ReconcileError> {
-        let Some(identity) = self.identity else {
+    async fn homes(&self) -> Result<BTreeMap<i32, VolumeZone>, ReconcileError> {
+        let Some(state) = self.state else {
             return Ok(BTreeMap::new());
         };
         let key = ClusterKey {
@@ -157,11 +157,7 @@ impl ZoneLookup<'_> {
             name: self.names.cluster.clone(),
         };
         let pods = self.context.stores.pods_of(&key);
-        let nodes = identity
-            .disks
-            .keys()
-            .map(|id| self.home(identity, *id, &pods))
-            .collect();
+        let nodes = state.disks.keys().map(|id| self.home(state, *id, &pods)).collect();
         let homes = apply::run_concurrently(nodes).await?;
         Ok(homes.into_iter().flatten().collect())
     }
@@ -171,41 +167,41 @@ impl ZoneLookup<'_> {
     /// yet, or one that isn't bound to a zone.
     async fn home(
         &self,
-        identity: &ClusterState,
+        state: &ClusterState,
         id: i32,
         pods: &[KafkaPod],
-    ) -> Result<Option<(i32, Home)>, ReconcileError> {
+    ) -> Result<Option<(i32, VolumeZone)>, ReconcileError> {
         let pod = pods.iter().find(|pod| pod.node_id == Some(id));
         let name = pod.and_then(|pod| pod.worker_node.as_ref());
         let worker_node = name.and_then(|name| self.worker_nodes.iter().find(|worker_node| worker_node.name == *name));
         if let Some(zone) = worker_node.and_then(|worker_node| worker_node.labels.get(self.topology)) {
-            return Ok(Some((id, Home::Zone(zone.clone()))));
+            return Ok(Some((id, VolumeZone::Zone(zone.clone()))));
         }
-        let Some(volume) = self.volume(identity, id) else {
-            return Ok(name.map(|_| (id, Home::Unknown)));
+        let Some(volume) = self.volume(state, id) else {
+            return Ok(name.map(|_| (id, VolumeZone::Unknown)));
         };
-        if name.is_some() || pod.is_none() && identity.racks.contains_key(&id) {
-            return Ok(Some((id, Home::Unknown)));
+        if name.is_some() || pod.is_none() && state.racks.contains_key(&id) {
+            return Ok(Some((id, VolumeZone::Unknown)));
         }
         let api: Api<PersistentVolume> = Api::all(self.context.client.clone());
         let read = bounded("get", "PersistentVolume", "", volume, api.get_opt(volume)).await;
         let affinity = match allowed(read)?.flatten().and_then(|volume| volume.spec) {
-            None => return Ok(Some((id, Home::Unknown))),
+            None => return Ok(Some((id, VolumeZone::Unknown))),
             Some(spec) => spec.node_affinity.and_then(|affinity| affinity.required),
         };
-        Ok(affinity.map(|affinity| (id, self.zone_of(&affinity, identity.racks.get(&id)))))
+        Ok(affinity.map(|affinity| (id, self.zone_of(&affinity, state.racks.get(&id)))))
     }
 
     /// Name of the PersistentVolume of the node's first PVC, once it's bound.
-    fn volume(&self, identity: &ClusterState, id: i32) -> Option<&str> {
-        let generation = identity.disks.get(&id)?.disks.first()?.generation;
-        let claim = self.names.node(identity.pool_of(id)?, id).claim(0, generation);
+    fn volume(&self, state: &ClusterState, id: i32) -> Option<&str> {
+        let generation = state.disks.get(&id)?.disks.first()?.generation;
+        let claim = self.names.node(state.pool_of(id)?, id).claim(0, generation);
         self.claims.iter().find(|one| one.name == claim)?.volume.as_deref()
     }
 
     /// The zone of the Kubernetes nodes that can mount the volume. If there are none, the zone in the volume's own node
     /// affinity.
-    fn zone_of(&self, affinity: &NodeSelector, recorded: Option<&String>) -> Home {
+    fn zone_of(&self, affinity: &NodeSelector, recorded: Option<&String>) -> VolumeZone {
         let near = self
             .worker_nodes
             .iter()
@@ -222,6 +218,6 @@ impl ZoneLookup<'_> {
         let known = recorded.filter(|zone| zones.contains(zone));
         known
             .or(zones.first())
-            .map_or(Home::Unknown, |zone| Home::Zone(zone.clone()))
+            .map_or(VolumeZone::Unknown, |zone| VolumeZone::Zone(zone.clone()))
     }
 }

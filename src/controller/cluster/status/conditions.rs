@@ -155,8 +155,8 @@ fn fully_replicated(judged: &Judged<'_>) -> Verdict {
 
 /// A problem with the CAs. It takes precedence over everything else about certificates.
 fn lost(judged: &Judged<'_>) -> Option<Verdict> {
-    let losses = judged.observed.losses;
-    (!losses.is_empty()).then(|| (ConditionStatus::False, "AuthorityLost", losses.join("; ")))
+    let ca_problems = judged.observed.ca_problems;
+    (!ca_problems.is_empty()).then(|| (ConditionStatus::False, "AuthorityLost", ca_problems.join("; ")))
 }
 
 fn certificates_valid(judged: &Judged<'_>) -> Verdict {
@@ -231,7 +231,7 @@ fn ready(judged: &Judged<'_>, quorum: &Verdict, replicated: &Verdict, capacity: 
     if let Some(why) = judged
         .observed
         .voting
-        .filter(|_| judged.observed.identity.recovery.is_some())
+        .filter(|_| judged.observed.state.recovery.is_some())
     {
         return (
             (ConditionStatus::False, "QuorumRecovering", why.to_owned()),
@@ -334,7 +334,7 @@ fn next_without_leader(judged: &Judged<'_>, quorum: &Verdict) -> String {
 /// The controllers with an empty log, if another one has metadata and no majority is left without them. An empty disk has
 /// no vote, so waiting doesn't help then.
 fn too_many_empty_logs(judged: &Judged<'_>) -> Option<String> {
-    let (logs, all) = (judged.observed.survivors, judged.observed.identity.controllers.len());
+    let (logs, all) = (judged.observed.survivors, judged.observed.state.controllers.len());
     let empty = logs.iter().filter(|log| log.log_end == 0);
     let empty: Vec<String> = empty.map(|log| format!("controller {}", log.id)).collect();
     (empty.len() < logs.len() && all.saturating_sub(empty.len()) <= all / 2 && !empty.is_empty())
@@ -345,7 +345,7 @@ fn too_many_empty_logs(judged: &Judged<'_>) -> Option<String> {
 fn most_controllers_run(judged: &Judged<'_>) -> bool {
     let controllers = judged.nodes.iter().filter(|node| node.roles.contains("Controller"));
     let running = controllers.filter(|node| ["Running", "Starting"].contains(&node.phase.as_str()));
-    running.count() > judged.observed.identity.controllers.len() / 2
+    running.count() > judged.observed.state.controllers.len() / 2
 }
 
 /// A controller that can't run, and why. Once that cause is fixed, the quorum can recover without loss of metadata.

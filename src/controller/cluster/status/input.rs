@@ -22,15 +22,15 @@ pub const NOTHING_TO_DO: &str = "nothing to do";
 /// Everything that a status is built from.
 pub struct StatusInput<'a> {
     pub cluster: &'a Cluster,
-    pub identity: &'a ClusterState,
+    pub state: &'a ClusterState,
     /// Addresses that Kubernetes has assigned to the listeners.
-    pub assigned: &'a ObservedListeners,
+    pub addresses: &'a ObservedListeners,
     pub pods: &'a [KafkaPod],
     pub kafka: Option<&'a KafkaSnapshot>,
     /// Pods that run and take long to become ready.
     pub delays: &'a StartupDelays,
     /// Reasons to restart a pod that don't change its revision, by the pod's uid.
-    pub also: &'a BTreeMap<String, Vec<RestartReason>>,
+    pub extra_restart_reasons: &'a BTreeMap<String, Vec<RestartReason>>,
     /// End of each controller's metadata log, while there is no active controller.
     pub survivors: &'a [ControllerLogEnd],
     /// Revision that each StatefulSet should have, by its name.
@@ -71,13 +71,13 @@ pub struct StatusInput<'a> {
     /// Users with a password in Kafka whose name is reserved for the operator or for nodes.
     pub impostors: &'a [String],
     /// Security controls that the rendered objects violate.
-    pub weak: &'a [Outcome],
+    pub failed_controls: &'a [Outcome],
     /// StatefulSets that aren't created yet, and why.
     pub postponed: &'a BTreeMap<String, String>,
     /// Disk usage of the brokers' volumes.
     pub disk_usage: &'a DiskUsage,
     /// Problems with the cluster's CAs, and what to do about them.
-    pub losses: &'a [&'a str],
+    pub ca_problems: &'a [&'a str],
     /// A message for each listener whose Service has no ready broker.
     pub unreachable: &'a [String],
     pub now: jiff::Timestamp,

@@ -58,7 +58,7 @@ pub fn status(observed: &StatusInput<'_>, old: Option<&ProductionKafkaStatus>) -
         .count();
     ProductionKafkaStatus {
         observed_generation: Some(cluster.generation),
-        cluster_id: Some(observed.identity.cluster_id.to_string()),
+        cluster_id: Some(observed.state.cluster_id.to_string()),
         kafka_version: Some(upgradeable::running(observed)),
         metadata_version: features
             .and_then(|features| features.finalized.get("metadata.version"))
@@ -77,7 +77,7 @@ pub fn status(observed: &StatusInput<'_>, old: Option<&ProductionKafkaStatus>) -
         quorum,
         replication,
         nodes: nodes::listed(nodes),
-        listeners: listeners(cluster, &observed.identity.observed.listeners, observed.assigned),
+        listeners: listeners(cluster, &observed.state.observed.listeners, observed.addresses),
         rollout: observed.rollout.and_then(|planned| planned.status.clone()),
         upgrade: observed.upgrade.cloned(),
         capacity: capacity::status(observed, old.and_then(|old| old.capacity.as_ref())),
@@ -243,7 +243,7 @@ pub fn failing(
     status
 }
 
-fn listeners(cluster: &Cluster, records: &ListenerRecords, found: &ObservedListeners) -> Vec<ListenerStatus> {
+fn listeners(cluster: &Cluster, records: &ListenerRecords, addresses: &ObservedListeners) -> Vec<ListenerStatus> {
     cluster
         .listeners
         .iter()
@@ -251,15 +251,15 @@ fn listeners(cluster: &Cluster, records: &ListenerRecords, found: &ObservedListe
             name: listener.name.clone(),
             bootstrap_servers: records
                 .address_before(listener)
-                .unwrap_or_else(|| render::bootstrap_servers(cluster, listener, found)),
-            certificate_authority: authority(cluster, listener, found),
+                .unwrap_or_else(|| render::bootstrap_servers(cluster, listener, addresses)),
+            certificate_authority: authority(cluster, listener, addresses),
         })
         .collect()
 }
 
 /// Name of the Secret whose `ca.crt` clients of the listener must trust.
-fn authority(cluster: &Cluster, listener: &ClientListener, found: &ObservedListeners) -> String {
+fn authority(cluster: &Cluster, listener: &ClientListener, addresses: &ObservedListeners) -> String {
     let own = listener.certificate.clone();
-    own.filter(|_| found.authorities.contains_key(&listener.name))
+    own.filter(|_| addresses.authorities.contains_key(&listener.name))
         .unwrap_or_else(|| cluster.names.cluster_ca_cert())
 }

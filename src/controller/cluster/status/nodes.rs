@@ -17,7 +17,7 @@ const PROVISIONED: SignedDuration = SignedDuration::from_secs(60);
 
 /// Returns all nodes by id.
 pub fn nodes(observed: &StatusInput<'_>) -> Vec<NodeStatus> {
-    let wanted = observed.cluster.nodes(observed.identity);
+    let wanted = observed.cluster.nodes(observed.state);
     let mut nodes: Vec<NodeStatus> = wanted.iter().map(|node| one(observed, node)).collect();
     nodes.sort_by_key(|node| node.id);
     nodes
@@ -197,12 +197,14 @@ fn pending(observed: &StatusInput<'_>, node: &Node<'_>, pod: &KafkaPod) -> Vec<S
     if serial.is_some() && serial != runs {
         reasons.push("the pod was started with an older certificate".to_owned());
     }
-    let disks = observed.identity.disks.get(&node.id);
+    let disks = observed.state.disks.get(&node.id);
     if disks.is_some_and(|disks| disks.differs(&node.pool.volumes)) {
         reasons.push("the resource asks for other volumes".to_owned());
     }
-    let also = observed.also.get(&pod.uid);
-    if also.is_some_and(|also| also.contains(&RestartReason::FileSystemResizePending)) {
+    let extra_restart_reasons = observed.extra_restart_reasons.get(&pod.uid);
+    if extra_restart_reasons
+        .is_some_and(|extra_restart_reasons| extra_restart_reasons.contains(&RestartReason::FileSystemResizePending))
+    {
         reasons.push("the file system of a volume grows when the pod is replaced".to_owned());
     }
     if pod.restart_asked {

@@ -73,7 +73,7 @@ pub fn without_leader(survivors: &[ControllerLogEnd]) -> Option<QuorumStatus> {
 
 /// Only controllers without a vote are reported: brokers always observe.
 fn observers(view: &QuorumView, observed: &StatusInput<'_>) -> Vec<ObserverStatus> {
-    let nodes = observed.cluster.nodes(observed.identity);
+    let nodes = observed.cluster.nodes(observed.state);
     let is_broker = |id: i32| nodes.iter().any(|node| node.id == id && node.roles.broker);
     let status = |replica: &ReplicaState| ObserverStatus {
         id: replica.id,
@@ -121,7 +121,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], observed: &S
         let message = format!("voters behind the leader: {}; {margin}", behind.join(", "));
         return (ConditionStatus::False, "VotersBehind", message);
     }
-    let wanted = observed.identity.wanted_controllers(&observed.cluster.pools);
+    let wanted = observed.state.wanted_controllers(&observed.cluster.pools);
     let missing: Vec<String> = wanted
         .iter()
         .filter(|id| quorum.voters.iter().all(|voter| voter.id != **id))
@@ -131,7 +131,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], observed: &S
         let message = format!("controllers without a vote: {}; {margin}", missing.join(", "));
         return (ConditionStatus::False, "VotersMissing", message);
     }
-    let fixed = if observed.identity.static_voters.is_empty() {
+    let fixed = if observed.state.static_voters.is_empty() {
         ""
     } else {
         ", which can't be changed (kraft.version 0)"
@@ -158,10 +158,10 @@ fn behind(voter: &VoterStatus) -> String {
 }
 
 fn unseen(quorum: Option<&QuorumStatus>, observed: &StatusInput<'_>) -> Verdict {
-    let facts = observed.kafka;
+    let kafka = observed.kafka;
     // Before the first election, a missing leader isn't a problem.
-    if observed.identity.bootstrapped && facts.is_some_and(|facts| facts.leaderless) {
-        let all = observed.identity.controllers.len();
+    if observed.state.bootstrapped && kafka.is_some_and(|kafka| kafka.leaderless) {
+        let all = observed.state.controllers.len();
         let has = |one: &SurvivorStatus| {
             let SurvivorStatus {
                 id,
@@ -181,7 +181,7 @@ fn unseen(quorum: Option<&QuorumStatus>, observed: &StatusInput<'_>) -> Verdict 
         );
         return (ConditionStatus::False, "NoLeader", parts.join("; "));
     }
-    let why = facts.and_then(|facts| facts.problem.clone());
+    let why = kafka.and_then(|kafka| kafka.problem.clone());
     let message = why.unwrap_or_else(|| "the operator hasn't observed the quorum yet".into());
     (ConditionStatus::Unknown, "NotObserved", message)
 }

@@ -80,7 +80,7 @@ pub fn secure(observed: &StatusInput<'_>, nodes: &[NodeStatus], conditions: &[Co
         ..LiveObjects::default()
     };
     let mut failing = security_controls::failing(&seen, &OF_RESOURCE);
-    failing.extend_from_slice(observed.weak);
+    failing.extend_from_slice(observed.failed_controls);
     failing.sort_by_key(|one| one.id);
     let (known, command) = (
         OF_OBJECTS.len() + OF_RESOURCE.len(),

@@ -17,7 +17,7 @@ pub fn held_by_image(observed: &StatusInput<'_>) -> Option<String> {
     let wanted = observed.cluster.version;
     let runs = running(observed);
     let is_wanted = KafkaVersion::release(&runs).is_some_and(|runs| runs.minor() == wanted.minor() && runs >= wanted);
-    let mut pods = observed.cluster.nodes(observed.identity).into_iter();
+    let mut pods = observed.cluster.nodes(observed.state).into_iter();
     let settled = pods.all(|node| {
         let revision = observed.revisions.get(&node.names.stateful_set);
         let pod = observed.pods.iter().find(|pod| pod.name == node.names.pod);

@@ -68,7 +68,9 @@ fn order(input: &mut PlannerInput, next: &Move) {
     partition.replicas = next.to.iter().copied().chain(removing.iter().copied()).collect();
     partition.isr.retain(|id| held.contains(id));
     let over = adding.is_empty();
-    input.ongoing.insert(next.id.clone(), Ongoing { adding, removing });
+    input
+        .ongoing
+        .insert(next.id.clone(), OngoingReassignment { adding, removing });
     if over {
         finish(input, &next.id);
     }

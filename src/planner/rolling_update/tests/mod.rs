@@ -70,7 +70,7 @@ pub fn node(id: i32) -> Node {
         wants: software("1"),
         disks: Disks::Kept,
         is_new: false,
-        also: Vec::new(),
+        extra_restart_reasons: Vec::new(),
         restart_asked: None,
         urgent: false,
         ended: false,
