@@ -80,6 +80,34 @@ pub enum ReconcileError {
     NotLeading,
 }
 
+/// The kind of an error. Metrics and logs have its name in snake case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
+pub enum ErrorCategory {
+    Forbidden,
+    Conflict,
+    Invalid,
+    Apiserver,
+    Connection,
+    Timeout,
+    Content,
+    IdentityLost,
+    Foreign,
+    Former,
+    Certificate,
+    Kafka,
+    Randomness,
+    NotLeading,
+}
+
+/// Adds to an error of Kafka what the operator has tried, for `map_err`.
+pub fn in_kafka(what: &'static str) -> impl Fn(KafkaError) -> ReconcileError + Copy {
+    move |source| ReconcileError::Kafka {
+        what,
+        source: Box::new(source),
+    }
+}
+
 impl ReconcileError {
     /// Whether the API server doesn't know the kind or the object.
     pub fn is_unknown_kind(&self) -> bool {
@@ -88,7 +116,7 @@ impl ReconcileError {
 
     /// Whether the API server rejects the object as it is.
     pub fn is_rejection(&self) -> bool {
-        matches!(self.category(), "forbidden" | "invalid")
+        matches!(self.category(), ErrorCategory::Forbidden | ErrorCategory::Invalid)
     }
 
     /// Whether the reconciliation must stop: this process isn't the leader, the data that it read is out of date, the
@@ -96,29 +124,28 @@ impl ReconcileError {
     pub fn ends_reconciliation(&self) -> bool {
         matches!(
             self.category(),
-            "conflict" | "connection" | "not_leading" | "randomness"
+            ErrorCategory::Conflict | ErrorCategory::Connection | ErrorCategory::NotLeading | ErrorCategory::Randomness
         )
     }
 
-    /// A fixed word for metrics and logs.
-    pub fn category(&self) -> &'static str {
+    pub fn category(&self) -> ErrorCategory {
         match self {
             Self::Kubernetes { source, .. } => match source.as_ref() {
-                kube::Error::Api(status) if status.code == 403 => "forbidden",
-                kube::Error::Api(status) if status.code == 409 => "conflict",
-                kube::Error::Api(status) if status.code == 422 => "invalid",
-                kube::Error::Api(_) => "apiserver",
-                _ => "connection",
+                kube::Error::Api(status) if status.code == 403 => ErrorCategory::Forbidden,
+                kube::Error::Api(status) if status.code == 409 => ErrorCategory::Conflict,
+                kube::Error::Api(status) if status.code == 422 => ErrorCategory::Invalid,
+                kube::Error::Api(_) => ErrorCategory::Apiserver,
+                _ => ErrorCategory::Connection,
             },
-            Self::Timeout { .. } => "timeout",
-            Self::Content { .. } => "content",
-            Self::IdentityLost { .. } => "identity_lost",
-            Self::Foreign { .. } | Self::OtherCluster { .. } => "foreign",
-            Self::Former { .. } => "former",
-            Self::Certificate { .. } => "certificate",
-            Self::Kafka { .. } => "kafka",
-            Self::Randomness => "randomness",
-            Self::NotLeading => "not_leading",
+            Self::Timeout { .. } => ErrorCategory::Timeout,
+            Self::Content { .. } => ErrorCategory::Content,
+            Self::IdentityLost { .. } => ErrorCategory::IdentityLost,
+            Self::Foreign { .. } | Self::OtherCluster { .. } => ErrorCategory::Foreign,
+            Self::Former { .. } => ErrorCategory::Former,
+            Self::Certificate { .. } => ErrorCategory::Certificate,
+            Self::Kafka { .. } => ErrorCategory::Kafka,
+            Self::Randomness => ErrorCategory::Randomness,
+            Self::NotLeading => ErrorCategory::NotLeading,
         }
     }
 
@@ -133,9 +160,12 @@ impl ReconcileError {
     /// Wait before the first retry. The caller doubles it with each further failure of the same object.
     pub fn first_retry(&self) -> Duration {
         match self.category() {
-            "conflict" => Duration::from_millis(100),
-            "kafka" => Duration::from_secs(2),
-            "forbidden" | "invalid" | "content" | "identity_lost" => Duration::from_secs(10),
+            ErrorCategory::Conflict => Duration::from_millis(100),
+            ErrorCategory::Kafka => Duration::from_secs(2),
+            ErrorCategory::Forbidden
+            | ErrorCategory::Invalid
+            | ErrorCategory::Content
+            | ErrorCategory::IdentityLost => Duration::from_secs(10),
             _ => Duration::from_secs(1),
         }
     }

@@ -1,6 +1,6 @@
 //! Labels and annotations that users add to objects of the operator.
 
-use kube::KubeSchema;
+use kube::{KubeSchema, ResourceExt};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -24,4 +24,12 @@ impl ExtraMetadata {
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
+}
+
+/// Annotation that only stubs in this cache have, with the message for their status. Others lose it, for its prefix.
+pub const STUB: &str = "over-limit";
+
+/// Why the resource is over the limit, if it is a stub.
+pub fn over_limit(resource: &impl ResourceExt) -> Option<&str> {
+    resource.annotations().get(STUB).map(String::as_str)
 }

@@ -15,7 +15,7 @@ pub mod forbidden_settings;
 mod listeners;
 mod logging;
 mod maintenance;
-mod metadata;
+pub mod metadata;
 mod mirror;
 mod pod_template;
 mod pools;

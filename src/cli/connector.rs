@@ -4,11 +4,11 @@
 use super::{output, text};
 use crate::api::{ConnectorState, KafkaConnect, KafkaConnector};
 use crate::connect::{ConnectClient, ConnectError, LARGEST, Offset, Transport};
-use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::client::{ClientError, of_command};
 use crate::kafka::{ClientIdentity, Secret as Key, TlsError};
 use crate::model::connect::ConnectNames;
 use crate::model::ports;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::labels::CONNECT;
 use crate::render::workers::connect::group;
 use crate::runtime::http::{exchange, start_tls};

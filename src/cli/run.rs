@@ -2,10 +2,11 @@
 
 use crate::api::Quantity;
 use crate::controller::connections::Network;
+use crate::controller::queue::work_queue::{self, WorkQueue};
 use crate::controller::reconcilers::Reconcilers;
-use crate::controller::watch_cache::WatchCache;
-use crate::controller::work_queue::{self, WorkQueue};
-use crate::controller::{Context, Environment, Settings, fencing_poll, start};
+use crate::controller::watch::cache::WatchCache;
+use crate::controller::watch::fencing_poll;
+use crate::controller::{Context, Environment, Settings, start};
 use crate::k8s::access::{Kubernetes, MANAGER};
 use crate::k8s::applied_cache::AppliedCache;
 use crate::k8s::client::{self, ClientError, Clients};

@@ -2,7 +2,7 @@
 //! decisions.
 
 use super::connections::Connections;
-use super::watch_cache::WatchCache;
+use super::watch::cache::WatchCache;
 use crate::error::ReconcileError;
 use crate::k8s::access::Kubernetes;
 use base64::Engine;

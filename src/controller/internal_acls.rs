@@ -1,7 +1,7 @@
 //! ACLs of the operator's own helpers in Kafka: ACL Jobs, mirrors, backups and restores. Each has exactly those that it needs.
 
-use super::error::ReconcileError;
 use crate::api::Pattern;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::{AclBinding, AclFilter, AclOperation, AclPermission, AclResourceType, KafkaError};
 use crate::planner::acl::bindings::pattern_type;
@@ -23,10 +23,7 @@ pub fn allow(principal: &str, kind: AclResourceType, pattern: &Pattern, operatio
 }
 
 fn failed(source: KafkaError) -> ReconcileError {
-    ReconcileError::Kafka {
-        what: "give the operator's helpers their ACLs",
-        source: Box::new(source),
-    }
+    in_kafka("give the operator's helpers their ACLs")(source)
 }
 
 async fn of(admin: &dyn KafkaAdmin, principal: String) -> Result<Vec<AclBinding>, ReconcileError> {

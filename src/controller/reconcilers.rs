@@ -6,18 +6,19 @@
 use super::by_cluster::ByCluster;
 use super::cluster::cache::ClusterCache;
 use super::cluster::handle::ClusterHandle;
-use super::cluster::users_report::UsersReport;
 use super::context::Context;
-use super::error::ReconcileError;
-use super::memory_use::{self, SizedCache};
+use super::memory::over_limit;
+use super::memory::usage::{self, SizedCache};
 use super::mirror::cache::MirrorsCache;
-use super::requeue::Requeue;
+use super::queue::requeue::Requeue;
+use super::queue::work_item::WorkItem;
 use super::topic::cache::TopicsCache;
 use super::user::cache::UsersCache;
-use super::work_item::WorkItem;
-use super::{backup, cluster, connect, mirror, over_limit, topic, user};
+use super::{backup, cluster, connect, mirror, topic, user};
+use crate::error::ReconcileError;
 use crate::k8s::object_cache::lock;
 use crate::model::names::ClusterKey;
+use crate::planner::cluster::snapshot::users::UsersReport;
 use crate::runtime::metrics::{ClusterLabels, Outcome};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -106,8 +107,7 @@ impl Reconcilers {
             .iter()
             .filter(|(other, _)| other.cluster().namespace == item.cluster().namespace);
         let mut bytes = cache.bytes();
-        if others.map(|(_, bytes)| bytes).sum::<usize>() + bytes > self.context.stores.memory.scaled(memory_use::LIMIT)
-        {
+        if others.map(|(_, bytes)| bytes).sum::<usize>() + bytes > self.context.stores.memory.scaled(usage::LIMIT) {
             cache.forget();
             bytes = cache.bytes();
         }

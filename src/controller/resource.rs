@@ -1,106 +1,23 @@
 //! What the resources of a cluster have in common: their state, its conditions, and the reasons why they wait.
 
 use super::context::Context;
-use super::error::ReconcileError;
-use super::requeue::{PENDING, Requeue, SOON};
+use super::queue::requeue::{PENDING, Requeue, SOON};
 use crate::api::conditions::{self, condition, merge};
 use crate::api::{Condition, ConditionStatus, ConditionType};
+use crate::error::{ErrorCategory, ReconcileError};
 use crate::model::names::ClusterKey;
 use crate::model::validate::findings::Findings;
+use crate::planner::ready_state::ReadyState;
 use std::fmt::Debug;
 use std::time::Duration;
 
-/// State of a resource, as its conditions report it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReadyState {
-    stage: Stage,
-    reason: &'static str,
-    message: String,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stage {
-    Ready,
-    Waiting,
-    Refused,
-}
-
 impl ReadyState {
-    pub fn ready(message: &str) -> Self {
-        Self {
-            stage: Stage::Ready,
-            reason: "Ready",
-            message: message.to_owned(),
-        }
-    }
-
-    /// The resource waits for something else.
-    pub fn waiting(reason: &'static str, message: &str) -> Self {
-        Self {
-            stage: Stage::Waiting,
-            reason,
-            message: message.to_owned(),
-        }
-    }
-
-    /// The resource can't be applied until somebody corrects it.
-    pub fn refused(reason: &'static str, message: &str) -> Self {
-        Self {
-            stage: Stage::Refused,
-            reason,
-            message: message.to_owned(),
-        }
-    }
-
     /// A request of the operator has failed.
     pub fn failed(error: &ReconcileError) -> Self {
-        if error.is_rejection() || error.category() == "foreign" {
+        if error.is_rejection() || error.category() == ErrorCategory::Foreign {
             return Self::refused("Rejected", &error.chain());
         }
         Self::waiting("Failed", &error.chain())
-    }
-
-    /// Fails with the state of a resource that has findings.
-    pub fn check(findings: &Findings) -> Result<(), Self> {
-        match findings.0.as_slice() {
-            [] => Ok(()),
-            _ if findings.are_awaited() => Err(Self::waiting("SecretMissing", &findings.summary(2_000))),
-            _ => Err(Self::refused("InvalidSpec", &findings.summary(2_000))),
-        }
-    }
-
-    pub const fn reason(&self) -> &'static str {
-        self.reason
-    }
-
-    pub fn message(&self) -> &str {
-        &self.message
-    }
-
-    pub fn is_ready(&self) -> bool {
-        self.stage == Stage::Ready
-    }
-
-    pub fn is_refused(&self) -> bool {
-        self.stage == Stage::Refused
-    }
-
-    /// The kstatus conditions of this state: `Ready`, `Reconciling` and `Stalled`.
-    pub fn conditions(&self, old: &[Condition], generation: Option<i64>, now: jiff::Timestamp) -> Vec<Condition> {
-        let is = |flag: bool| {
-            if flag {
-                ConditionStatus::True
-            } else {
-                ConditionStatus::False
-            }
-        };
-        let of = |kind, flag| condition(kind, is(flag), self.reason, &self.message, generation);
-        let new = vec![
-            of(ConditionType::Ready, self.stage == Stage::Ready),
-            of(ConditionType::Reconciling, self.stage == Stage::Waiting),
-            of(ConditionType::Stalled, self.stage == Stage::Refused),
-        ];
-        merge(Some(old), new, now)
     }
 }
 
@@ -109,9 +26,6 @@ impl From<ReconcileError> for ReadyState {
         Self::failed(&error)
     }
 }
-
-/// Reason of a resource that is over the limit of its namespace.
-pub const OVER_LIMIT: &str = "OperatorMemoryExhausted";
 
 /// State of a new resource for a topic or user that exists in Kafka, while another resource can't be read.
 pub fn owner_unknown() -> ReadyState {
@@ -165,14 +79,13 @@ impl Absence {
     pub fn stored(self, key: &ClusterKey, is_ready: bool) -> Option<ReadyState> {
         match self {
             Self::Unreachable if is_ready => None,
-            Self::Hibernated if is_ready => Some(ReadyState {
-                stage: Stage::Ready,
-                reason: HIBERNATED,
-                message: format!(
+            Self::Hibernated if is_ready => Some(
+                ReadyState::ready(&format!(
                     "ProductionKafka {} is hibernated; everything that Kafka has for this resource is kept",
                     key.name
-                ),
-            }),
+                ))
+                .with_reason(HIBERNATED),
+            ),
             _ => Some(self.waiting(key)),
         }
     }
@@ -222,7 +135,7 @@ pub fn after_finalizer(written: &Result<(), ReconcileError>, requeue: &mut Reque
     match written {
         Ok(()) => requeue.sooner(Duration::ZERO),
         // The watch is behind, and will deliver the change that caused the conflict.
-        Err(problem) if problem.category() == "conflict" => requeue.sooner(PENDING),
+        Err(problem) if problem.category() == ErrorCategory::Conflict => requeue.sooner(PENDING),
         Err(problem) => {
             requeue.wait(SOON);
             return Some(ReadyState::waiting(

@@ -3,6 +3,7 @@
 
 use super::applied_cache::AppliedCache;
 use super::owned_objects::OwnedObjects;
+use crate::error::ReconcileError;
 use crate::runtime::lease::Fence;
 use crate::runtime::metrics::Metrics;
 use std::sync::Arc;
@@ -27,6 +28,11 @@ pub struct Kubernetes {
 }
 
 impl Kubernetes {
+    /// Fails unless this process may write.
+    pub fn ensure_leader(&self) -> Result<(), ReconcileError> {
+        self.leads().then_some(()).ok_or(ReconcileError::NotLeading)
+    }
+
     /// Whether this process is the leader, and may write.
     pub fn leads(&self) -> bool {
         self.fence.as_ref().is_none_or(Fence::is_valid)

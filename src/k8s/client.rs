@@ -194,7 +194,7 @@ mod tests {
         let clients = from_config(Config::new(url.parse().unwrap())).unwrap();
         let maps: kube::Api<ConfigMap> = kube::Api::all(clients.watches);
         tokio::spawn(async move {
-            let config = watcher::Config::default().timeout(crate::controller::watches::WATCH_SECONDS);
+            let config = watcher::Config::default().timeout(crate::controller::watch::watches::WATCH_SECONDS);
             let mut events = std::pin::pin!(watcher::watcher(maps, config));
             while events.next().await.is_some() {}
         });

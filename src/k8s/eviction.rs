@@ -102,9 +102,7 @@ pub async fn evict_or_delete(
     uid: &str,
     how: RemovalMethod,
 ) -> Result<Removal, ReconcileError> {
-    if !kubernetes.leads() {
-        return Err(ReconcileError::NotLeading);
-    }
+    kubernetes.ensure_leader()?;
     let pods: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
     let result = if matches!(how, RemovalMethod::Delete | RemovalMethod::Force) {
         let parameters = DeleteParams {

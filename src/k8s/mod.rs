@@ -2,15 +2,12 @@
 //! the eviction or deletion of pods.
 
 pub mod access;
-pub(crate) mod age;
 pub mod applied_cache;
 pub(crate) mod apply;
 pub mod bulk;
 pub mod client;
 pub(crate) mod compare;
-pub(crate) mod container_status;
 pub(crate) mod eviction;
-pub(crate) mod eviction_backoff;
 pub(crate) mod exact_fields;
 pub(crate) mod finalizers;
 mod hashed_object;

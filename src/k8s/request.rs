@@ -2,7 +2,7 @@
 
 use super::access::Kubernetes;
 use super::applied_cache::ObjectKey;
-use crate::error::ReconcileError;
+use crate::error::{ErrorCategory, ReconcileError};
 use crate::render::ObjectKind;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::Api;
@@ -87,7 +87,7 @@ pub async fn bounded<T>(
 pub(crate) fn allowed<T>(result: Result<T, ReconcileError>) -> Result<Option<T>, ReconcileError> {
     match result {
         Ok(value) => Ok(Some(value)),
-        Err(error) if error.category() == "forbidden" => Ok(None),
+        Err(error) if error.category() == ErrorCategory::Forbidden => Ok(None),
         Err(error) => Err(error),
     }
 }

@@ -10,6 +10,7 @@
 
 use super::limits::{self, Amount, MemoryLimit};
 use super::object_cache::{WatchNamespace, lock};
+use crate::api::metadata::STUB;
 use kube::ResourceExt;
 use kube::core::DeserializeGuard;
 use kube::runtime::watcher::Event;
@@ -22,9 +23,6 @@ mod tests;
 
 /// The operator reads only annotations with this prefix.
 const OWN: &str = "productionkafka.dev/";
-
-/// Annotation that only stubs in this cache have, with the message for their status. Others lose it, for its prefix.
-const STUB: &str = "over-limit";
 
 /// Edits of applied resources may exceed the limit by this part of it, so that a full namespace can still rotate a password.
 const RESERVE: usize = 8;
@@ -103,11 +101,6 @@ struct Namespace<K> {
 pub struct ResourceCache<K> {
     namespaces: Mutex<HashMap<String, Namespace<K>>>,
     limit: Amount,
-}
-
-/// Why the resource is over the limit, if it is a stub.
-pub fn over_limit(resource: &impl ResourceExt) -> Option<&str> {
-    resource.annotations().get(STUB).map(String::as_str)
 }
 
 impl<K: Limited> Default for ResourceCache<K> {

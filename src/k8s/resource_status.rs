@@ -48,9 +48,7 @@ pub(crate) fn place<K: Written>(
     kubernetes: &Kubernetes,
     object: &K,
 ) -> Result<(Api<K>, String, String), ReconcileError> {
-    if !kubernetes.leads() {
-        return Err(ReconcileError::NotLeading);
-    }
+    kubernetes.ensure_leader()?;
     let (namespace, name) = (object.namespace().unwrap_or_default(), object.name_any());
     Ok((Api::namespaced(kubernetes.client.clone(), &namespace), namespace, name))
 }

@@ -20,7 +20,7 @@ pub mod endpoint;
 pub mod errors;
 pub mod features;
 mod frames;
-pub mod internal;
+pub mod internal_topics;
 mod invalid_responses;
 pub mod log;
 pub mod log_client;

@@ -1,6 +1,7 @@
 //! The validated model of a cluster: only what can exist, as opposed to what a user may write. The module is pure: it
 //! must not use a client, a clock or randomness.
 
+pub mod age;
 pub mod backoff;
 pub mod broker_keys;
 pub(crate) mod broker_tuning;

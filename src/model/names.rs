@@ -231,6 +231,15 @@ pub struct ClusterKey {
     pub name: String,
 }
 
+impl ClusterKey {
+    pub fn of(resource: &impl kube::ResourceExt) -> Self {
+        Self {
+            namespace: resource.namespace().unwrap_or_default(),
+            name: resource.name_any(),
+        }
+    }
+}
+
 pub fn cluster_key(names: &ClusterNames) -> ClusterKey {
     ClusterKey {
         namespace: names.namespace.clone(),

@@ -16,12 +16,6 @@ const THROTTLE_KEYS: [&str; 3] = [
     "replica.alter.log.dirs.io.max.bytes.per.second",
 ];
 
-/// Temporary configuration of topics whose replicas are being moved.
-const TOPIC_THROTTLE_KEYS: [&str; 2] = [
-    "follower.replication.throttled.replicas",
-    "leader.replication.throttled.replicas",
-];
-
 /// The configuration that each broker runs with, by id.
 pub type Brokers = BTreeMap<i32, Vec<ConfigEntry>>;
 
@@ -128,42 +122,8 @@ pub fn key(edit: &ConfigOp) -> &str {
     }
 }
 
-/// Merges topic configuration as `kubectl apply` does: sets what differs, removes keys in `applied` that the resource
-/// doesn't name any more, and keeps everything else. `current` is the topic's own configuration.
-pub fn topic_edits(
-    topic: &str,
-    wanted: &BTreeMap<String, String>,
-    current: &BTreeMap<String, String>,
-    applied: &BTreeSet<String>,
-) -> Option<ConfigChange> {
-    let set = wanted
-        .iter()
-        .filter(|(name, value)| !current.get(*name).is_some_and(|set| is_same(set, value)));
-    let mut ops: Vec<ConfigOp> = set
-        .map(|(name, value)| ConfigOp::Set {
-            name: name.clone(),
-            value: value.clone(),
-        })
-        .collect();
-    let others = others(wanted, current).filter(|(name, _)| applied.contains(*name));
-    ops.extend(others.map(|(name, _)| ConfigOp::Delete { name: name.clone() }));
-    (!ops.is_empty()).then(|| ConfigChange {
-        resource: ConfigResource::Topic(topic.to_owned()),
-        ops,
-    })
-}
-
-/// Configuration of a topic that its resource doesn't name.
-pub fn others<'a>(
-    wanted: &BTreeMap<String, String>,
-    current: &'a BTreeMap<String, String>,
-) -> impl Iterator<Item = (&'a String, &'a String)> {
-    let is_other = |name: &str| !wanted.contains_key(name) && !TOPIC_THROTTLE_KEYS.contains(&name);
-    current.iter().filter(move |(name, _)| is_other(name))
-}
-
 #[cfg(test)]
-mod tests {
+pub mod tests {
     use super::*;
     use crate::kafka::configs::ConfigSynonym;
     use crate::model::validate::tests::valid_cluster;
@@ -181,14 +141,14 @@ mod tests {
         }
     }
 
-    fn set(name: &str, value: &str) -> ConfigOp {
+    pub fn set(name: &str, value: &str) -> ConfigOp {
         ConfigOp::Set {
             name: name.into(),
             value: value.into(),
         }
     }
 
-    fn delete(name: &str) -> ConfigOp {
+    pub fn delete(name: &str) -> ConfigOp {
         ConfigOp::Delete { name: name.into() }
     }
 
@@ -312,26 +272,5 @@ mod tests {
         assert_eq!(second, [set("num.io.threads", "16")]);
         assert_eq!(validating_broker(&held, &second, &brokers), Some(100));
         assert_eq!(validating_broker(&held, &second, &Brokers::new()), None);
-    }
-
-    #[test]
-    fn only_topic_configuration_that_the_resource_has_set_is_removed() {
-        let map = |all: &[(&str, &str)]| -> BTreeMap<String, String> {
-            all.iter()
-                .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
-                .collect()
-        };
-        let wanted = map(&[("a", "1"), ("b", "2")]);
-        let current = map(&[
-            ("a", "1"),
-            ("b", "9"),
-            ("c", "3"),
-            ("by-hand", "4"),
-            (TOPIC_THROTTLE_KEYS[0], "0:1"),
-        ]);
-        let applied = ["a", "c", "gone", TOPIC_THROTTLE_KEYS[0]].map(str::to_owned).into();
-        let ops = topic_edits("t", &wanted, &current, &applied).unwrap().ops;
-        assert_eq!(ops, [set("b", "2"), delete("c")]);
-        assert_eq!(topic_edits("t", &BTreeMap::new(), &current, &BTreeSet::new()), None);
     }
 }

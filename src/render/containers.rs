@@ -3,7 +3,7 @@
 
 use super::file_paths::{DELEGATION, DELEGATION_FILE, STARTING};
 use super::input::Input;
-use super::{environment, listener_properties, probes, security_context, starting, volumes};
+use super::{environment, listener_properties, probes, security_context, startup_config, volumes};
 use crate::api::Resources;
 use crate::model::{Node, ports};
 use k8s_openapi::api::core::v1::{
@@ -82,13 +82,13 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Container {
 pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, hash: String) {
     let mut line = format!("{TOOL} node-init configure");
     if node.roles.broker {
-        let _ = write!(line, " --starting={}/{}", STARTING, starting::FILE);
+        let _ = write!(line, " --starting={}/{}", STARTING, startup_config::FILE);
     }
     if input.cluster.security.delegation_tokens.is_some() {
         let _ = write!(line, " --delegation={DELEGATION}/{DELEGATION_FILE}");
     }
     if listener_properties::by_kubernetes_node(input, node).is_some_and(|advertised| advertised.needs_node_addresses) {
-        let _ = write!(line, " --node-addresses={STARTING}/{}", starting::NODE_ADDRESSES);
+        let _ = write!(line, " --node-addresses={STARTING}/{}", startup_config::NODE_ADDRESSES);
     }
     let start = with_address(input, node, format!("{START} {WHOLE}"));
     kafka.command = Some(command(&["sh", "-c", &format!("{line} && {start}")]));
@@ -104,7 +104,7 @@ pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, ha
 fn start(input: &Input<'_>, node: &Node<'_>) -> String {
     let mut files = vec!["/etc/kafka/operator/server.properties".to_owned()];
     if node.roles.broker {
-        files.push(format!("{}/{}", STARTING, starting::FILE));
+        files.push(format!("{}/{}", STARTING, startup_config::FILE));
     }
     if input.cluster.security.delegation_tokens.is_some() {
         files.push(format!("{DELEGATION}/{DELEGATION_FILE}"));

@@ -30,7 +30,7 @@ mod secrets;
 mod security_context;
 mod server_properties;
 mod services;
-mod starting;
+pub mod startup_config;
 mod stateful_set;
 mod tls_routes;
 mod volumes;
@@ -61,7 +61,7 @@ pub use secrets::{
 };
 pub use server_properties::log_dir;
 pub use services::{bootstrap_servers, client_address, client_addresses};
-pub use starting::is_known as is_starting_key;
+pub use startup_config::is_known as is_starting_key;
 pub use tls_routes::routes;
 pub use volumes::{CERTIFICATE_KEYS, KERBEROS_KEYS, LISTENERS, OAUTH_KEYS};
 pub use waiting_template::held;
@@ -78,7 +78,10 @@ pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
     let sets: Vec<DesiredObject> = sets
         .map(|(node, files)| stateful_set::stateful_set(input, node, &files.name))
         .collect();
-    children.push(starting::config_map(input.cluster, &input.addresses.node_addresses));
+    children.push(startup_config::config_map(
+        input.cluster,
+        &input.addresses.node_addresses,
+    ));
     children.extend(services::services(input.cluster, input.state));
     children.extend(network_policies::network_policies(
         input.cluster,

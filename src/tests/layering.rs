@@ -68,7 +68,7 @@ const MAY_IMPORT: [(&str, &[&str]); 15] = [
     ("model", &["api"]),
     ("pki", &["api", "model"]),
     // The planner decides in terms of the Kafka client's types.
-    ("planner", &["api", "kafka", "model", "pki"]),
+    ("planner", &["api", "kafka", "model", "pki", "render"]),
     ("render", &["api", "model"]),
 ];
 

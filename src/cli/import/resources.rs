@@ -10,7 +10,7 @@ use crate::api::{
     AclOperation, AclPermission, AclResource, AclResourceType, AclRule, ExtraMetadata, KafkaTopic, KafkaTopicSpec,
     KafkaUser, KafkaUserSpec, PasswordFrom, PatternType, Quotas, UserAuthentication, UserAuthenticationType,
 };
-use crate::kafka::internal::is_internal;
+use crate::kafka::internal_topics::is_internal;
 use crate::kafka::{self, AclBinding, QuotaEntity, QuotaName, QuotaValues};
 use crate::model::principals;
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,7 +7,7 @@ use super::{output, resource_file};
 use crate::api::ProductionKafka;
 use crate::controller::connections::{Connections, Network};
 use crate::controller::dry_run::{self, Plan, Verdict};
-use crate::controller::watch_cache::WatchCache;
+use crate::controller::watch::cache::WatchCache;
 use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::{Kubernetes, MANAGER};
 use crate::k8s::applied_cache::AppliedCache;

@@ -6,14 +6,15 @@ use crate::api::{KafkaBackup, KafkaRestore, RestorePhase};
 use crate::backup::settings::{BACKUP_PREFIX, RESTORE_PREFIX};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::requeue::{Requeue, SOON};
-use crate::controller::resource::{Absence, ClusterMissing, HIBERNATED, ReadyState, is_older};
+use crate::controller::queue::requeue::{Requeue, SOON};
+use crate::controller::resource::{Absence, ClusterMissing, HIBERNATED, is_older};
 use crate::controller::{internal_acls, workers};
+use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
 use crate::kafka::{ErrorCode, TopicId};
 use crate::model::names::ClusterKey;
 use crate::model::principals::{BACKUP, RESTORE};
+use crate::planner::ready_state::ReadyState;
 use crate::runtime::metrics::BackupGauges;
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -271,14 +272,7 @@ async fn delete_topics(
     let new: Vec<TopicId> = unused.difference(&cache.deleted_topics).copied().collect();
     if !new.is_empty() {
         let what = "delete the reports of a deleted backup or restore";
-        let outcomes = handle
-            .admin
-            .delete_topics(new)
-            .await
-            .map_err(|source| ReconcileError::Kafka {
-                what,
-                source: Box::new(source),
-            })?;
+        let outcomes = handle.admin.delete_topics(new).await.map_err(in_kafka(what))?;
         for error in outcomes
             .into_values()
             .filter_map(Result::err)

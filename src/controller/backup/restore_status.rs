@@ -5,9 +5,9 @@ use crate::api::conditions::{condition, merge};
 use crate::api::{ConditionStatus, ConditionType, KafkaRestore, KafkaRestoreStatus, RestorePhase};
 use crate::backup::report::{RestoreReport, listed};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::resource::ReadyState;
+use crate::error::ReconcileError;
 use crate::k8s::resource_status::write_status;
+use crate::planner::ready_state::ReadyState;
 
 pub async fn write(
     context: &Context,

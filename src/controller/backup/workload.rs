@@ -2,17 +2,18 @@
 
 use crate::api::{BackupPods, KafkaBackup, KafkaRestore};
 use crate::backup::settings::{Request, Schedule, Settings, Task};
-use crate::controller::cluster::certificates::{self, keys::StoredLeaf};
+use crate::controller::cluster::certificates;
+use crate::controller::cluster::certificates::keys::StoredLeaf;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::over_limit;
-use crate::controller::resource::ReadyState;
+use crate::controller::memory::over_limit;
 use crate::controller::workers::{Pods, Secrets};
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::secrets;
 use crate::model::principals::{self, Names};
 use crate::model::validate::backup as validate;
 use crate::model::validate::findings::Findings;
+use crate::planner::ready_state::{self, ReadyState};
 use crate::render::backup::{self as render, BackupInput};
 use crate::render::workers::Group;
 use k8s_openapi::api::core::v1::ObjectReference;
@@ -55,7 +56,7 @@ impl<R> From<ReadyState> for Observation<R> {
 }
 
 fn accepted(resource: &impl ResourceExt, findings: &Findings) -> Result<(), ReadyState> {
-    over_limit::state_of(resource).map_or_else(|| ReadyState::check(findings), Err)
+    ready_state::of_stub(resource).map_or_else(|| ReadyState::check(findings), Err)
 }
 
 impl<'a> Workload<'a> {

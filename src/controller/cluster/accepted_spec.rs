@@ -7,10 +7,10 @@
 
 use crate::api::{ProductionKafka, ProductionKafkaSpec};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::HashedObject;
-use crate::k8s::{apply, request};
+use crate::k8s::apply::{self, HashedObject};
+use crate::k8s::request;
 use crate::model::names::{ClusterKey, cluster_key};
 use crate::model::{Cluster, ClusterNames};
 use crate::render::{self, ACCEPTED, ObjectKind};

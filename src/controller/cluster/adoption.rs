@@ -4,7 +4,7 @@
 
 use super::execute::state_change::{StateChange, StateReason};
 use super::snapshot::kafka::KafkaSnapshot;
-use crate::controller::error::ReconcileError;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::KafkaAdmin;
 use crate::model::{Cluster, ClusterState, Pool};
 use std::collections::BTreeSet;
@@ -34,10 +34,7 @@ pub async fn plan(
     let live = admin
         .describe_cluster(true)
         .await
-        .map_err(|source| ReconcileError::Kafka {
-            what: "look for registered brokers",
-            source: Box::new(source),
-        })?;
+        .map_err(in_kafka("look for registered brokers"))?;
     let live = live.brokers.iter().map(|broker| broker.id);
     let both = unknown(cluster, state, live).intersection(&seen).copied().collect();
     Ok(adopted(cluster, state, &both))

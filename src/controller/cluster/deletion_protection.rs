@@ -7,7 +7,7 @@
 use super::deletion_protection;
 use crate::api::{DELETION_PROTECTION as FINALIZER, ProductionKafka};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::finalizers;
 use crate::k8s::request::bounded;
 use crate::model::names::ClusterKey;

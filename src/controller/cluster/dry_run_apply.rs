@@ -3,7 +3,7 @@
 
 use super::state;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::apply;
 use crate::model::{Cluster, ClusterState, Findings, ObservedListeners, Zones};
 use crate::render::input::Input;

@@ -2,17 +2,16 @@
 //! accepted spec isn't rejected later because its environment has changed, but it is if it would lose data.
 
 use super::accepted_spec::{self, AcceptedSpec};
-use super::dry_run_apply;
 use super::snapshot::kafka::KafkaSnapshot;
 use super::snapshot::validation_facts::{self, CachedFacts};
 use super::snapshot::zones;
 use super::state::StateCache;
-use super::status::writer;
+use super::{dry_run_apply, status_writer};
+use crate::api::metadata::over_limit;
 use crate::api::{EncryptionRequirement, NodePool, ProductionKafka};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::k8s::age::is_recent;
-use crate::k8s::resource_cache::over_limit;
+use crate::error::ReconcileError;
+use crate::model::age::is_recent;
 use crate::model::encryption_at_rest::{self, VolumeEncryption};
 use crate::model::names::ClusterKey;
 use crate::model::{Cluster, Findings, ObservedListeners, ValidationFacts, Zones, validate};
@@ -175,11 +174,11 @@ impl SpecReview<'_> {
         }
         let facts = self.gather(resource, cache, state_cache).await?;
         if let Some(note) = validate::empty_zones(&resource.spec, &facts) {
-            writer::publish_event(context, resource, EventType::Warning, "ZoneWithoutNodes", &note).await;
+            status_writer::publish_event(context, resource, EventType::Warning, "ZoneWithoutNodes", &note).await;
         }
         for finding in validate::tolerated(&resource.spec, &facts) {
             let note = format!("accepted by an earlier version of the operator: {finding}");
-            writer::publish_event(context, resource, EventType::Warning, "InvalidField", &note).await;
+            status_writer::publish_event(context, resource, EventType::Warning, "InvalidField", &note).await;
         }
         Ok(facts)
     }

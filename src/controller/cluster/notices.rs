@@ -1,12 +1,11 @@
 //! Adds to a status what wasn't observed in Kafka or Kubernetes: errors, a blocked deletion, a rejected spec.
 
 use super::cache::ClusterCache;
-use super::deletion_protection;
 use super::status::input::Rejected;
-use super::status::{self, metrics, writer};
+use super::{deletion_protection, metrics, status, status_writer};
 use crate::api::{ProductionKafka, ProductionKafkaStatus};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 
 pub(crate) fn last_status<'a>(
     cache: &'a ClusterCache,
@@ -72,5 +71,5 @@ pub(crate) async fn write(
     status: ProductionKafkaStatus,
 ) -> Result<(), ReconcileError> {
     metrics::publish(context, resource, &status, cache);
-    writer::write(context, resource, &mut cache.status.written, status).await
+    status_writer::write(context, resource, &mut cache.status.written, status).await
 }

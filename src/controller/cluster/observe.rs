@@ -2,11 +2,11 @@
 
 use super::cache::Observations;
 use super::certificates::reload::{self, ServedCertificates};
+use super::metrics;
 use super::reconcile_kafka::KafkaReconcile;
-use super::snapshot::controller_log_ends::ControllerLogEnds;
-use super::snapshot::kafka::KafkaAccess;
-use super::snapshot::{Snapshot, controller_log_ends, kafka, log_recovery};
-use super::status::metrics;
+use super::snapshot::controller_log_ends::{self, ControllerLogEnds};
+use super::snapshot::kafka::{self, KafkaAccess};
+use super::snapshot::{Snapshot, log_recovery};
 use crate::model::{ClusterState, ObservedListeners};
 use crate::planner::rolling_update::RestartReason;
 use std::collections::BTreeMap;

@@ -10,7 +10,7 @@ use super::execute::{principals, quorum_bootstrap, volume_reclaim, volumes};
 use super::notices::last_status;
 use super::reconcile_kafka::KafkaReconcile;
 use super::snapshot::Snapshot;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::model::ClusterState;
 
 impl KafkaReconcile<'_> {

@@ -15,18 +15,17 @@
 //! | a controller whose volume was abandoned to recover the quorum        | immediately                                    |
 //! | any other, and any whose next pod would be missing a volume          | when the rolling update restarts it            |
 
-use super::halt;
 use crate::api::{ProductionKafkaStatus, RolloutPhase, RolloutStatus};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply;
-use crate::k8s::apply::HashedObject;
+use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::owned_objects::CachedMeta;
 use crate::k8s::request;
 use crate::model::{Cluster, ClusterState, Node};
+use crate::planner::cluster::halt;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::{self, DesiredObject, ObjectKind, labels};
 use kube::core::DynamicObject;
 use serde_json::Value;

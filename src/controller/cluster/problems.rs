@@ -1,6 +1,6 @@
 //! Errors that don't end a reconciliation: one rejected object doesn't stop the other steps.
 
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 
 /// The reconciliation ends after this many calls to the API server have timed out. Each takes 10 s, and a reconciliation
 /// has 2 minutes.

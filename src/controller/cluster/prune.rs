@@ -4,14 +4,14 @@
 use super::pod_templates;
 use super::render_cache::config_maps_of;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::owned_objects::CachedMeta;
 use crate::k8s::request;
 use crate::model::ClusterNames;
 use crate::model::names::ClusterKey;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::{ObjectKind, labels};
 use kube::api::ListParams;
 use std::collections::BTreeSet;

@@ -12,17 +12,17 @@ use super::reconcile_kafka::{IDLE_INTERVAL, KafkaReconcile};
 use super::render_cache::RenderedCluster;
 use super::snapshot::volumes_in_use;
 use super::state::{self, StateCache};
-use super::users_report::UsersReport;
 use super::{argo_cd, deletion_protection, hibernation, listeners, notices, prune, status};
 use crate::api::ProductionKafka;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
-use crate::controller::requeue::Requeue;
+use crate::controller::queue::requeue::Requeue;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
 use crate::model::names::{self, ClusterKey};
 use crate::model::{ObservedListeners, validate};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::cluster::snapshot::users::UsersReport;
 use crate::render::input::Input;
 use crate::render::{self, DisruptionsAllowed, ObjectKind};
 use crate::runtime::metrics::Outcome;
@@ -44,10 +44,7 @@ pub async fn reconcile(
     users: &UsersReport,
     cache: &mut ClusterCache,
 ) -> Result<Requeue, ReconcileError> {
-    let key = ClusterKey {
-        namespace: resource.namespace().unwrap_or_default(),
-        name: resource.name_any(),
-    };
+    let key = ClusterKey::of(resource);
     let uid = resource.uid().unwrap_or_default();
     if cache.uid != uid {
         *cache = ClusterCache {

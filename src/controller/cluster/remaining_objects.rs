@@ -4,14 +4,14 @@
 
 use crate::api::ProductionKafka;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::model::names::cluster_key;
 use crate::model::principals::Principals;
 use crate::model::remaining_objects::{RemainingClaim, RemainingNode, RemainingObjects};
 use crate::model::{ClusterNames, ClusterState};
-use crate::render::labels::CLUSTER as CLUSTER_LABEL;
-use crate::render::{CLUSTER_ID, INITIAL_VOTERS, ObjectKind, SOLE_VOTER, labels};
+use crate::render::labels::{self, CLUSTER as CLUSTER_LABEL};
+use crate::render::{CLUSTER_ID, INITIAL_VOTERS, ObjectKind, SOLE_VOTER};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Container, PersistentVolumeClaim, PodSpec};
 use kube::ResourceExt;

@@ -2,19 +2,17 @@
 //! change carries the resourceVersion that was read, so that a concurrent change is never overwritten.
 
 use super::listeners::files;
-use super::snapshot::unbound_volumes;
-use super::snapshot::volumes_in_use;
+use super::snapshot::{unbound_volumes, volumes_in_use};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::{apply, request};
 use crate::model::cluster_state::KEY;
 use crate::model::listener_changes::ListenerRecords;
 use crate::model::names::cluster_key;
 use crate::model::next_state::StateInput;
-use crate::model::observed_state;
 use crate::model::validate::facts::Claim;
-use crate::model::{Cluster, ClusterNames, ClusterState, Zones};
+use crate::model::{Cluster, ClusterNames, ClusterState, Zones, observed_state};
 use crate::render::{self, ObjectKind};
 use jiff::Timestamp;
 use kube::ResourceExt;

@@ -10,15 +10,15 @@ use super::requests::Outcome;
 use crate::api::{InstalledPlugin, KafkaConnect, KafkaConnector};
 use crate::connect::{Config, ConnectClient, Connector};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::over_limit;
-use crate::controller::requeue::{PENDING, Requeue};
-use crate::controller::resource::ReadyState;
+use crate::controller::memory::over_limit;
+use crate::controller::queue::requeue::{PENDING, Requeue};
 use crate::controller::workers::{Pods, Secrets};
+use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::model::connect::ConnectNames;
 use crate::model::names::ClusterKey;
 use crate::model::validate::workers as validate;
+use crate::planner::ready_state::{self, ReadyState};
 use kube::{Api, ResourceExt};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -198,7 +198,7 @@ impl Observation<'_> {
     }
 
     fn checked_config(&self, name: &str, resource: &KafkaConnector, secrets: &Secrets) -> Result<Config, ReadyState> {
-        over_limit::state_of(resource).map_or(Ok(()), Err)?;
+        ready_state::of_stub(resource).map_or(Ok(()), Err)?;
         ReadyState::check(&validate::connector(&resource.spec, &self.connect.spec, &secrets.facts))?;
         let (class, connect) = (&resource.spec.class, &resource.spec.connect);
         let installed: Vec<&str> = self.plugins.iter().map(|plugin| plugin.class.as_str()).collect();

@@ -2,9 +2,10 @@
 
 use crate::api::{ConnectorState, KafkaConnector};
 use crate::connect::{Config, Connector, State, TargetState};
-use crate::controller::resource::{ReadyState, is_older};
+use crate::controller::resource::is_older;
 use crate::model::backoff::{backoff, is_waiting};
 use crate::model::connect::with_secret_paths;
+use crate::planner::ready_state::ReadyState;
 use jiff::Timestamp;
 use std::time::Duration;
 

@@ -2,12 +2,14 @@
 
 use crate::api::{ConditionType, KafkaConnect, KafkaUser, UserAuthenticationType};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::resource::{ReadyState, is_ready};
+use crate::controller::resource::is_ready;
+use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::model::{ClientAuth, Cluster};
+use crate::planner::ready_state::ReadyState;
 use crate::render::labels::CONNECT;
-use crate::render::workers::{Group, connect::acls};
+use crate::render::workers::Group;
+use crate::render::workers::connect::acls;
 use crate::runtime::metrics::Verb;
 use kube::api::{Api, Patch, PatchParams};
 use kube::{Resource, ResourceExt};

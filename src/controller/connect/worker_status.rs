@@ -3,12 +3,13 @@
 use super::connectors::Observation;
 use crate::api::{InstalledPlugin, KafkaConnect, KafkaConnectStatus};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::resource::{HIBERNATED, ReadyState};
+use crate::controller::resource::HIBERNATED;
 use crate::controller::workers::Pods;
+use crate::error::ReconcileError;
 use crate::k8s::resource_status::write_status;
 use crate::model::connect::ConnectNames;
 use crate::model::names::ClusterKey;
+use crate::planner::ready_state::ReadyState;
 use crate::render::labels::CONNECT;
 use crate::runtime::metrics::{ConnectGauges, ConnectLabels};
 use kube::ResourceExt;

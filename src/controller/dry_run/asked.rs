@@ -7,7 +7,7 @@ use crate::api::{ProductionKafka, ProductionKafkaStatus};
 use crate::controller::cluster::execute::broker_config::{BrokerConfigPlan, ConfigEdit, serving_brokers};
 use crate::controller::cluster::snapshot::kafka::{KafkaAccess, KafkaSnapshot};
 use crate::controller::cluster::snapshot::partitions;
-use crate::controller::kafka_pods::ClusterNodes;
+use crate::planner::cluster::snapshot::pod::ClusterNodes;
 use crate::planner::rolling_update::KafkaView;
 use jiff::Timestamp;
 use std::time::Duration;

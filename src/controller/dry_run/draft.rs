@@ -1,10 +1,11 @@
 //! The input of a dry run.
 
 use crate::api::ProductionKafka;
-use crate::controller::cluster::certificates::{NodeCertificates, StoredCertificates};
+use crate::controller::cluster::certificates::StoredCertificates;
 use crate::controller::context::Context;
-use crate::controller::kafka_pods::KafkaPod;
 use crate::model::{Cluster, ClusterState, ObservedListeners, ValidationFacts};
+use crate::planner::cluster::node_certificates::NodeCertificates;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use std::collections::BTreeSet;
 
 /// A cluster as it would be once the resource is applied, together with its observed state.

@@ -2,12 +2,10 @@
 
 use crate::api::{KafkaUser, ProductionKafka};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::k8s::request::allowed;
-use crate::k8s::request::bounded;
+use crate::error::ReconcileError;
+use crate::k8s::request::{allowed, bounded};
 use crate::model::names::ClusterKey;
-use crate::render::labels::CLUSTER as CLUSTER_LABEL;
-use crate::render::labels::{MANAGED_BY, OPERATOR};
+use crate::render::labels::{CLUSTER as CLUSTER_LABEL, MANAGED_BY, OPERATOR};
 use crate::render::{self, ObjectKind, PREPARE};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::Job;

@@ -15,22 +15,20 @@ mod restarts;
 mod settings;
 mod value;
 
-use super::cluster::certificates::{self, NodeCertificates};
 use super::cluster::execute::action::Subject;
 use super::cluster::execute::quorum_bootstrap;
 use super::cluster::render_cache::RenderedCluster;
-use super::cluster::snapshot::validation_facts;
+use super::cluster::snapshot::validation_facts::{self, CachedFacts};
+use super::cluster::state::{self, StateCache};
 use super::cluster::status::HIBERNATED;
-use super::cluster::{deletion_protection, effective_spec, listeners, state};
+use super::cluster::{certificates, deletion_protection, effective_spec, listeners};
 use super::context::Context;
-use super::error::ReconcileError;
-use crate::api::ConditionType;
-use crate::api::ProductionKafka;
-use crate::controller::cluster::snapshot::validation_facts::CachedFacts;
-use crate::controller::cluster::state::StateCache;
+use crate::api::{ConditionType, ProductionKafka};
+use crate::error::ReconcileError;
 use crate::k8s::request::allowed;
 use crate::model::names::{self, ClusterKey};
 use crate::model::{Cluster, ClusterState, Finding, ValidationFacts, validate};
+use crate::planner::cluster::node_certificates::NodeCertificates;
 use crate::render::input::Input;
 use draft::Draft;
 use kube::ResourceExt;
@@ -47,10 +45,7 @@ pub async fn draft(
     given: &ProductionKafka,
     operator_image: Option<&str>,
 ) -> Result<Plan, ReconcileError> {
-    let key = ClusterKey {
-        namespace: given.namespace().unwrap_or_default(),
-        name: given.name_any(),
-    };
+    let key = ClusterKey::of(given);
     let (resource, before) = live::as_applied(context, given).await?;
     live::fill(context, &key).await?;
     let facts =

@@ -8,7 +8,7 @@ use crate::controller::cluster::execute::rolling_update::RollingUpdate;
 use crate::controller::cluster::render_cache::RenderedCluster;
 use crate::controller::cluster::snapshot::log_recovery::{self, StartupDelays};
 use crate::controller::cluster::snapshot::restart_requests::RestartRequests;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::{compare, request};

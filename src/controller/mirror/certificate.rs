@@ -5,7 +5,7 @@ use crate::api::KafkaMirror;
 use crate::controller::cluster::certificates;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::secrets;
 use crate::model::principals::MIRROR;

@@ -1,10 +1,11 @@
 //! The conditions of a `KafkaMirror`. One that depends on the pod is true only if its current report proves that. Pure.
 
-use super::seen::{MirrorSnapshot, NotKnown};
-use crate::api::ConditionStatus::{False, True, Unknown};
+use super::snapshot::{MirrorSnapshot, NotKnown};
+use crate::api::ConditionStatus::{self, False, True, Unknown};
 use crate::api::conditions::{condition, merge};
-use crate::api::{Condition, ConditionStatus, ConditionType, KafkaMirror, MirrorRole, MirrorSource};
-use crate::api::{MirrorAuthenticationType, MirrorTls};
+use crate::api::{
+    Condition, ConditionType, KafkaMirror, MirrorAuthenticationType, MirrorRole, MirrorSource, MirrorTls,
+};
 use crate::model::quantities;
 use jiff::{SignedDuration, Timestamp};
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! The metrics of a mirror.
 
-use super::seen::{MirrorSnapshot, is_recent};
+use super::snapshot::{MirrorSnapshot, is_recent};
 use crate::api::{KafkaMirror, MirrorRole};
 use crate::controller::context::Context;
 use crate::model::names::ClusterKey;

@@ -14,7 +14,7 @@ mod pod_settings;
 pub(crate) mod read_only_topics;
 pub(crate) mod reconcile;
 mod reports;
-mod seen;
+pub mod snapshot;
 mod status;
 #[cfg(test)]
 mod tests;

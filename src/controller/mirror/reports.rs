@@ -4,25 +4,18 @@
 use super::cache::{LastReport, MirrorsCache};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
 use crate::kafka::KafkaError;
 use crate::mirror::report::Report;
 use crate::mirror::settings::{PREFIX, own_name};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::mirror::pod_name;
-
-fn failed(what: &'static str, source: KafkaError) -> ReconcileError {
-    ReconcileError::Kafka {
-        what,
-        source: Box::new(source),
-    }
-}
 
 /// The last report of the mirror with this name.
 pub async fn read(handle: &ClusterHandle, mirror: &str) -> Result<Option<Report>, ReconcileError> {
     let value = handle.admin.last_value(own_name(mirror)).await;
-    let value = value.map_err(|source| failed("read the mirror's report", source))?;
+    let value = value.map_err(in_kafka("read the mirror's report"))?;
     Ok(value.and_then(|value| Report::parse(&value)))
 }
 
@@ -88,5 +81,5 @@ async fn retire(handle: &ClusterHandle, mirror: &str) -> Result<(), ReconcileErr
         problem: error.to_string(),
     })?;
     let appended = handle.admin.append_value(own_name(mirror), value.into()).await;
-    appended.map_err(|source| failed("write the mirror's last report", source))
+    appended.map_err(in_kafka("write the mirror's last report"))
 }

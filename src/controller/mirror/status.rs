@@ -3,12 +3,12 @@
 
 use super::cache::MirrorCache;
 use super::ownership::Ownership;
-use super::seen::MirrorSnapshot;
+use super::snapshot::MirrorSnapshot;
 use super::{conditions, read_only_topics};
 use crate::api::{KafkaMirrorStatus, MirrorPhase};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
 use crate::controller::resource::is_older;
+use crate::error::ReconcileError;
 use crate::k8s::resource_status;
 use crate::mirror::report::LISTED;
 use jiff::Timestamp;

@@ -2,13 +2,13 @@
 
 use super::cache::MirrorCache;
 use super::ownership::{self, Ownership};
-use super::seen::MirrorSnapshot;
+use super::snapshot::MirrorSnapshot;
 use super::{gauges, permissions, pod_settings, read_only_topics, status};
 use crate::api::{CopiedCounts, KafkaMirror, KafkaMirrorStatus, MirrorPhase, MirrorRole, Pattern};
-use crate::controller::resource::ReadyState;
 use crate::kafka::{AclBinding, AclPermission};
 use crate::mirror::report::Report;
 use crate::mirror::roles::Mark;
+use crate::planner::ready_state::ReadyState;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::sync::Arc;

@@ -3,8 +3,8 @@
 use crate::api::{KafkaMirror, KafkaUser};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
 use crate::controller::user::principals::name_of;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::{AclBinding, AclFilter, AclResourceType};
 use crate::planner::acl::bindings::bindings;
 use crate::planner::acl::fence;
@@ -48,10 +48,7 @@ async fn topic_acls(handle: &ClusterHandle) -> Result<Vec<AclBinding>, Reconcile
         .admin
         .describe_acls(filter)
         .await
-        .map_err(|source| ReconcileError::Kafka {
-            what: "read the ACLs of topics",
-            source: Box::new(source),
-        })
+        .map_err(in_kafka("read the ACLs of topics"))
 }
 
 /// The users of a cluster by their name in Kafka.

@@ -1,11 +1,11 @@
 //! What is remembered of a cluster's topics between reconciliations. All of it can be lost.
 
 use super::applied::AppliedConfig;
-use super::decide::name_of;
 use super::snapshot::TopicsSnapshot;
 use crate::api::KafkaTopic;
 use crate::controller::resource::ClusterMissing;
 use crate::kafka::TopicId;
+use crate::planner::topic::name_of;
 use kube::ResourceExt;
 use std::collections::{HashMap, HashSet};
 

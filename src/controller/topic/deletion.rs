@@ -2,21 +2,22 @@
 //! and was applied to this very topic, and if no other resource asks for the topic. All other resources are released at
 //! once, and their topics stay.
 
-use super::decide::{self, FINALIZER, has_finalizer, name_of};
-use super::snapshot::failed;
-use super::{AT_MOST, HELD, PENDING, Reconciliation, SOON};
+use super::{AT_MOST, HELD, Reconciliation};
 use crate::api::KafkaTopic;
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::resource::{self, ReadyState};
+use crate::controller::queue::requeue::{PENDING, SOON};
+use crate::controller::resource;
+use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::finalizers::{self, Finalizer};
 use crate::k8s::request::bounded;
 use crate::kafka::TopicId;
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::internal::is_internal;
+use crate::kafka::internal_topics::is_internal;
 use crate::model::names::ClusterKey;
+use crate::planner::ready_state::ReadyState;
+use crate::planner::topic::{self, FINALIZER, has_finalizer, name_of};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use kube::core::{ApiResource, DynamicObject};
@@ -44,7 +45,7 @@ impl Reconciliation<'_> {
             return Ok(());
         }
         let is_there = deletion_protection::cluster_exists(self.context, self.key).await?;
-        with_finalizer.retain(|topic| !is_there || !decide::is_deleted_with_resource(topic));
+        with_finalizer.retain(|topic| !is_there || !topic::is_deleted_with_resource(topic));
         self.remove_finalizers(with_finalizer).await
     }
 
@@ -90,7 +91,7 @@ impl Reconciliation<'_> {
 
     fn end(&self, topic: &KafkaTopic, claimed: &HashSet<String>) -> End {
         let name = name_of(topic);
-        if !decide::is_deleted_with_resource(topic) || claimed.contains(&name) || is_internal(&name) {
+        if !topic::is_deleted_with_resource(topic) || claimed.contains(&name) || is_internal(&name) {
             return End::Stays;
         }
         let created = self.known.resources.get(&topic.name_any());
@@ -126,7 +127,7 @@ impl Reconciliation<'_> {
         let names: Vec<String> = doomed.values().map(|topic| name_of(topic)).collect();
         tracing::info!(topics = ?names, "deleting topics whose KafkaTopics are deleted");
         let outcomes = handle.admin.delete_topics(doomed.keys().copied().collect()).await;
-        for (id, outcome) in outcomes.map_err(|source| failed("delete topics", source))? {
+        for (id, outcome) in outcomes.map_err(in_kafka("delete topics"))? {
             match outcome {
                 Ok(()) => drop(self.known.deleted.insert(id)),
                 Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_ID => {}

@@ -3,20 +3,20 @@
 
 use super::applied::AppliedConfig;
 use super::cache::RejectedChange;
-use super::decide::{self, Owners, Step};
-use super::snapshot::failed;
-use super::{AT_MOST, PENDING, Reconciliation};
+use super::{AT_MOST, Reconciliation};
 use crate::api::KafkaTopic;
 use crate::controller::cluster::handle::ClusterHandle;
-use crate::controller::error::ReconcileError;
+use crate::controller::queue::requeue::PENDING;
 use crate::controller::resource;
-use crate::controller::resource::ReadyState;
+use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::configs::{ConfigChange, ConfigOp, ConfigResource};
 use crate::kafka::errors::{BrokerError, ErrorCode};
 use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::model::backoff::{backoff, is_waiting};
+use crate::planner::ready_state::ReadyState;
+use crate::planner::topic::{self, Owners, Step};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -81,7 +81,7 @@ impl Steps {
         if !self.create.is_empty() {
             let mut edits: HashMap<String, Vec<ConfigOp>> = self.create.iter().map(settings).collect();
             let made = admin.create_topics(self.create, false).await;
-            for (name, result) in made.map_err(|source| failed("create topics", source))? {
+            for (name, result) in made.map_err(in_kafka("create topics"))? {
                 let is_new = result.is_ok();
                 let edits = edits.remove(&name).filter(|_| is_new).unwrap_or_default();
                 // The broker that reports partitions may not know a topic yet that the controller has created. Creating
@@ -97,13 +97,13 @@ impl Steps {
         }
         if !self.partitions.is_empty() {
             let made = admin.create_partitions(self.partitions, false).await;
-            for (name, result) in made.map_err(|source| failed("add partitions", source))? {
+            for (name, result) in made.map_err(in_kafka("add partitions"))? {
                 outcomes.push(Outcome::new(name, result, "add partitions to", "AddingPartitions"));
             }
         }
         if !self.configure.is_empty() {
             let changed = admin.incremental_alter_configs(self.configure.clone(), false).await;
-            let mut changed = changed.map_err(|source| failed("configure topics", source))?;
+            let mut changed = changed.map_err(in_kafka("configure topics"))?;
             for ConfigChange { resource, ops } in self.configure {
                 let result = changed.remove(&resource).unwrap_or(Ok(()));
                 if let ConfigResource::Topic(name) = resource {
@@ -125,9 +125,9 @@ impl Reconciliation<'_> {
             .get(&topic.name_any())
             .is_some_and(|known| known.created.is_some() || known.applied.is_some());
         self.completeness == Completeness::Unknown
-            && !decide::was_applied(topic)
+            && !topic::was_applied(topic)
             && !has_created
-            && self.known.snapshot.topics.contains_key(&decide::name_of(topic))
+            && self.known.snapshot.topics.contains_key(&topic::name_of(topic))
     }
 
     /// Collects the next step of each topic. The states of topics that need nothing are added to `verdicts`. Returns an
@@ -150,7 +150,7 @@ impl Reconciliation<'_> {
                 // Before the finalizer is in place, nothing is reported except why it can't be written.
                 Some(Step::Report(_) | Step::InPlace(_)) if !self.is_held(&topic) => continue,
                 Some(Step::InPlace(ready_state)) => {
-                    let found = self.known.snapshot.topics.get(&decide::name_of(&topic));
+                    let found = self.known.snapshot.topics.get(&topic::name_of(&topic));
                     let applied = found.map(|found| AppliedConfig::all(&topic, found));
                     let known = self.known.of(&topic);
                     (known.applied, known.created) = (applied, None);
@@ -171,14 +171,12 @@ impl Reconciliation<'_> {
                 Some(Step::AddPartitions(more)) => steps.partitions.push(more),
                 Some(Step::Configure(change)) => steps.configure.push(change),
             }
-            steps.of.insert(decide::name_of(&topic), topic);
+            steps.of.insert(topic::name_of(&topic), topic);
         }
         if steps.of.is_empty() {
             return Ok(steps);
         }
-        if !self.context.leads() {
-            return Err(ReconcileError::NotLeading);
-        }
+        self.context.ensure_leader()?;
         self.known.pending = true;
         self.requeue.wait(PENDING);
         Ok(steps)
@@ -191,7 +189,7 @@ impl Reconciliation<'_> {
         if !learnt && known.settled.is_some() && known.settled == generation {
             return None;
         }
-        if let Some(refusal) = decide::rejection(topic, &handle.cluster, owners) {
+        if let Some(refusal) = topic::rejection(topic, &handle.cluster, owners) {
             return Some(Step::Report(refusal));
         }
         let now = self.context.now();
@@ -206,16 +204,16 @@ impl Reconciliation<'_> {
             self.requeue.wait(PENDING);
             return None;
         }
-        let found = self.known.snapshot.topics.get(&decide::name_of(topic));
+        let found = self.known.snapshot.topics.get(&topic::name_of(topic));
         if found.is_some_and(|found| self.known.deleted.contains(&found.id)) {
             let message = format!(
                 "topic {} is being deleted with an earlier KafkaTopic; it's created again afterwards",
-                decide::name_of(topic)
+                topic::name_of(topic)
             );
             return Some(Step::Report(ReadyState::waiting("Deleting", &message)));
         }
         let applied = self.known.applied(topic).config;
-        Some(decide::next_step(topic, &handle.cluster, found, &applied))
+        Some(topic::next_step(topic, &handle.cluster, found, &applied))
     }
 
     /// Remembers the result of each change. Returns the states to report.

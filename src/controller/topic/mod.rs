@@ -2,7 +2,6 @@
 
 pub(crate) mod applied;
 pub(crate) mod cache;
-pub mod decide;
 pub(crate) mod deletion;
 pub(crate) mod execute;
 pub mod reconcile;
@@ -11,7 +10,7 @@ pub(crate) mod status;
 
 use super::cluster::handle::ClusterHandle;
 use super::context::Context;
-use super::requeue::{PENDING, Requeue, SOON};
+use super::queue::requeue::{PENDING, Requeue, SOON};
 use crate::api::KafkaTopic;
 use crate::k8s::resource_cache::Completeness;
 use crate::model::names::ClusterKey;

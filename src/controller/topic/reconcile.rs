@@ -5,19 +5,19 @@
 //! applied.
 
 use super::cache::TopicsCache;
-use super::decide::{self, FINALIZER, has_finalizer, is_deleted, is_deleted_with_resource, name_of};
 use super::snapshot::Interest;
 use super::{CHUNK, HELD, Reconciliation, status};
 use crate::api::KafkaTopic;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::requeue::Requeue;
+use crate::controller::queue::requeue::Requeue;
 use crate::controller::resource;
-pub(crate) use crate::controller::resource::ReadyState;
+use crate::error::ReconcileError;
 use crate::k8s::finalizers::{self, Finalizer};
 use crate::k8s::resource_cache::Selection;
 use crate::model::names::ClusterKey;
+use crate::planner::ready_state::ReadyState;
+use crate::planner::topic::{self, FINALIZER, has_finalizer, is_deleted, is_deleted_with_resource, name_of};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -84,7 +84,7 @@ impl Reconciliation<'_> {
             .snapshot
             .refresh(handle.admin.as_ref(), facts, interest, self.context.now())
             .await?;
-        let owners = decide::owners(&self.staying);
+        let owners = topic::owners(&self.staying);
         self.known.pending = false;
         self.leave(handle).await?;
         let mut ready_states: BTreeMap<String, ReadyState> = BTreeMap::new();

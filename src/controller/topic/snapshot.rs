@@ -3,12 +3,13 @@
 //! and single ones if they aren't known.
 
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
-use crate::controller::error::ReconcileError;
 use crate::controller::resource::is_older;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::configs::{ConfigEntry, ConfigResource, ConfigSource};
 use crate::kafka::views::PartitionState;
 use crate::kafka::{KafkaError, TopicId};
+use crate::planner::topic::ExistingTopic;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
@@ -26,18 +27,6 @@ pub struct Interest<'a> {
 const GOOD: Duration = Duration::from_mins(1);
 /// How long it's valid while a change is pending.
 const PENDING: Duration = Duration::from_secs(1);
-
-/// A topic that exists in Kafka.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ExistingTopic {
-    pub id: TopicId,
-    pub partitions: i32,
-    /// Least and greatest number of replicas of its partitions.
-    pub replicas: (i32, i32),
-    pub under_replicated: i32,
-    /// Settings of the topic itself, without defaults; `None` if they aren't known yet.
-    pub config: Option<BTreeMap<String, String>>,
-}
 
 #[derive(Clone, Debug, Default)]
 pub struct TopicsSnapshot {
@@ -65,10 +54,7 @@ impl TopicsSnapshot {
             learnt = true;
         }
         if is_older(self.at, if pending { PENDING } else { GOOD }, now) {
-            let view = admin
-                .partitions()
-                .await
-                .map_err(|source| failed("read the topics", source))?;
+            let view = admin.partitions().await.map_err(in_kafka("read the topics"))?;
             self.take_in(&view.partitions, now);
             learnt = true;
         }
@@ -85,7 +71,7 @@ impl TopicsSnapshot {
             .collect();
         if !asked.is_empty() {
             let described = admin.describe_configs(asked).await;
-            let described = described.map_err(|source| failed("read the topics' configuration", source))?;
+            let described = described.map_err(in_kafka("read the topics' configuration"))?;
             for (resource, entries) in described {
                 if let (ConfigResource::Topic(name), Ok(entries)) = (resource, entries)
                     && let Some(found) = self.topics.get_mut(&name)
@@ -132,11 +118,4 @@ fn own(entries: Vec<ConfigEntry>) -> BTreeMap<String, String> {
         .into_iter()
         .filter(|entry| entry.source == ConfigSource::DynamicTopic);
     own.filter_map(|entry| Some((entry.name, entry.value?))).collect()
-}
-
-pub fn failed(what: &'static str, source: KafkaError) -> ReconcileError {
-    ReconcileError::Kafka {
-        what,
-        source: Box::new(source),
-    }
 }

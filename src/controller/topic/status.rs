@@ -1,16 +1,17 @@
 //! The status of a `KafkaTopic`: its state, and what the topic has in Kafka. It's written only if it has changed.
 
 use super::applied::AppliedConfig;
-use super::decide::name_of;
-use super::snapshot::ExistingTopic;
-use super::{CHUNK, Reconciliation, SOON};
+use super::{CHUNK, Reconciliation};
 use crate::api::{KafkaTopic, KafkaTopicStatus};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::over_limit;
-use crate::controller::resource::{self, ReadyState};
+use crate::controller::memory::over_limit;
+use crate::controller::queue::requeue::SOON;
+use crate::controller::resource;
+use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
-use crate::planner::broker_config;
+use crate::planner::ready_state::ReadyState;
+use crate::planner::topic::{ExistingTopic, name_of};
+use crate::planner::{broker_config, ready_state, topic_config};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -59,7 +60,7 @@ impl Reconciliation<'_> {
             let Some(ready_state) = ready_states.remove(&topic.name_any()) else {
                 continue;
             };
-            let ready_state = over_limit::state_of(topic.as_ref()).unwrap_or(ready_state);
+            let ready_state = ready_state::of_stub(topic.as_ref()).unwrap_or(ready_state);
             self.settle(&topic, &ready_state);
             let found = self.known.snapshot.topics.get(&name_of(&topic));
             let status = status(self.context, &topic, &ready_state, found, &self.known.applied(&topic));
@@ -148,7 +149,7 @@ fn status(
         wanted.replication_factor = Some(found.replicas.0);
         wanted.under_replicated = Some(found.under_replicated);
         if let Some(config) = &found.config {
-            let others = broker_config::others(&topic.spec.config, config);
+            let others = topic_config::others(&topic.spec.config, config);
             wanted.other_config = others.map(|(name, value)| (name.clone(), value.clone())).collect();
         }
     }

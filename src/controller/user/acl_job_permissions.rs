@@ -1,7 +1,7 @@
 //! The permissions of ACL Jobs in Kafka: they may alter ACLs, and nothing else.
 
-use crate::controller::error::ReconcileError;
 use crate::controller::internal_acls;
+use crate::error::ReconcileError;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
 use crate::model::principals::{ACL_JOB, Principals};

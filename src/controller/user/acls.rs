@@ -13,9 +13,8 @@ use super::{Reconciliation, acl_job_permissions, acl_job_state, deletion, valida
 use crate::api::{KafkaUser, Pattern, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
 use crate::controller::mirror::read_only_topics;
-use crate::controller::resource::ReadyState;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply;
 use crate::kafka::acls::AclBinding;
@@ -23,6 +22,7 @@ use crate::model::names::ClusterKey;
 use crate::model::{ClusterNames, ports};
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{AclDocument, fence};
+use crate::planner::ready_state::ReadyState;
 use crate::render::{self, ObjectKind};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet, HashMap};

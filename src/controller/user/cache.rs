@@ -4,10 +4,10 @@
 use super::foreign_access::Others;
 use super::snapshot::UsersSnapshot;
 use crate::api::{PasswordFrom, Pattern};
-use crate::controller::cluster::users_report::UsersReport;
 use crate::controller::resource::ClusterMissing;
-use crate::k8s::age::is_recent;
+use crate::model::age::is_recent;
 use crate::planner::acl::batches::{AclState, PrincipalAcls};
+use crate::planner::cluster::snapshot::users::UsersReport;
 use crate::planner::credential_rotation::{Phase, Rotation};
 use crate::planner::revoked_certificates::Former;
 use crate::planner::scram_password::derived_iterations;

@@ -12,13 +12,12 @@ use crate::api::{DurationText, KafkaUser, RotationPhase, UserAuthenticationType}
 use crate::controller::cluster::certificates;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::resource::ReadyState;
+use crate::error::ReconcileError;
 use crate::k8s::secrets::{self, SecretData};
-use crate::kafka::ScramCredential;
-use crate::kafka::ScramMechanism;
+use crate::kafka::{ScramCredential, ScramMechanism};
 use crate::model::{ClientAuth, quantities};
 use crate::planner::credential_rotation::{Facts, Phase, Rotation, principal_name};
+use crate::planner::ready_state::ReadyState;
 use crate::planner::scram_password;
 use crate::render::{self, ClientCredentials, UserOwner};
 use jiff::Timestamp;

@@ -2,20 +2,18 @@
 //! finalizer is removed. What doesn't belong to the resource stays: if the resource was never applied, that is
 //! everything. If the cluster doesn't exist, there's nothing to delete.
 
-use super::cache::RunningJob;
-use super::cache::UsersCache;
+use super::cache::{RunningJob, UsersCache};
 use super::change::Change;
 use super::foreign_access::Others;
 use super::ownership::is_renamed;
 use super::principals::{FINALIZER, has_finalizer, mtls_names, name_of};
-use super::revoked_certificates;
-use super::revoked_certificates::is_recorded;
+use super::revoked_certificates::{self, is_recorded};
 use super::scram;
 use super::snapshot::UsersSnapshot;
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::finalizers::{self, Finalizer};
 use crate::kafka::AclBinding;
 use crate::model::names::ClusterKey;

@@ -3,7 +3,7 @@
 use super::principals::{bindings_of, name_of};
 use crate::api::{ConditionType, KafkaUser, conditions};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::kafka::AclBinding;
 use crate::planner::acl::line;

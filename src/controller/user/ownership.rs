@@ -8,13 +8,13 @@ use super::principals::{has_finalizer, name_of};
 use super::snapshot::UsersSnapshot;
 use super::{Reconciliation, password_from};
 use crate::api::KafkaUser;
-use crate::controller::resource::{self, ReadyState};
+use crate::controller::resource;
 use crate::k8s::resource_cache::Completeness;
 use crate::planner::quotas;
+use crate::planner::ready_state::ReadyState;
 use jiff::Timestamp;
 use kube::ResourceExt;
-use std::collections::BTreeSet;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 /// What Kafka has of a user before a resource is applied to it.
 #[derive(Clone, Debug, Default)]

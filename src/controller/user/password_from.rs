@@ -7,7 +7,7 @@ use super::cache::UserCache;
 use crate::api::conditions::is_true;
 use crate::api::{ConditionType, KafkaUser, PasswordFrom};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::request;
 use crate::k8s::secrets::{self, SecretData, secret_key};
 use crate::render::labels::{MANAGED_BY, OPERATOR};

@@ -1,7 +1,7 @@
 //! Changes quotas in Kafka, many in one request: those of users, and the default of users that have none.
 
-use super::snapshot::{UsersSnapshot, failed};
-use crate::controller::error::ReconcileError;
+use super::snapshot::UsersSnapshot;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::{QuotaChange, QuotaEntity, QuotaName};
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ pub async fn carry_out(
     let mut refused = BTreeMap::new();
     for batch in changes.chunks(BATCH) {
         let outcomes = admin.alter_client_quotas(batch.to_vec(), false);
-        let outcomes = outcomes.await.map_err(|source| failed("change quotas", source))?;
+        let outcomes = outcomes.await.map_err(in_kafka("change quotas"))?;
         for change in batch {
             match outcomes.get(&change.entity) {
                 Some(Err(error)) => {

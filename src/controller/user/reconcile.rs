@@ -5,16 +5,17 @@
 
 use super::cache::UsersCache;
 use super::principals::{FINALIZER, has_finalizer};
-use super::{CHUNK, Reconciliation, SOON, acl_job_state, deletion, refresh, validation};
+use super::{CHUNK, Reconciliation, acl_job_state, deletion, refresh, validation};
 use crate::api::KafkaUser;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::requeue::Requeue;
-use crate::controller::resource::{self, ReadyState};
+use crate::controller::queue::requeue::{Requeue, SOON};
+use crate::controller::resource;
+use crate::error::ReconcileError;
 use crate::k8s::finalizers::{self, Finalizer};
 use crate::k8s::resource_cache::{Completeness, Selection};
 use crate::model::names::ClusterKey;
+use crate::planner::ready_state::ReadyState;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;

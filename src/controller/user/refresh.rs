@@ -1,8 +1,8 @@
 //! Observes the users in Kafka when the last observation is too old.
 
 use super::cache::UsersCache;
-use super::snapshot::{UsersSnapshot, failed};
-use crate::controller::error::ReconcileError;
+use super::snapshot::UsersSnapshot;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::acls::AclFilter;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::{AclBinding, QuotaFilter, QuotaMatch};
@@ -34,11 +34,11 @@ pub async fn refresh(
     // One request after the other, because each response may list tens of thousands of entries. The memory needed to
     // read one is then free for the next.
     let scram = admin.describe_user_scram(Vec::new()).await;
-    let scram = scram.map_err(|source| failed("read SCRAM credentials", source))?;
+    let scram = scram.map_err(in_kafka("read SCRAM credentials"))?;
     let quotas = admin.describe_client_quotas(filter).await;
-    let quotas = quotas.map_err(|source| failed("read quotas", source))?;
+    let quotas = quotas.map_err(in_kafka("read quotas"))?;
     let acls = admin.describe_acls(AclFilter::any()).await;
-    let acls = acls.map_err(|source| failed("read ACLs", source))?;
+    let acls = acls.map_err(in_kafka("read ACLs"))?;
     let mut single = BTreeMap::<String, BTreeSet<AclBinding>>::new();
     for acl in acls.iter().filter(|acl| endangered.contains(&acl.principal)) {
         single.entry(acl.principal.clone()).or_default().insert(acl.clone());

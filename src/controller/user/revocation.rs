@@ -13,7 +13,7 @@ use super::snapshot::UsersSnapshot;
 use super::{Reconciliation, acls, quotas, scram};
 use crate::api::KafkaUser;
 use crate::controller::cluster::handle::ClusterHandle;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::kafka::{AclBinding, KafkaAdmin, Outcomes};
 use crate::planner::acl::batches::{AclState, PrincipalAcls};
 use kube::ResourceExt;

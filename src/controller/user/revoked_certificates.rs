@@ -3,15 +3,14 @@
 //!
 //! A user that has had certificates must not be released before the record lists them.
 
-use super::Reconciliation;
 use super::cache::{Record, UserCache, UsersCache};
-use super::credentials;
 use super::foreign_access::was_applied;
 use super::principals::name_of;
+use super::{Reconciliation, credentials};
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::{apply, request};
 use crate::model::ClusterNames;

@@ -13,10 +13,10 @@
 
 use super::cache::{NEXT, PASSWORD, UserCache};
 use super::principals::name_of;
-use super::snapshot::{UsersSnapshot, failed};
+use super::snapshot::UsersSnapshot;
 use crate::api::KafkaUser;
 use crate::controller::context::Environment;
-use crate::controller::error::ReconcileError;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::Secret;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::errors::Outcomes;
@@ -282,7 +282,7 @@ async fn send(
     admin
         .alter_user_scram(upserts, deletions)
         .await
-        .map_err(|source| failed("change SCRAM credentials", source))
+        .map_err(in_kafka("change SCRAM credentials"))
 }
 
 #[cfg(test)]

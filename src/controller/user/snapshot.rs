@@ -2,8 +2,8 @@
 //! operator has written since. It's repeated every minute to find what others have changed. For a new resource it's
 //! repeated earlier, because the principal may already have something in Kafka.
 
-use crate::controller::error::ReconcileError;
 use crate::controller::resource::is_older;
+use crate::error::ReconcileError;
 use crate::kafka::{AclBinding, KafkaError, QuotaEntity, QuotaValues, ScramCredential};
 use crate::planner::acl::batches::PrincipalAcls;
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,13 +48,6 @@ impl UsersSnapshot {
         } else {
             self.principals.insert(acls.principal.clone());
         }
-    }
-}
-
-pub fn failed(what: &'static str, source: KafkaError) -> ReconcileError {
-    ReconcileError::Kafka {
-        what,
-        source: Box::new(source),
     }
 }
 

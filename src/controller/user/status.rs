@@ -4,17 +4,19 @@ use super::cache::{UserCache, UsersCache, changes};
 use super::credentials::{self, PASSWORD_UNKNOWN};
 use super::foreign_access::was_applied;
 use super::principals::{bindings_of, name_of, principal};
-use super::{CHUNK, Reconciliation, SOON, password_from};
+use super::{CHUNK, Reconciliation, password_from};
 use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::over_limit;
-use crate::controller::resource::{self, ReadyState};
+use crate::controller::memory::over_limit;
+use crate::controller::queue::requeue::SOON;
+use crate::controller::resource;
+use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
 use crate::model::names;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{bindings, line};
 use crate::planner::credential_rotation::Phase;
+use crate::planner::ready_state::{self, ReadyState};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -145,7 +147,7 @@ pub async fn report(
     ready_state: &ReadyState,
 ) -> Result<bool, ReconcileError> {
     let old = user.status.clone().unwrap_or_default();
-    let over_limit = over_limit::state_of(user);
+    let over_limit = ready_state::of_stub(user);
     let wanted = status(context, user, cached, &old, over_limit.as_ref().unwrap_or(ready_state));
     let hash = resource_status::hash_of(&wanted);
     if wanted == old || cached.said == Some(hash) {

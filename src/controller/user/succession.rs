@@ -8,7 +8,7 @@ use super::Reconciliation;
 use super::cache::UserCache;
 use super::principals::{has_finalizer, name_of};
 use crate::api::{KafkaUser, UserAuthenticationType};
-use crate::controller::resource::ReadyState;
+use crate::planner::ready_state::ReadyState;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap, HashSet};
 

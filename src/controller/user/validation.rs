@@ -8,11 +8,11 @@ use super::snapshot::UsersSnapshot;
 use super::{credentials, scram};
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
-use crate::controller::over_limit;
-use crate::controller::resource::ReadyState;
+use crate::controller::memory::over_limit;
 use crate::model::Findings;
 use crate::model::principals::{self, ACL_JOB, MIRROR, Principals};
 use crate::model::validate::metadata;
+use crate::planner::ready_state::{self, ReadyState};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use std::collections::{HashMap, HashSet};
@@ -107,7 +107,7 @@ fn judge(
     handle: &ClusterHandle,
     users: &HashMap<String, UserCache>,
 ) -> Option<Finding> {
-    if let Some(ready_state) = over_limit::state_of(user) {
+    if let Some(ready_state) = ready_state::of_stub(user) {
         return Some(Finding::Refused(ready_state));
     }
     if let Some(deleted) = predecessor(user, users) {

@@ -4,8 +4,8 @@
 use super::secrets::REREAD;
 use crate::controller::cluster::certificates::keys::{algorithm, off_thread};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
 use crate::controller::resource::is_older;
+use crate::error::ReconcileError;
 use crate::k8s::secrets::{self, SecretData};
 use crate::k8s::{apply, ownership, request};
 use crate::kafka::ClientIdentity;

@@ -2,9 +2,9 @@
 
 use crate::api::MOST_WORKERS;
 use crate::controller::context::Context;
-use crate::controller::kafka_pods::KafkaPod;
 use crate::controller::lost_pod;
-use crate::controller::resource::ReadyState;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::ready_state::ReadyState;
 use crate::render::workers::Group;
 use k8s_openapi::api::core::v1::ObjectReference;
 

@@ -2,8 +2,8 @@
 
 use crate::connect::Config;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
 use crate::controller::resource::is_older;
+use crate::error::ReconcileError;
 use crate::k8s::request;
 use crate::k8s::secrets::{secret_key, texts};
 use crate::model::connect::{SECRETS, SecretReference};

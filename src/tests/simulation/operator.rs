@@ -7,10 +7,10 @@ use super::kafka_admin::SimulatedNetwork;
 use crate::api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
 };
+use crate::controller::queue::work_item::WorkItem;
 use crate::controller::reconcilers::Reconcilers;
-use crate::controller::watch_cache::WatchCache;
-use crate::controller::watches::{child_keys, pod_keys};
-use crate::controller::work_item::WorkItem;
+use crate::controller::watch::cache::WatchCache;
+use crate::controller::watch::watches::{child_keys, pod_keys};
 use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::Kubernetes;
 use crate::k8s::applied_cache::AppliedCache;

@@ -11,14 +11,13 @@
 use super::external_ca;
 use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION, StoredLeaf, algorithm, off_thread};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::apply;
 use crate::k8s::exact_fields::{FORMER, SINCE};
 use crate::k8s::secrets::{self, SecretData};
 use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterNames, ClusterState};
-use crate::pki::are_stacked;
-use crate::pki::{AuthorityRequest, CaRotation, CertificateAuthority, OtherCa, trusts};
+use crate::pki::{AuthorityRequest, CaRotation, CertificateAuthority, OtherCa, are_stacked, trusts};
 use crate::render::{self, DesiredObject, ObjectKind};
 use std::collections::BTreeMap;
 

@@ -6,12 +6,11 @@ use super::external_ca;
 use super::keys::{ORGANISATION, off_thread};
 use super::reload::ServedCertificates;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::ReconcileError;
 use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterState};
-use crate::pki::are_stacked;
-use crate::pki::{CaRotation, CertificateAuthority, OtherCa, RotationInput, Step};
+use crate::pki::{CaRotation, CertificateAuthority, OtherCa, RotationInput, Step, are_stacked};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::Timestamp;
 use std::time::Duration;
 

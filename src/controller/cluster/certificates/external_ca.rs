@@ -1,7 +1,7 @@
 //! Reads CAs from external Secrets, and reports what is wrong with them. The operator must not write such a Secret.
 
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::secrets::{self, SecretData};
 use crate::pki::CertificateAuthority;
 use jiff::Timestamp;

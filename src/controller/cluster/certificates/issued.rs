@@ -4,11 +4,11 @@ use super::bundle::ClusterCertificates;
 use super::desired::{DesiredCertificate, Layout};
 use super::keys::{StoredLeaf, off_thread};
 use super::pace::KeyBudget;
-use super::{PreviousCertificate, node_certificates};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::secrets::SecretData;
 use crate::pki::{IssueReason, LeafDecision, inspect, issue};
+use crate::planner::cluster::node_certificates::{self, PreviousCertificate};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 //! keys.
 
 use crate::api::KeyAlgorithm as Algorithm;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::secrets::SecretData;
 use crate::pki::{KeyAlgorithm, PkiError};
 use jiff::Timestamp;

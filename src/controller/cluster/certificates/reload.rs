@@ -8,10 +8,10 @@
 
 use super::bundle::ClusterCertificates;
 use crate::controller::context::Context;
-use crate::controller::kafka_pods::KafkaPod;
-use crate::k8s::age::is_recent;
 use crate::kafka::{ConfigChange, ConfigOp, ConfigResource, KafkaAdmin};
+use crate::model::age::is_recent;
 use crate::model::{Cluster, ClusterState, Node, ObservedListeners};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -3,18 +3,18 @@
 
 use super::annotations::RotationRequests;
 use super::bundle::{CertificateInputs, ClusterCertificates, secrets_of};
-use super::ca_rotation::PlannedCa;
+use super::ca_rotation::{self, PlannedCa};
 use super::desired::{DesiredCertificate, Layout, desired_certificates};
 use super::keys::StoredLeaf;
-use super::node_certificates::NodeCertificates;
-use super::{ca, ca_rotation, external_ca};
+use super::{ca, external_ca};
 use crate::api::ProductionKafka;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::secrets;
 use crate::model::{Cluster, ClusterState, ObservedListeners};
 use crate::pki::{CertificateAuthority, IssueReason, LeafDecision, inspect};
+use crate::planner::cluster::node_certificates::NodeCertificates;
 use crate::render::ObjectKind;
 use jiff::Timestamp;
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 use super::bundle::ClusterCertificates;
 use super::keys::{algorithm, off_thread};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::model::Cluster;
 use crate::pki::{ExistingLeaf, LeafDecision, LeafRequest, Renewal, SecretPem, Usages, decide, issue};
 

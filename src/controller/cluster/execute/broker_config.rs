@@ -5,16 +5,15 @@
 //! Each broker is checked when its process has changed, and all of them every few minutes.
 
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
-use crate::k8s::age::is_recent;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::KafkaAdmin;
 use crate::kafka::configs::{ConfigEntry, ConfigOp, ConfigQuery, ConfigResource};
 use crate::kafka::errors::KafkaError;
+use crate::model::age::is_recent;
 use crate::model::{Cluster, dynamic_config};
-use crate::planner::broker_config;
-use crate::planner::broker_config::Brokers;
+use crate::planner::broker_config::{self, Brokers};
 use crate::planner::broker_config_difference;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -315,8 +314,5 @@ fn refused(edit: &ConfigOp, words: &str) -> RejectedConfig {
 }
 
 fn failed(source: KafkaError) -> ReconcileError {
-    ReconcileError::Kafka {
-        what: "change dynamic configuration",
-        source: Box::new(source),
-    }
+    in_kafka("change dynamic configuration")(source)
 }

@@ -10,17 +10,16 @@ use super::voters::VoterCaches;
 use super::{controller_registrations, decommission, kraft_version, volume_reclaim};
 use crate::api::ProductionKafkaStatus;
 use crate::controller::cluster::cache::ClusterCache;
-use crate::controller::cluster::halt;
 use crate::controller::cluster::notices::{self, last_status};
 use crate::controller::cluster::reconcile_kafka::{BUSY_INTERVAL, KafkaReconcile};
 use crate::controller::cluster::snapshot::Snapshot;
-use crate::controller::cluster::state;
-use crate::controller::cluster::status::{metrics, writer};
-use crate::controller::error::ReconcileError;
-use crate::k8s::eviction_backoff::EvictionRefusal;
+use crate::controller::cluster::{metrics, state, status_writer};
+use crate::error::ReconcileError;
 use crate::model::ClusterState;
 use crate::model::observed_state::ObservedState;
 use crate::model::version::METADATA;
+use crate::planner::cluster::halt;
+use crate::planner::cluster::refusal::EvictionRefusal;
 use std::time::Duration;
 
 impl KafkaReconcile<'_> {
@@ -51,9 +50,7 @@ impl KafkaReconcile<'_> {
         snapshot: &Snapshot,
         cache: &mut ClusterCache,
     ) -> Result<(), ReconcileError> {
-        if !self.context.leads() {
-            return Err(ReconcileError::NotLeading);
-        }
+        self.context.ensure_leader()?;
         match (action, snapshot.kafka()) {
             (Action::SaveState(change), _) => self.save(change, progress, cache).await?,
             (Action::DeleteVolumes(volumes), _) => volume_reclaim::delete_replaced(self.context, &volumes).await?,
@@ -135,9 +132,7 @@ impl KafkaReconcile<'_> {
         if observed == progress.state.observed {
             return Ok(());
         }
-        if !self.context.leads() {
-            return Err(ReconcileError::NotLeading);
-        }
+        self.context.ensure_leader()?;
         let next = ClusterState {
             observed,
             ..progress.state.clone()
@@ -204,7 +199,7 @@ impl KafkaReconcile<'_> {
     /// out.
     async fn announce(&self, status: ProductionKafkaStatus, cache: &mut ClusterCache) -> Result<bool, ReconcileError> {
         metrics::publish(self.context, self.resource, &status, cache);
-        writer::write_intent(self.context, self.resource, &mut cache.status.written, status).await
+        status_writer::write_intent(self.context, self.resource, &mut cache.status.written, status).await
     }
 
     async fn update_pods(
@@ -248,7 +243,7 @@ impl KafkaReconcile<'_> {
             return Ok(planned.again());
         }
         for (kind, reason, note) in events {
-            writer::publish_event(self.context, self.resource, kind, reason, &note).await;
+            status_writer::publish_event(self.context, self.resource, kind, reason, &note).await;
         }
         Ok(planned.again())
     }

@@ -8,7 +8,7 @@
 
 use super::state_change::{StateChange, StateReason};
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
-use crate::controller::error::ReconcileError;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::endpoint::Target;
 use crate::kafka::errors::KafkaError;
 use crate::kafka::views::{BrokerState, ControllerRegistration, FeatureLevels, VoterEndpoint};
@@ -28,10 +28,7 @@ pub async fn register_again(
     kafka: &KafkaSnapshot,
     controllers: &BTreeSet<i32>,
 ) -> Result<usize, ReconcileError> {
-    let failed = |source: KafkaError| ReconcileError::Kafka {
-        what: "renew the registration of controllers that have left",
-        source: Box::new(source),
-    };
+    let failed = in_kafka("renew the registration of controllers that have left");
     let Some(quorum) = &kafka.quorum else {
         return Ok(0);
     };
@@ -96,10 +93,7 @@ pub async fn unregister(
         if let Err(source) = admin.unregister_controller(*id).await
             && !is_unknown(&source)
         {
-            return Err(ReconcileError::Kafka {
-                what: "unregister a controller that has left",
-                source: Box::new(source),
-            });
+            return Err(in_kafka("unregister a controller that has left")(source));
         }
         next.departed.remove(id);
     }

@@ -8,15 +8,14 @@
 use super::state_change::{StateChange, StateReason};
 use super::volume_reclaim;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply;
-use crate::k8s::request;
+use crate::k8s::{apply, request};
 use crate::kafka::configs::{ConfigChange, ConfigOp, ConfigResource, ConfigSource};
 use crate::kafka::errors::KafkaError;
 use crate::kafka::{BrokerState, KafkaAdmin};
 use crate::model::{Cluster, ClusterState, NodeNames, Roles};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::reassignment::config_changes;
 use crate::render::ObjectKind;
 use kube::ResourceExt;
@@ -96,9 +95,7 @@ impl Decommission<'_> {
     ) -> Result<Option<StateChange>, ReconcileError> {
         let mut removed = BTreeSet::new();
         for broker in brokers {
-            if !self.context.leads() {
-                return Err(ReconcileError::NotLeading);
-            }
+            self.context.ensure_leader()?;
             if self.is_removed(broker, admin).await? {
                 removed.insert(broker.id);
             }
@@ -216,8 +213,5 @@ async fn unregister(id: i32, metadata_version: Option<i16>, admin: &dyn KafkaAdm
 }
 
 fn failed(source: KafkaError) -> ReconcileError {
-    ReconcileError::Kafka {
-        what: "remove a broker",
-        source: Box::new(source),
-    }
+    in_kafka("remove a broker")(source)
 }

@@ -5,12 +5,12 @@
 use super::controller_registrations;
 use crate::api::UpgradeStatus;
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
-use crate::controller::error::ReconcileError;
-use crate::k8s::age::is_recent;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::KafkaAdmin;
 use crate::kafka::errors::KafkaError;
 use crate::kafka::features::{FeatureChange, FeatureUpgrade};
 use crate::model::Cluster;
+use crate::model::age::is_recent;
 use crate::planner::feature_levels::{Decision, FeatureLevelInput, Raise, decide};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
@@ -183,10 +183,7 @@ async fn renew(
 
 /// Raises one level. Returns Kafka's error message if it rejects that.
 async fn update(admin: &dyn KafkaAdmin, raise: &Raise, validate_only: bool) -> Result<Option<String>, ReconcileError> {
-    let failed = |source: KafkaError| ReconcileError::Kafka {
-        what: "raise a feature level",
-        source: Box::new(source),
-    };
+    let failed = in_kafka("raise a feature level");
     let change = FeatureChange {
         feature: raise.feature.to_owned(),
         level: raise.to,

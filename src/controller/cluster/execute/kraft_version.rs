@@ -15,12 +15,12 @@ use super::state_change::{StateChange, StateReason};
 use super::voters::KRAFT;
 use crate::api::ProductionKafka;
 use crate::controller::cluster::snapshot::kafka::{FETCH_TIMEOUT_MS, KafkaSnapshot};
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::KafkaAdmin;
 use crate::kafka::features::{FeatureChange, FeatureUpgrade};
 use crate::kafka::views::QuorumView;
 use crate::model::{Cluster, ClusterState};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 
@@ -120,10 +120,7 @@ pub async fn raise(cluster: &Cluster, admin: &dyn KafkaAdmin) -> Result<String, 
     };
     for validate_only in [true, false] {
         let asked = admin.update_features(vec![change.clone()], validate_only).await;
-        let outcomes = asked.map_err(|source| ReconcileError::Kafka {
-            what: "make the quorum dynamic",
-            source: Box::new(source),
-        })?;
+        let outcomes = asked.map_err(in_kafka("make the quorum dynamic"))?;
         if let Some(words) = outcomes.into_values().find_map(Result::err) {
             return Ok(format!("retry: Kafka doesn't make the quorum dynamic: {words}"));
         }

@@ -3,11 +3,11 @@
 //! reconciliation.
 
 use crate::api::LogLevel;
-use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
-use crate::k8s::age::is_recent;
 use crate::kafka::{KafkaAdmin, Target};
+use crate::model::age::is_recent;
 use crate::model::log_levels::covers;
 use crate::model::{Cluster, ClusterState};
+use crate::planner::cluster::snapshot::pod::{ClusterNodes, KafkaPod};
 use crate::planner::log_levels::{self, DesiredLevels, Levels};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,15 +2,15 @@
 //! of voters; the change from a static to a dynamic quorum; and registrations of removed controllers. One of them at a time.
 
 use super::action::{Action, Progress};
-use super::kraft_version::DynamicQuorumPlan;
-use super::unsafe_recovery::RecoveryPlan;
+use super::controller_registrations;
+use super::kraft_version::{self, DynamicQuorumPlan};
+use super::unsafe_recovery::{self, RecoveryPlan};
 use super::voters::{VoterChange, VoterPlan};
-use super::{controller_registrations, kraft_version, unsafe_recovery};
 use crate::controller::cluster::cache::QuorumCache;
 use crate::controller::cluster::reconcile_kafka::KafkaReconcile;
 use crate::controller::cluster::snapshot::Snapshot;
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::model::ClusterState;
 use kube::ResourceExt;
 

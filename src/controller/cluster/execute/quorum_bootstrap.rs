@@ -11,11 +11,11 @@ use super::state_change::{StateChange, StateReason};
 use crate::controller::cluster::snapshot::volume_claims;
 use crate::controller::cluster::state::{self, StateCache};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::ReconcileError;
 use crate::kafka::views::QuorumView;
 use crate::model::cluster_state::FirstFormat;
 use crate::model::{Cluster, ClusterState, Node, names};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Records the volumes of controllers and permits their pods to format them. Returns the controllers whose volume isn't

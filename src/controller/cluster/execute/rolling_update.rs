@@ -10,23 +10,22 @@
 
 use super::broker_config::BrokerCheck;
 use crate::api::{ProductionKafka, RolloutPhase, RolloutStatus};
-use crate::controller::cluster::certificates::NodeCertificates;
 use crate::controller::cluster::pod_templates::NodeRestart;
-use crate::controller::cluster::snapshot::deleted_volumes;
 use crate::controller::cluster::snapshot::log_recovery::StartupDelays;
-use crate::controller::cluster::snapshot::partitions;
+use crate::controller::cluster::snapshot::{deleted_volumes, partitions};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::apply::HashedObject;
-use crate::k8s::eviction;
-use crate::k8s::eviction::RemovalMethod;
+use crate::k8s::eviction::{self, RemovalMethod};
 use crate::k8s::request::bounded;
 use crate::kafka::KafkaAdmin;
 use crate::kafka::partition::TopicPartition;
 use crate::model::{Cluster, ClusterNames, ClusterState};
-use crate::planner::rolling_update;
-use crate::planner::rolling_update::{Decision, Disks, KafkaView, Phase, PlannerInput, Restart, RestartReason, State};
+use crate::planner::cluster::node_certificates::NodeCertificates;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::rolling_update::{
+    self, Decision, Disks, KafkaView, Phase, PlannerInput, Restart, RestartReason, State,
+};
 use crate::render::labels;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
@@ -326,10 +325,7 @@ async fn elect(admin: &dyn KafkaAdmin, partitions: &[(String, i32)]) -> Result<O
     let outcomes = admin
         .elect_preferred_leaders(Some(asked.collect()))
         .await
-        .map_err(|source| ReconcileError::Kafka {
-            what: "elect preferred leaders",
-            source: Box::new(source),
-        })?;
+        .map_err(in_kafka("elect preferred leaders"))?;
     let refusal = outcomes.into_values().find_map(Result::err);
     Ok(refusal.map(|error| format!("preferred leaders: {error}")))
 }

@@ -2,12 +2,11 @@
 
 use super::rolling_update::RollingUpdate;
 use crate::api::{RolloutStatus, SingleReplicaPartitions};
-use crate::controller::cluster::snapshot::pods::RESTART;
-use crate::controller::cluster::snapshot::{deleted_volumes, pods};
-use crate::controller::kafka_pods::{KafkaPod, process};
+use crate::controller::cluster::snapshot::deleted_volumes;
 use crate::model::{Node, Schedule, WindowState, maintenance_windows};
-use crate::planner::rolling_update;
-use crate::planner::rolling_update::{Disks, Policy, Recovery, SingleReplica, Software};
+use crate::planner::cluster::snapshot::pod::{KafkaPod, process};
+use crate::planner::cluster::snapshot::pod_phase::{self, RESTART};
+use crate::planner::rolling_update::{self, Disks, Policy, Recovery, SingleReplica, Software};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -58,7 +57,7 @@ impl RollingUpdate<'_> {
         let recovery = delay.map_or(usual, |delay| delay.recovery);
         let lost = delay.and_then(|delay| delay.lost.clone());
         let revision = self.revisions.get(&node.names.stateful_set).cloned();
-        let pod = found.map(|pod| pods::pod(pod, lost.clone(), recovery, now));
+        let pod = found.map(|pod| pod_phase::pod(pod, lost.clone(), recovery, now));
         let runs = pod.as_ref().and_then(|pod| pod.runs.certificate.as_deref());
         let certificate = self.running.wanted(node.id, runs, now).map(str::to_owned);
         let extra_restart_reasons = pod
@@ -152,7 +151,7 @@ impl RollingUpdate<'_> {
 /// When a restart was requested with an annotation on the pod itself. The time of the request isn't known, so it's the
 /// moment after the pod was created: such a request always applies to this pod.
 fn asked_of(pod: Option<&Pod>) -> Option<Timestamp> {
-    let pod = pod.filter(|pod| pods::restart_asked(pod))?;
+    let pod = pod.filter(|pod| pod_phase::restart_asked(pod))?;
     let made = pod.creation_timestamp()?.0;
     made.checked_add(SignedDuration::from_millis(1)).ok()
 }

@@ -4,22 +4,19 @@
 use super::action::{Action, Progress};
 use super::decommission::{Decommission, DecommissionPlan};
 use super::reassignment::{ReassignmentPlan, ReassignmentRun};
-use crate::api::KafkaTopic;
-use crate::api::RebalanceStatus;
-use crate::api::{RebalanceGoal, RebalancePhase};
+use crate::api::{KafkaTopic, RebalanceGoal, RebalancePhase, RebalanceStatus};
 use crate::controller::cluster::adoption;
 use crate::controller::cluster::cache::ScalingCache;
 use crate::controller::cluster::reconcile_kafka::KafkaReconcile;
 use crate::controller::cluster::snapshot::Snapshot;
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
-use crate::controller::error::ReconcileError;
-use crate::controller::topic::decide;
 use crate::controller::topic::snapshot::TopicsSnapshot;
+use crate::error::ReconcileError;
 use crate::k8s::resource_cache::Completeness;
-use crate::kafka::internal::is_internal;
-use crate::model::Cluster;
+use crate::kafka::internal_topics::is_internal;
 use crate::model::version::METADATA;
-use crate::model::{ClusterState, names};
+use crate::model::{Cluster, ClusterState, names};
+use crate::planner::topic;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -140,25 +137,25 @@ fn changed_replication_factors(reconcile: &KafkaReconcile<'_>, kafka: &KafkaSnap
     let topics = selection.objects;
     let named = |topic: &Arc<KafkaTopic>| {
         topic.spec.replication_factor.is_some()
-            && !decide::is_deleted(topic)
-            && (selection.completeness != Completeness::Unknown || decide::was_applied(topic))
+            && !topic::is_deleted(topic)
+            && (selection.completeness != Completeness::Unknown || topic::was_applied(topic))
     };
     if !topics.iter().any(named) {
         return BTreeMap::new();
     }
-    let owners = decide::owners(&topics);
+    let owners = topic::owners(&topics);
     let mut snapshot = TopicsSnapshot::default();
     snapshot.take_in(kafka.partitions.iter().flat_map(|view| &view.partitions), kafka.at);
     let wanted = topics.iter().filter(|topic| named(topic)).filter_map(|topic| {
-        decide::rejection(topic, reconcile.cluster, &owners)
+        topic::rejection(topic, reconcile.cluster, &owners)
             .is_none()
             .then_some(())?;
-        let name = decide::name_of(topic);
+        let name = topic::name_of(topic);
         let found = snapshot.topics.get(&name)?;
-        if decide::fewer_partitions(topic, found).is_some() {
+        if topic::fewer_partitions(topic, found).is_some() {
             return None;
         }
-        let factor = decide::other_factor(topic, found)?;
+        let factor = topic::other_factor(topic, found)?;
         Some((name, usize::try_from(factor).ok()?))
     });
     wanted.collect()

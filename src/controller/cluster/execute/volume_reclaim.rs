@@ -11,10 +11,9 @@
 //! volume of a controller.
 
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply;
-use crate::k8s::request;
+use crate::k8s::{apply, request};
 use crate::kafka::KafkaAdmin;
 use crate::kafka::views::PartitionState;
 use crate::model::{Cluster, ClusterNames, ClusterState, NodeNames, NodeVolume, NodeVolumes, Roles};

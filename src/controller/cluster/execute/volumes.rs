@@ -8,7 +8,7 @@
 
 use super::state_change::{StateChange, StateReason};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::kafka::KafkaAdmin;
@@ -138,10 +138,7 @@ pub async fn plan(
         });
     }
     let asked = futures::future::try_join(admin.partitions(), admin.list_partition_reassignments());
-    let (view, moving) = asked.await.map_err(|source| ReconcileError::Kafka {
-        what: "look whose disks can be replaced",
-        source: Box::new(source),
-    })?;
+    let (view, moving) = asked.await.map_err(in_kafka("look whose disks can be replaced"))?;
     match by_replicas(&candidates, &view, moving.len()) {
         Turn::Nobody => Ok(VolumePlan::default()),
         Turn::Wait(why) => Ok(VolumePlan::waits(why)),

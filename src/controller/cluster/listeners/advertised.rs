@@ -4,11 +4,11 @@
 
 use crate::api::ExposureType;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::model::{ClientListener, Cluster, ListenerAddress, Node, ObservedListeners};
+use crate::planner::cluster::snapshot::pod::{ClusterNodes, KafkaPod};
 use crate::render::ObjectKind;
 use std::collections::HashMap;
 

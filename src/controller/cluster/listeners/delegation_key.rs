@@ -3,11 +3,11 @@
 
 use crate::controller::cluster::pod_templates;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::ReconcileError;
 use crate::k8s::secrets::{self, SecretData};
 use crate::model::Cluster;
 use crate::model::names::cluster_key;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::{self, DELEGATION_FILE};
 use std::collections::BTreeMap;
 

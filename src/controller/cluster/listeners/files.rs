@@ -8,12 +8,12 @@
 
 use crate::controller::cluster::pod_templates;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::ReconcileError;
 use crate::k8s::secrets::{self, SecretData};
 use crate::model::names::cluster_key;
 use crate::model::{ClientAuth, ClientListener, Cluster};
 use crate::pki::inspect;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::{self, CERTIFICATE_KEYS, CERTIFICATE_SUFFIX, JAAS, KERBEROS_KEYS, OAUTH_KEYS, certificate_file};
 use jiff::Timestamp;
 use std::collections::BTreeMap;

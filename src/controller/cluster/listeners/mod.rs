@@ -9,14 +9,14 @@ pub(crate) mod tls_routes;
 
 use crate::api::{ExposureType, NodeAddressType};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::model::{
     ClientAuth, ClientListener, Cluster, ClusterState, ListenerAddress, Node, ObservedListeners, node_address_key,
     with_port,
 };
+use crate::planner::cluster::snapshot::pod::{ClusterNodes, KafkaPod};
 use crate::render::ObjectKind;
 use serde_json::Value;
 use std::collections::{BTreeSet, HashMap};

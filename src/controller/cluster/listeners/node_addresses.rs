@@ -3,10 +3,10 @@
 
 use crate::api::{Exposure, NodeAddressType};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
+use crate::error::ReconcileError;
 use crate::k8s::request::{allowed, bounded};
 use crate::model::{Cluster, Node, node_address_key};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use k8s_openapi::api::core::v1::{self, NodeAddress};
 use kube::Api;
 use std::collections::BTreeMap;

@@ -3,10 +3,9 @@
 //! delete those of former listeners.
 
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply;
-use crate::k8s::apply::HashedObject;
+use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::request;
 use crate::model::{Cluster, ClusterState};
 use crate::render::labels::CLUSTER as CLUSTER_LABEL;
@@ -122,7 +121,7 @@ async fn list(context: &Context, cluster: &Cluster) -> Result<Option<Vec<Dynamic
     match request::bounded("list", "TLSRoute", namespace, "", api.list(&parameters)).await {
         Ok(list) => Ok(Some(list.items)),
         // An installation may leave out the permission for TLSRoutes. Then there are none.
-        Err(error) if error.is_unknown_kind() || error.category() == "forbidden" => Ok(None),
+        Err(error) if error.is_unknown_kind() || error.category() == ErrorCategory::Forbidden => Ok(None),
         Err(error) => Err(error),
     }
 }

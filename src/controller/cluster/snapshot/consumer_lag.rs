@@ -3,9 +3,9 @@
 
 use super::kafka::KafkaSnapshot;
 use crate::controller::context::Context;
-use crate::k8s::age::is_recent;
 use crate::kafka::views::{CommittedOffsets, PartitionsView};
 use crate::kafka::{KafkaAdmin, TopicPartition};
+use crate::model::age::is_recent;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 

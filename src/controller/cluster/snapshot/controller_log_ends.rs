@@ -5,9 +5,9 @@
 //! Each request costs a busy JVM seconds, so a result is used for a while. This module must not decide anything.
 
 use crate::controller::context::Context;
-use crate::controller::kafka_pods::KafkaPod;
-use crate::k8s::age::is_recent;
+use crate::model::age::is_recent;
 use crate::model::{Cluster, ClusterState, ports};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 

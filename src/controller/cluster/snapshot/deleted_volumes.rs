@@ -3,7 +3,7 @@
 
 use super::unbound_volumes;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::model::Node;

@@ -3,8 +3,8 @@
 
 use super::kafka::KafkaSnapshot;
 use crate::controller::context::Context;
-use crate::k8s::age::is_recent;
 use crate::kafka::{KafkaAdmin, LogDir};
+use crate::model::age::is_recent;
 use crate::planner::capacity::{Forecast, Trend, Usage};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;

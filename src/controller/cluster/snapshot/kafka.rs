@@ -3,13 +3,13 @@
 
 use crate::controller::cluster::certificates::bundle::ClusterCertificates;
 use crate::controller::connections::Connections;
-use crate::controller::kafka_pods::{ClusterNodes, KafkaPod};
-use crate::k8s::age::is_recent;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::endpoint::{Endpoint, Endpoints, Target};
 use crate::kafka::errors::{ErrorCode, KafkaError};
 use crate::kafka::views::{ClusterView, FeaturesView, PartitionState, PartitionsView, QuorumView};
+use crate::model::age::is_recent;
 use crate::model::{Cluster, ClusterState, ports};
+use crate::planner::cluster::snapshot::pod::{ClusterNodes, KafkaPod};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -7,11 +7,11 @@
 //! planner.
 
 use crate::controller::context::Context;
-use crate::controller::kafka_pods::KafkaPod;
-use crate::k8s::age::is_recent;
 use crate::k8s::eviction;
 use crate::k8s::request::bounded;
+use crate::model::age::is_recent;
 use crate::model::{Cluster, ClusterState, Node, ports};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::rolling_update::Recovery;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Node as WorkerNode;

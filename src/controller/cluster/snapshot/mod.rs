@@ -9,7 +9,6 @@ pub mod kafka;
 pub(crate) mod log_recovery;
 pub(crate) mod partitions;
 pub(crate) mod pending_resizes;
-pub(crate) mod pods;
 pub(crate) mod replicas;
 pub(crate) mod restart_requests;
 pub(crate) mod unbound_volumes;

@@ -2,10 +2,10 @@
 //! for the next pod of the node. With other storage drivers the condition is only there for a moment.
 
 use crate::controller::context::Context;
-use crate::controller::kafka_pods::KafkaPod;
 use crate::k8s::request::bounded;
 use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterNames, ClusterState};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::{ObjectKind, labels};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;

@@ -5,7 +5,7 @@
 //! must replace only PVCs that the operator has created itself.
 
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::access::MANAGER;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;

@@ -1,6 +1,6 @@
 //! Finds listeners whose Service has no ready broker.
 
-use crate::controller::watch_cache::WatchCache;
+use crate::controller::watch::cache::WatchCache;
 use crate::model::Cluster;
 
 /// Returns a message for each listener whose bootstrap Service has no ready endpoint.

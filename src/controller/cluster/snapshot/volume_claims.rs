@@ -1,12 +1,11 @@
 //! Lists the PVCs of a cluster.
 
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::model::names::ClusterKey;
 use crate::model::validate::facts::Claim;
-use crate::render::labels::CLUSTER as CLUSTER_LABEL;
-use crate::render::labels::SIZE;
+use crate::render::labels::{CLUSTER as CLUSTER_LABEL, SIZE};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};

@@ -2,7 +2,7 @@
 //! has run with them, its records are on the previous ones.
 
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::model::names::cluster_key;

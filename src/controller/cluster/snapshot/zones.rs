@@ -4,15 +4,15 @@
 use super::volume_claims;
 use crate::api::ProductionKafka;
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
-use crate::controller::kafka_pods::KafkaPod;
 use crate::controller::resource::is_older;
+use crate::error::ReconcileError;
 use crate::k8s::apply;
 use crate::k8s::request::{allowed, bounded};
 use crate::model::names::ClusterKey;
 use crate::model::validate::facts::Claim;
 use crate::model::zones::{VolumeZone, WorkerNode, Zones};
 use crate::model::{ClusterNames, ClusterState, ValidationFacts};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Node, NodeSelector, PersistentVolume};
 use kube::ResourceExt;
@@ -75,10 +75,7 @@ pub async fn follow(
     let Some(topology) = rack.map(|rack| rack.topology_key.as_str()) else {
         return Ok(());
     };
-    let key = &ClusterKey {
-        namespace: resource.namespace().unwrap_or_default(),
-        name: resource.name_any(),
-    };
+    let key = &ClusterKey::of(resource);
     let pods = context.stores.pods_of(key);
     let is_stuck = |pod: &KafkaPod| pod.worker_node.is_none() && !pod.terminating && pod.trouble.is_some();
     if !pods.iter().any(is_stuck) || !is_older(*last, AGAIN, context.now()) {

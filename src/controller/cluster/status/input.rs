@@ -1,7 +1,6 @@
 //! The input of the status.
 
 use crate::api::{ConditionStatus, NodeStatus, QuorumStatus, RebalanceStatus, ReplicationStatus, UpgradeStatus};
-use crate::controller::cluster::certificates::NodeCertificates;
 use crate::controller::cluster::execute::broker_config::BrokerConfigState;
 use crate::controller::cluster::execute::log_levels::LogLevels;
 use crate::controller::cluster::execute::rolling_update::PlannedRestart;
@@ -9,9 +8,10 @@ use crate::controller::cluster::snapshot::controller_log_ends::ControllerLogEnd;
 use crate::controller::cluster::snapshot::disk_usage::DiskUsage;
 use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::controller::cluster::snapshot::log_recovery::StartupDelays;
-use crate::controller::kafka_pods::KafkaPod;
 use crate::model::encryption_at_rest::VolumeEncryption;
 use crate::model::{Cluster, ClusterState, Findings, ObservedListeners};
+use crate::planner::cluster::node_certificates::NodeCertificates;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::rolling_update::RestartReason;
 use crate::planner::security_controls::Outcome;
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,22 +4,19 @@
 mod capacity;
 mod conditions;
 mod deletion;
-mod hibernation;
+pub mod hibernation;
 pub(crate) mod input;
-pub(crate) mod metrics;
 mod nodes;
 mod quorum;
 mod replication;
 mod rolling_update;
 mod security_controls;
 mod upgradeable;
-pub(crate) mod writer;
 
-use crate::api::RolloutPhase;
+use super::problems::Problem;
 use crate::api::conditions::{condition, merge};
-use crate::api::{ConditionStatus, ConditionType, ListenerStatus, ProductionKafkaStatus};
-use crate::controller::cluster::problems::Problem;
-use crate::controller::error::IDENTITY_LOST;
+use crate::api::{ConditionStatus, ConditionType, ListenerStatus, ProductionKafkaStatus, RolloutPhase};
+use crate::error::IDENTITY_LOST;
 use crate::model::listener_changes::ListenerRecords;
 use crate::model::{ClientListener, Cluster, ObservedListeners};
 use crate::render;

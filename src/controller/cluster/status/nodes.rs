@@ -3,8 +3,8 @@
 use super::input::StatusInput;
 use crate::api::{NodeStatus, ProductionKafkaStatus, VolumeStatus};
 use crate::controller::cluster::snapshot::deleted_volumes;
-use crate::controller::kafka_pods::KafkaPod;
 use crate::model::{MountedVolume, Node, names};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::rolling_update::{Recovery, RestartReason};
 use crate::render;
 use jiff::{SignedDuration, Timestamp};

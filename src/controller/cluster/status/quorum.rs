@@ -16,8 +16,8 @@
 use super::input::{StatusInput, Verdict};
 use crate::api::{ConditionStatus, NodeStatus, ObserverStatus, QuorumStatus, SurvivorStatus, VoterStatus};
 use crate::controller::cluster::snapshot::controller_log_ends::ControllerLogEnd;
-use crate::controller::kafka_pods::KafkaPod;
 use crate::kafka::views::{QuorumView, ReplicaState};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 

@@ -2,10 +2,10 @@
 
 use super::pod_settings::revision;
 use crate::api::{KafkaMirror, MirrorPhase, MirrorRole, MirrorWrites};
-use crate::controller::kafka_pods::KafkaPod;
-use crate::controller::resource::ReadyState;
 use crate::mirror::report::Report;
 use crate::mirror::roles::State;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::ready_state::ReadyState;
 use jiff::Timestamp;
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
 //! Converts the pods of a live list to what the rollout planner needs: what each was created from, and its phase.
 
-use crate::k8s::container_status;
+use super::container_status;
 use crate::planner::rolling_update::{Phase, Pod as RolloutPod, Recovery, Software};
 use crate::render::labels;
 use jiff::Timestamp;

@@ -1,12 +1,12 @@
 //! One watch per kind (and namespace, when only some are watched). Each event feeds the stores and triggers the cluster it
 //! belongs to. Secrets are never watched.
 
-use super::watch_cache::WatchCache;
-use super::work_item::WorkItem;
-use super::work_queue::WorkQueue;
+use super::cache::WatchCache;
 use crate::api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
 };
+use crate::controller::queue::work_item::WorkItem;
+use crate::controller::queue::work_queue::WorkQueue;
 use crate::k8s::object_cache::WatchNamespace;
 use crate::k8s::resource_cache::{Limited, ResourceCache, RowState};
 use crate::k8s::watch_backoff::WatchBackoff;

@@ -6,7 +6,6 @@
 //! not decide whether to do something destructive.
 
 use super::endpoints::Slice;
-use super::kafka_pods::KafkaPod;
 use crate::api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
 };
@@ -15,6 +14,7 @@ use crate::k8s::object_cache::{Table, Tables, WatchNamespace, feed, lock, rows_o
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
 use crate::k8s::resource_cache::{ResourceCache, Selection};
 use crate::model::names::ClusterKey;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::ResourceExt;

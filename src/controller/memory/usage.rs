@@ -1,12 +1,13 @@
 //! How much memory the operator's caches take, in bytes, as far as that depends on what Kafka and Secrets contain. It isn't
 //! known in advance, so it's counted after each reconciliation.
 
-use super::cluster::cache::ClusterCache;
-use super::cluster::certificates::CertificateCache;
-use super::topic::cache::TopicsCache;
-use super::topic::snapshot::{ExistingTopic, TopicsSnapshot};
-use super::user::cache::UsersCache;
+use crate::controller::cluster::cache::ClusterCache;
+use crate::controller::cluster::certificates::CertificateCache;
+use crate::controller::topic::cache::TopicsCache;
+use crate::controller::topic::snapshot::TopicsSnapshot;
+use crate::controller::user::cache::UsersCache;
 use crate::k8s::secrets::SecretData;
+use crate::planner::topic::ExistingTopic;
 use std::sync::Arc;
 
 /// What the caches of one namespace may keep between reconciliations, with the chart's default memory limit.

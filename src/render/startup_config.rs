@@ -10,8 +10,7 @@
 use super::labels::{self, Component};
 use super::server_properties::cleaner_buffer;
 use super::{DesiredObject, ObjectKind};
-use crate::model::properties;
-use crate::model::{Cluster, dynamic_config};
+use crate::model::{Cluster, dynamic_config, properties};
 use k8s_openapi::api::core::v1::ConfigMap;
 use std::collections::BTreeMap;
 

@@ -1,11 +1,11 @@
 //! Metrics of a cluster: the status in numbers, other observed values, and the thresholds that alerts compare with.
 
+use super::cache::ClusterCache;
+use super::snapshot::consumer_lag::ConsumerLag;
 use crate::api::{
     ConditionStatus, ConditionType, NodeStatus, ProductionKafka, ProductionKafkaStatus, QuorumStatus,
     ReplicationStatus, RolloutPhase, conditions,
 };
-use crate::controller::cluster::cache::ClusterCache;
-use crate::controller::cluster::snapshot::consumer_lag::ConsumerLag;
 use crate::controller::context::Context;
 use crate::planner::capacity::{Usage, Volume};
 use crate::runtime::metrics::{ClusterLabels, ClusterReport, Thresholds};

@@ -1,18 +1,17 @@
 //! Decides what a topic needs next: to be created, more partitions, other settings, or nothing. Also decides which
 //! state is reported. Pure.
 
-use super::snapshot::ExistingTopic;
+use super::ready_state::{self, ReadyState};
+use super::{broker_config, topic_config};
 use crate::api::settings::LONGEST_VALUE;
-use crate::api::{ConditionType, conditions};
-use crate::api::{DeletionPolicy, KafkaTopic};
-use crate::controller::over_limit;
-use crate::controller::resource::ReadyState;
+use crate::api::{ConditionType, DeletionPolicy, KafkaTopic, conditions};
+use crate::controller::memory::over_limit;
 use crate::k8s::finalizers;
+use crate::kafka::TopicId;
 use crate::kafka::configs::ConfigChange;
-use crate::kafka::internal::is_internal;
+use crate::kafka::internal_topics::is_internal;
 use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::model::Cluster;
-use crate::planner::broker_config;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -43,7 +42,7 @@ pub fn name_of(topic: &KafkaTopic) -> String {
 }
 
 pub fn has_finalizer(topic: &KafkaTopic) -> bool {
-    finalizers::has(topic, FINALIZER)
+    topic.finalizers().iter().any(|name| name == FINALIZER)
 }
 
 /// Whether the status records that the resource has a topic.
@@ -96,7 +95,7 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
         );
         return Some(ReadyState::refused("NameTaken", &message));
     }
-    if let Some(ready_state) = over_limit::state_of(topic) {
+    if let Some(ready_state) = ready_state::of_stub(topic) {
         return Some(ready_state);
     }
     let is_too_long =
@@ -157,7 +156,7 @@ pub fn next_step(
             "Kafka doesn't describe the topic yet",
         ));
     };
-    if let Some(change) = broker_config::topic_edits(&name, &topic.spec.config, config, applied) {
+    if let Some(change) = topic_config::topic_edits(&name, &topic.spec.config, config, applied) {
         return Step::Configure(change);
     }
     if let Some(wanted) = other_factor(topic, found) {
@@ -173,7 +172,7 @@ pub fn next_step(
         );
         return Step::InPlace(ReadyState::waiting("Reassigning", &message));
     }
-    let kept = if broker_config::others(&topic.spec.config, config).next().is_some() {
+    let kept = if topic_config::others(&topic.spec.config, config).next().is_some() {
         "; it keeps settings that spec.config doesn't list, see status.otherConfig"
     } else {
         ""
@@ -201,6 +200,18 @@ pub fn fewer_partitions(topic: &KafkaTopic, found: &ExistingTopic) -> Option<Rea
 pub fn other_factor(topic: &KafkaTopic, found: &ExistingTopic) -> Option<i32> {
     let wanted = topic.spec.replication_factor?;
     (found.replicas != (wanted, wanted)).then_some(wanted)
+}
+
+/// A topic that exists in Kafka.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ExistingTopic {
+    pub id: TopicId,
+    pub partitions: i32,
+    /// Least and greatest number of replicas of its partitions.
+    pub replicas: (i32, i32),
+    pub under_replicated: i32,
+    /// Settings of the topic itself, without defaults; `None` if they aren't known yet.
+    pub config: Option<BTreeMap<String, String>>,
 }
 
 #[cfg(test)]

@@ -1,15 +1,15 @@
 //! The limit of each kind of resource in one namespace, and what is kept of a resource that exceeds it. A test measures how
 //! much memory resources take (`tests::operator_memory`).
 
-use super::resource::OVER_LIMIT;
-use super::{topic, user};
 use crate::api::{
     self, Condition, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic,
     KafkaUser, ProductionKafka, ProductionKafkaSpec, ProductionKafkaStatus,
 };
+use crate::controller::{topic, user};
 use crate::k8s::finalizers;
 use crate::k8s::limits::{Amount, estimate};
 use crate::k8s::resource_cache::{Limited, ResourcePhase};
+use crate::planner::ready_state::OVER_LIMIT;
 
 /// Bytes for each cluster: its validated spec, status and metrics.
 const CLUSTER: usize = 300 << 10;
@@ -134,9 +134,9 @@ impl Limited for KafkaTopic {
         let observed = self.status.as_ref().and_then(|status| status.observed_generation);
         standing(
             self,
-            topic::decide::was_applied(self),
+            crate::planner::topic::was_applied(self),
             observed,
-            topic::decide::has_finalizer(self),
+            crate::planner::topic::has_finalizer(self),
         )
     }
 

@@ -1,10 +1,10 @@
 //! Writes the status if it has changed, and publishes an event for each condition that changed. A status that announces an
 //! action is written with the resourceVersion that was read, so that two processes can't both perform the action.
 
-use super::hibernation::HIBERNATING;
+use super::status::hibernation::HIBERNATING;
 use crate::api::{ConditionStatus, ConditionType, ProductionKafka, ProductionKafkaStatus, RolloutPhase};
 use crate::controller::context::Context;
-use crate::controller::error::ReconcileError;
+use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::access::STATUS_MANAGER;
 use crate::k8s::request::bounded;
 use crate::runtime::metrics::Verb;
@@ -26,9 +26,7 @@ pub async fn write(
         *last = Some(wanted);
         return Ok(());
     }
-    if !context.leads() {
-        return Err(ReconcileError::NotLeading);
-    }
+    context.ensure_leader()?;
     put(context, resource, &wanted, None).await?;
     events(context, resource, old.as_ref(), &wanted).await;
     *last = Some(wanted);
@@ -57,12 +55,10 @@ pub async fn write_intent(
         *last = live.status;
         return Ok(false);
     }
-    if !context.leads() {
-        return Err(ReconcileError::NotLeading);
-    }
+    context.ensure_leader()?;
     if old.as_ref() != Some(&wanted) {
         match put(context, resource, &wanted, live.metadata.resource_version).await {
-            Err(error) if error.category() == "conflict" => return Ok(false),
+            Err(error) if error.category() == ErrorCategory::Conflict => return Ok(false),
             result => result?,
         }
         events(context, resource, old.as_ref(), &wanted).await;

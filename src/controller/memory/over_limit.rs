@@ -1,14 +1,14 @@
 //! Reports resources that are over the limit of their namespace. A stub is rejected by its own reconciliation. For a resource
 //! of which nothing is kept, only the conditions are written.
 
-use super::context::Context;
-use super::error::ReconcileError;
-use super::resource::{OVER_LIMIT, ReadyState};
-use super::work_item::WorkItem;
+use crate::controller::context::Context;
+use crate::controller::queue::work_item::WorkItem;
+use crate::error::ReconcileError;
 use crate::k8s::bulk;
 use crate::k8s::request::bounded;
-use crate::k8s::resource_cache::{Limited, ResourceCache, over_limit};
+use crate::k8s::resource_cache::{Limited, ResourceCache};
 use crate::k8s::resource_status::Written;
+use crate::planner::ready_state::{OVER_LIMIT, ReadyState};
 use crate::runtime::metrics::Verb;
 use kube::ResourceExt;
 use kube::api::{Api, Patch, PatchParams};
@@ -19,11 +19,6 @@ const MANAGER: &str = "productionkafka-memory";
 
 /// Statuses that one reconciliation writes at most. The others follow in the next ones.
 const CHUNK: usize = 50;
-
-/// The state of a stub.
-pub fn state_of(resource: &impl ResourceExt) -> Option<ReadyState> {
-    over_limit(resource).map(|message| ReadyState::refused(OVER_LIMIT, message))
-}
 
 /// Reports the resources of which nothing is kept in the namespace of a work item, of the item's kind.
 pub async fn report(context: &Context, item: &WorkItem) {
@@ -62,9 +57,7 @@ async fn write<K: Limited + Written>(
     name: String,
     objects: &ResourceCache<K>,
 ) -> Result<(), ReconcileError> {
-    if !context.leads() {
-        return Err(ReconcileError::NotLeading);
-    }
+    context.ensure_leader()?;
     let api: Api<K> = Api::namespaced(context.client.clone(), namespace);
     let conditions = ReadyState::refused(OVER_LIMIT, &objects.limit_message()).conditions(&[], None, context.now());
     let body = json!({

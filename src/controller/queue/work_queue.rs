@@ -2,9 +2,9 @@
 //! retries failed items after a growing wait. Each item is reconciled again after a while, even without a trigger.
 //! Different items are reconciled in parallel, up to a limit, and one namespace leaves some of it to the others.
 
-use super::reconcilers::Reconcilers;
 use super::requeue::{LONGEST_RETRY, retry};
 use super::work_item::WorkItem;
+use crate::controller::reconcilers::Reconcilers;
 use crate::model::names::ClusterKey;
 use crate::runtime::metrics::Outcome;
 use crate::runtime::server::Heartbeat;
@@ -209,7 +209,7 @@ async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option
         ),
         Ok(Some(Err(error))) => {
             let after = retry(error.first_retry(), failures);
-            let (kind, category) = (key.kind(), error.category());
+            let (kind, category) = (key.kind(), <&str>::from(error.category()));
             tracing::warn!(kind, namespace = %place.namespace, name = %place.name, category, error = %error.chain(), "reconciliation \
              failed");
             (Outcome::Failed, NextReconciliation { after, failed: true })

@@ -1,6 +1,6 @@
 //! What decisions need to know about a Kafka pod, taken from the watch. The rest of the pod isn't remembered.
 
-use crate::k8s::container_status;
+use super::container_status;
 use crate::model::version::KAFKA_VERSION;
 use crate::model::{Cluster, ClusterState};
 use crate::render::{LISTENERS, labels};
@@ -96,7 +96,7 @@ impl KafkaPod {
             listener_keys: spec.map(listener_keys).unwrap_or_default(),
             delegation_key: annotation(labels::DELEGATION_KEY),
             created: pod.creation_timestamp().map(|time| time.0),
-            restart_asked: super::cluster::snapshot::pods::restart_asked(pod),
+            restart_asked: super::pod_phase::restart_asked(pod),
             worker_node: spec.and_then(|spec| spec.node_name.clone()),
             ready: status.is_some_and(is_ready),
             running: status.is_some_and(is_running),

@@ -1,0 +1,5 @@
+//! Decides when a resource is reconciled.
+
+pub mod requeue;
+pub mod work_item;
+pub mod work_queue;

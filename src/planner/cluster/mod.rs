@@ -1,0 +1,6 @@
+//! TODO
+
+pub mod halt;
+pub mod node_certificates;
+pub mod refusal;
+pub mod snapshot;

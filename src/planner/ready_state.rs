@@ -1,0 +1,106 @@
+//! The state of a topic, user or other resource of a cluster, and its conditions.
+
+use crate::api::conditions::{condition, merge};
+use crate::api::metadata::over_limit;
+use crate::api::{Condition, ConditionStatus, ConditionType};
+use crate::model::validate::findings::Findings;
+use kube::ResourceExt;
+
+/// State of a resource, as its conditions report it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReadyState {
+    stage: Stage,
+    reason: &'static str,
+    message: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    Ready,
+    Waiting,
+    Refused,
+}
+
+impl ReadyState {
+    pub fn ready(message: &str) -> Self {
+        Self {
+            stage: Stage::Ready,
+            reason: "Ready",
+            message: message.to_owned(),
+        }
+    }
+
+    /// The resource waits for something else.
+    pub fn waiting(reason: &'static str, message: &str) -> Self {
+        Self {
+            stage: Stage::Waiting,
+            reason,
+            message: message.to_owned(),
+        }
+    }
+
+    /// The resource can't be applied until somebody corrects it.
+    pub fn refused(reason: &'static str, message: &str) -> Self {
+        Self {
+            stage: Stage::Refused,
+            reason,
+            message: message.to_owned(),
+        }
+    }
+
+    /// Fails with the state of a resource that has findings.
+    pub fn check(findings: &Findings) -> Result<(), Self> {
+        match findings.0.as_slice() {
+            [] => Ok(()),
+            _ if findings.are_awaited() => Err(Self::waiting("SecretMissing", &findings.summary(2_000))),
+            _ => Err(Self::refused("InvalidSpec", &findings.summary(2_000))),
+        }
+    }
+
+    #[must_use]
+    pub fn with_reason(self, reason: &'static str) -> Self {
+        Self { reason, ..self }
+    }
+
+    pub const fn reason(&self) -> &'static str {
+        self.reason
+    }
+
+    pub fn message(&self) -> &str {
+        &self.message
+    }
+
+    pub fn is_ready(&self) -> bool {
+        self.stage == Stage::Ready
+    }
+
+    pub fn is_refused(&self) -> bool {
+        self.stage == Stage::Refused
+    }
+
+    /// The kstatus conditions of this state: `Ready`, `Reconciling` and `Stalled`.
+    pub fn conditions(&self, old: &[Condition], generation: Option<i64>, now: jiff::Timestamp) -> Vec<Condition> {
+        let is = |flag: bool| {
+            if flag {
+                ConditionStatus::True
+            } else {
+                ConditionStatus::False
+            }
+        };
+        let of = |kind, flag| condition(kind, is(flag), self.reason, &self.message, generation);
+        let new = vec![
+            of(ConditionType::Ready, self.stage == Stage::Ready),
+            of(ConditionType::Reconciling, self.stage == Stage::Waiting),
+            of(ConditionType::Stalled, self.stage == Stage::Refused),
+        ];
+        merge(Some(old), new, now)
+    }
+}
+
+/// Reason of a resource that is over the limit of its namespace.
+pub const OVER_LIMIT: &str = "OperatorMemoryExhausted";
+
+/// The state of a stub.
+pub fn of_stub(resource: &impl ResourceExt) -> Option<ReadyState> {
+    over_limit(resource).map(|message| ReadyState::refused(OVER_LIMIT, message))
+}
