@@ -2849,6 +2849,10 @@ spec:
                       type: string
                     type: array
                 type: object
+              cause:
+                description: The cause of `nextAction` in one word, for programs.
+                nullable: true
+                type: string
               clusterId:
                 description: Kafka's id of the cluster.
                 nullable: true

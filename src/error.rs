@@ -74,6 +74,8 @@ pub enum ReconcileError {
         #[source]
         source: Box<KafkaError>,
     },
+    #[error("no Kafka pod has an address, or the operator's certificate can't be used")]
+    NoKafkaClient,
     #[error("the system returned no random bytes")]
     Randomness,
     #[error("this process is no longer the leader")]
@@ -143,17 +145,9 @@ impl ReconcileError {
             Self::Foreign { .. } | Self::OtherCluster { .. } => ErrorCategory::Foreign,
             Self::Former { .. } => ErrorCategory::Former,
             Self::Certificate { .. } => ErrorCategory::Certificate,
-            Self::Kafka { .. } => ErrorCategory::Kafka,
+            Self::Kafka { .. } | Self::NoKafkaClient => ErrorCategory::Kafka,
             Self::Randomness => ErrorCategory::Randomness,
             Self::NotLeading => ErrorCategory::NotLeading,
-        }
-    }
-
-    /// Reason of the conditions that report this error.
-    pub fn reason(&self) -> &'static str {
-        match self {
-            Self::IdentityLost { .. } => IDENTITY_LOST,
-            _ => "Failing",
         }
     }
 
@@ -191,10 +185,6 @@ impl ReconcileError {
         text
     }
 }
-
-/// Reason while the ConfigMap with the cluster's identity is missing and can't be restored. The cluster isn't
-/// reconciled meanwhile.
-pub const IDENTITY_LOST: &str = "IdentityLost";
 
 #[cfg(test)]
 mod tests {

@@ -73,7 +73,7 @@ pub fn condition(
 
 /// New conditions with the transition times of the old ones where the status is the same.
 pub fn merge(old: Option<&[Condition]>, new: Vec<Condition>, now: jiff::Timestamp) -> Vec<Condition> {
-    let now = now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+    let now = rfc3339(now);
     new.into_iter()
         .map(|mut condition| {
             let before = old.into_iter().flatten().find(|before| before.kind == condition.kind);
@@ -94,4 +94,26 @@ pub fn is_true(conditions: &[Condition], kind: ConditionType) -> bool {
     conditions
         .iter()
         .any(|condition| condition.is(kind) && condition.status == ConditionStatus::True)
+}
+
+/// A time as a status has it, to the second.
+pub fn rfc3339(time: jiff::Timestamp) -> String {
+    time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_transition_time_changes_only_with_the_status() {
+        let at = |second: i64| jiff::Timestamp::from_second(second).unwrap();
+        let of = |status| vec![condition(ConditionType::Ready, status, "R", "m", Some(1))];
+        let first = merge(None, of(ConditionStatus::False), at(1_000));
+        assert_eq!(first[0].last_transition_time, "1970-01-01T00:16:40Z");
+        let same = merge(Some(&first), of(ConditionStatus::False), at(2_000));
+        assert_eq!(same, first);
+        let changed = merge(Some(&first), of(ConditionStatus::True), at(2_000));
+        assert_eq!(changed[0].last_transition_time, "1970-01-01T00:33:20Z");
+    }
 }

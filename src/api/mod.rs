@@ -17,6 +17,7 @@ mod logging;
 mod maintenance;
 pub mod metadata;
 mod mirror;
+pub mod node_status;
 mod pod_template;
 mod pools;
 mod quantity;
@@ -55,6 +56,7 @@ pub use mirror::{
     MirrorMaker, MirrorPhase, MirrorRole, MirrorSource, MirrorStart, MirrorTls, MirrorWrites, Promotion,
     PromotionEffect, PromotionLoss, SkippedRecords, TopicBehind,
 };
+pub use node_status::{NodePhase, NodeStatus, VolumeStatus};
 pub use pod_template::{
     ConfigMapFiles, CsiFiles, DnsConfig, EmptyDirectory, ExtraMount, ExtraVariable, ExtraVolume, PodTemplate,
     SecretFiles,
@@ -67,10 +69,9 @@ pub use security::{
     NetworkPolicySettings, Security, Tls, TlsVersion,
 };
 pub use status::{
-    AnsweredRestart, CapacityStatus, Condition, ConditionStatus, ListenerStatus, NodeStatus, ObserverStatus,
-    PartitionProblem, ProductionKafkaStatus, QuorumStatus, RebalanceGoal, RebalancePhase, RebalanceStatus,
-    ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus, TopicShare, UpgradeStatus,
-    VolumeStatus, VoterStatus,
+    AnsweredRestart, CapacityStatus, Condition, ConditionStatus, ListenerStatus, ObserverStatus, PartitionProblem,
+    ProductionKafkaStatus, QuorumStatus, RebalanceGoal, RebalancePhase, RebalanceStatus, ReplicationStatus,
+    RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus,
 };
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};
 pub use tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};

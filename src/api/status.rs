@@ -1,5 +1,6 @@
 //! `status` of a `ProductionKafka`: bounded whatever the size of the cluster, and written only when it differs.
 
+use super::NodeStatus;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -53,6 +54,9 @@ pub struct ProductionKafkaStatus {
     /// What the operator does next, or what it waits for and why.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_action: Option<String>,
+    /// The cause of `nextAction` in one word, for programs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
 }
 
 impl ProductionKafkaStatus {
@@ -190,49 +194,6 @@ pub struct PartitionProblem {
     pub replicas: i32,
     /// `min.insync.replicas` of the topic.
     pub min_in_sync: i32,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct NodeStatus {
-    /// Node id.
-    pub id: i32,
-    /// Pool of the node.
-    pub pool: String,
-    /// `Controller`, `Broker` or `Controller,Broker`.
-    pub roles: String,
-    /// Failure domain of the node.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub rack: Option<String>,
-    /// Name of the pod.
-    pub pod: String,
-    /// `Missing`, `Pending`, `Starting`, `Running`, `Fenced` or `Failing`.
-    pub phase: String,
-    /// Why the phase isn't `Running`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub message: Option<String>,
-    /// The broker is being decommissioned.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub leaving: bool,
-    /// Hash of the configuration that the pod runs.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub revision: Option<String>,
-    /// Why the pod must restart. Empty if it runs what the resource asks for.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub pending_reasons: Vec<String>,
-    /// Volumes of the node.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub volumes: Vec<VolumeStatus>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct VolumeStatus {
-    /// Name of the volume.
-    pub name: String,
-    /// How full it is, in percent.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub used_percent: Option<i32>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

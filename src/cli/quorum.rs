@@ -5,9 +5,9 @@
 //! The operator repeats the checks and does the recovery. This command must not choose the controller by itself.
 
 use super::output;
-use crate::api::{ConditionType, NodeStatus, ProductionKafka, ProductionKafkaStatus};
-use crate::controller::cluster::execute::unsafe_recovery::ANNOTATION;
+use crate::api::{ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus};
 use crate::k8s::client::{ClientError, of_command};
+use crate::planner::cluster::unsafe_recovery::ANNOTATION;
 use crate::unsafe_recovery::checks::{LogEnd, LostQuorum, objections};
 use kube::ResourceExt;
 use kube::api::{Api, Patch, PatchParams};
@@ -111,7 +111,7 @@ fn report(name: &str, status: &ProductionKafkaStatus) -> String {
 }
 
 fn controllers(status: &ProductionKafkaStatus) -> impl Iterator<Item = &NodeStatus> {
-    status.nodes.iter().filter(|node| node.roles.contains("Controller"))
+    status.nodes.iter().filter(|node| node.is_controller())
 }
 
 /// The options without an active controller, the safest first.
@@ -120,7 +120,7 @@ fn options(name: &str, status: &ProductionKafkaStatus) -> String {
     // Without a leader, no controller is ready. One that reports a log runs with its disk.
     let has_log = |id: i32| survivors().any(|one| one.id == id && one.log_end_offset > 0);
     let away: Vec<String> = controllers(status)
-        .filter(|node| node.phase != "Running" && !has_log(node.id))
+        .filter(|node| node.phase != NodePhase::Running && !has_log(node.id))
         .map(|node| format!("{} ({})", node.id, node.pod))
         .collect();
     let mut text = format!(
@@ -161,14 +161,11 @@ fn decide(status: &ProductionKafkaStatus, id: i32) -> Result<LogEnd, String> {
         })
         .collect();
     let nodes = || controllers(status);
-    let away = |node: &&NodeStatus| node.phase == "Missing" || node.phase == "Pending";
+    let away = |node: &&NodeStatus| node.phase == NodePhase::Missing || node.phase == NodePhase::Pending;
     let stranded = LostQuorum {
         leaderless: status.conditions.iter().find(is).is_some(),
         controllers: &nodes().map(|node| node.id).collect(),
-        brokers: &nodes()
-            .filter(|node| node.roles.contains("Broker"))
-            .map(|node| node.id)
-            .collect(),
+        brokers: &nodes().filter(|node| node.is_broker()).map(|node| node.id).collect(),
         running: &nodes()
             .filter(|node| !away(node))
             .map(|node| node.id)

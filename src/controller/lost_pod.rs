@@ -1,8 +1,8 @@
 //! Replaces the pod of a mirror or worker whose Kubernetes node is lost. Kubernetes marks it for deletion, and waits for a
 //! kubelet that doesn't answer. Deleting it by force is safe: if the old process still runs, Kafka fences it.
 
-use super::cluster::status_writer::publish_event_of;
 use super::context::Context;
+use super::events::publish_event_of;
 use crate::error::ReconcileError;
 use crate::k8s::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::request::bounded;

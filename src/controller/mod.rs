@@ -10,6 +10,7 @@ pub(crate) mod connect;
 pub(crate) mod connections;
 pub mod context;
 pub mod dry_run;
+pub mod events;
 mod internal_acls;
 mod lost_pod;
 pub mod memory;

@@ -2,11 +2,9 @@
 
 use super::context::Context;
 use super::queue::requeue::{PENDING, Requeue, SOON};
-use crate::api::conditions::{self, condition, merge};
-use crate::api::{Condition, ConditionStatus, ConditionType};
+use crate::api::{Condition, ConditionType, conditions};
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::model::names::ClusterKey;
-use crate::model::validate::findings::Findings;
 use crate::planner::ready_state::ReadyState;
 use std::fmt::Debug;
 use std::time::Duration;

@@ -9,6 +9,7 @@
 //! authentication moves to another one, stays in the brokers until step 3. Nothing stays of a listener without a successor.
 
 use super::{ClientAuth, ClientListener, FormerAddress};
+use crate::api::conditions::rfc3339;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -216,7 +217,7 @@ impl ListenerRecords {
             ));
         };
         let until = match (former.end(overlap), outdated) {
-            (Some(end), _) => end.strftime("%Y-%m-%dT%H:%M:%SZ").to_string(),
+            (Some(end), _) => rfc3339(end),
             (None, Some(user)) => {
                 format!(
                     "the Secret of KafkaUser {user} has the new one; see the status of that user, and its spec.listener"

@@ -4,10 +4,10 @@
 //! The resource determines the cluster-wide defaults of the brokers. An override that it doesn't name is removed,
 //! whether it was removed from the resource or set by hand. The configuration of a single broker isn't changed.
 
-use crate::kafka::configs::{ConfigChange, ConfigEntry, ConfigOp, ConfigResource, ConfigSource};
+use crate::kafka::configs::{ConfigEntry, ConfigOp, ConfigSource};
 use crate::model::config_values::is_same;
 use crate::model::{Cluster, dynamic_config};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Cluster-wide overrides that reassignments and tools set temporarily.
 const THROTTLE_KEYS: [&str; 3] = [

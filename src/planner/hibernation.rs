@@ -31,9 +31,10 @@ pub struct PlannerInput<'a> {
 }
 
 /// How far the cluster is.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Stage {
     /// It runs, or is being started.
+    #[default]
     Awake,
     /// It should hibernate, but would lose something.
     Blocked(BlockedReason),

@@ -2,11 +2,9 @@
 //! state is reported. Pure.
 
 use super::ready_state::{self, ReadyState};
-use super::{broker_config, topic_config};
+use super::topic_config;
 use crate::api::settings::LONGEST_VALUE;
 use crate::api::{ConditionType, DeletionPolicy, KafkaTopic, conditions};
-use crate::controller::memory::over_limit;
-use crate::k8s::finalizers;
 use crate::kafka::TopicId;
 use crate::kafka::configs::ConfigChange;
 use crate::kafka::internal_topics::is_internal;

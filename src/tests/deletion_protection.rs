@@ -77,10 +77,7 @@ fn a_deleted_cluster_is_reconciled_until_its_protection_ends() {
         let told = says(&simulation, "DeletionHeld")["message"].to_string();
         assert!(told.contains("set deletionProtection to false"), "{told}");
         let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string();
-        assert_eq!(
-            next,
-            "\"wait: the resource was deleted, and deletion protection keeps it (condition DeletionHeld)\""
-        );
+        assert!(next.starts_with("\"wait: the resource was deleted at "), "{next}");
         assert_eq!(says(&simulation, "Ready")["status"], "True");
         assert_eq!(simulation.gauge("deletion_held"), "1");
         simulation.stay_quiet().await.unwrap();

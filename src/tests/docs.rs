@@ -3,10 +3,12 @@
 
 use super::simulation::Rights;
 use crate::cli::yaml;
+use crate::planner::cluster::cause::{Cause, Effect};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
+use strum::{EnumMessage, IntoEnumIterator};
 
 /// Blocks with resources of other projects: the page, and a word that identifies the block.
 const OTHERS: [(&str, &str); 1] = [("connect-an-application.md", "volumeMounts")];
@@ -256,4 +258,33 @@ fn the_documented_permissions_match_the_chart() {
         documented.iter().filter(of_namespaces).collect(),
     );
     assert_eq!(documented, given);
+}
+
+#[test]
+fn the_table_of_causes_is_generated() {
+    let row = |cause: Cause| {
+        let (meaning, remedy) = cause.get_documentation().unwrap().trim().split_once('\n').unwrap();
+        let (name, properties) = (<&str>::from(cause), cause.properties());
+        let mut effects = Vec::from_iter((!properties.allows_ready).then(|| "not `Ready`".to_owned()));
+        effects.extend((properties.effect == Effect::Progresses).then(|| "`Reconciling`".to_owned()));
+        effects.extend((properties.effect == Effect::Stalls).then(|| "`Stalled`".to_owned()));
+        effects.extend((cause.reason() != name).then(|| format!("reason `{}`", cause.reason())));
+        format!("| `{name}` | {} | {meaning} | {remedy} |\n", effects.join(", "))
+    };
+    let (path, head) = (
+        root().join("docs/status.md"),
+        "| cause | conditions | what it means | what to do |\n|---|---|---|---|\n",
+    );
+    let page = std::fs::read_to_string(&path).unwrap();
+    let (before, rest) = page.split_once(head).unwrap();
+    let wanted = format!(
+        "{before}{head}{}\n{}",
+        Cause::iter().map(row).collect::<String>(),
+        rest.split_once("\n\n").unwrap().1
+    );
+    if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
+        std::fs::write(path, wanted).unwrap();
+    } else {
+        assert!(page == wanted, "run `INSTA_UPDATE=always cargo test table_of_causes`");
+    }
 }

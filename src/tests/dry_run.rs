@@ -2,7 +2,7 @@
 
 use super::simulation::{CLUSTER, Simulation, on_one_thread};
 use crate::cli::plan::report::{code, text};
-use crate::controller::dry_run::{Action, Plan, Verdict};
+use crate::controller::dry_run::{ObjectAction, Preview, Verdict};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,13 +13,13 @@ const CONTROLLERS: [&str; 3] = [
     "orders-controllers-0-0",
 ];
 
-fn restarts(plan: &Plan) -> Vec<String> {
+fn restarts(plan: &Preview) -> Vec<String> {
     let pods = plan.restarts.iter().flat_map(|step| &step.pods);
     pods.map(|pod| pod.pod.clone()).collect()
 }
 
 /// Objects with this action, as `kind name`.
-fn objects(plan: &Plan, action: Action) -> BTreeSet<String> {
+fn objects(plan: &Preview, action: ObjectAction) -> BTreeSet<String> {
     let of = plan.objects.iter().filter(|one| one.action == action);
     of.map(|one| format!("{} {}", one.kind, one.name)).collect()
 }
@@ -52,7 +52,7 @@ fn there(simulation: &Simulation) -> Vec<(String, String)> {
 }
 
 /// Applies the file, waits until the operator has finished, and compares the result with the plan.
-async fn as_planned(simulation: &mut Simulation, file: &Value, plan: &Plan) {
+async fn as_planned(simulation: &mut Simulation, file: &Value, plan: &Preview) {
     let (before, taken) = (there(simulation), simulation.taken().len());
     simulation.apply(file);
     simulation.settle().await.unwrap();
@@ -68,9 +68,9 @@ async fn as_planned(simulation: &mut Simulation, file: &Value, plan: &Plan) {
         .filter(|name| differs(name))
         .cloned()
         .collect();
-    assert_eq!(objects(plan, Action::Create), created);
-    assert_eq!(objects(plan, Action::Delete), deleted);
-    assert_eq!(objects(plan, Action::Change), changed);
+    assert_eq!(objects(plan, ObjectAction::Create), created);
+    assert_eq!(objects(plan, ObjectAction::Delete), deleted);
+    assert_eq!(objects(plan, ObjectAction::Change), changed);
     let again = simulation.plan(simulation.file()).await;
     assert_eq!(again.verdict(), Verdict::Nothing, "{}", text(&again));
     simulation.assert_no_violations();
@@ -124,7 +124,7 @@ fn a_plan_contains_listener_files_and_routes() {
         ]);
         file["spec"]["security"]["delegationTokens"] = json!({});
         let plan = simulation.plan(file.clone()).await;
-        let created = objects(&plan, Action::Create);
+        let created = objects(&plan, ObjectAction::Create);
         for name in [
             "Secret orders-listener-files",
             "Secret orders-delegation-key",
@@ -136,7 +136,7 @@ fn a_plan_contains_listener_files_and_routes() {
         as_planned(&mut simulation, &file, &plan).await;
 
         let plan = simulation.plan(before.clone()).await;
-        assert!(objects(&plan, Action::Delete).contains("TLSRoute orders-gate-bootstrap"));
+        assert!(objects(&plan, ObjectAction::Delete).contains("TLSRoute orders-gate-bootstrap"));
         as_planned(&mut simulation, &before, &plan).await;
     });
 }
@@ -338,7 +338,10 @@ fn the_plan_for_a_new_cluster_contains_no_restarts() {
         assert!(told.starts_with("kafka/orders: a new cluster, "), "{told}");
         assert!(told.contains("+ StatefulSet orders-brokers-100\n"), "{told}");
         assert!(told.contains("+ Secret orders-cluster-ca\n"), "{told}");
-        assert!(plan.objects.iter().all(|one| one.action == Action::Create), "{told}");
+        assert!(
+            plan.objects.iter().all(|one| one.action == ObjectAction::Create),
+            "{told}"
+        );
         assert_eq!((restarts(&plan).len(), plan.verdict()), (0, Verdict::Changes));
     });
 }

@@ -68,7 +68,10 @@ const MAY_IMPORT: [(&str, &[&str]); 15] = [
     ("model", &["api"]),
     ("pki", &["api", "model"]),
     // The planner decides in terms of the Kafka client's types.
-    ("planner", &["api", "kafka", "model", "pki", "render"]),
+    (
+        "planner",
+        &["api", "kafka", "model", "pki", "render", "unsafe_recovery"],
+    ),
     ("render", &["api", "model"]),
 ];
 
@@ -240,4 +243,51 @@ fn no_function_takes_several_arguments_as_a_tuple() {
         }
     }
     assert_eq!(found.0, Vec::<String>::new(), "pass a struct instead");
+}
+
+/// The controller matches on actions, but only the planner creates them, and only its entry points are called.
+#[test]
+fn the_cluster_controller_and_the_dry_run_decide_nothing() {
+    #[derive(Default)]
+    struct Found(Vec<String>);
+    impl Found {
+        fn check(&mut self, path: &syn::Path) {
+            let names: Vec<String> = path.segments.iter().map(|part| part.ident.to_string()).collect();
+            if let [.., owner, name] = names.as_slice()
+                && (["Action", "Disruption", "Plan"].contains(&owner.as_str())
+                    || ["plan", "decide", "simulate"].contains(&name.as_str()))
+            {
+                self.0.push(names.join("::"));
+            }
+        }
+    }
+    impl syn::visit::Visit<'_> for Found {
+        fn visit_pat(&mut self, _: &syn::Pat) {}
+
+        fn visit_expr_path(&mut self, expression: &syn::ExprPath) {
+            self.check(&expression.path);
+        }
+
+        fn visit_expr_struct(&mut self, expression: &syn::ExprStruct) {
+            self.check(&expression.path);
+            syn::visit::visit_expr_struct(self, expression);
+        }
+    }
+    let decisions = |folder: &str| {
+        let mut found = Found::default();
+        for path in source_files().iter().filter(|path| path.starts_with(folder)) {
+            for item in parsed(path).items.iter().filter(|item| !is_test_item(item)) {
+                syn::visit::visit_item(&mut found, item);
+            }
+        }
+        found.0
+    };
+    assert!(decisions("planner/cluster").contains(&"Disruption::RestartPods".to_owned()));
+    for folder in ["controller/cluster", "controller/dry_run"] {
+        assert_eq!(decisions(folder), Vec::<String>::new());
+    }
+    assert_eq!(
+        named(&sources(), "planner", &["async ", ".await", "KafkaAdmin"]),
+        Vec::<String>::new()
+    );
 }

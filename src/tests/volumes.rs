@@ -173,7 +173,7 @@ fn volumes_of_another_class_are_replaced_broker_by_broker() {
         }
         assert_eq!(begun(&simulation), 0);
         let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string();
-        assert!(next.contains("are under-replicated"), "{next}");
+        assert!(next.contains("payments-0 is under-replicated"), "{next}");
         simulation.kafka.state().lagging.clear();
         // The status must not claim that everything is done before it is.
         let open = |simulation: &Simulation| {

@@ -6,7 +6,7 @@ pub(crate) mod report;
 use super::{output, resource_file};
 use crate::api::ProductionKafka;
 use crate::controller::connections::{Connections, Network};
-use crate::controller::dry_run::{self, Plan, Verdict};
+use crate::controller::dry_run::{self, Preview, Verdict};
 use crate::controller::watch::cache::WatchCache;
 use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::{Kubernetes, MANAGER};
@@ -111,12 +111,12 @@ async fn report_of(args: &Args) -> Result<(String, Verdict), PlanError> {
     Ok((text, plan.verdict()))
 }
 
-async fn draft(context: &Context, resource: &ProductionKafka, image: Option<&str>) -> Result<Plan, PlanError> {
+async fn draft(context: &Context, resource: &ProductionKafka, image: Option<&str>) -> Result<Preview, PlanError> {
     let drafted = Box::pin(dry_run::draft(context, resource, image)).await;
     drafted.map_err(|error| PlanError::Pass(error.chain()))
 }
 
-fn json(plan: &Plan) -> Result<String, PlanError> {
+fn json(plan: &Preview) -> Result<String, PlanError> {
     let text = serde_json::to_string_pretty(&report::Document::of(plan)).map_err(PlanError::Json)?;
     Ok(format!("{text}\n"))
 }

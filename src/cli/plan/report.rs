@@ -1,6 +1,8 @@
 //! Prints a plan as text or as a JSON document. Decides nothing, and shows only values that the plan contains.
 
-use crate::controller::dry_run::{Action, ObjectChange, Plan, PodRestart, SettingChange, Verdict};
+use crate::controller::dry_run::{
+    ObjectAction, ObjectChange, PodRestart, Preview, ReplicaMove, SettingChange, Verdict, VoterAction,
+};
 use serde::Serialize;
 use std::fmt::Write as _;
 
@@ -23,11 +25,11 @@ pub struct Document<'a> {
     verdict: Verdict,
     exit_code: u8,
     #[serde(flatten)]
-    plan: &'a Plan,
+    plan: &'a Preview,
 }
 
 impl<'a> Document<'a> {
-    pub fn of(plan: &'a Plan) -> Self {
+    pub fn of(plan: &'a Preview) -> Self {
         let verdict = plan.verdict();
         Self {
             verdict,
@@ -38,7 +40,7 @@ impl<'a> Document<'a> {
 }
 
 /// The plan as text, in the order in which the changes happen.
-pub(crate) fn text(plan: &Plan) -> String {
+pub(crate) fn text(plan: &Preview) -> String {
     let mut text = format!("{}/{}: {}\n", plan.namespace, plan.name, summary(plan));
     let findings = plan.findings.iter().map(|one| format!("{}: {}", one.path, one.message));
     section(&mut text, "invalid, so nothing of it is applied", findings);
@@ -50,6 +52,13 @@ pub(crate) fn text(plan: &Plan) -> String {
     );
     let nodes = plan.nodes.iter().map(|one| format!("node {} {}", one.node, one.change));
     section(&mut text, "nodes", nodes);
+    let voters = plan.voters.iter().map(|one| match one.action {
+        VoterAction::Add => format!("add controller {}", one.node),
+        VoterAction::Remove => format!("remove controller {}", one.node),
+        VoterAction::RestartLeader => format!("restart controller {}, so that the other one leads", one.node),
+    });
+    section(&mut text, "voters, in this order", voters);
+    section(&mut text, "replicas that move", moves(&plan.moves));
     let dynamic = "kraft.version from 0 to 1: the quorum becomes dynamic, which can't be undone; then nodes restart without \
      the list of voters";
     section(&mut text, "quorum", plan.dynamic_quorum.then(|| dynamic.to_owned()));
@@ -57,11 +66,7 @@ pub(crate) fn text(plan: &Plan) -> String {
     let left = plan.left.iter().map(|one| format!("{}: {}", one.pod, why(one)));
     section(&mut text, "restarts that are blocked", left);
     let disks = plan.disks.iter().map(|id| format!("node {id}"));
-    section(
-        &mut text,
-        "new volumes after that, one node at a time, each with a restart",
-        disks,
-    );
+    section(&mut text, "new volumes, one node at a time, each with a restart", disks);
     let levels = plan.levels.iter().map(|one| {
         let who = if one.automatic {
             "after the soak"
@@ -85,6 +90,13 @@ pub(crate) fn text(plan: &Plan) -> String {
     text
 }
 
+fn moves(all: &[ReplicaMove]) -> Vec<String> {
+    let line = |one: &ReplicaMove| format!("{}: {:?} → {:?}", one.partition, one.from, one.to);
+    let bytes = crate::planner::capacity::units::Bytes(all.iter().map(|one| one.bytes).sum());
+    let total = (all.len() > SHOWN).then(|| format!("and {} more; {bytes} are copied in all", all.len() - SHOWN));
+    all.iter().take(SHOWN).map(line).chain(total).collect()
+}
+
 fn section(text: &mut String, title: &str, lines: impl IntoIterator<Item = String>) {
     let mut lines = lines.into_iter().peekable();
     if lines.peek().is_none() {
@@ -96,7 +108,7 @@ fn section(text: &mut String, title: &str, lines: impl IntoIterator<Item = Strin
     }
 }
 
-fn summary(plan: &Plan) -> String {
+fn summary(plan: &Preview) -> String {
     let counted = |count: usize, one: &str, many: &str| match count {
         0 => None,
         1 => Some(format!("1 {one}")),
@@ -118,6 +130,7 @@ fn summary(plan: &Plan) -> String {
             "node is added, removed or changes its vote",
             "nodes are added, removed or change their vote",
         ),
+        counted(plan.moves.len(), "partition moves", "partitions move"),
         Some(counted(pods, "restart", "restarts").unwrap_or_else(|| "no restart".to_owned())),
         (plan.verdict() == Verdict::Held).then(|| "held".to_owned()),
     ];
@@ -126,9 +139,9 @@ fn summary(plan: &Plan) -> String {
 
 fn object(change: &ObjectChange) -> String {
     let sign = match change.action {
-        Action::Create => '+',
-        Action::Change => '~',
-        Action::Delete => '-',
+        ObjectAction::Create => '+',
+        ObjectAction::Change => '~',
+        ObjectAction::Delete => '-',
     };
     let name = format!("{sign} {} {}", change.kind, change.name);
     if change.fields.is_empty() {
@@ -144,7 +157,7 @@ fn setting(change: &SettingChange) -> String {
     format!("{} {} → {}{why}", change.key, value(&change.old), value(&change.new))
 }
 
-fn restarts(plan: &Plan) -> Vec<String> {
+fn restarts(plan: &Preview) -> Vec<String> {
     let mut lines = Vec::new();
     for (index, step) in plan.restarts.iter().enumerate() {
         for (of_step, pod) in step.pods.iter().enumerate() {

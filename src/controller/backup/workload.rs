@@ -6,7 +6,6 @@ use crate::controller::cluster::certificates;
 use crate::controller::cluster::certificates::keys::StoredLeaf;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::memory::over_limit;
 use crate::controller::workers::{Pods, Secrets};
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::secrets;

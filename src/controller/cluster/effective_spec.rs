@@ -2,19 +2,20 @@
 //! accepted spec isn't rejected later because its environment has changed, but it is if it would lose data.
 
 use super::accepted_spec::{self, AcceptedSpec};
-use super::snapshot::kafka::KafkaSnapshot;
+use super::dry_run_apply;
 use super::snapshot::validation_facts::{self, CachedFacts};
 use super::snapshot::zones;
 use super::state::StateCache;
-use super::{dry_run_apply, status_writer};
 use crate::api::metadata::over_limit;
 use crate::api::{EncryptionRequirement, NodePool, ProductionKafka};
 use crate::controller::context::Context;
+use crate::controller::events::publish_event;
 use crate::error::ReconcileError;
 use crate::model::age::is_recent;
 use crate::model::encryption_at_rest::{self, VolumeEncryption};
 use crate::model::names::ClusterKey;
 use crate::model::{Cluster, Findings, ObservedListeners, ValidationFacts, Zones, validate};
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use kube::runtime::events::EventType;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -174,11 +175,11 @@ impl SpecReview<'_> {
         }
         let facts = self.gather(resource, cache, state_cache).await?;
         if let Some(note) = validate::empty_zones(&resource.spec, &facts) {
-            status_writer::publish_event(context, resource, EventType::Warning, "ZoneWithoutNodes", &note).await;
+            publish_event(context, resource, EventType::Warning, "ZoneWithoutNodes", &note).await;
         }
         for finding in validate::tolerated(&resource.spec, &facts) {
             let note = format!("accepted by an earlier version of the operator: {finding}");
-            status_writer::publish_event(context, resource, EventType::Warning, "InvalidField", &note).await;
+            publish_event(context, resource, EventType::Warning, "InvalidField", &note).await;
         }
         Ok(facts)
     }

@@ -3,12 +3,12 @@
 
 use super::cache::ClusterCache;
 use super::certificates::bundle::ClusterCertificates;
-use super::snapshot::kafka::KafkaSnapshot;
 use crate::kafka::admin::KafkaAdmin;
 use crate::model::names::ClusterKey;
 use crate::model::version::METADATA;
 use crate::model::{ClientAuth, ClientListener, Cluster, ClusterState, ObservedListeners};
 use crate::pki::CertificateAuthority;
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::render;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;

@@ -3,7 +3,7 @@
 use super::cache::ClusterCache;
 use super::snapshot::consumer_lag::ConsumerLag;
 use crate::api::{
-    ConditionStatus, ConditionType, NodeStatus, ProductionKafka, ProductionKafkaStatus, QuorumStatus,
+    ConditionStatus, ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, QuorumStatus,
     ReplicationStatus, RolloutPhase, conditions,
 };
 use crate::controller::context::Context;
@@ -33,8 +33,8 @@ fn labels(resource: &ProductionKafka) -> ClusterLabels {
 fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> ClusterReport {
     let replication = |of: fn(&ReplicationStatus) -> i32| whole(of(wanted.replication.as_ref()?));
     let quorum = |of: fn(&QuorumStatus) -> i32| whole(of(wanted.quorum.as_ref()?));
-    let nodes = |role: &str, only: fn(&NodeStatus) -> bool| {
-        let of_role = wanted.nodes.iter().filter(|node| node.roles.contains(role));
+    let nodes = |has_role: fn(&NodeStatus) -> bool, only: fn(&NodeStatus) -> bool| {
+        let of_role = wanted.nodes.iter().filter(|node| has_role(node));
         u64::try_from(of_role.filter(|node| only(node)).count()).ok()
     };
     if cache
@@ -44,10 +44,10 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
     {
         return hibernated(resource, wanted, cache);
     }
-    let runs = |node: &NodeStatus| node.phase == "Running";
+    let runs = |node: &NodeStatus| node.phase == NodePhase::Running;
     let snapshot = cache.observed.kafka.as_deref();
     let lag = snapshot.and_then(|snapshot| snapshot.quorum.as_ref()?.max_lag());
-    let usage = cache.observed.disk_usage.usage();
+    let usage = cache.observed.disk_usage.usage().map(AsRef::as_ref);
     let rolls = wanted
         .rollout
         .as_ref()
@@ -55,6 +55,7 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
     let since = rolls.and_then(|rollout| rollout.since.as_ref()?.parse::<jiff::Timestamp>().ok());
     ClusterReport {
         hibernated: false,
+        cause: wanted.cause.clone(),
         ready: conditions::is_true(&wanted.conditions, ConditionType::Ready),
         stalled: conditions::is_true(&wanted.conditions, ConditionType::Stalled),
         deletion_held: conditions::is_true(&wanted.conditions, ConditionType::DeletionHeld),
@@ -68,13 +69,13 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         brokers_ready: wanted
             .broker_counts()
             .map(|[ready, _]| ready)
-            .or_else(|| nodes("Broker", runs)),
+            .or_else(|| nodes(NodeStatus::is_broker, runs)),
         brokers_desired: wanted
             .broker_counts()
             .map(|[_, desired]| desired)
-            .or_else(|| nodes("Broker", |_| true)),
-        controllers_ready: nodes("Controller", runs),
-        controllers_desired: nodes("Controller", |_| true),
+            .or_else(|| nodes(NodeStatus::is_broker, |_| true)),
+        controllers_ready: nodes(NodeStatus::is_controller, runs),
+        controllers_desired: nodes(NodeStatus::is_controller, |_| true),
         quorum_leader: quorum(|quorum| quorum.leader_id.unwrap_or(-1)),
         quorum_voters: quorum(|quorum| {
             i32::try_from(quorum.voters.len())
@@ -100,6 +101,7 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
 fn hibernated(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> ClusterReport {
     ClusterReport {
         hibernated: true,
+        cause: wanted.cause.clone(),
         stalled: conditions::is_true(&wanted.conditions, ConditionType::Stalled),
         deletion_held: conditions::is_true(&wanted.conditions, ConditionType::DeletionHeld),
         leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),

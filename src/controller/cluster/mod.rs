@@ -1,7 +1,6 @@
 //! Reconciles a `ProductionKafka`. `reconcile` lists the steps in order.
 
 pub(crate) mod accepted_spec;
-pub(crate) mod adoption;
 pub(crate) mod argo_cd;
 pub mod cache;
 pub(crate) mod certificates;
@@ -9,14 +8,12 @@ pub(crate) mod deletion_protection;
 pub(crate) mod dry_run_apply;
 pub(crate) mod effective_spec;
 pub(crate) mod execute;
+pub mod format_permissions;
 pub(crate) mod handle;
-mod hibernation;
 pub mod listeners;
 pub mod metrics;
 pub(crate) mod notices;
 pub(crate) mod observe;
-mod observed_state;
-pub(crate) mod plan;
 pub(crate) mod pod_templates;
 pub(crate) mod problems;
 pub(crate) mod prune;
@@ -26,5 +23,4 @@ pub(crate) mod remaining_objects;
 pub(crate) mod render_cache;
 pub(crate) mod snapshot;
 pub(crate) mod state;
-pub(crate) mod status;
 pub mod status_writer;

@@ -1,75 +1,40 @@
-//! Adds to a status what wasn't observed in Kafka or Kubernetes: errors, a blocked deletion, a rejected spec.
+//! The causes that the planner can't know: a rejected spec, a failed request, a blocked deletion.
 
-use super::cache::ClusterCache;
-use super::status::input::Rejected;
-use super::{deletion_protection, metrics, status, status_writer};
-use crate::api::{ProductionKafka, ProductionKafkaStatus};
-use crate::controller::context::Context;
+use super::deletion_protection;
+use super::effective_spec::SpecCache;
+use crate::api::ProductionKafka;
 use crate::error::ReconcileError;
+use crate::planner::cluster::cause::{Cause, Notice};
+use jiff::Timestamp;
 
-pub(crate) fn last_status<'a>(
-    cache: &'a ClusterCache,
-    resource: &'a ProductionKafka,
-) -> Option<&'a ProductionKafkaStatus> {
-    cache.status.written.as_ref().or(resource.status.as_ref())
+pub fn of_error(error: &ReconcileError) -> Notice {
+    match error {
+        ReconcileError::IdentityLost { .. } => Cause::IdentityLost.with(error.chain()),
+        _ => Cause::Failing.with(error.chain()),
+    }
 }
 
-/// Returns the status with the reconciliation's error, a blocked deletion and a rejected spec added.
-pub(crate) fn with_notices(
-    status: ProductionKafkaStatus,
-    resource: &ProductionKafka,
-    cache: &ClusterCache,
-    now: jiff::Timestamp,
-) -> ProductionKafkaStatus {
-    let status = match &cache.status.problem {
-        Some(problem) => status::failing(
-            problem,
-            resource.metadata.generation,
-            status,
-            last_status(cache, resource),
-            now,
-        ),
-        None => status,
-    };
-    let deleted = resource.metadata.deletion_timestamp.as_ref();
-    let held = deleted
-        .filter(|_| deletion_protection::is_deletion_blocked(resource))
-        .map(|since| since.0);
-    status::held(
-        refused(status, resource, cache, now),
-        held,
-        last_status(cache, resource),
-        now,
-    )
-}
-
-fn refused(
-    status: ProductionKafkaStatus,
-    resource: &ProductionKafka,
-    cache: &ClusterCache,
-    now: jiff::Timestamp,
-) -> ProductionKafkaStatus {
-    let generation = resource.metadata.generation;
-    let refused = cache.spec.refused.as_ref();
-    let Some(refused) = refused.filter(|refused| Some(refused.generation) == generation) else {
-        return status;
-    };
-    let stalled = Rejected {
-        findings: &refused.findings,
-        awaits: refused.awaits(now),
-        generation,
-        running: refused.instead.as_ref().map(|instead| instead.cluster.generation),
-    };
-    status::stalled(&stalled, status, last_status(cache, resource), now)
-}
-
-/// Writes the status, and publishes the same values as metrics.
-pub(crate) async fn write(
-    context: &Context,
-    resource: &ProductionKafka,
-    cache: &mut ClusterCache,
-    status: ProductionKafkaStatus,
-) -> Result<(), ReconcileError> {
-    metrics::publish(context, resource, &status, cache);
-    status_writer::write(context, resource, &mut cache.status.written, status).await
+pub fn of_resource(resource: &ProductionKafka, cache: &SpecCache, now: Timestamp) -> Vec<Notice> {
+    let mut notices = Vec::new();
+    if let Some(refused) = &cache.refused
+        && Some(refused.generation) == resource.metadata.generation
+    {
+        let running = refused.instead.as_ref().map(|instead| instead.cluster.generation);
+        let running = running.map(|generation| format!("; the cluster keeps running with generation {generation}"));
+        let cause = if refused.awaits(now) {
+            Cause::Waiting
+        } else {
+            Cause::InvalidSpec
+        };
+        notices.push(cause.with(refused.findings.summary(1_000) + &running.unwrap_or_default()));
+    }
+    if let Some(since) = &resource.metadata.deletion_timestamp
+        && deletion_protection::is_deletion_blocked(resource)
+    {
+        notices.push(Cause::DeletionHeld.with(format!(
+            "the resource was deleted at {}, but spec.maintenance.deletionProtection keeps Kafka running, and the operator manages \
+             it as before. Kubernetes can't undo a deletion. To let it finish, set deletionProtection to false: Kafka stops; its \
+             volumes, CAs and cluster state stay. Then apply the resource again to start Kafka with them", since.0)));
+    }
+    notices
 }

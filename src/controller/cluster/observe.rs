@@ -1,97 +1,96 @@
-//! What one reconciliation sees of Kafka and its pods. Changes nothing but the certificates that brokers show: those are reloaded.
+//! Reads what every plan starts from. It must not change anything.
 
-use super::cache::Observations;
-use super::certificates::reload::{self, ServedCertificates};
+use super::cache::{ClusterCache, Observations};
+use super::certificates::RotationRequests;
+use super::certificates::bundle::ClusterCertificates;
+use super::certificates::served;
 use super::metrics;
-use super::reconcile_kafka::KafkaReconcile;
-use super::snapshot::controller_log_ends::{self, ControllerLogEnds};
 use super::snapshot::kafka::{self, KafkaAccess};
-use super::snapshot::{Snapshot, log_recovery};
-use crate::model::{ClusterState, ObservedListeners};
-use crate::planner::rolling_update::RestartReason;
-use std::collections::BTreeMap;
+use super::snapshot::{controller_log_ends, log_recovery};
+use crate::controller::context::Context;
+use crate::controller::topic::snapshot::changed_replication_factors;
+use crate::model::names::cluster_key;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::restart_input::unreadable_request;
+use crate::planner::cluster::snapshot::{CertificateSnapshot, ServedCertificates};
+use crate::render::{ObjectKind, labels};
 
-impl KafkaReconcile<'_> {
-    /// Asks Kafka and its pods once for everything that the steps and the status need.
-    pub(super) async fn observe(
-        &self,
-        state: &ClusterState,
-        listeners: &ObservedListeners,
-        served: &mut ServedCertificates,
-        cache: &mut Observations,
-    ) -> Snapshot {
-        let access = KafkaAccess::open(
-            self.context.connections.as_ref(),
-            self.nodes(state),
-            self.certs,
-            &mut cache.client,
-        );
-        let kafka = match &access {
-            Some(access) => Some(access.observe(self.context.now()).await),
-            None => None,
-        };
-        let admin = access.map(|access| access.admin);
-        let kafka = kafka.map(|kafka| kafka::or_last_complete(kafka, cache.kafka.as_ref()));
-        let before = std::mem::replace(&mut cache.kafka, kafka.clone());
-        let reported = self
-            .resource
-            .status
-            .as_ref()
-            .and_then(|status| status.capacity.as_ref());
-        cache
-            .disk_usage
-            .resume(reported.and_then(|reported| reported.days_until_full));
-        cache
-            .disk_usage
-            .observe(self.context, admin.as_deref(), kafka.as_deref())
-            .await;
-        if cache
-            .consumer_lag
-            .observe(self.context, admin.as_deref(), kafka.as_deref())
-            .await
-        {
-            metrics::lags(self.context, self.resource, &cache.consumer_lag);
-        }
-        cache.certificates_until = self.certs.first_end(self.pods);
-        let last = std::mem::take(&mut cache.delays);
-        let delays = log_recovery::observe(self.context, self.cluster, state, self.pods, &last).await;
-        cache.delays.clone_from(&delays);
-        let last = std::mem::take(&mut cache.log_ends);
-        let survivors = if kafka.as_ref().is_some_and(|kafka| kafka.leaderless) {
-            controller_log_ends::observe(self.context, self.cluster, state, self.pods, last).await
-        } else {
-            ControllerLogEnds::default()
-        };
-        cache.log_ends.clone_from(&survivors);
-        let asked = reload::CertificateReload {
-            context: self.context,
-            cluster: self.cluster,
-            state,
-            certs: self.certs,
-            pods: self.pods,
-        };
-        let (reloading, stale_certificate) = asked.run(admin.as_deref(), listeners, served).await;
-        cache.resizes.observe(self.context, &self.cluster.names).await;
-        let growing = cache.resizes.pods(self.cluster, state, self.pods, self.context.now());
-        let mut extra_restart_reasons: BTreeMap<String, Vec<RestartReason>> = BTreeMap::new();
-        for (uids, reason) in [
-            (stale_certificate, RestartReason::CertificateRenewed),
-            (growing, RestartReason::FileSystemResizePending),
-        ] {
-            for uid in uids {
-                extra_restart_reasons.entry(uid).or_default().push(reason);
-            }
-        }
-        cache.restart_requests.observe(self.context, &self.cluster.names).await;
-        Snapshot {
-            admin,
-            kafka,
-            before,
-            delays,
-            survivors,
-            reloading,
-            extra_restart_reasons,
-            restart_requests: cache.restart_requests.times.clone(),
+/// Adds what the watch caches and the Secrets say. Sends no request.
+pub fn cached(context: &Context, input: &mut ClusterInput, certs: Option<&ClusterCertificates>) {
+    let (names, snapshot) = (&input.cluster.names, &mut input.snapshot);
+    let key = cluster_key(names);
+    for (object, meta) in context.objects.children_of(&key) {
+        if object.kind == ObjectKind::PersistentVolumeClaim {
+            let is_delete = |(name, value): &(String, String)| name == labels::RECLAIM && value == "Delete";
+            let may_delete = context.settings.may_delete_volumes && meta.annotations.iter().any(is_delete);
+            snapshot.volumes.claims.insert(object.name, may_delete);
         }
     }
+    snapshot.volumes.deleted = context.objects.leaving_claims(&key);
+    for listener in &input.cluster.listeners {
+        let service = names.bootstrap_service(&listener.name);
+        if context.stores.ready_endpoints(&names.namespace, &service) == Some(0) {
+            snapshot.unreachable_listeners.push(listener.name.clone());
+        }
+    }
+    let invalid = unreadable_request(&input.resource).or_else(|| RotationRequests::unreadable(&input.resource));
+    snapshot.invalid_requests = invalid.or(snapshot.invalid_requests.take());
+    let Some(certs) = certs else { return };
+    snapshot.certificates = CertificateSnapshot {
+        nodes: certs.running.clone(),
+        served: ServedCertificates::new(),
+        first_expiry: certs.first_end(&snapshot.pods),
+        rotations: certs.replacing.clone(),
+        ca_problems: certs.ca_problems().into_iter().map(str::to_owned).collect(),
+        external_ca_problems: certs.external_ca_problems.clone(),
+        are_stacked: certs.are_stacked,
+    };
+}
+
+/// Adds the state of Kafka, and the certificates that it serves.
+pub async fn kafka(context: &Context, input: &mut ClusterInput, certs: &ClusterCertificates, cache: &mut ClusterCache) {
+    let last = &mut cache.observed;
+    if let Some(access) = KafkaAccess::open(&*context.connections, input, certs, &mut last.client) {
+        let kafka = kafka::or_last_complete(access.observe(context.now()).await, last.kafka.as_ref());
+        input.snapshot.replication_factors = changed_replication_factors(context, &input.cluster, &kafka);
+        input.snapshot.kafka = Some(kafka);
+    } else {
+        last.client = None;
+    }
+    input.snapshot.kafka_before = std::mem::replace(&mut last.kafka, input.snapshot.kafka.clone());
+    let log_ends = std::mem::take(&mut last.log_ends);
+    if input.kafka().is_some_and(|kafka| kafka.leaderless) {
+        last.log_ends = controller_log_ends::observe(context, input, log_ends).await;
+    }
+    input.snapshot.log_ends.clone_from(&last.log_ends.found);
+    cache.certificates.served = served::observe(context, input, certs, &cache.certificates.served).await;
+    input.snapshot.certificates.served = cache.certificates.served.clone();
+}
+
+/// Adds why pods are late, and which restarts Kubernetes asks for.
+pub async fn pods(context: &Context, input: &mut ClusterInput, last: &mut Observations) {
+    last.delays = log_recovery::observe(context, input, &last.delays).await;
+    last.resizes.observe(context, &input.cluster.names).await;
+    last.restart_requests.observe(context, &input.cluster.names).await;
+    input.snapshot.delays = last.delays.clone();
+    input.snapshot.volumes.resizes = last.resizes.waiting.clone();
+    input.snapshot.restart_requests = last.restart_requests.times.clone();
+    input.now = context.now();
+}
+
+/// Reads disk usage and consumer lag, which are only reported.
+pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Observations) {
+    let (admin, capacity) = (last.admin(), input.status().and_then(|status| status.capacity.as_ref()));
+    last.disk_usage.resume(capacity.and_then(|one| one.days_until_full));
+    last.disk_usage.observe(context, admin.as_deref(), input.kafka()).await;
+    if last
+        .consumer_lag
+        .observe(context, admin.as_deref(), input.kafka())
+        .await
+    {
+        metrics::lags(context, &input.resource, &last.consumer_lag);
+    }
+    last.certificates_until = input.snapshot.certificates.first_expiry;
+    input.snapshot.volumes.usage = last.disk_usage.usage().cloned();
+    input.snapshot.volumes.days_until_full = last.disk_usage.days;
 }

@@ -6,22 +6,6 @@ use crate::error::ReconcileError;
 /// has 2 minutes.
 const SILENT: usize = 3;
 
-/// An error as the status reports it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Problem {
-    pub reason: &'static str,
-    pub text: String,
-}
-
-impl Problem {
-    pub fn of(error: &ReconcileError) -> Self {
-        Self {
-            reason: error.reason(),
-            text: error.chain(),
-        }
-    }
-}
-
 /// Collects errors. The first one is reported.
 #[derive(Debug, Default)]
 pub struct Problems {

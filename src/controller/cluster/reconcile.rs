@@ -5,14 +5,13 @@ use super::accepted_spec::AcceptedSpec;
 use super::cache::ClusterCache;
 use super::certificates::{self, CertificateCache, Subjects};
 use super::effective_spec::{EffectiveSpec, SpecReview};
-use super::execute::quorum_bootstrap;
-use super::pod_templates::Templates;
-use super::problems::{Problem, Problems};
-use super::reconcile_kafka::{IDLE_INTERVAL, KafkaReconcile};
-use super::render_cache::RenderedCluster;
+use super::execute::executor::Executor;
+use super::problems::Problems;
+use super::reconcile_kafka::{self, IDLE_INTERVAL};
+use super::render_cache::{RenderedCluster, render_input};
 use super::snapshot::volumes_in_use;
 use super::state::{self, StateCache};
-use super::{argo_cd, deletion_protection, hibernation, listeners, notices, prune, status};
+use super::{argo_cd, deletion_protection, format_permissions, listeners, notices, prune, status_writer};
 use crate::api::ProductionKafka;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::Requeue;
@@ -20,14 +19,19 @@ use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
 use crate::model::names::{self, ClusterKey};
-use crate::model::{ObservedListeners, validate};
-use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::model::validate;
+use crate::planner::cluster::cause::{Cause, Notice};
+use crate::planner::cluster::hibernation;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::observed_state::as_served;
+use crate::planner::cluster::pod_templates::postponed;
+use crate::planner::cluster::snapshot::Snapshot;
 use crate::planner::cluster::snapshot::users::UsersReport;
-use crate::render::input::Input;
-use crate::render::{self, DisruptionsAllowed, ObjectKind};
+use crate::planner::cluster::status::{self, summary};
+use crate::render::ObjectKind;
 use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -80,14 +84,10 @@ pub async fn reconcile(
         },
         ..ended
     });
-    if let Err(error) = &result {
-        cache.status.problem = Some(Problem::of(error));
-        let status = notices::last_status(cache, resource).cloned().unwrap_or_default();
-        let status = notices::with_notices(status, resource, cache, context.now());
-        let written = notices::write(context, resource, cache, status).await;
-        if let Err(second) = written {
-            tracing::warn!(error = %second.chain(), "can't write the status");
-        }
+    if let Err(error) = &result
+        && let Err(second) = write_last_status(context, resource, cache, Some(notices::of_error(error))).await
+    {
+        tracing::warn!(error = %second.chain(), "can't write the status");
     }
     result
 }
@@ -130,25 +130,28 @@ async fn reconcile_objects(
     key: &ClusterKey,
     cache: &mut ClusterCache,
 ) -> Result<Requeue, ReconcileError> {
-    cache.status.problem = None;
     let effective = Box::pin(effective_spec(context, resource, key, cache)).await?;
     let Some(EffectiveSpec { cluster, zones }) = effective else {
-        return without_spec(context, resource, cache).await;
+        write_last_status(context, resource, cache, None).await?;
+        return Ok(Requeue {
+            outcome: Outcome::Rejected,
+            again: STALLED,
+        });
     };
     let mut problems = Problems::default();
     let claims = cache.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
     let state = state::ensure(context, &cluster, &zones, claims, &mut cache.state).await;
     let state = problems.or_before(state, state::last_stored(&cluster, &cache.state, context.now()))?;
     let pods = context.stores.pods_of(key);
-    let stage = hibernation::stage_of(&cluster, &state, &pods, &cache.observed.deleted_pvcs, context.now());
-    let cluster = listeners::as_served(hibernation::rendered_as(cluster, &stage), &state, &pods);
+    let hibernation = hibernation::stage_of(&cluster, &state, &pods, &cache.observed.deleted_pvcs, context.now());
+    let cluster = as_served(hibernation::rendered_as(cluster, &hibernation), &state, &pods);
     // While no pod needs them, deleted PVCs aren't created again, so that a person can restore them under their names.
-    cache.observed.lost_pvcs = if stage.is_resting() {
+    let lost = if hibernation.is_resting() {
         volumes_in_use::lost(context, &cluster, &state).await?
     } else {
         BTreeSet::new()
     };
-    cache.status.hibernation_blocked = stage.blocked();
+
     let addresses = listeners::ensure(context, &cluster, &state, &pods, &mut cache.listeners).await;
     let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
     let addresses = problems.or_before(addresses, before)?;
@@ -167,62 +170,43 @@ async fn reconcile_objects(
     if certs.missing > 0 {
         return create_certificates(context, resource, certs.missing, cache).await;
     }
-    let (state, withheld) = quorum_bootstrap::permit_format(context, &cluster, state, &pods, &mut cache.state).await?;
-    let input = Input {
-        cluster: &cluster,
-        state: &state,
-        operator_image: &context.settings.operator_image,
-        operator_namespace: context.settings.operator_namespace.as_deref(),
-        certificates: &certs.running.serials,
-        withhold_voters: &withheld,
-        addresses: &addresses,
-    };
-    let rendered = RenderedCluster::of(&input, cache.rendered.take());
-    cache.rendered = Some(Arc::clone(&rendered));
-    let templates = Templates {
-        context,
-        cluster: &cluster,
-        state: &state,
-        pods: &pods,
-        revisions: &rendered.revisions,
-        status: notices::last_status(cache, resource),
-    };
-    let mut postponed = not_created(&templates, &addresses);
-    postponed.extend(hibernation::held_back(&cluster, &state, &stage));
-    apply_objects(&templates, &rendered, &postponed, cache, &mut problems).await?;
-    cache.cluster = Some(cluster.clone());
-    let steps = KafkaReconcile {
-        context,
-        resource,
-        users,
-        cluster: &cluster,
-        certs: &certs,
-        pods: &pods,
-        revisions: &rendered.revisions,
-        sets: &rendered.stateful_sets,
-        failed_controls: &rendered.failed_controls,
-        postponed: &postponed,
-    };
-    if stage.is_resting() {
-        return steps.rest(&stage, &state, problems, cache).await;
-    }
-    hibernation::resume_soak(resource, cache, context.now());
-    Box::pin(steps.reconcile(state, problems, cache)).await
-}
+    let (state, withheld) =
+        format_permissions::permit_format(context, &cluster, state, &pods, &mut cache.state).await?;
 
-/// Ends the reconciliation of a resource that is rejected and has no earlier spec to work with.
-async fn without_spec(
-    context: &Context,
-    resource: &ProductionKafka,
-    cache: &mut ClusterCache,
-) -> Result<Requeue, ReconcileError> {
-    let last = notices::last_status(cache, resource).cloned().unwrap_or_default();
-    let status = notices::with_notices(status::unobserved(last, context.now()), resource, cache, context.now());
-    notices::write(context, resource, cache, status).await?;
-    Ok(Requeue {
-        outcome: Outcome::Rejected,
-        again: STALLED,
-    })
+    let snapshot = Snapshot {
+        pods,
+        addresses,
+        users: users.clone(),
+        hibernation,
+        ..Snapshot::default()
+    };
+    let mut input = ClusterInput::new(
+        with_last_status(resource, cache),
+        cluster,
+        state,
+        snapshot,
+        context.now(),
+    );
+    input.snapshot.volumes.lost = lost;
+    let settings = &context.settings;
+    let rendered = RenderedCluster::of(
+        &render_input(&input, settings, &certs.running.serials, &withheld),
+        cache.rendered.take(),
+    );
+    cache.rendered = Some(Arc::clone(&rendered));
+    apply_objects(context, &mut input, &rendered, cache, &mut problems).await?;
+    cache.cluster = Some(Arc::clone(&input.cluster));
+    input.report = std::mem::take(&mut cache.report);
+    let mut executor = Executor {
+        context,
+        input,
+        cache,
+        stateful_sets: &rendered.stateful_sets,
+        is_busy: false,
+    };
+    let result = Box::pin(reconcile_kafka::reconcile(&mut executor, &certs, problems)).await;
+    executor.cache.report = executor.input.report;
+    result
 }
 
 /// Ends the reconciliation. The next ones create the missing certificates. That may take minutes, so the objects through
@@ -239,15 +223,15 @@ async fn create_certificates(
     if let Err(error) = apply::all(context, &resource.namespace().unwrap_or_default(), &network).await {
         tracing::warn!(error = %error.chain(), "can't repair a Service or NetworkPolicy; continuing with the certificates");
     }
-    cache.status.problem = Some(Problem {
-        reason: status::CREATING_CERTIFICATES,
-        text: format!("{missing} certificates are missing; the operator is creating them"),
-    });
-    write_last_status(context, resource, cache).await?;
-    Ok(Requeue {
-        outcome: Outcome::Completed,
-        again: Duration::ZERO,
-    })
+    let message = format!("{missing} certificates are missing; the operator is creating them");
+    write_last_status(
+        context,
+        resource,
+        cache,
+        Some(Cause::CreatingCertificates.with(message)),
+    )
+    .await?;
+    Ok(Requeue::after(Duration::ZERO))
 }
 
 async fn effective_spec(
@@ -266,64 +250,65 @@ async fn effective_spec(
     review.effective_spec(&mut cache.spec, &mut cache.state).await
 }
 
-/// Writes the last status, with what keeps this reconciliation from the rest.
+/// The watch cache may not have the last status yet.
+fn with_last_status(resource: &ProductionKafka, cache: &ClusterCache) -> ProductionKafka {
+    ProductionKafka {
+        metadata: resource.metadata.clone(),
+        spec: resource.spec.clone(),
+        status: cache.status.written.as_ref().or(resource.status.as_ref()).cloned(),
+    }
+}
+
+/// Writes the last status, with what keeps this reconciliation from the rest. `None`: no spec was ever valid.
 async fn write_last_status(
     context: &Context,
     resource: &ProductionKafka,
     cache: &mut ClusterCache,
+    notice: Option<Notice>,
 ) -> Result<(), ReconcileError> {
-    let status = notices::last_status(cache, resource).cloned().unwrap_or_default();
-    let status = notices::with_notices(status, resource, cache, context.now());
-    notices::write(context, resource, cache, status).await
+    let resource = with_last_status(resource, cache);
+    let mut status = resource.status.clone().unwrap_or_default();
+    let mut notices = notices::of_resource(&resource, &cache.spec, context.now());
+    match notice {
+        Some(notice) => notices.push(notice),
+        None => summary::forget_kafka(&mut status),
+    }
+    let status = summary::summarize(status, &resource, notices, context.now());
+    status_writer::write(context, &resource, cache, status).await
 }
 
-/// StatefulSets that have to wait before they're created, and why: for their address, or for another node that tries a new
-/// revision. A node that runs goes on without the listener until the address is there.
-fn not_created(templates: &Templates<'_>, addresses: &ObservedListeners) -> BTreeMap<String, String> {
-    let (context, cluster) = (templates.context, templates.cluster);
-    let missing = addresses.missing(cluster, templates.state);
-    let is_new = |name: &String| {
-        let key = ObjectKey::new(ObjectKind::StatefulSet, &cluster.names.namespace, name);
-        !context.objects.has_child(&key)
-    };
-    let why = |id: i32| {
-        let after = templates.begins_after(id);
-        let trial = after.map(|first| format!("it starts once node {first} runs the new revision"));
-        missing.get(&id).cloned().or(trial)
-    };
-    let nodes = cluster.nodes(templates.state).into_iter();
-    let new = nodes.filter(|node| is_new(&node.names.stateful_set));
-    new.filter_map(|node| Some((node.names.stateful_set.clone(), why(node.id)?)))
-        .collect()
-}
-
-/// Applies all objects, the StatefulSets last. If that succeeds, deletes the objects that are no longer needed.
+/// Applies all objects, the StatefulSets last, and adds the result to the planner's input. If that succeeds, deletes the objects
+/// that are no longer needed.
 async fn apply_objects(
-    templates: &Templates<'_>,
+    context: &Context,
+    input: &mut ClusterInput,
     rendered: &RenderedCluster,
-    postponed: &BTreeMap<String, String>,
     cache: &ClusterCache,
     problems: &mut Problems,
 ) -> Result<(), ReconcileError> {
-    let (context, cluster, pods) = (templates.context, templates.cluster, templates.pods);
-    let key = names::cluster_key(&cluster.names);
-    let before = rendered.before_without(&cache.observed.lost_pvcs);
+    let key = names::cluster_key(&input.cluster.names);
+    input.revisions.clone_from(&rendered.revisions);
+    let set = |name: &str| ObjectKey::new(ObjectKind::StatefulSet, &key.namespace, name);
+    let postponed = postponed(input, |name| context.objects.has_child(&set(name)));
+    let before = rendered.before_without(&input.snapshot.volumes.lost);
     problems.or(apply::all(context, &key.namespace, &before).await, ())?;
     let sets = rendered.mountable(|desired| apply::is_written(context, &key.namespace, desired));
     let sets: Vec<&HashedObject> = sets.filter(|desired| !postponed.contains_key(&desired.name)).collect();
-    problems.or(templates.apply(&sets).await, ())?;
-    if problems.first().is_some() {
-        return Ok(());
+    problems.or(super::pod_templates::apply(context, input, &sets).await, ())?;
+    if problems.first().is_none() {
+        let accepted = cache.spec.accepted.as_ref().map(AcceptedSpec::child);
+        // Only the names of the budgets matter here. Their content is decided once Kafka was observed.
+        let budgets: Vec<HashedObject> = status::budgets(input, None).into_iter().map(Into::into).collect();
+        let kept: Vec<&HashedObject> = rendered.children().chain(&budgets).chain(accepted).collect();
+        argo_cd::keep_claims(context, &key, &kept).await;
+        let pruned = prune::run(context, &key, &input.cluster.uid, &kept, &input.snapshot.pods).await;
+        problems.or(pruned, ())?;
     }
-    let accepted = cache.spec.accepted.as_ref().map(AcceptedSpec::child);
-    // Only the names of the budgets matter here. Their content is decided once Kafka was observed.
-    let spare = DisruptionsAllowed {
-        brokers: true,
-        controllers: true,
-    };
-    let budgets = render::budgets(cluster, spare, KafkaPod::any_combined(pods));
-    let budgets: Vec<HashedObject> = budgets.into_iter().map(HashedObject::from).collect();
-    let kept: Vec<&HashedObject> = rendered.children().chain(&budgets).chain(accepted).collect();
-    argo_cd::keep_claims(context, &key, &kept).await;
-    problems.or(prune::run(context, &key, &cluster.uid, &kept, pods).await, ())
+    let snapshot = &mut input.snapshot;
+    (snapshot.postponed, snapshot.apply_failed) = (postponed, problems.first().is_some());
+    snapshot.failed_controls.clone_from(&rendered.failed_controls);
+    snapshot.volumes.encryption.clone_from(&cache.spec.at_rest);
+    snapshot.invalid_requests.clone_from(&cache.status.invalid_requests);
+    snapshot.finalizer_failed = cache.status.finalizer_failed;
+    Ok(())
 }

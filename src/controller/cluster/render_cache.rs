@@ -1,8 +1,10 @@
 //! A cluster's objects, rendered and hashed once and cached until an input changes.
 
-use super::status;
+use crate::controller::context::Settings;
 use crate::k8s::apply::HashedObject;
 use crate::model::{Cluster, ClusterState, ObservedListeners};
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::status;
 use crate::planner::security_controls;
 use crate::render::input::Input;
 use crate::render::{self, DesiredObject, ObjectKind};
@@ -118,6 +120,24 @@ fn revision(set: &DesiredObject) -> Option<(String, String)> {
     let annotations = set.body.pointer("/spec/template/metadata/annotations")?;
     let revision = annotations.get(render::labels::REVISION)?.as_str()?;
     Some((set.name.clone(), revision.to_owned()))
+}
+
+/// `certificates`: the serial number of each node's certificate.
+pub fn render_input<'a>(
+    input: &'a ClusterInput,
+    settings: &'a Settings,
+    certificates: &'a BTreeMap<i32, String>,
+    withhold_voters: &'a BTreeSet<i32>,
+) -> Input<'a> {
+    Input {
+        cluster: &input.cluster,
+        state: &input.state,
+        operator_image: &settings.operator_image,
+        operator_namespace: settings.operator_namespace.as_deref(),
+        certificates,
+        withhold_voters,
+        addresses: &input.snapshot.addresses,
+    }
 }
 
 #[cfg(test)]

@@ -116,13 +116,28 @@ pub async fn ensure(
 ) -> Result<ClusterState, ReconcileError> {
     let old = load(context, &cluster.names, cache).await?;
     let known = old.clone().or_else(|| cache.recalled.clone());
+    let wanted = next(context, cluster, zones, claims, known).await?;
+    if old.as_ref() == Some(&wanted) && !lacks_annotations(context, cluster, cache) {
+        return Ok(wanted);
+    }
+    commit(context, cluster, cache, wanted).await
+}
+
+/// The state that follows the `known` one. Writes nothing.
+pub async fn next(
+    context: &Context,
+    cluster: &Cluster,
+    zones: &Zones,
+    claims: Option<&[Claim]>,
+    known: Option<ClusterState>,
+) -> Result<ClusterState, ReconcileError> {
     let mut wanted = wanted(context, cluster, zones, known)?;
     if let Some(claims) = claims {
         wanted = unbound_volumes::replaced(context, cluster, wanted, claims).await?;
     }
     volumes_in_use::follow(context, cluster, &mut wanted).await?;
     for former in wanted.observed.listeners.kept() {
-        if !files::exist(context, &cluster.names.namespace, &former).await? {
+        if request::allowed(files::exist(context, &cluster.names.namespace, &former).await)? == Some(false) {
             tracing::warn!(
                 listener = former.name,
                 "a Secret of the former listener was deleted; removing that listener now"
@@ -131,10 +146,7 @@ pub async fn ensure(
             follow_listeners(&mut wanted, cluster, context.now());
         }
     }
-    if old.as_ref() == Some(&wanted) && !lacks_annotations(context, cluster, cache) {
-        return Ok(wanted);
-    }
-    commit(context, cluster, cache, wanted).await
+    Ok(wanted)
 }
 
 /// The state to continue with if Kubernetes rejects the next one. Former addresses of listeners stay open with it, too.

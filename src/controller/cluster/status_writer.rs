@@ -1,26 +1,30 @@
 //! Writes the status if it has changed, and publishes an event for each condition that changed. A status that announces an
 //! action is written with the resourceVersion that was read, so that two processes can't both perform the action.
 
-use super::status::hibernation::HIBERNATING;
+use super::cache::ClusterCache;
+use super::metrics;
 use crate::api::{ConditionStatus, ConditionType, ProductionKafka, ProductionKafkaStatus, RolloutPhase};
 use crate::controller::context::Context;
+use crate::controller::events::publish_event;
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::access::STATUS_MANAGER;
 use crate::k8s::request::bounded;
+use crate::planner::cluster::cause::Cause;
 use crate::runtime::metrics::Verb;
-use k8s_openapi::api::core::v1::ObjectReference;
 use kube::api::{Api, Patch, PatchParams};
-use kube::runtime::events::{Event, EventType};
+use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
 use serde_json::json;
 
-/// Writes `wanted` as the status of the resource. `last` is the status that was written last.
+/// Writes `wanted` as the status of the resource. The metrics get the same values.
 pub async fn write(
     context: &Context,
     resource: &ProductionKafka,
-    last: &mut Option<ProductionKafkaStatus>,
+    cache: &mut ClusterCache,
     wanted: ProductionKafkaStatus,
 ) -> Result<(), ReconcileError> {
+    metrics::publish(context, resource, &wanted, cache);
+    let last = &mut cache.status.written;
     let old = last.clone().or_else(|| resource.status.clone());
     if old.as_ref() == Some(&wanted) {
         *last = Some(wanted);
@@ -39,9 +43,11 @@ pub async fn write(
 pub async fn write_intent(
     context: &Context,
     resource: &ProductionKafka,
-    last: &mut Option<ProductionKafkaStatus>,
+    cache: &mut ClusterCache,
     wanted: ProductionKafkaStatus,
 ) -> Result<bool, ReconcileError> {
+    metrics::publish(context, resource, &wanted, cache);
+    let last = &mut cache.status.written;
     let (namespace, name) = (resource.namespace().unwrap_or_default(), resource.name_any());
     let api: Api<ProductionKafka> = Api::namespaced(context.client.clone(), &namespace);
     let live = bounded("get", "ProductionKafka", &namespace, &name, api.get(&name)).await?;
@@ -94,31 +100,6 @@ async fn put(
     Ok(())
 }
 
-/// The beginning of a text, at most this many bytes long. Kubernetes limits the length of events in bytes.
-fn within(text: &str, bytes: usize) -> &str {
-    text.get(..text.floor_char_boundary(bytes)).unwrap_or_default()
-}
-
-/// Publishes an event of the resource. An error is only logged.
-pub async fn publish_event(context: &Context, resource: &ProductionKafka, type_: EventType, reason: &str, note: &str) {
-    publish_event_of(context, &resource.object_ref(&()), type_, reason, note).await;
-}
-
-/// The same for an object of any kind.
-pub async fn publish_event_of(context: &Context, object: &ObjectReference, type_: EventType, reason: &str, note: &str) {
-    let event = Event {
-        type_,
-        reason: reason.to_owned(),
-        note: Some(within(note, 1_024).to_owned()),
-        // Kubernetes merges events with the same reason and action, and keeps the note of the first one.
-        action: within(note, 128).to_owned(),
-        secondary: None,
-    };
-    if let Err(error) = context.recorder.publish(&event, object).await {
-        tracing::debug!(%error, "can't publish an event");
-    }
-}
-
 /// Conditions that report a problem when they're true.
 const WARNINGS: [ConditionType; 2] = [ConditionType::Stalled, ConditionType::DeletionHeld];
 
@@ -146,7 +127,7 @@ async fn events(
         let warns = condition.is_any(&WARNINGS);
         let good = warns == (condition.status == ConditionStatus::False);
         // A planned restart takes replicas out of sync for a while.
-        let stops = condition.reason == HIBERNATING;
+        let stops = condition.reason == Cause::Hibernating.reason();
         let meant = stops || (rolls && condition.is(ConditionType::FullyReplicated));
         let worse = before.is_some() && !good && !meant && condition.status != ConditionStatus::Unknown;
         let warned = warns && !good;

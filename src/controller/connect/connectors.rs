@@ -10,7 +10,6 @@ use super::requests::Outcome;
 use crate::api::{InstalledPlugin, KafkaConnect, KafkaConnector};
 use crate::connect::{Config, ConnectClient, Connector};
 use crate::controller::context::Context;
-use crate::controller::memory::over_limit;
 use crate::controller::queue::requeue::{PENDING, Requeue};
 use crate::controller::workers::{Pods, Secrets};
 use crate::error::ReconcileError;

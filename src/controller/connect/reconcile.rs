@@ -7,7 +7,6 @@ use super::{user, worker_status};
 use crate::api::KafkaConnect;
 use crate::connect::{Config, ConnectError, Worker};
 use crate::controller::context::Context;
-use crate::controller::memory::over_limit;
 use crate::controller::queue::requeue::{PENDING, Requeue};
 use crate::controller::resource::Absence;
 use crate::controller::workers::{self, Pods};

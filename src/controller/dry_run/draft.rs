@@ -1,28 +1,33 @@
 //! The input of a dry run.
 
-use crate::api::ProductionKafka;
 use crate::controller::cluster::certificates::StoredCertificates;
+use crate::controller::cluster::render_cache::{RenderedCluster, render_input};
 use crate::controller::context::Context;
-use crate::model::{Cluster, ClusterState, ObservedListeners, ValidationFacts};
-use crate::planner::cluster::node_certificates::NodeCertificates;
-use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::model::validate::facts::ValidationFacts;
+use crate::planner::cluster::input::ClusterInput;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-/// A cluster as it would be once the resource is applied, together with its observed state.
-pub(crate) struct Draft<'a> {
-    pub(crate) context: &'a Context,
-    /// The resource as the API server would store it.
-    pub(crate) resource: &'a ProductionKafka,
-    pub(crate) cluster: &'a Cluster,
-    pub(crate) facts: &'a ValidationFacts,
-    /// The cluster's state as the operator would save it.
-    pub(crate) state: ClusterState,
-    pub(crate) pods: Vec<KafkaPod>,
+/// A cluster as it would be once the resource is applied.
+pub struct Draft<'a> {
+    pub context: &'a Context,
+    pub input: ClusterInput,
+    pub validation_facts: ValidationFacts,
     /// `None`: there's no permission to read the Secrets.
-    pub(crate) certificates: Option<StoredCertificates>,
-    pub(crate) addresses: ObservedListeners,
-    pub(crate) running: NodeCertificates,
-    pub(crate) withheld: BTreeSet<i32>,
-    pub(crate) operator_image: String,
-    pub(crate) operator_namespace: Option<String>,
+    pub certificates: Option<StoredCertificates>,
+    pub withheld: BTreeSet<i32>,
+    /// The settings of the operator that runs the cluster.
+    pub settings: crate::controller::context::Settings,
+}
+
+impl Draft<'_> {
+    pub fn render(&self, input: &ClusterInput) -> Arc<RenderedCluster> {
+        let serials = &input.snapshot.certificates.nodes.serials;
+        RenderedCluster::of(&render_input(input, &self.settings, serials, &self.withheld), None)
+    }
+
+    /// Whether the node has no StatefulSet yet.
+    pub fn is_new(&self, id: i32) -> bool {
+        self.validation_facts.existing.iter().all(|node| node.id != id)
+    }
 }

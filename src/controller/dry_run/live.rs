@@ -1,6 +1,6 @@
 //! Reads what the operator would have in its watch caches, and builds the resource as it would be after it's applied.
 
-use crate::api::{KafkaUser, ProductionKafka};
+use crate::api::ProductionKafka;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::request::{allowed, bounded};
@@ -59,21 +59,27 @@ pub async fn fill(context: &Context, key: &ClusterKey) -> Result<(), ReconcileEr
     let pods: Api<Pod> = Api::namespaced(context.client.clone(), &key.namespace);
     let listed = bounded("list", "Pod", &key.namespace, "", pods.list(&ours(key))).await?;
     feed(listed.items, |event| drop(context.stores.pod_event(&None, event)));
-    let users: Api<DeserializeGuard<KafkaUser>> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded(
-        "list",
-        "KafkaUser",
-        &key.namespace,
-        "",
-        users.list(&ListParams::default()),
-    )
-    .await;
-    // Without permission to list users, the plan contains no ACLs.
-    let listed = allowed(listed)?.map(|list| list.items).unwrap_or_default();
-    feed(listed, |event| {
-        context.stores.users.event(&None, event);
-    });
+    let (stores, users, topics) = (
+        &context.stores,
+        resources(context, key).await?,
+        resources(context, key).await?,
+    );
+    feed(users, |event| _ = stores.users.event(&None, event));
+    feed(topics, |event| _ = stores.topics.event(&None, event));
     Ok(())
+}
+
+/// Without permission to list them, the preview has no ACLs or replication factors.
+async fn resources<K>(context: &Context, key: &ClusterKey) -> Result<Vec<DeserializeGuard<K>>, ReconcileError>
+where
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + Debug,
+{
+    let (api, all) = (
+        Api::<DeserializeGuard<K>>::namespaced(context.client.clone(), &key.namespace),
+        ListParams::default(),
+    );
+    let listed = bounded("list", "users and topics", &key.namespace, "", api.list(&all)).await;
+    Ok(allowed(listed)?.map(|list| list.items).unwrap_or_default())
 }
 
 async fn children<K>(context: &Context, key: &ClusterKey, kind: ObjectKind) -> Result<(), ReconcileError>

@@ -4,9 +4,9 @@
 //! operator, but differences are reported instead of written. It must not change anything: its client sends only reads,
 //! its context is never the leader, and Kafka is only queried.
 
-mod asked;
 mod capacity;
 pub(crate) mod draft;
+mod kafka;
 mod live;
 mod nodes;
 mod objects;
@@ -15,27 +15,31 @@ mod restarts;
 mod settings;
 mod value;
 
-use super::cluster::execute::action::Subject;
-use super::cluster::execute::quorum_bootstrap;
-use super::cluster::render_cache::RenderedCluster;
+use super::cluster::cache::ClusterCache;
+use super::cluster::problems::Problems;
+use super::cluster::snapshot::live::LiveReader;
 use super::cluster::snapshot::validation_facts::{self, CachedFacts};
 use super::cluster::state::{self, StateCache};
-use super::cluster::status::HIBERNATED;
-use super::cluster::{certificates, deletion_protection, effective_spec, listeners};
-use super::context::Context;
-use crate::api::{ConditionType, ProductionKafka};
+use super::cluster::{certificates, deletion_protection, effective_spec, format_permissions, listeners, observe};
+use super::context::{Context, Settings};
+use crate::api::ProductionKafka;
 use crate::error::ReconcileError;
 use crate::k8s::request::allowed;
-use crate::model::names::{self, ClusterKey};
-use crate::model::{Cluster, ClusterState, Finding, ValidationFacts, validate};
-use crate::planner::cluster::node_certificates::NodeCertificates;
-use crate::render::input::Input;
+use crate::model::names::ClusterKey;
+use crate::model::{Cluster, Finding, ValidationFacts, validate};
+use crate::planner::cluster::forecast::{self, Forecast, Scenario};
+use crate::planner::cluster::hibernation;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::observed_state::as_served;
+use crate::planner::cluster::snapshot::Snapshot;
+use crate::planner::cluster::snapshot::live::Read;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use draft::Draft;
 use kube::ResourceExt;
 use std::sync::Arc;
 pub use value::{
-    Action, CapacityChange, Hold, LevelChange, NodeChange, ObjectChange, Plan, PodRestart, Problem, RestartStep,
-    SettingChange, Verdict,
+    CapacityChange, Hold, LevelChange, NodeChange, ObjectAction, ObjectChange, PodRestart, Preview, Problem,
+    ReplicaMove, RestartStep, SettingChange, Verdict, VoterAction, VoterChange,
 };
 
 /// Returns what would happen if this resource were applied. `operator_image`: image of the operator to simulate, unless
@@ -44,53 +48,45 @@ pub async fn draft(
     context: &Context,
     given: &ProductionKafka,
     operator_image: Option<&str>,
-) -> Result<Plan, ReconcileError> {
+) -> Result<Preview, ReconcileError> {
     let key = ClusterKey::of(given);
     let (resource, before) = live::as_applied(context, given).await?;
     live::fill(context, &key).await?;
     let facts =
         validation_facts::gather(context, &resource, CachedFacts::default(), &mut StateCache::default()).await?;
-    let mut plan = Plan::of(&key.namespace, &key.name);
-    plan.exists = resource.uid().is_some();
+    let mut preview = Preview::of(&key.namespace, &key.name);
+    preview.exists = resource.uid().is_some();
     if deletion_protection::is_deletion_blocked(&resource) {
         let note =
             "the resource was deleted, but deletionProtection keeps the cluster: the operator manages it as before";
-        plan.notes.push(note.to_owned());
+        preview.notes.push(note.to_owned());
     } else if resource.metadata.deletion_timestamp.is_some() {
-        plan.hold("the resource is being deleted, so nothing is changed any more");
+        preview.hold("the resource is being deleted, so nothing is changed any more");
     }
     let cluster = match validate(&resource, &facts) {
         Ok(cluster) => cluster,
         Err(findings) => {
-            plan.findings = findings.0.into_iter().map(problem).collect();
-            return Ok(plan);
+            preview.findings = findings.0.into_iter().map(problem).collect();
+            return Ok(preview);
         }
     };
-    plan.notes.extend(validate::empty_zones(&resource.spec, &facts));
+    preview.notes.extend(validate::empty_zones(&resource.spec, &facts));
     let before = before.and_then(|before| validate(&before, &facts).ok());
-    plan.capacity = capacity::change(before.as_ref(), &cluster);
-    let state = state::wanted(
-        context,
-        &cluster,
-        &effective_spec::places(&resource, &facts),
-        facts.state.clone(),
-    )?;
-    let pods = context.stores.pods_of(&names::cluster_key(&cluster.names));
-    let cluster = listeners::as_served(Arc::new(cluster), &state, &pods);
-    plan.notes.extend(
-        state
-            .observed
-            .listeners
-            .is_changing()
-            .then(|| LISTENERS_CHANGE.to_owned()),
-    );
-    let draft = Box::pin(Draft::new(context, &resource, &cluster, &facts, operator_image)).await?;
-    draft.fill(&mut plan).await?;
-    Ok(plan)
+    preview.capacity = capacity::change(before.as_ref(), &cluster);
+    let mut settings = context.settings.clone();
+    settings.operator_namespace = live::operator_namespace(context, &key).await?;
+    settings.operator_image = match operator_image {
+        Some(image) => image.to_owned(),
+        None => live::operator_image(context, &key).await?,
+    };
+    let spec = Arc::new(cluster);
+    let mut draft = Box::pin(prepare(context, resource, &spec, facts, settings)).await?;
+    Box::pin(fill(&mut draft, &spec, &mut preview)).await?;
+    Ok(preview)
 }
 
 const LISTENERS_CHANGE: &str = "a listener changes: users' Secrets get its address once every broker has it, and a former address \
-    stays for spec.maintenance.listenerOverlap; if a former listener has to stay in the brokers, they restart again after that";
+    stays for spec.maintenance.listenerOverlap";
 
 fn problem(finding: Finding) -> Problem {
     Problem {
@@ -99,119 +95,108 @@ fn problem(finding: Finding) -> Problem {
     }
 }
 
-impl<'a> Draft<'a> {
-    async fn new(
-        context: &'a Context,
-        resource: &'a ProductionKafka,
-        cluster: &'a Cluster,
-        facts: &'a ValidationFacts,
-        operator_image: Option<&str>,
-    ) -> Result<Self, ReconcileError> {
-        let key = names::cluster_key(&cluster.names);
-        let pods = context.stores.pods_of(&key);
-        let zones = effective_spec::places(resource, facts);
-        let state = state::wanted(context, cluster, &zones, facts.state.clone())?;
-        let (state, withheld) = quorum_bootstrap::observe(context, cluster, &state, &pods).await?;
-        let addresses = listeners::observe(context, cluster, &state, &pods).await?;
-        let certificates = allowed(certificates::read(context, resource, cluster, &state, &addresses).await)?;
-        let of_pods = || NodeCertificates {
-            serials: pods
-                .iter()
-                .filter_map(|pod| Some((pod.node_id?, pod.certificate.clone()?)))
+/// The steps of a reconciliation before it applies objects.
+async fn prepare<'a>(
+    context: &'a Context,
+    resource: ProductionKafka,
+    spec: &Arc<Cluster>,
+    facts: ValidationFacts,
+    settings: Settings,
+) -> Result<Draft<'a>, ReconcileError> {
+    let key = ClusterKey::of(&resource);
+    let (pods, deleted) = (context.stores.pods_of(&key), context.objects.leaving_claims(&key));
+    let zones = effective_spec::places(&resource, &facts);
+    let state = state::next(context, spec, &zones, Some(&facts.claims), facts.state.clone()).await?;
+    let hibernation = hibernation::stage_of(spec, &state, &pods, &deleted, context.now());
+    let cluster = as_served(hibernation::rendered_as(Arc::clone(spec), &hibernation), &state, &pods);
+    let (state, withheld) = format_permissions::observe(context, &cluster, &state, &pods).await?;
+    let addresses = listeners::observe(context, &cluster, &state, &pods).await?;
+    let certificates = allowed(certificates::read(context, &resource, &cluster, &state, &addresses).await)?;
+    let serial = |pod: &KafkaPod| Some((pod.node_id?, pod.certificate.clone()?));
+    let mut snapshot = Snapshot::default();
+    snapshot.certificates.nodes.serials = pods.iter().filter_map(serial).collect();
+    (snapshot.pods, snapshot.addresses, snapshot.hibernation) = (pods, addresses, hibernation);
+    let input = ClusterInput::new(resource, cluster, state, snapshot, context.now());
+    Ok(Draft {
+        context,
+        input,
+        validation_facts: facts,
+        certificates,
+        withheld,
+        settings,
+    })
+}
+
+/// Observes the cluster, asks the planner, and describes the result.
+async fn fill(draft: &mut Draft<'_>, spec: &Arc<Cluster>, preview: &mut Preview) -> Result<(), ReconcileError> {
+    let (context, input, mut cache) = (draft.context, &mut draft.input, ClusterCache::default());
+    let certs = draft.certificates.as_ref().and_then(|stored| stored.certs.as_ref());
+    observe::cached(context, input, certs);
+    if !input.snapshot.pods.is_empty()
+        && let Err(why) = kafka::observe(context, input, certs, &mut cache).await
+    {
+        (input.snapshot.kafka, cache.observed.client) = (None, None);
+        kafka::add_status(input, &why, preview);
+    }
+    observe::pods(context, input, &mut cache.observed).await;
+    let rendered = draft.render(&draft.input);
+    draft.input.revisions.clone_from(&rendered.revisions);
+    let mut reader = LiveReader::new(context, cache.observed.admin(), &rendered.stateful_sets);
+    let (mut forecast, mut problems) = (Forecast::default(), Problems::default());
+    forecast.reads = [Read::Pods, Read::Kafka].into();
+    while reader.read(&forecast.reads, &mut draft.input, &mut problems).await? {
+        let nodes = draft.input.nodes().into_iter().map(|node| node.id);
+        let rotates = draft.certificates.as_ref().is_some_and(|one| one.replaces_cluster_ca);
+        let scenario = Scenario {
+            spec,
+            new_nodes: nodes
+                .filter(|id| draft.is_new(*id) || draft.input.snapshot.pods.is_empty())
                 .collect(),
-            ..NodeCertificates::default()
+            certificate_rounds: if rotates { 3 } else { 0 },
+            revisions: &|input| draft.render(input).revisions.clone(),
         };
-        let running = certificates.as_ref().map(|stored| stored.running.clone());
-        let operator_image = match operator_image {
-            Some(image) => image.to_owned(),
-            None => live::operator_image(context, &key).await?,
-        };
-        Ok(Self {
-            context,
-            resource,
-            cluster,
-            facts,
-            state,
-            running: running.unwrap_or_else(of_pods),
-            pods,
-            certificates,
-            withheld,
-            addresses,
-            operator_image,
-            operator_namespace: live::operator_namespace(context, &key).await?,
-        })
+        forecast = forecast::forecast(draft.input.clone(), &scenario);
+        // The dry run of a pod needs the permission to create one.
+        forecast.reads.retain(|read| !matches!(read, Read::Replacement { .. }));
     }
+    preview.notes.extend(problems.first().map(ReconcileError::chain));
+    preview.notes.extend(hibernation_note(&draft.input).map(str::to_owned));
+    if draft.input.state.observed.listeners.is_changing() {
+        preview.notes.push(LISTENERS_CHANGE.to_owned());
+    }
+    nodes::describe(draft, &forecast, preview);
+    restarts::PodComparison {
+        draft,
+        rendered: &rendered,
+        live: &reader.pods,
+    }
+    .describe(&forecast, preview)
+    .await?;
+    preview.settings = settings::changes(&draft.input, &forecast.settings);
+    let pods = preview.restarts.iter_mut().flat_map(|step| &mut step.pods);
+    let of_pods = pods.chain(&mut preview.left).flat_map(|pod| &mut pod.settings);
+    settings::explain(
+        of_pods.chain(&mut preview.settings),
+        &draft.input.resource.spec.tuning.config,
+    );
+    draft.objects(&rendered, preview).await
+}
 
-    /// Fills in everything except the findings.
-    async fn fill(&self, plan: &mut Plan) -> Result<(), ReconcileError> {
-        let rendered = self.rendered(&self.state);
-        let roll = restarts::Rolling::observe(self, &rendered).await?;
-        let asked = asked::ask(self).await;
-        match self.hibernation() {
-            Some(note) => plan.notes.push(note.to_owned()),
-            None => roll.restarts(&asked, plan).await?,
+fn hibernation_note(input: &ClusterInput) -> Option<&'static str> {
+    match (
+        input.cluster.maintenance.hibernated,
+        input.status().and_then(hibernation::stopped_since),
+    ) {
+        (true, None) => Some(
+            "the cluster hibernates: all Kafka pods stop, the brokers first; volumes, certificates, addresses, users and \
+             topics are kept",
+        ),
+        (true, Some(_)) => {
+            Some("the cluster stays hibernated: changes of its nodes take effect when Kafka starts again")
         }
-        for subject in Subject::ORDER {
-            match subject {
-                Subject::BrokerConfig => plan.settings = settings::changes(&asked),
-                Subject::FeatureLevels => self.levels(&asked, plan),
-                Subject::Quorum => self.voters_and_nodes(&asked, plan),
-                Subject::Decommission => self.empty_brokers(plan),
-                Subject::Reassignment => self.reassignment(plan),
-                Subject::Volumes => self.disks(roll.policy(), plan),
-                // The restarts contain what follows from reserved names. The others change nothing that a user asks for.
-                Subject::Bootstrap | Subject::LogLevels | Subject::ReplacedVolumes | Subject::Principals => {}
-            }
+        (false, Some(_)) => {
+            Some("the hibernation ends: all Kafka nodes start at once, as the resource describes them now")
         }
-        self.objects(&rendered, plan).await?;
-        let own = &self.resource.spec.tuning.config;
-        settings::explain(plan.settings.iter_mut(), own);
-        let pods = plan
-            .restarts
-            .iter_mut()
-            .flat_map(|step| &mut step.pods)
-            .chain(&mut plan.left);
-        settings::explain(pods.flat_map(|pod| &mut pod.settings), own);
-        asked.tell(self.resource, plan);
-        Ok(())
-    }
-
-    fn rendered(&self, state: &ClusterState) -> Arc<RenderedCluster> {
-        let input = Input {
-            cluster: self.cluster,
-            state,
-            operator_image: &self.operator_image,
-            operator_namespace: self.operator_namespace.as_deref(),
-            certificates: &self.running.serials,
-            withhold_voters: &self.withheld,
-            addresses: &self.addresses,
-        };
-        RenderedCluster::of(&input, None)
-    }
-
-    /// What happens instead of restarts if the cluster is hibernated, or is to be.
-    fn hibernation(&self) -> Option<&'static str> {
-        let status = self.resource.status.as_ref();
-        let mut conditions = status.into_iter().flat_map(|status| &status.conditions);
-        let is_hibernated =
-            conditions.any(|condition| condition.is(ConditionType::Ready) && condition.reason == HIBERNATED);
-        match (self.cluster.maintenance.hibernated, is_hibernated) {
-            (true, false) => Some(
-                "the cluster hibernates: all Kafka pods stop, the brokers first; volumes, certificates, addresses, users and \
-                 topics are kept",
-            ),
-            (true, true) => {
-                Some("the cluster stays hibernated: changes of its nodes take effect when Kafka starts again")
-            }
-            (false, true) => {
-                Some("the hibernation ends: all Kafka nodes start at once, as the resource describes them now")
-            }
-            (false, false) => None,
-        }
-    }
-
-    /// Whether the node has no StatefulSet yet.
-    fn is_new(&self, id: i32) -> bool {
-        self.facts.existing.iter().all(|node| node.id != id)
+        (false, None) => None,
     }
 }

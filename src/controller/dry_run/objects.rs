@@ -3,8 +3,8 @@
 
 use super::draft::Draft;
 use super::removed::removed;
-use super::{Action, ObjectChange, Plan};
-use crate::api::{ConditionType, Reclaim, conditions};
+use super::{ObjectAction, ObjectChange, Preview};
+use crate::api::Reclaim;
 use crate::controller::cluster::accepted_spec::AcceptedSpec;
 use crate::controller::cluster::certificates::StoredCertificates;
 use crate::controller::cluster::listeners::{files, tls_routes};
@@ -20,21 +20,26 @@ use crate::model::Node;
 use crate::model::names::cluster_key;
 use crate::pki::IssueReason;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::cluster::status;
 use crate::render::labels::NODE_ID;
-use crate::render::{self, DesiredObject, DisruptionsAllowed, ObjectKind};
+use crate::render::{self, DesiredObject, ObjectKind};
 use serde_json::Value;
 
 impl Draft<'_> {
     /// Fills in the objects. Needs the restarts, which must be in the plan already.
-    pub(crate) async fn objects(&self, rendered: &RenderedCluster, plan: &mut Plan) -> Result<(), ReconcileError> {
-        let accepted = AcceptedSpec::new(self.cluster, &self.resource.spec);
-        let budgets = render::budgets(self.cluster, self.spare(), KafkaPod::any_combined(&self.pods));
+    pub(crate) async fn objects(
+        &self,
+        rendered: &RenderedCluster,
+        preview: &mut Preview,
+    ) -> Result<(), ReconcileError> {
+        let accepted = AcceptedSpec::new(&self.input.cluster, &self.input.resource.spec);
+        let budgets = status::budgets(&self.input, self.input.status());
         let budgets: Vec<HashedObject> = budgets.into_iter().map(HashedObject::from).collect();
-        let state = render::identity_config_map(&self.cluster.names, &self.state);
-        let state = (self.facts.state.as_ref() != Some(&self.state)).then_some(state);
+        let state = render::identity_config_map(&self.input.cluster.names, &self.input.state);
+        let state = (self.validation_facts.state.as_ref() != Some(&self.input.state)).then_some(state);
         let stored = self.certificates.iter();
         let secrets = stored.flat_map(StoredCertificates::kept).map(HashedObject::object);
-        let routes = render::routes(self.cluster, &self.state);
+        let routes = render::routes(&self.input.cluster, &self.input.state);
         let own = rendered.children().chain(&budgets).chain([accepted.child()]);
         let all: Vec<DesiredObject> = own
             .map(HashedObject::object)
@@ -45,50 +50,41 @@ impl Draft<'_> {
         let comparisons = apply::run_concurrently(all.iter().map(|child| self.compared(child)).collect()).await?;
         for comparison in comparisons {
             match comparison {
-                Ok(change) => plan.objects.extend(change),
-                Err(why) => plan.hold(why),
+                Ok(change) => preview.objects.extend(change),
+                Err(why) => preview.hold(why),
             }
         }
-        self.certificates(plan);
-        self.of_listeners(plan);
-        for route in tls_routes::left_over(self.context, self.cluster, &self.state).await? {
-            plan.objects.push(change(
-                Action::Delete,
+        self.certificates(preview);
+        self.of_listeners(preview);
+        for route in tls_routes::left_over(self.context, &self.input.cluster, &self.input.state).await? {
+            preview.objects.push(change(
+                ObjectAction::Delete,
                 &self.key(ObjectKind::TLSRoute, &route),
                 Vec::new(),
             ));
         }
-        self.access_rights(plan);
-        self.leftovers(rendered, accepted.child(), &budgets, plan);
-        self.of_nodes_that_leave(rendered, plan);
-        if deletion_protection::step(self.resource, false) != deletion_protection::Step::Nothing {
-            plan.objects.push(ObjectChange {
-                action: Action::Change,
+        self.access_rights(preview);
+        self.leftovers(rendered, accepted.child(), &budgets, preview);
+        self.of_nodes_that_leave(rendered, preview);
+        if deletion_protection::step(&self.input.resource, false) != deletion_protection::Step::Nothing {
+            preview.objects.push(ObjectChange {
+                action: ObjectAction::Change,
                 kind: "ProductionKafka",
-                name: self.cluster.names.cluster.clone(),
+                name: self.input.cluster.names.cluster.clone(),
                 fields: vec!["metadata.finalizers".to_owned()],
             });
         }
-        plan.objects
+        preview
+            .objects
             .sort_by(|one, other| (one.action, one.kind, &one.name).cmp(&(other.action, other.kind, &other.name)));
-        plan.objects.dedup();
+        preview.objects.dedup();
         Ok(())
-    }
-
-    /// Which disruptions the PodDisruptionBudgets currently allow, according to the status.
-    fn spare(&self) -> DisruptionsAllowed {
-        let conditions = self.resource.status.iter().flat_map(|status| status.conditions.clone());
-        let conditions: Vec<_> = conditions.collect();
-        DisruptionsAllowed {
-            brokers: conditions::is_true(&conditions, ConditionType::FullyReplicated),
-            controllers: conditions::is_true(&conditions, ConditionType::QuorumHealthy),
-        }
     }
 
     /// The change of one object; `None` if it stays the same. The inner error says that the object belongs to somebody
     /// else.
     async fn compared(&self, child: &DesiredObject) -> Result<Result<Option<ObjectChange>, String>, ReconcileError> {
-        let key = apply::key_of(&self.cluster.names.namespace, child);
+        let key = apply::key_of(&self.input.cluster.names.namespace, child);
         let comparison = match apply::read_and_compare(self.context, &key, child).await {
             Ok(comparison) => comparison,
             Err(error @ (ReconcileError::Foreign { .. } | ReconcileError::Former { .. })) => {
@@ -100,58 +96,59 @@ impl Draft<'_> {
             return Ok(Ok(None));
         }
         Ok(Ok(Some(match &comparison.live {
-            None => change(Action::Create, &key, Vec::new()),
-            Some(_) => change(Action::Change, &key, fields(&comparison)),
+            None => change(ObjectAction::Create, &key, Vec::new()),
+            Some(_) => change(ObjectAction::Change, &key, fields(&comparison)),
         })))
     }
 
     /// Adds the Secrets whose certificates would be issued.
-    fn certificates(&self, plan: &mut Plan) {
+    fn certificates(&self, preview: &mut Preview) {
         let Some(stored) = &self.certificates else {
-            plan.notes
+            preview
+                .notes
                 .push("Secrets can't be read from here, so renewed certificates aren't listed".to_owned());
             return;
         };
-        plan.notes.extend(stored.authorities.iter().cloned());
+        preview.notes.extend(stored.authorities.iter().cloned());
         for (secret, reason) in &stored.due {
             let key = self.key(ObjectKind::Secret, secret);
             if *reason == IssueReason::Missing {
-                plan.objects.push(change(Action::Create, &key, Vec::new()));
+                preview.objects.push(change(ObjectAction::Create, &key, Vec::new()));
                 let marker = self.key(ObjectKind::ConfigMap, &render::deletion_marker_name(secret));
-                plan.objects.push(change(Action::Create, &marker, Vec::new()));
+                preview.objects.push(change(ObjectAction::Create, &marker, Vec::new()));
             } else {
                 let field = format!("certificate ({reason:?})");
-                plan.objects.push(change(Action::Change, &key, vec![field]));
+                preview.objects.push(change(ObjectAction::Change, &key, vec![field]));
             }
         }
     }
 
     /// Adds the Secrets with listener files and with the key of delegation tokens.
-    fn of_listeners(&self, plan: &mut Plan) {
-        let (names, tokens) = (&self.cluster.names, self.cluster.security.delegation_tokens);
-        let files = self.pods.iter().any(|pod| pod.listener_files.is_some());
-        let key = self.pods.iter().any(|pod| pod.delegation_key.is_some());
+    fn of_listeners(&self, preview: &mut Preview) {
+        let (names, tokens) = (&self.input.cluster.names, self.input.cluster.security.delegation_tokens);
+        let files = self.input.snapshot.pods.iter().any(|pod| pod.listener_files.is_some());
+        let key = self.input.snapshot.pods.iter().any(|pod| pod.delegation_key.is_some());
         for (name, needed, in_use) in [
-            (names.listener_files(), files::any(self.cluster), files),
+            (names.listener_files(), files::any(&self.input.cluster), files),
             (names.delegation_key(), tokens.is_some(), key),
         ] {
             let secret = self.key(ObjectKind::Secret, &name);
             let marker = self.key(ObjectKind::ConfigMap, &render::deletion_marker_name(&name));
             if needed && !self.context.objects.has_child(&marker) {
                 for made in [&secret, &marker] {
-                    plan.objects.push(change(Action::Create, made, Vec::new()));
+                    preview.objects.push(change(ObjectAction::Create, made, Vec::new()));
                 }
             } else if !needed && in_use {
                 let emptied = vec!["data (emptied)".to_owned()];
-                plan.objects.push(change(Action::Change, &secret, emptied));
+                preview.objects.push(change(ObjectAction::Change, &secret, emptied));
             }
         }
     }
 
     /// Adds the first ACLs of a new cluster: the ConfigMaps that contain them, and the Job that applies them. In an
     /// existing cluster ACLs only depend on the KafkaUsers, not on this resource.
-    fn access_rights(&self, plan: &mut Plan) {
-        let names = &self.cluster.names;
+    fn access_rights(&self, preview: &mut Preview) {
+        let names = &self.input.cluster.names;
         if self
             .context
             .objects
@@ -161,8 +158,9 @@ impl Draft<'_> {
         }
         let users = self.context.stores.users_of(&cluster_key(names));
         for (kind, name) in acls::first(names, &users) {
-            plan.objects
-                .push(change(Action::Create, &self.key(kind, &name), Vec::new()));
+            preview
+                .objects
+                .push(change(ObjectAction::Create, &self.key(kind, &name), Vec::new()));
         }
     }
 
@@ -172,25 +170,32 @@ impl Draft<'_> {
         rendered: &RenderedCluster,
         accepted: &HashedObject,
         budgets: &[HashedObject],
-        plan: &mut Plan,
+        preview: &mut Preview,
     ) {
-        let key = cluster_key(&self.cluster.names);
+        let key = cluster_key(&self.input.cluster.names);
         let all = rendered.children().chain(budgets);
         let wanted: Vec<&HashedObject> = all.chain([accepted]).collect();
         let goes = |pod: &&KafkaPod| {
-            let mut restarts = plan.restarts.iter().flat_map(|step| &step.pods);
+            let mut restarts = preview.restarts.iter().flat_map(|step| &step.pods);
             restarts.any(|restart| restart.pod == pod.name)
         };
-        let stays: Vec<KafkaPod> = self.pods.iter().filter(|pod| !goes(pod)).cloned().collect();
+        let stays: Vec<KafkaPod> = self
+            .input
+            .snapshot
+            .pods
+            .iter()
+            .filter(|pod| !goes(pod))
+            .cloned()
+            .collect();
         let children = self.context.objects.children_of(&key);
-        for (child, _) in prune::leftovers(&children, &key.name, &self.cluster.uid, &wanted, &stays) {
-            plan.objects.push(change(Action::Delete, child, Vec::new()));
+        for (child, _) in prune::leftovers(&children, &key.name, &self.input.cluster.uid, &wanted, &stays) {
+            preview.objects.push(change(ObjectAction::Delete, child, Vec::new()));
         }
     }
 
     /// Adds the objects of removed nodes. They're deleted once the node has no replicas and no vote.
-    fn of_nodes_that_leave(&self, rendered: &RenderedCluster, plan: &mut Plan) {
-        for node in self.cluster.nodes(&self.state).iter().filter(|node| node.leaving) {
+    fn of_nodes_that_leave(&self, rendered: &RenderedCluster, preview: &mut Preview) {
+        for node in self.input.nodes().iter().filter(|node| node.leaving) {
             let files = rendered.children().filter(|child| is_file_of(child, node));
             let mut keys: Vec<ObjectKey> = files.map(|file| self.key(file.kind, &file.name)).collect();
             keys.push(self.key(ObjectKind::StatefulSet, &node.names.stateful_set));
@@ -198,22 +203,23 @@ impl Draft<'_> {
                 keys.push(self.key(ObjectKind::Secret, secret));
                 keys.push(self.key(ObjectKind::ConfigMap, &render::deletion_marker_name(secret)));
             }
-            if node.pool.reclaim == Reclaim::Delete && self.facts.may_delete_volumes {
+            if node.pool.reclaim == Reclaim::Delete && self.validation_facts.may_delete_volumes {
                 let claims = node.disks.iter().map(|disk| disk.claim.as_str());
                 keys.extend(claims.map(|claim| self.key(ObjectKind::PersistentVolumeClaim, claim)));
             }
-            plan.objects.retain(|one| {
+            preview.objects.retain(|one| {
                 !keys
                     .iter()
                     .any(|key| key.kind.as_str() == one.kind && key.name == one.name)
             });
-            plan.objects
-                .extend(keys.iter().map(|key| change(Action::Delete, key, Vec::new())));
+            preview
+                .objects
+                .extend(keys.iter().map(|key| change(ObjectAction::Delete, key, Vec::new())));
         }
     }
 
     fn key(&self, kind: ObjectKind, name: &str) -> ObjectKey {
-        ObjectKey::new(kind, &self.cluster.names.namespace, name)
+        ObjectKey::new(kind, &self.input.cluster.names.namespace, name)
     }
 }
 
@@ -225,7 +231,7 @@ fn is_file_of(child: &HashedObject, node: &Node<'_>) -> bool {
     child.kind == ObjectKind::ConfigMap && is_of_node(child.object())
 }
 
-fn change(action: Action, key: &ObjectKey, fields: Vec<String>) -> ObjectChange {
+fn change(action: ObjectAction, key: &ObjectKey, fields: Vec<String>) -> ObjectChange {
     ObjectChange {
         action,
         kind: key.kind.as_str(),

@@ -1,171 +1,50 @@
-//! Simulates the rolling update: which pods would restart, in which order, and why. The rolling-update planner decides
-//! on the order and on what blocks a restart. The reasons come from comparing each running pod with its new template.
+//! Describes the restarts of a forecast, by comparing each running pod with its new template.
 
-use super::asked::Asked;
 use super::draft::Draft;
-use super::{Hold, Plan, PodRestart, RestartStep, SettingChange, settings};
-use crate::controller::cluster::execute::rolling_update::RollingUpdate;
+use super::{Hold, PodRestart, Preview, RestartStep, SettingChange, settings};
 use crate::controller::cluster::render_cache::RenderedCluster;
-use crate::controller::cluster::snapshot::log_recovery::{self, StartupDelays};
-use crate::controller::cluster::snapshot::restart_requests::RestartRequests;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::{compare, request};
-use crate::model::ClusterState;
-use crate::planner::rolling_update::{
-    Broker, KafkaView, Node, Phase, PlannerInput, Pod as RolloutPod, PodToRestart, Policy, RestartReason,
-    SimulatedUpdate, State, simulate, unseen,
-};
+use crate::planner::cluster::forecast::Forecast;
+use crate::planner::rolling_update::{PodToRestart, RestartReason};
 use crate::render::{CONFIG_HASH, DesiredObject, ObjectKind, PREPARE, labels};
-use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
-use std::collections::BTreeMap;
 
-/// The input of the simulation, without Kafka's state.
-pub(crate) struct Rolling<'a> {
-    draft: &'a Draft<'a>,
-    rendered: &'a RenderedCluster,
-    policy: Policy,
-    nodes: Vec<Node>,
-    pods_at: Timestamp,
-    live: Vec<Pod>,
-    unreadable: Option<String>,
+pub struct PodComparison<'a> {
+    pub draft: &'a Draft<'a>,
+    pub rendered: &'a RenderedCluster,
+    pub live: &'a [Pod],
 }
 
-impl<'a> Rolling<'a> {
-    /// Lists the pods and checks why pods aren't ready.
-    pub async fn observe(draft: &'a Draft<'a>, rendered: &'a RenderedCluster) -> Result<Self, ReconcileError> {
-        let context = draft.context;
-        let delays =
-            log_recovery::observe(context, draft.cluster, &draft.state, &draft.pods, &StartupDelays::new()).await;
-        let mut requests = RestartRequests::default();
-        requests.observe(context, &draft.cluster.names).await;
-        let roll = RollingUpdate {
-            context,
-            resource: draft.resource,
-            cluster: draft.cluster,
-            state: &draft.state,
-            delays: &delays,
-            revisions: &rendered.revisions,
-            sets: &rendered.stateful_sets,
-            running: &draft.running,
-            extra_restart_reasons: BTreeMap::new(),
-            restart_requests: requests.times,
-            settings: None,
-        };
-        let pods_at = context.now();
-        let live = roll.pods().await?;
-        Ok(Self {
-            draft,
-            rendered,
-            policy: roll.policy(),
-            nodes: roll.nodes(&live),
-            pods_at,
-            live,
-            unreadable: roll.unreadable_request(),
-        })
-    }
-
-    pub fn policy(&self) -> &Policy {
-        &self.policy
-    }
-
-    /// Fills in the restarts and what blocks them.
-    pub async fn restarts(&self, asked: &Asked, plan: &mut Plan) -> Result<(), ReconcileError> {
-        let last = self
-            .draft
-            .resource
-            .status
-            .as_ref()
-            .and_then(|status| status.rollout.as_ref());
-        let mut foreseen = self.foresee(self.nodes.clone(), asked, &State::read(last));
-        self.tell(&foreseen, plan).await?;
-        for decision in self.draft.later_decisions() {
-            let nodes = self.with_state(foreseen.nodes, &decision.next);
-            foreseen = self.foresee(nodes, asked, &State::default());
-            self.tell(&foreseen, plan).await?;
-        }
-        if let Some(why) = &self.unreadable {
-            plan.hold(why.clone());
-        }
-        Ok(())
-    }
-
-    fn foresee(&self, mut nodes: Vec<Node>, asked: &Asked, state: &State) -> SimulatedUpdate {
-        let now = self.draft.context.now();
-        let new: Vec<i32> = nodes
-            .iter()
-            .map(|node| node.id)
-            .filter(|id| self.draft.is_new(*id))
-            .collect();
-        for node in nodes.iter_mut().filter(|node| new.contains(&node.id)) {
-            node.pod = Some(pod_of_new_node(node, now));
-        }
-        let mut kafka = match &asked.view {
-            Some(view) => view.clone(),
-            None => unseen(&nodes, self.leader(), now),
-        };
-        register(&mut kafka, &nodes, &new);
-        simulate(&PlannerInput {
-            now,
-            pods_at: self.pods_at,
-            kafka: Some(&kafka),
-            nodes: &nodes,
-            policy: &self.policy,
-            state,
-        })
-    }
-
-    /// The quorum's leader according to the status.
-    fn leader(&self) -> Option<i32> {
-        self.draft.resource.status.as_ref()?.quorum.as_ref()?.leader_id
-    }
-
-    /// The nodes with the revisions that they get from this cluster state.
-    fn with_state(&self, mut nodes: Vec<Node>, state: &ClusterState) -> Vec<Node> {
-        let rendered = self.draft.rendered(state);
-        for node in &mut nodes {
-            let revision = self.set_name(node.id).and_then(|set| rendered.revisions.get(&set));
-            node.wants.revision = revision.cloned().unwrap_or_default();
-        }
-        nodes
-    }
-
-    fn set_name(&self, id: i32) -> Option<String> {
-        let nodes = self.draft.cluster.nodes(&self.draft.state);
-        nodes
-            .into_iter()
-            .find(|node| node.id == id)
-            .map(|node| node.names.stateful_set)
-    }
-
-    async fn tell(&self, foreseen: &SimulatedUpdate, plan: &mut Plan) -> Result<(), ReconcileError> {
-        let first = plan.restarts.len();
-        for step in &foreseen.steps {
+impl PodComparison<'_> {
+    pub async fn describe(&self, forecast: &Forecast, preview: &mut Preview) -> Result<(), ReconcileError> {
+        for step in &forecast.restarts {
             let mut pods = Vec::new();
             for chosen in &step.pods {
                 pods.push(self.restart(chosen).await?);
             }
             let warnings = step.warnings.iter().map(ToString::to_string).collect();
-            plan.restarts.push(RestartStep { pods, warnings });
+            preview.restarts.push(RestartStep { pods, warnings });
         }
-        for held in &foreseen.holds {
-            let step = plan.restarts.get(first + held.after);
+        for block in &forecast.blocks {
+            let step = block.restart.and_then(|index| preview.restarts.get(index));
             let before = step.and_then(|step| step.pods.first()).map(|pod| pod.pod.clone());
-            let why = held.decision.to_string();
-            plan.holds.push(Hold { before, why });
+            let why = block.message.clone();
+            preview.holds.push(Hold { before, why });
         }
-        for chosen in &foreseen.left {
-            plan.left.push(self.restart(chosen).await?);
+        for chosen in &forecast.blocked_pods {
+            preview.left.push(self.restart(chosen).await?);
         }
         Ok(())
     }
 
     async fn restart(&self, chosen: &PodToRestart) -> Result<PodRestart, ReconcileError> {
-        let set = self.set_name(chosen.node).unwrap_or_default();
+        let node = self.draft.input.node(chosen.node);
+        let set = node.map(|node| node.names.stateful_set).unwrap_or_default();
         let pod = format!("{set}-0");
         let live = self.live.iter().find(|live| live.name_any() == pod);
         let wanted = self.rendered.stateful_sets.iter().find(|desired| desired.name == set);
@@ -208,7 +87,7 @@ impl<'a> Rolling<'a> {
         let Some(old) = maps.next().map(|map| map.name.clone()) else {
             return Ok(Vec::new());
         };
-        let key = ObjectKey::new(ObjectKind::ConfigMap, &self.draft.cluster.names.namespace, &old);
+        let key = ObjectKey::new(ObjectKind::ConfigMap, &self.draft.input.cluster.names.namespace, &old);
         let old = request::get(self.draft.context, &key).await?;
         let old = old.and_then(|old| properties(&old.data).map(str::to_owned));
         let new = self.config_map(template, volume);
@@ -236,24 +115,6 @@ fn properties(map: &Value) -> Option<&str> {
 /// The name of the volume, if the path says that it mounts another ConfigMap.
 fn volume_of(path: &str) -> Option<&str> {
     path.strip_prefix("spec.volumes[")?.strip_suffix("].configMap.name")
-}
-
-/// The pod of a new node. The simulation treats it as ready, because new pods start before any restart.
-fn pod_of_new_node(node: &Node, now: Timestamp) -> RolloutPod {
-    let since = now.checked_sub(SignedDuration::from_hours(1)).unwrap_or(now);
-    RolloutPod {
-        uid: "to come".to_owned(),
-        created: now,
-        runs: node.wants.clone(),
-        phase: Phase::Ready { since, restarts: 0 },
-    }
-}
-
-/// Adds new brokers to Kafka's view: no pod restarts before they have registered.
-fn register(kafka: &mut KafkaView, nodes: &[Node], new: &[i32]) {
-    let brokers = nodes.iter().filter(|node| node.roles.broker && new.contains(&node.id));
-    let registered: BTreeMap<i32, Broker> = brokers.map(|node| (node.id, Broker { fenced: false })).collect();
-    kafka.brokers.extend(registered);
 }
 
 /// Names of the parts of the pod that differ, without duplicates.

@@ -1,20 +1,37 @@
 //! Compares settings: the dynamic configuration in Kafka and the nodes' `.properties` files. Pure.
 
 use super::SettingChange;
-use super::asked::Asked;
-use crate::model::broker_tuning;
+use crate::kafka::configs::ConfigOp;
+use crate::model::{broker_tuning, dynamic_config};
+use crate::planner::broker_config;
+use crate::planner::cluster::input::ClusterInput;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Changes of the dynamic configuration.
-pub(crate) fn changes(asked: &Asked) -> Vec<SettingChange> {
-    let edits = asked.edits.iter().flatten().cloned();
-    let change = |edit: crate::controller::cluster::execute::broker_config::ConfigEdit| SettingChange {
-        key: edit.key,
-        old: edit.old,
-        new: edit.new,
-        why: None,
+/// Changes of the dynamic configuration, with the final value of settings that change in steps. Sensitive values are hidden.
+pub fn changes(input: &ClusterInput, edits: &[ConfigOp]) -> Vec<SettingChange> {
+    let (wanted, settings) = (
+        input.cluster.dynamic_config(),
+        input.live.broker_settings.clone().unwrap_or_default(),
+    );
+    let change = |key: &str| {
+        // The size of a thread pool is only known to the brokers.
+        let pools = settings.brokers.values().filter(|_| dynamic_config::is_pool(key));
+        let entry = settings
+            .defaults
+            .iter()
+            .chain(pools)
+            .flatten()
+            .find(|entry| entry.name == key);
+        let is_sensitive = entry.is_some_and(|entry| entry.sensitive);
+        let shown = |value: &String| if is_sensitive { "(hidden)" } else { value }.to_owned();
+        SettingChange {
+            key: key.to_owned(),
+            old: entry.and_then(|entry| entry.value.as_ref()).map(shown),
+            new: wanted.get(key).map(shown),
+            why: None,
+        }
     };
-    edits.map(change).collect()
+    edits.iter().map(broker_config::key).map(change).collect()
 }
 
 /// Settings that differ between two `.properties` files.

@@ -5,7 +5,7 @@ use serde::Serialize;
 /// What would happen if a resource were applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Plan {
+pub struct Preview {
     pub namespace: String,
     pub name: String,
     /// The resource already exists.
@@ -17,13 +17,16 @@ pub struct Plan {
     pub settings: Vec<SettingChange>,
     /// Nodes that are added or removed, or whose vote changes.
     pub nodes: Vec<NodeChange>,
+    /// In the order in which they happen.
+    pub voters: Vec<VoterChange>,
+    pub moves: Vec<ReplicaMove>,
     /// The static quorum becomes dynamic.
     pub dynamic_quorum: bool,
     /// In the order in which they happen.
     pub restarts: Vec<RestartStep>,
     /// Pods that should restart but stay blocked.
     pub left: Vec<PodRestart>,
-    /// Brokers that get new volumes afterwards, one at a time. Each of them restarts for it.
+    /// Brokers that get new volumes, one at a time. Each of them restarts for it.
     pub disks: Vec<i32>,
     pub levels: Vec<LevelChange>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,7 +44,7 @@ pub struct Problem {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub enum Action {
+pub enum ObjectAction {
     Create,
     Change,
     Delete,
@@ -49,7 +52,7 @@ pub enum Action {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ObjectChange {
-    pub action: Action,
+    pub action: ObjectAction,
     pub kind: &'static str,
     pub name: String,
     /// Paths of the fields that change, never their values.
@@ -80,6 +83,29 @@ pub struct NodeChange {
     pub node: i32,
     /// What happens to the node, as a sentence without its subject.
     pub change: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct VoterChange {
+    pub action: VoterAction,
+    pub node: i32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub enum VoterAction {
+    Add,
+    Remove,
+    /// The active controller restarts, so that the other of two voters can remove it.
+    RestartLeader,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ReplicaMove {
+    pub partition: String,
+    pub from: Vec<i32>,
+    pub to: Vec<i32>,
+    /// How much is copied.
+    pub bytes: u64,
 }
 
 /// Pods that restart together.
@@ -132,7 +158,7 @@ pub enum Verdict {
     Held,
 }
 
-impl Plan {
+impl Preview {
     pub(crate) fn of(namespace: &str, name: &str) -> Self {
         Self {
             namespace: namespace.to_owned(),
@@ -154,6 +180,8 @@ impl Plan {
             || !self.restarts.is_empty()
             || !self.left.is_empty()
             || !self.disks.is_empty()
+            || !self.voters.is_empty()
+            || !self.moves.is_empty()
             || self.dynamic_quorum
             || self.levels.iter().any(|level| level.automatic);
         if !self.findings.is_empty() || (changes && !self.holds.is_empty()) {

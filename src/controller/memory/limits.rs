@@ -5,7 +5,7 @@ use crate::api::{
     self, Condition, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic,
     KafkaUser, ProductionKafka, ProductionKafkaSpec, ProductionKafkaStatus,
 };
-use crate::controller::{topic, user};
+use crate::controller::user;
 use crate::k8s::finalizers;
 use crate::k8s::limits::{Amount, estimate};
 use crate::k8s::resource_cache::{Limited, ResourcePhase};
@@ -86,11 +86,7 @@ fn reported_nodes(status: &ProductionKafkaStatus) -> usize {
     let Some([_, brokers]) = status.broker_counts() else {
         return status.nodes.len();
     };
-    let controllers = status
-        .nodes
-        .iter()
-        .filter(|node| !node.roles.contains("Broker"))
-        .count();
+    let controllers = status.nodes.iter().filter(|node| !node.is_broker()).count();
     controllers.saturating_add(usize::try_from(brokers).unwrap_or_default())
 }
 

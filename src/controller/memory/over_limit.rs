@@ -10,7 +10,6 @@ use crate::k8s::resource_cache::{Limited, ResourceCache};
 use crate::k8s::resource_status::Written;
 use crate::planner::ready_state::{OVER_LIMIT, ReadyState};
 use crate::runtime::metrics::Verb;
-use kube::ResourceExt;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::json;
 

@@ -6,7 +6,6 @@ use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
-use crate::kafka::KafkaError;
 use crate::mirror::report::Report;
 use crate::mirror::settings::{PREFIX, own_name};
 use crate::planner::cluster::snapshot::pod::KafkaPod;

@@ -10,7 +10,7 @@ pub(crate) mod status;
 
 use super::cluster::handle::ClusterHandle;
 use super::context::Context;
-use super::queue::requeue::{PENDING, Requeue, SOON};
+use super::queue::requeue::Requeue;
 use crate::api::KafkaTopic;
 use crate::k8s::resource_cache::Completeness;
 use crate::model::names::ClusterKey;

@@ -2,16 +2,20 @@
 //! is recent enough, otherwise Kafka is asked for them. Configurations are read in batches: all of them once a minute,
 //! and single ones if they aren't known.
 
-use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
+use crate::api::KafkaTopic;
+use crate::controller::context::Context;
 use crate::controller::resource::is_older;
 use crate::error::{ReconcileError, in_kafka};
+use crate::k8s::resource_cache::Completeness;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::configs::{ConfigEntry, ConfigResource, ConfigSource};
 use crate::kafka::views::PartitionState;
-use crate::kafka::{KafkaError, TopicId};
-use crate::planner::topic::ExistingTopic;
+use crate::model::{Cluster, names};
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use crate::planner::topic::{self, ExistingTopic};
 use jiff::Timestamp;
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// What a reconciliation needs to know.
@@ -118,4 +122,38 @@ fn own(entries: Vec<ConfigEntry>) -> BTreeMap<String, String> {
         .into_iter()
         .filter(|entry| entry.source == ConfigSource::DynamicTopic);
     own.filter_map(|entry| Some((entry.name, entry.value?))).collect()
+}
+
+/// Topics whose replication factor differs from their KafkaTopic, with the wanted factor. KafkaTopics that are invalid
+/// or being deleted are left out.
+pub fn changed_replication_factors(
+    context: &Context,
+    cluster: &Cluster,
+    kafka: &KafkaSnapshot,
+) -> BTreeMap<String, usize> {
+    let key = names::cluster_key(&cluster.names);
+    let selection = context.stores.select_topics(&key);
+    let topics = selection.objects;
+    let named = |topic: &Arc<KafkaTopic>| {
+        topic.spec.replication_factor.is_some()
+            && !topic::is_deleted(topic)
+            && (selection.completeness != Completeness::Unknown || topic::was_applied(topic))
+    };
+    if !topics.iter().any(named) {
+        return BTreeMap::new();
+    }
+    let owners = topic::owners(&topics);
+    let mut snapshot = TopicsSnapshot::default();
+    snapshot.take_in(kafka.partitions.iter().flat_map(|view| &view.partitions), kafka.at);
+    let wanted = topics.iter().filter(|topic| named(topic)).filter_map(|topic| {
+        topic::rejection(topic, cluster, &owners).is_none().then_some(())?;
+        let name = topic::name_of(topic);
+        let found = snapshot.topics.get(&name)?;
+        if topic::fewer_partitions(topic, found).is_some() {
+            return None;
+        }
+        let factor = topic::other_factor(topic, found)?;
+        Some((name, usize::try_from(factor).ok()?))
+    });
+    wanted.collect()
 }

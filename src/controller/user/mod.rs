@@ -25,7 +25,7 @@ mod validation;
 
 use super::cluster::handle::ClusterHandle;
 use super::context::Context;
-use super::queue::requeue::{Requeue, SOON};
+use super::queue::requeue::Requeue;
 use crate::api::KafkaUser;
 use crate::k8s::resource_cache::Completeness;
 use cache::UsersCache;

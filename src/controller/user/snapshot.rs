@@ -3,8 +3,7 @@
 //! repeated earlier, because the principal may already have something in Kafka.
 
 use crate::controller::resource::is_older;
-use crate::error::ReconcileError;
-use crate::kafka::{AclBinding, KafkaError, QuotaEntity, QuotaValues, ScramCredential};
+use crate::kafka::{AclBinding, QuotaEntity, QuotaValues, ScramCredential};
 use crate::planner::acl::batches::PrincipalAcls;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -7,7 +7,6 @@ use super::principals::{bindings_of, name_of, principal};
 use super::{CHUNK, Reconciliation, password_from};
 use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
 use crate::controller::context::Context;
-use crate::controller::memory::over_limit;
 use crate::controller::queue::requeue::SOON;
 use crate::controller::resource;
 use crate::error::ReconcileError;

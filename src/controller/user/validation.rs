@@ -8,7 +8,6 @@ use super::snapshot::UsersSnapshot;
 use super::{credentials, scram};
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
-use crate::controller::memory::over_limit;
 use crate::model::Findings;
 use crate::model::principals::{self, ACL_JOB, MIRROR, Principals};
 use crate::model::validate::metadata;

@@ -4,12 +4,12 @@
 //! The poll makes no decisions and reports nothing. If Kafka doesn't answer, it does nothing: the next reconciliation
 //! checks for itself.
 
-use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::controller::queue::work_item::WorkItem;
 use crate::controller::queue::work_queue::WorkQueue;
 use crate::controller::reconcilers::Reconcilers;
 use crate::kafka::KafkaAdmin;
 use crate::kafka::views::ClusterView;
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::runtime::shutdown::Shutdown;
 use futures::StreamExt;
 use std::collections::BTreeMap;

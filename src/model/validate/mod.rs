@@ -21,11 +21,11 @@ mod logging;
 mod maintenance;
 pub(crate) mod metadata;
 mod names;
-mod newer;
 mod node_ids;
 mod objects;
 pub(crate) mod pod_template;
 mod pools;
+pub mod ratcheting;
 mod restored;
 mod security;
 mod sizes;
@@ -48,7 +48,7 @@ use findings::Findings;
 pub use image::is_reference;
 use kube::ResourceExt;
 pub use kubernetes_names::is_dns_label;
-pub use newer::tolerated;
+pub use ratcheting::tolerated;
 use std::collections::BTreeMap;
 
 /// Returns the validated cluster, or everything that is wrong with the resource.
@@ -77,7 +77,7 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
     node_ids::check(&cluster_names(resource, facts), &pools, facts, &mut findings);
     changes::check(&pools, &cluster_names(resource, facts), facts, &mut findings);
     restored::check(&pools, &cluster_names(resource, facts), facts, &mut findings);
-    newer::check(spec, version, facts, &mut findings);
+    ratcheting::check(spec, version, facts, &mut findings);
     let (Some(version), Some(security), Some(upgrade)) = (version, security, upgrade) else {
         return Err(findings);
     };

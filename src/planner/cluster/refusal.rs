@@ -14,51 +14,36 @@ const SOON: SignedDuration = SignedDuration::from_millis(500);
 /// Interval of all later retries.
 const SELDOM: SignedDuration = SignedDuration::from_secs(10);
 
+/// Why Kubernetes or Kafka has rejected a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EvictionRefusal {
-    decision: String,
-    words: String,
+pub struct Refusal<T> {
+    pub request: T,
+    pub message: String,
     since: Timestamp,
-    asked: Timestamp,
+    pub asked: Timestamp,
 }
 
-impl EvictionRefusal {
-    /// A rejected restart. `former`: the previous rejection of the same restart.
-    pub fn new(former: Option<&Self>, decision: String, words: String, now: Timestamp) -> Self {
-        let since = former.map_or(now, |former| former.since);
+impl<T: PartialEq> Refusal<T> {
+    /// `former`: the previous refusal, which may be of another request.
+    pub fn new(former: Option<&Self>, request: T, message: String, now: Timestamp) -> Self {
+        let former = former.filter(|former| former.request == request);
         Self {
-            decision,
-            words,
-            since,
+            request,
+            message,
+            since: former.map_or(now, |former| former.since),
             asked: now,
         }
     }
 
-    /// Whether this rejection is about the given restart.
-    pub fn is_of(&self, decision: &str) -> bool {
-        self.decision == decision
-    }
-
-    /// Text for `status.rollout.blockedBy`.
-    pub fn why(&self) -> String {
-        format!("{}: {}", self.decision, self.words)
-    }
-
     /// How long to wait until the next attempt; `None` if it's due. It's also due if the clock was set back since the
     /// last one.
-    pub fn rests(&self, now: Timestamp) -> Option<Duration> {
+    pub fn backoff(&self, now: Timestamp) -> Option<Duration> {
         if now < self.asked {
             return None;
         }
         let is_new = self.asked.duration_since(self.since) < SOON_FOR;
         let left = if is_new { SOON } else { SELDOM } - now.duration_since(self.asked);
         Duration::try_from(left).ok().filter(|left| !left.is_zero())
-    }
-}
-
-impl std::fmt::Display for EvictionRefusal {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(out, "wait: {}", self.why())
     }
 }
 
@@ -72,22 +57,19 @@ mod tests {
 
     #[test]
     fn retries_are_quick_at_first_and_rare_afterwards() {
-        let refused = |last: Option<&EvictionRefusal>, now| {
-            EvictionRefusal::new(last, "restart node 1".to_owned(), "frozen".to_owned(), now)
-        };
+        let refused = |last: Option<&Refusal<i32>>, now| Refusal::new(last, 1, "frozen".to_owned(), now);
         let mut refusal = refused(None, at(100));
-        assert_eq!(refusal.to_string(), "wait: restart node 1: frozen");
         for second in [101, 105, 109] {
             assert_eq!(
-                refusal.rests(refusal.asked),
+                refusal.backoff(refusal.asked),
                 Some(Duration::from_millis(500)),
                 "{second}"
             );
-            assert_eq!(refusal.rests(at(second)), None, "{second}");
+            assert_eq!(refusal.backoff(at(second)), None, "{second}");
             refusal = refused(Some(&refusal), at(second));
         }
         refusal = refused(Some(&refusal), at(110));
-        let rest = |refusal: &EvictionRefusal, second| refusal.rests(at(second)).map(|rest| rest.as_secs());
+        let rest = |refusal: &Refusal<i32>, second| refusal.backoff(at(second)).map(|rest| rest.as_secs());
         assert_eq!(
             [110, 115, 119].map(|second| rest(&refusal, second)),
             [Some(10), Some(5), Some(1)]
@@ -95,6 +77,7 @@ mod tests {
         assert_eq!([120, 500, 50].map(|second| rest(&refusal, second)), [None, None, None]);
         refusal = refused(Some(&refusal), at(120));
         assert_eq!(rest(&refusal, 121), Some(9));
-        assert!(refusal.is_of("restart node 1") && !refusal.is_of("restart node 2"));
+        let other = Refusal::new(Some(&refusal), 2, "frozen".to_owned(), at(121));
+        assert_eq!(rest(&other, 122), None);
     }
 }

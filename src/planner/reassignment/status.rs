@@ -2,6 +2,7 @@
 
 use super::goal::RequestedGoal;
 use super::{Sample, Work, progress};
+use crate::api::conditions::rfc3339;
 use crate::api::{RebalanceGoal, RebalancePhase, RebalanceStatus};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
@@ -33,7 +34,7 @@ pub fn begun(asked: &RequestedGoal, last: Option<&RebalanceStatus>, now: Timesta
     RebalanceStatus {
         phase: RebalancePhase::Starting,
         goal: asked.goal.unwrap_or_default(),
-        since: text(now),
+        since: rfc3339(now),
         answered: last.and_then(|last| last.answered.clone()),
         leaving,
         ..RebalanceStatus::default()
@@ -43,14 +44,14 @@ pub fn begun(asked: &RequestedGoal, last: Option<&RebalanceStatus>, now: Timesta
 /// The status after a reconciliation.
 pub fn stands(asked: &RequestedGoal, step: &Step, last: Option<&RebalanceStatus>, now: Timestamp) -> RebalanceStatus {
     let same = last.filter(|last| asked.goal.is_none_or(|goal| goal == last.goal));
-    let since = same.map_or_else(|| text(now), |last| last.since.clone());
+    let since = same.map_or_else(|| rfc3339(now), |last| last.since.clone());
     let answers = step.over && asked.goal == Some(RebalanceGoal::Spread);
     let answered = asked.request.filter(|_| answers).map(|request| request.to_string());
     let counted = RebalanceStatus {
         phase: phase(step),
         goal: asked.goal.or(last.map(|last| last.goal)).unwrap_or_default(),
         since,
-        finished: step.over.then(|| text(now)),
+        finished: step.over.then(|| rfc3339(now)),
         answered: answered.or_else(|| last.and_then(|last| last.answered.clone())),
         leaving: step.leaving.iter().copied().filter(|_| !step.over).collect(),
         blocked_by: reasons(&step.blocked),
@@ -97,12 +98,6 @@ fn phase(step: &Step) -> RebalancePhase {
     }
 }
 
-/// The error and its cause, as text for the user.
-pub fn words(error: &(dyn std::error::Error + 'static)) -> String {
-    let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
-    format!("{error}{cause}")
-}
-
 fn reasons(all: &[String]) -> Vec<String> {
     let short = |text: &String| text.chars().take(LONGEST).collect();
     let mut shown: Vec<String> = all.iter().take(NAMED).map(short).collect();
@@ -120,10 +115,6 @@ fn sample(at: Duration, moved_bytes: u64) -> Sample {
 fn expected(now: Timestamp, remaining: Duration) -> Option<String> {
     let end = now.checked_add(SignedDuration::try_from(remaining).ok()?).ok()?;
     Some(end.strftime("%Y-%m-%dT%H:%M:00Z").to_string())
-}
-
-fn text(time: Timestamp) -> String {
-    time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
 
 fn signed(count: u64) -> i64 {

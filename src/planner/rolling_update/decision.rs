@@ -92,6 +92,6 @@ impl fmt::Display for Decision {
 }
 
 /// `102`, or `102, 103`. Not shortened, because a batch is small.
-pub(crate) fn node_list(ids: &[i32]) -> String {
-    ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+pub fn node_list<'a>(ids: impl IntoIterator<Item = &'a i32>) -> String {
+    ids.into_iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }

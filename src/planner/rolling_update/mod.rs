@@ -34,7 +34,7 @@ mod simulate;
 mod state;
 
 pub use blocked::{BlockedReason, BlockedReasons, ShortList};
-pub use decision::{Decision, PodToRestart, Restart};
+pub use decision::{Decision, PodToRestart, Restart, node_list};
 pub use guards::{STABLE, VIEW_BOUND};
 pub use input::{
     Broker, Disks, KafkaView, Node, Partition, Phase, PlannerInput, Pod, Policy, Quorum, Recovery, RestartReason,

@@ -29,6 +29,8 @@ pub struct SimulatedUpdate {
     pub left: Vec<PodToRestart>,
     /// The nodes after the update.
     pub nodes: Vec<Node>,
+    pub state: State,
+    pub leader: Option<i32>,
 }
 
 /// A decision to wait, and the number of steps before it.
@@ -40,10 +42,11 @@ pub struct BlockedStep {
 
 /// Simulates the rolling update that follows if only the planner changes the cluster.
 pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
-    let mut simulation = Simulation::of(input);
+    let (mut simulation, mut is_paused) = (Simulation::of(input), false);
     let (mut steps, mut holds) = (Vec::new(), Vec::new());
     // Each restart is followed by an election and a pause, and each of the three kinds of obstacle is removed once.
     for _ in 0..3 * input.nodes.len() + 8 {
+        let was_paused = std::mem::replace(&mut is_paused, simulation.policy.paused) && !simulation.policy.paused;
         let (decision, state) = plan(&simulation.input());
         simulation.state = state;
         match decision {
@@ -59,7 +62,8 @@ pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
             }
             held => {
                 let after = steps.len();
-                if !repeats(holds.last(), &held) {
+                // A pause has already reported what would happen without it.
+                if !was_paused {
                     holds.push(BlockedStep { after, decision: held });
                 }
                 if !simulation.lift() {
@@ -72,6 +76,8 @@ pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
         steps,
         holds,
         left: simulation.left(),
+        leader: simulation.kafka.and_then(|kafka| kafka.quorum.leader),
+        state: simulation.state,
         nodes: simulation.nodes,
     }
 }
@@ -88,12 +94,6 @@ pub fn unseen(nodes: &[Node], leader: Option<i32>, at: Timestamp) -> KafkaView {
     view.quorum.leader = leader;
     make_healthy(&mut view, nodes);
     view
-}
-
-/// Whether a pause has already reported this decision as what would happen without it.
-fn repeats(last: Option<&BlockedStep>, held: &Decision) -> bool {
-    let said = last.map(|last| last.decision.to_string()).unwrap_or_default();
-    said.ends_with(&format!("would {held}"))
 }
 
 /// The simulated cluster.
@@ -149,6 +149,7 @@ impl Simulation {
             }
             node.pod = Some(pod);
             node.extra_restart_reasons.clear();
+            (node.other_settings, node.ended) = (None, false);
         }
         let Some(kafka) = &mut self.kafka else { return };
         if kafka.quorum.leader.is_some_and(|leader| ids.contains(&leader)) {
@@ -195,6 +196,7 @@ impl Simulation {
         let since = self.long_ago();
         for node in self.nodes.iter_mut().filter(|node| !node.leaving) {
             recover(node, self.now, since);
+            node.other_settings = None;
         }
         let view = self.kafka.get_or_insert_with(|| unseen(&self.nodes, None, self.now));
         view.taken_at = self.now;

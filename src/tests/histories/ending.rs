@@ -114,7 +114,7 @@ impl World {
         .await
     }
 
-    fn status(&self) -> Value {
+    pub fn status(&self) -> Value {
         self.simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"].clone()
     }
 
@@ -152,7 +152,7 @@ impl World {
     }
 
     /// Ticks until `is_done` holds while the operator writes nothing.
-    async fn until(&mut self, invariant: &str, is_done: impl Fn(&mut Self) -> bool) -> Result<(), String> {
+    pub async fn until(&mut self, invariant: &str, is_done: impl Fn(&mut Self) -> bool) -> Result<(), String> {
         let mut jumps = 0;
         for _ in 0..200 {
             let writes = self.simulation.writes();

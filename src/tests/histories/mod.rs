@@ -12,6 +12,7 @@ mod connect;
 mod ending;
 mod events;
 mod invariants;
+mod previews;
 mod themes;
 mod world;
 
@@ -56,15 +57,19 @@ fn invariant(violation: &str) -> &str {
     violation.split_once(": ").map_or(violation, |(name, _)| name)
 }
 
-/// `failures`: how often each invariant was broken so far.
-fn failure(history: u64, failures: &Mutex<BTreeMap<String, usize>>) -> Option<String> {
+fn runner(history: u64) -> TestRunner {
     let seed = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, &history.to_be_bytes());
     let config = Config {
         max_shrink_iters: 60,
         failure_persistence: None,
         ..Config::default()
     };
-    let mut runner = TestRunner::new_with_rng(config, TestRng::from_seed(RngAlgorithm::ChaCha, seed.as_ref()));
+    TestRunner::new_with_rng(config, TestRng::from_seed(RngAlgorithm::ChaCha, seed.as_ref()))
+}
+
+/// `failures`: how often each invariant was broken so far.
+fn failure(history: u64, failures: &Mutex<BTreeMap<String, usize>>) -> Option<String> {
+    let mut runner = runner(history);
     let History { start, steps } = themes::history(history);
     let start = start.new_tree(&mut runner).unwrap().current();
     let tree = steps.new_tree(&mut runner).unwrap();

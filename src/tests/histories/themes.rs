@@ -85,6 +85,28 @@ pub fn history(number: u64) -> History {
     }
 }
 
+/// Edits of the resource whose outcome depends on no fault.
+pub fn previewed() -> Events {
+    let requests = ["restart", "rebalance", "renew-certificates", "renew-node-certificates"];
+    let all = prop_oneof![
+        2 => settings(),
+        2 => revisions(),
+        1 => maintenance(),
+        2 => listeners(),
+        2 => one_of(&requests.map(Event::Request)),
+        3 => edits("nodePools/0/replicas", [json!(1), json!(3), json!(5)]),
+        4 => edits("nodePools/1/replicas", [json!(3), json!(4), json!(6)]),
+        1 => Just(Event::Request("rebalance")),
+        1 => edits("nodePools/1/storage/volumes/0/storageClassName", [json!("fast"), json!("slow")]),
+        1 => edits("maintenance/maxUnavailable", [json!(1), json!(2)]),
+        1 => (0..6_usize).prop_map(Event::RolloutRestart),
+    ];
+    all.prop_filter("a fault", |event| {
+        !matches!(event, Event::ImageThatFails | Event::Trouble(_))
+    })
+    .boxed()
+}
+
 fn everything() -> Events {
     let resources = prop_oneof![users(SCRAM_USER), users(MTLS_USER)];
     prop_oneof![

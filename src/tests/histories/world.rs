@@ -174,7 +174,7 @@ impl World {
         self.is_hibernated() && self.spec["maintenance"]["hibernated"] == true && self.names("pods", "").is_empty()
     }
 
-    async fn happen(&mut self, event: &Event) -> Result<(), String> {
+    pub async fn happen(&mut self, event: &Event) -> Result<(), String> {
         match event {
             Event::Edit(path, value) => {
                 if path.ends_with("/replicas") {

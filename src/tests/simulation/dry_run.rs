@@ -4,7 +4,7 @@ use super::clock;
 use super::driver::{CLUSTER, Simulation};
 use super::kafka_admin::SimulatedNetwork;
 use crate::cli::plan::context;
-use crate::controller::dry_run::{Plan, draft};
+use crate::controller::dry_run::{Preview, draft};
 use crate::controller::{Environment, Settings};
 use serde_json::Value;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ impl Simulation {
     }
 
     /// Runs `plan` for a resource, and fails if that changes anything.
-    pub async fn plan(&self, file: Value) -> Plan {
+    pub async fn plan(&self, file: Value) -> Preview {
         let settings = Settings {
             operator_image: "docker.io/productionkafka/operator:0.1.0".into(),
             operator_namespace: None,

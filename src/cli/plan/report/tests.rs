@@ -22,7 +22,7 @@ fn restart(pod: &str, node: i32, parts: &[&str], settings: Vec<SettingChange>) -
     }
 }
 
-fn object_of(action: Action, kind: &'static str, name: &str, fields: &[&str]) -> ObjectChange {
+fn object_of(action: ObjectAction, kind: &'static str, name: &str, fields: &[&str]) -> ObjectChange {
     ObjectChange {
         action,
         kind,
@@ -31,16 +31,16 @@ fn object_of(action: Action, kind: &'static str, name: &str, fields: &[&str]) ->
     }
 }
 
-fn empty() -> Plan {
-    Plan {
+fn empty() -> Preview {
+    Preview {
         namespace: "kafka".into(),
         name: "orders".into(),
         exists: true,
-        ..Plan::default()
+        ..Preview::default()
     }
 }
 
-fn full() -> Plan {
+fn full() -> Preview {
     let delay = || {
         vec![setting_of(
             "group.initial.rebalance.delay.ms",
@@ -57,16 +57,21 @@ fn full() -> Plan {
         restart("orders-brokers-104-0", 104, &["configuration"], delay()),
     ]);
     together.warnings = vec!["unavailable during the restart, as the policy allows: single-0".into()];
-    Plan {
+    Preview {
         objects: vec![
-            object_of(Action::Create, "ConfigMap", "orders-brokers-100-config-0a1b2c3d4e", &[]),
             object_of(
-                Action::Change,
+                ObjectAction::Create,
+                "ConfigMap",
+                "orders-brokers-100-config-0a1b2c3d4e",
+                &[],
+            ),
+            object_of(
+                ObjectAction::Change,
                 "StatefulSet",
                 "orders-brokers-100",
                 &["spec.template.spec.volumes[config].configMap.name"],
             ),
-            object_of(Action::Delete, "Service", "orders-old", &[]),
+            object_of(ObjectAction::Delete, "Service", "orders-old", &[]),
         ],
         settings: vec![
             setting_of("message.max.bytes", Some("1048588"), Some("2000000")),

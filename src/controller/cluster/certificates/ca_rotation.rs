@@ -4,12 +4,12 @@ use super::bundle::{CertificateInputs, ClusterCertificates};
 use super::ca::{self, StoredCa};
 use super::external_ca;
 use super::keys::{ORGANISATION, off_thread};
-use super::reload::ServedCertificates;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterState};
 use crate::pki::{CaRotation, CertificateAuthority, OtherCa, RotationInput, Step, are_stacked};
+use crate::planner::cluster::snapshot::ServedCertificates;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::Timestamp;
 use std::time::Duration;
@@ -59,7 +59,7 @@ impl ServedEverywhere {
         let between_nodes = each.all(|(id, pod)| pod.filter(runs).is_some_and(|pod| newest(pod, id)));
         Self {
             between_nodes,
-            to_clients: known.is_some_and(|known| served.all_shown(cluster, state, known, &pods)),
+            to_clients: known.is_some_and(|known| super::served::are_current(served, cluster, state, known, &pods)),
         }
     }
 }
@@ -314,4 +314,17 @@ fn waits_for(authority: &StoredCa, what: &str, asked: &CaRequest, now: Timestamp
         ),
         None => return None,
     })
+}
+
+/// Whether the replacement of the CA would begin now.
+pub(crate) fn would_begin(ca: &PlannedCa<'_>, now: Timestamp) -> bool {
+    ca.stored.rotation().is_some_and(
+        |rotation| match ca.given.and_then(|given| rotation.followed(given, now)) {
+            Some(next) => next.beside.is_some(),
+            None => matches!(
+                rotation.step(&outlook(rotation, ca.given.is_some(), ca.asked, now)),
+                Step::Begin
+            ),
+        },
+    )
 }

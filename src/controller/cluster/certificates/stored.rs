@@ -14,7 +14,6 @@ use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::secrets;
 use crate::model::{Cluster, ClusterState, ObservedListeners};
 use crate::pki::{CertificateAuthority, IssueReason, LeafDecision, inspect};
-use crate::planner::cluster::node_certificates::NodeCertificates;
 use crate::render::ObjectKind;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -24,10 +23,10 @@ const TO_COME: &str = "to be issued";
 
 /// The stored certificates, and what would change.
 pub struct StoredCertificates {
-    /// `None`: the CAs would have to be created first.
+    /// `None`: the CAs would have to be created first. A node certificate that would be reissued has a placeholder as its serial number.
     pub certs: Option<ClusterCertificates>,
-    /// Certificates that nodes use among themselves. One that would be reissued has a placeholder as its serial number.
-    pub running: NodeCertificates,
+    /// The replacement of the cluster CA would begin.
+    pub replaces_cluster_ca: bool,
     /// Secrets whose certificate would be reissued, and why.
     pub due: Vec<(String, IssueReason)>,
     /// What would happen to the CAs, as sentences.
@@ -74,7 +73,7 @@ pub async fn read(
         due.extend(all.map(|secret| (secret, IssueReason::Missing)));
         return Ok(StoredCertificates {
             certs: None,
-            running: NodeCertificates::default(),
+            replaces_cluster_ca: false,
             due,
             authorities: Vec::new(),
         });
@@ -125,10 +124,11 @@ pub async fn read(
         what: "clients",
         costs: "nothing restarts, and every mTLS user gets another certificate",
     };
+    let replaces_cluster_ca = ca_rotation::would_begin(&of_cluster, context.now());
     let authorities = [of_cluster, of_clients].map(|ca| ca_rotation::planned_rotation(&ca, cluster, context.now()));
     Ok(StoredCertificates {
         authorities: authorities.into_iter().flatten().collect(),
-        running: certs.running.clone(),
+        replaces_cluster_ca,
         certs: Some(certs),
         due,
     })

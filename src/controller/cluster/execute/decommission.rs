@@ -5,180 +5,120 @@
 //! pod is deleted first, then the broker's configuration, then its registration. Its volumes are deleted last, if the
 //! pool had `storage.reclaim: Delete`.
 
-use super::state_change::{StateChange, StateReason};
-use super::volume_reclaim;
+use super::executor::Executor;
 use crate::controller::context::Context;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::{apply, request};
 use crate::kafka::configs::{ConfigChange, ConfigOp, ConfigResource, ConfigSource};
-use crate::kafka::errors::KafkaError;
-use crate::kafka::{BrokerState, KafkaAdmin};
-use crate::model::{Cluster, ClusterState, NodeNames, Roles};
-use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::kafka::{ErrorCode, KafkaAdmin, KafkaError};
+use crate::model::version::METADATA;
+use crate::planner::cluster::state_change::StateChange;
+use crate::planner::cluster::volume_reclaim;
 use crate::planner::reassignment::config_changes;
-use crate::render::ObjectKind;
+use crate::render::{ObjectKind, labels};
 use kube::ResourceExt;
+use kube::core::DynamicObject;
 use std::collections::BTreeSet;
 
-/// Roles of a node whose pool isn't in the resource any more.
-const BROKER: Roles = Roles {
-    controller: false,
-    broker: true,
-};
-
-/// Removes the drained brokers of one cluster.
-pub struct Decommission<'a> {
-    pub context: &'a Context,
-    pub cluster: &'a Cluster,
-    pub state: &'a ClusterState,
-    pub pods: &'a [KafkaPod],
-    /// Finalized `metadata.version`.
-    pub metadata_version: Option<i16>,
+/// Takes one step for each node.
+pub async fn remove(executor: &mut Executor<'_>, nodes: BTreeSet<i32>) -> Result<(), ReconcileError> {
+    let mut removed = BTreeSet::new();
+    for id in nodes {
+        executor.context.ensure_leader()?;
+        if is_removed(executor, id).await? {
+            removed.insert(id);
+        }
+    }
+    executor.save(StateChange::NodesRemoved(removed)).await
 }
 
-/// The next step for the drained brokers.
-pub enum DecommissionPlan {
-    /// Kafka doesn't report every topic, so it isn't known whether they have replicas.
-    Wait,
-    /// Drain these again.
-    Refilled(StateChange),
-    Remove(Vec<EmptyBroker>),
+async fn is_removed(executor: &Executor<'_>, id: i32) -> Result<bool, ReconcileError> {
+    let (context, input) = (executor.context, &executor.input);
+    let (Some(pool), Some(kafka)) = (input.state.pool_of(id), &input.live.kafka) else {
+        return Ok(false);
+    };
+    let (names, registration) = (input.cluster.names.node(pool, id), kafka.brokers.get(&id));
+    let is_owned = |live: &DynamicObject| live.owner_references().iter().any(|one| one.uid == input.cluster.uid);
+    let set = executor.key(ObjectKind::StatefulSet, &names.stateful_set);
+    if delete(context, &set, is_owned).await?
+        || input.snapshot.pods.iter().any(|pod| pod.name == names.pod)
+        || request::pod_exists(context, names.namespace(), &names.pod).await?
+        || registration.is_some_and(|broker| !broker.fenced)
+    {
+        return Ok(false);
+    }
+    if registration.is_some() {
+        unregister(id, input.level(METADATA), &*executor.admin()?).await?;
+        return Ok(false);
+    }
+    for secret in [&names.tls_secret, &names.server_tls_secret] {
+        if delete(context, &executor.key(ObjectKind::Secret, secret), is_owned).await? {
+            return Ok(false);
+        }
+    }
+    // As long as the watch cache has the StatefulSet, the node would count as an existing one and be decommissioned again.
+    let mut exists = context.objects.has_child(&set);
+    for claim in volume_reclaim::of_removed(input, id, &names) {
+        exists |= delete_volume(executor, &claim, id).await?;
+    }
+    Ok(!exists)
 }
 
-/// A broker without replicas.
-pub struct EmptyBroker {
-    id: i32,
-    names: NodeNames,
-    roles: Roles,
-    /// Its registration in Kafka.
-    registered: Option<BrokerState>,
+/// Returns true while a PVC exists that may be deleted.
+pub async fn delete_volume(executor: &Executor<'_>, claim: &str, node: i32) -> Result<bool, ReconcileError> {
+    let (context, key) = (executor.context, executor.key(ObjectKind::PersistentVolumeClaim, claim));
+    Ok(context.settings.may_delete_volumes && delete(context, &key, |live| may_reclaim(live, node)).await?)
 }
 
-impl Decommission<'_> {
-    /// Queries Kafka again, because a broker that was empty earlier may have a replica by now.
-    pub async fn plan(&self, admin: &dyn KafkaAdmin) -> Result<DecommissionPlan, ReconcileError> {
-        let asked = futures::future::try_join(admin.describe_cluster(true), admin.partitions());
-        let (brokers, partitions) = asked.await.map_err(failed)?;
-        if !partitions.errors.is_empty() {
-            return Ok(DecommissionPlan::Wait);
-        }
-        let holds = |id: &i32| partitions.partitions.iter().any(|one| one.replicas.contains(id));
-        let refilled: BTreeSet<i32> = self.state.drained.iter().copied().filter(holds).collect();
-        if !refilled.is_empty() {
-            let mut next = self.state.clone();
-            next.drained.retain(|id| !refilled.contains(id));
-            next.leaving.extend(&refilled);
-            let why = StateReason::BrokersRefilled(refilled);
-            return Ok(DecommissionPlan::Refilled(StateChange::new(next, why)));
-        }
-        let registered = |id: i32| brokers.brokers.iter().find(|broker| broker.id == id).cloned();
-        let empty = |id: &i32| {
-            let pool = self.state.pool_of(*id)?;
-            let known = self.cluster.pools.iter().find(|known| known.name == *pool);
-            Some(EmptyBroker {
-                id: *id,
-                names: self.cluster.names.node(pool, *id),
-                roles: known.map_or(BROKER, |pool| pool.roles),
-                registered: registered(*id),
-            })
-        };
-        let brokers = self.state.drained.iter().filter_map(empty);
-        Ok(DecommissionPlan::Remove(brokers.collect()))
+/// Returns true while the object exists and `may_delete` accepts it.
+async fn delete(
+    context: &Context,
+    key: &ObjectKey,
+    may_delete: impl Fn(&DynamicObject) -> bool,
+) -> Result<bool, ReconcileError> {
+    let Some(live) = request::get(context, key).await?.filter(may_delete) else {
+        return Ok(false);
+    };
+    if live.metadata.deletion_timestamp.is_none() {
+        tracing::info!(kind = key.kind.as_str(), name = %key.name, "deleting an object that no node uses");
+        apply::delete(context, key, &live.uid().unwrap_or_default()).await?;
     }
+    Ok(true)
+}
 
-    /// Takes one step for each broker. Returns the cluster state without those whose objects are all deleted.
-    pub async fn remove(
-        &self,
-        brokers: &[EmptyBroker],
-        admin: &dyn KafkaAdmin,
-    ) -> Result<Option<StateChange>, ReconcileError> {
-        let mut removed = BTreeSet::new();
-        for broker in brokers {
-            self.context.ensure_leader()?;
-            if self.is_removed(broker, admin).await? {
-                removed.insert(broker.id);
-            }
-        }
-        let mut next = self.state.clone();
-        next.drained.retain(|id| !removed.contains(id));
-        let why = StateReason::BrokersRemoved(removed);
-        Ok((next != *self.state).then_some(StateChange::new(next, why)))
-    }
+/// Whether the PVC belongs to the operator and to this node, and has the annotation `Delete`.
+fn may_reclaim(live: &DynamicObject, id: i32) -> bool {
+    let label = |name: &str| live.labels().get(name).map(String::as_str);
+    label(labels::MANAGED_BY) == Some(labels::OPERATOR)
+        && label(labels::NODE_ID) == Some(id.to_string().as_str())
+        && live.owner_references().is_empty()
+        && live
+            .annotations()
+            .get(labels::RECLAIM)
+            .is_some_and(|word| word == "Delete")
+}
 
-    /// Takes the next step for a broker. Returns true once there is none left.
-    async fn is_removed(&self, broker: &EmptyBroker, admin: &dyn KafkaAdmin) -> Result<bool, ReconcileError> {
-        let (id, names) = (broker.id, &broker.names);
-        let serves = broker.registered.as_ref().is_some_and(|broker| !broker.fenced);
-        if self.delete(ObjectKind::StatefulSet, &names.stateful_set).await? || self.pod_exists(names).await? || serves {
-            return Ok(false);
+pub async fn unregister_controllers(executor: &mut Executor<'_>, ids: BTreeSet<i32>) -> Result<(), ReconcileError> {
+    for id in &ids {
+        match executor.admin()?.unregister_controller(*id).await {
+            Err(error) if error.code() == Some(ErrorCode::CONTROLLER_ID_NOT_REGISTERED) => {}
+            result => result.map_err(in_kafka("unregister a controller that has left"))?,
         }
-        if broker.registered.is_some() {
-            unregister(id, self.metadata_version, admin).await?;
-            return Ok(false);
-        }
-        let left = self.delete(ObjectKind::Secret, &names.tls_secret).await?
-            || self.delete(ObjectKind::Secret, &names.server_tls_secret).await?
-            || volume_reclaim::of_removed(self.context, id, names, broker.roles, self.state).await?
-            || self.is_cached(&names.stateful_set);
-        Ok(!left)
     }
-
-    /// Deletes an object if this cluster owns it. Returns false if there is no such object.
-    async fn delete(&self, kind: ObjectKind, name: &str) -> Result<bool, ReconcileError> {
-        let key = self.key(kind, name);
-        let Some(live) = request::get(self.context, &key).await? else {
-            return Ok(false);
-        };
-        let mine = |uid: &str| uid == self.cluster.uid;
-        if !live.owner_references().iter().any(|owner| mine(&owner.uid)) {
-            return Ok(false);
-        }
-        if live.metadata.deletion_timestamp.is_none() {
-            tracing::info!(
-                kind = kind.as_str(),
-                name,
-                "deleting the objects of a decommissioned node"
-            );
-            apply::delete(self.context, &key, &live.uid().unwrap_or_default()).await?;
-        }
-        Ok(true)
-    }
-
-    async fn pod_exists(&self, names: &NodeNames) -> Result<bool, ReconcileError> {
-        let cached = self.pods.iter().any(|pod| pod.name == names.pod);
-        Ok(cached || request::pod_exists(self.context, names.namespace(), &names.pod).await?)
-    }
-
-    /// Whether the watch cache still contains the StatefulSet. If the removal ended before the cache is up to date, the
-    /// broker would count as an existing one and be decommissioned again.
-    fn is_cached(&self, name: &str) -> bool {
-        self.context
-            .objects
-            .child(&self.key(ObjectKind::StatefulSet, name))
-            .is_some()
-    }
-
-    fn key(&self, kind: ObjectKind, name: &str) -> ObjectKey {
-        ObjectKey::new(kind, &self.cluster.names.namespace, name)
-    }
+    executor.save(StateChange::ControllersUnregistered(ids)).await
 }
 
 /// Deletes the configuration of each of these brokers, except for cordons, which stay until the broker is removed. This
 /// happens while the brokers run, because only a running broker reports its configuration. If it can't be read, it
-/// stays in Kafka, which is harmless: no broker with data has this id. Returns the cluster state in which they can be
-/// removed.
-pub async fn release(brokers: BTreeSet<i32>, state: &ClusterState, admin: &dyn KafkaAdmin) -> StateChange {
+/// stays in Kafka, which is harmless: no broker with data has this id.
+pub async fn release(executor: &mut Executor<'_>, brokers: BTreeSet<i32>) -> Result<(), ReconcileError> {
     for &id in &brokers {
-        if let Err(error) = forget(id, admin).await {
+        if let Err(error) = forget(id, &*executor.admin()?).await {
             tracing::warn!(broker = id, %error, "can't read the settings of a broker that is being decommissioned");
         }
     }
-    let mut next = state.clone();
-    next.leaving.retain(|id| !brokers.contains(id));
-    next.drained.extend(&brokers);
-    let why = StateReason::BrokersDrained(brokers);
-    StateChange::new(next, why)
+    executor.save(StateChange::BrokersDrained(brokers)).await
 }
 
 async fn forget(id: i32, admin: &dyn KafkaAdmin) -> Result<(), KafkaError> {
@@ -204,14 +144,39 @@ async fn forget(id: i32, admin: &dyn KafkaAdmin) -> Result<(), KafkaError> {
 /// Deletes the settings that the operator may have left for the broker, then its registration.
 async fn unregister(id: i32, metadata_version: Option<i16>, admin: &dyn KafkaAdmin) -> Result<(), ReconcileError> {
     let outcomes = admin.incremental_alter_configs(vec![config_changes::forgotten(id, metadata_version)], false);
-    let refusal = outcomes.await.map_err(failed)?.into_values().find_map(Result::err);
+    let refusal = outcomes
+        .await
+        .map_err(in_kafka("remove a broker"))?
+        .into_values()
+        .find_map(Result::err);
     if let Some(error) = refusal {
         tracing::warn!(broker = id, %error, "can't remove the settings of a decommissioned broker");
     }
     tracing::info!(broker = id, "unregistering a removed broker");
-    admin.unregister_broker(id).await.map_err(failed)
+    admin.unregister_broker(id).await.map_err(in_kafka("remove a broker"))
 }
 
-fn failed(source: KafkaError) -> ReconcileError {
-    in_kafka("remove a broker")(source)
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_pvcs_of_the_node_with_the_delete_annotation_are_deleted() {
+        let claim = |manager: &str, id: &str, word: &str| -> DynamicObject {
+            serde_json::from_value(json!({
+                "apiVersion": "v1", "kind": "PersistentVolumeClaim",
+                "metadata": {
+                    "name": "c",
+                    "labels": {"app.kubernetes.io/managed-by": manager, "productionkafka.dev/node-id": id},
+                    "annotations": {"productionkafka.dev/reclaim": word},
+                },
+            }))
+            .unwrap()
+        };
+        assert!(may_reclaim(&claim("productionkafka", "100", "Delete"), 100));
+        assert!(!may_reclaim(&claim("productionkafka", "101", "Delete"), 100));
+        assert!(!may_reclaim(&claim("somebody", "100", "Delete"), 100));
+        assert!(!may_reclaim(&claim("productionkafka", "100", "Retain"), 100));
+    }
 }

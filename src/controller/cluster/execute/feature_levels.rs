@@ -1,214 +1,114 @@
-//! Raises the finalized feature levels to those of the version when the planner decides so: one feature in each
-//! reconciliation, validated by Kafka first. If Kafka rejects a level, its error message is reported and the level is
-//! tried again later.
+//! Raises feature levels, each after Kafka has validated it.
+//!
+//! Before `metadata.version` 33, Kafka keeps the registrations of removed controllers, and raises no level that one of them didn't
+//! support. The operator then registers them again with the levels of the running controllers, as if they had been upgraded. It must
+//! not change the registration of a controller that runs or votes.
 
-use super::controller_registrations;
-use crate::api::UpgradeStatus;
-use crate::controller::cluster::snapshot::kafka::KafkaSnapshot;
+use super::executor::{Executor, first_error};
+use crate::api::conditions;
 use crate::error::{ReconcileError, in_kafka};
-use crate::kafka::KafkaAdmin;
-use crate::kafka::errors::KafkaError;
 use crate::kafka::features::{FeatureChange, FeatureUpgrade};
-use crate::model::Cluster;
+use crate::kafka::views::{ControllerRegistration, VoterEndpoint};
+use crate::kafka::{BrokerState, FeatureLevels, KafkaAdmin, KafkaError, Target};
 use crate::model::age::is_recent;
-use crate::planner::feature_levels::{Decision, FeatureLevelInput, Raise, decide};
-use jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeSet;
-use std::fmt;
-
-/// What is needed to raise a feature level.
-pub struct RaiseInput<'a> {
-    pub cluster: &'a Cluster,
-    pub admin: &'a dyn KafkaAdmin,
-    pub kafka: &'a KafkaSnapshot,
-    /// Ids of the controllers that the cluster has now.
-    pub controllers: &'a BTreeSet<i32>,
-    pub now: Timestamp,
-}
+use crate::model::version::METADATA;
+use crate::planner::cluster::cause::Cause;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::kraft_version::KRAFT;
+use crate::planner::cluster::refusal::Refusal;
+use crate::planner::cluster::state_change::StateChange;
+use crate::planner::feature_levels::Raise;
+use crate::render::CONTROLLER_LISTENER;
+use jiff::SignedDuration;
+use std::collections::BTreeMap;
 
 /// Minimum time between two registrations of removed controllers for the same level. They don't help if Kafka rejects
 /// the level for another reason.
 const RENEW_AGAIN: SignedDuration = SignedDuration::from_mins(10);
 
-/// The decision on the feature levels.
-pub enum FeatureLevelPlan {
-    /// Nothing is raised now.
-    Wait(Option<UpgradeStatus>),
-    /// Every node runs the version for the first time.
-    Begun(UpgradeStatus),
-    Raise(LevelToRaise),
-}
-
-/// A feature level to raise, and the upgrade that it belongs to.
-pub struct LevelToRaise {
-    pub raise: Raise,
-    pub status: UpgradeStatus,
-}
-
-/// How Kafka has answered.
-pub enum RaiseOutcome {
-    Raised,
-    /// Removed controllers were registered again, because they may block the level.
-    Registering,
-    Rejected(String),
-}
-
-impl RaiseOutcome {
-    /// Whether something has changed, so that the next reconciliation should follow soon.
-    pub const fn is_progress(&self) -> bool {
-        !matches!(self, Self::Rejected(_))
+pub async fn raise(executor: &mut Executor<'_>, raise: Raise) -> Result<(), ReconcileError> {
+    let (admin, now) = (executor.admin()?, executor.context.now());
+    let mut refusal = update(&*admin, raise.feature, raise.to, true).await?;
+    if refusal.is_none() {
+        if raise.feature == METADATA {
+            executor.save(StateChange::MetadataVersionRaised(raise.to)).await?;
+        }
+        refusal = update(&*admin, raise.feature, raise.to, false).await?;
     }
+    let input = &mut executor.input;
+    let (mut message, mut is_progress) = ("raised".to_owned(), true);
+    if let Some(why) = refusal {
+        (message, is_progress) = (conditions::bounded(&format!("Kafka rejects it: {why}")), false);
+        let last = input.report.refused_level.as_ref();
+        if last.is_none_or(|last| last.request != raise || !is_recent(last.asked, RENEW_AGAIN, now)) {
+            is_progress = register_again(&*admin, input)
+                .await
+                .map_err(in_kafka("renew the registration of controllers that have left"))?;
+            input.report.refused_level = Some(Refusal::new(None, raise, why, now));
+        }
+        if is_progress {
+            message = "removed controllers are being registered with the feature levels of the others".into();
+        }
+    } else {
+        tracing::info!(cluster = %input.cluster.names.cluster, %raise, "a feature level was raised");
+    }
+    input.report.upgrade.get_or_insert_default().message = Some(message);
+    executor.is_busy |= is_progress;
+    Ok(())
 }
 
-impl fmt::Display for RaiseOutcome {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Raised => out.write_str("raised"),
-            Self::Registering => {
-                out.write_str("removed controllers are being registered with the feature levels of the others")
-            }
-            Self::Rejected(words) => write!(out, "Kafka rejects it: {words}"),
+pub async fn make_quorum_dynamic(executor: &mut Executor<'_>) -> Result<(), ReconcileError> {
+    for validate_only in [true, false] {
+        if let Some(why) = update(&*executor.admin()?, KRAFT, 1, validate_only).await? {
+            executor.input.report.quorum =
+                Some(Cause::Failing.with(format!("Kafka doesn't make the quorum dynamic: {why}")));
+            return Ok(());
         }
     }
+    tracing::info!(cluster = %executor.input.cluster.names.cluster, "the quorum was made dynamic");
+    Ok(())
 }
 
-/// Decides on the next step. `settled`: every node runs the version and is ready. `last`: the upgrade in the last status.
-pub fn plan(
-    cluster: &Cluster,
-    kafka: &KafkaSnapshot,
-    settled: bool,
-    last: Option<&UpgradeStatus>,
-    now: Timestamp,
-) -> FeatureLevelPlan {
-    let version = cluster.version.to_string();
-    let last = last.filter(|status| status.version == version);
-    let supported = kafka.features.as_ref().map(|features| {
-        let levels = features.supported.iter();
-        levels.map(|(name, levels)| (name.clone(), levels.max)).collect()
-    });
-    let decision = decide(&FeatureLevelInput {
-        now,
-        version: cluster.version,
-        settled,
-        finalized: kafka.features.as_ref().map(|features| &features.finalized),
-        supported: &supported.unwrap_or_default(),
-        policy: cluster.upgrade.finalize,
-        soak: SignedDuration::try_from(cluster.upgrade.soak).unwrap_or(SignedDuration::MAX),
-        since: last.and_then(|status| status.since.parse().ok()),
-    });
-    let stands = |next: Option<&Raise>, message: Option<String>| UpgradeStatus {
-        version: version.clone(),
-        since: last.map_or_else(|| text(now), |status| status.since.clone()),
-        next: next.map(ToString::to_string),
-        message,
-    };
-    match decision {
-        Decision::Current => FeatureLevelPlan::Wait(None),
-        Decision::NotYet => FeatureLevelPlan::Wait(last.cloned()),
-        Decision::Remember => FeatureLevelPlan::Begun(stands(None, Some("every node runs the version".into()))),
-        Decision::Soak { until, next } => {
-            let message = format!(
-                "raised after the soak, at {}; until then you can go back to the previous version",
-                text(until)
-            );
-            FeatureLevelPlan::Wait(Some(stands(Some(&next), Some(message))))
-        }
-        Decision::Manual { next } => {
-            let message = "spec.upgrade.finalize is Manual: raise it with kafka-features.sh, or choose Automatic";
-            FeatureLevelPlan::Wait(Some(stands(Some(&next), Some(message.into()))))
-        }
-        Decision::Raise(raise) => FeatureLevelPlan::Raise(LevelToRaise {
-            status: stands(Some(&raise), None),
-            raise,
-        }),
-    }
-}
-
-impl LevelToRaise {
-    /// Asks Kafka whether it would raise the level. Returns its error message if not.
-    pub async fn refusal(&self, admin: &dyn KafkaAdmin) -> Result<Option<String>, ReconcileError> {
-        update(admin, &self.raise, true).await
-    }
-
-    /// Raises the level, unless there is a `refusal`. `renewed`: for which level removed controllers were last registered
-    /// again, and when.
-    pub async fn carry_out(
-        &self,
-        input: &RaiseInput<'_>,
-        refusal: Option<String>,
-        renewed: &mut Option<(String, Timestamp)>,
-    ) -> Result<RaiseOutcome, ReconcileError> {
-        let refusal = match refusal {
-            None => update(input.admin, &self.raise, false).await?,
-            refusal => refusal,
-        };
-        let Some(words) = refusal else {
-            tracing::info!(cluster = %input.cluster.names.cluster, raise = %self.raise, "a feature level was raised");
-            return Ok(RaiseOutcome::Raised);
-        };
-        let is_renewed = renew(input, &self.raise, renewed).await?;
-        Ok(if is_renewed {
-            RaiseOutcome::Registering
-        } else {
-            RaiseOutcome::Rejected(words)
-        })
-    }
-
-    /// The state of the upgrade after Kafka has answered.
-    pub fn status(&self, outcome: &RaiseOutcome) -> UpgradeStatus {
-        UpgradeStatus {
-            message: Some(outcome.to_string().chars().take(500).collect()),
-            ..self.status.clone()
-        }
-    }
-}
-
-/// Registers removed controllers again, because they may block the level. Returns whether to try the level again.
-async fn renew(
-    input: &RaiseInput<'_>,
-    raise: &Raise,
-    last: &mut Option<(String, Timestamp)>,
-) -> Result<bool, ReconcileError> {
-    let now = input.now;
-    let raise = raise.to_string();
-    let is_recent = |(done, at): &(String, Timestamp)| *done == raise && is_recent(*at, RENEW_AGAIN, now);
-    if last.as_ref().is_some_and(is_recent) {
-        return Ok(false);
-    }
-    let renewed =
-        controller_registrations::register_again(input.cluster, input.admin, input.kafka, input.controllers).await?;
-    *last = Some((raise, now));
-    Ok(renewed > 0)
-}
-
-/// Raises one level. Returns Kafka's error message if it rejects that.
-async fn update(admin: &dyn KafkaAdmin, raise: &Raise, validate_only: bool) -> Result<Option<String>, ReconcileError> {
-    let failed = in_kafka("raise a feature level");
+/// Returns Kafka's message if it rejects the level.
+async fn update(
+    admin: &dyn KafkaAdmin,
+    feature: &str,
+    level: i16,
+    validate_only: bool,
+) -> Result<Option<String>, ReconcileError> {
     let change = FeatureChange {
-        feature: raise.feature.to_owned(),
-        level: raise.to,
+        feature: feature.to_owned(),
+        level,
         upgrade: FeatureUpgrade::Upgrade,
     };
-    let outcomes = admin
-        .update_features(vec![change], validate_only)
-        .await
-        .map_err(failed)?;
-    Ok(outcomes
-        .into_values()
-        .find_map(Result::err)
-        .map(|error| error.to_string()))
+    let outcomes = admin.update_features(vec![change], validate_only).await;
+    outcomes.map(first_error).map_err(in_kafka("raise a feature level"))
 }
 
-/// The upgrade of a cluster that has hibernated since `stopped`. That time doesn't count as soak.
-pub fn after_hibernation(upgrade: &UpgradeStatus, stopped: Timestamp, now: Timestamp) -> UpgradeStatus {
-    let since = upgrade.since.parse::<Timestamp>().ok();
-    let since = since.and_then(|since| since.checked_add(now.duration_since(stopped)).ok());
-    UpgradeStatus {
-        since: text(since.map_or(now, |since| since.min(now))),
-        ..upgrade.clone()
+/// Returns whether there were removed controllers.
+async fn register_again(admin: &dyn KafkaAdmin, input: &ClusterInput) -> Result<bool, KafkaError> {
+    let Some(quorum) = input.quorum() else { return Ok(false) };
+    let mut removed = admin.describe_controllers(Target::Controllers).await?.brokers;
+    let features = admin.describe_features(Target::Controllers).await?.supported;
+    removed.retain(|one| {
+        !input.state.controllers.contains(&one.id) && quorum.voters.iter().all(|voter| voter.id != one.id)
+    });
+    for one in &removed {
+        admin.register_controller(registration(one, &features)).await?;
+        tracing::info!(cluster = %input.cluster.names.cluster, controller = one.id, "registered a removed controller again, so that \
+             it no longer blocks feature levels");
     }
+    Ok(!removed.is_empty())
 }
 
-fn text(time: Timestamp) -> String {
-    time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
+fn registration(one: &BrokerState, features: &BTreeMap<String, FeatureLevels>) -> ControllerRegistration {
+    ControllerRegistration {
+        id: one.id,
+        listeners: vec![VoterEndpoint {
+            name: CONTROLLER_LISTENER.to_owned(),
+            host: one.host.clone(),
+            port: u16::try_from(one.port).unwrap_or_default(),
+        }],
+        features: features.clone(),
+    }
 }

@@ -1,24 +1,29 @@
-//! Carries out all changes to a running Kafka cluster: voters, replicas, broker settings, feature levels, pods and
-//! volumes. Each kind of change has its own file. The decisions are made in `planner`.
+//! Executes a plan. Kafka's and Kubernetes' answers are added to the report.
 
-pub(crate) mod action;
-pub mod broker_config;
-pub(crate) mod carry_out;
-pub(crate) mod controller_registrations;
-pub(crate) mod decommission;
-pub(crate) mod feature_levels;
-pub(crate) mod kraft_version;
-pub mod log_levels;
-pub(crate) mod principals;
-pub(crate) mod quorum;
-pub(crate) mod quorum_bootstrap;
-pub(crate) mod reassignment;
-pub mod rolling_update;
-pub(crate) mod rolling_update_events;
-pub(crate) mod rolling_update_input;
-pub(crate) mod scaling;
-pub(crate) mod state_change;
-pub mod unsafe_recovery;
-pub(crate) mod volume_reclaim;
-pub(crate) mod volumes;
-pub(crate) mod voters;
+mod broker_config;
+mod decommission;
+pub mod disruption;
+pub mod executor;
+mod feature_levels;
+mod reassignment;
+
+use crate::error::ReconcileError;
+use crate::planner::cluster::action::Action;
+use executor::Executor;
+
+pub async fn action(executor: &mut Executor<'_>, action: Action) -> Result<(), ReconcileError> {
+    executor.context.ensure_leader()?;
+    match action {
+        Action::SaveState(change) => executor.save(change).await,
+        Action::ReloadCertificates(brokers) => broker_config::reload_certificates(executor, &brokers).await,
+        Action::SetLogLevels(levels) => broker_config::set_log_levels(executor, &levels).await,
+        Action::AlterBrokerConfig(edits) => broker_config::alter(executor, &edits).await,
+        Action::RaiseFeatureLevel(raise) => feature_levels::raise(executor, raise).await,
+        Action::DeleteVolume { node, claim } => decommission::delete_volume(executor, &claim, node).await.map(drop),
+        Action::MakeQuorumDynamic => feature_levels::make_quorum_dynamic(executor).await,
+        Action::UnregisterControllers(ids) => decommission::unregister_controllers(executor, ids).await,
+        Action::MoveReplicas(moves) => reassignment::move_replicas(executor, *moves).await,
+        Action::ReleaseBrokers(ids) => decommission::release(executor, ids).await,
+        Action::RemoveNodes(ids) => decommission::remove(executor, ids).await,
+    }
+}

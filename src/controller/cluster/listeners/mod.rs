@@ -20,7 +20,6 @@ use crate::planner::cluster::snapshot::pod::{ClusterNodes, KafkaPod};
 use crate::render::ObjectKind;
 use serde_json::Value;
 use std::collections::{BTreeSet, HashMap};
-use std::sync::Arc;
 
 /// Number of brokers in the bootstrap address of a Kerberos listener.
 const FIRST_BROKERS: usize = 5;
@@ -37,19 +36,6 @@ pub struct ListenerCache {
     routes: tls_routes::RouteCache,
     advertised: advertised::AdvertisedListeners,
     delegation: delegation_key::DelegationKeyCache,
-}
-
-/// The cluster to render: while listeners change, it has what clients need of the former ones.
-pub fn as_served(cluster: Arc<Cluster>, state: &ClusterState, pods: &[KafkaPod]) -> Arc<Cluster> {
-    let pod_ports = |name: &str| pods.iter().filter_map(|pod| pod.port_of(name)).collect();
-    let listeners = state.observed.listeners.served(&cluster.listeners, pod_ports);
-    if listeners == cluster.listeners {
-        return cluster;
-    }
-    Arc::new(Cluster {
-        listeners,
-        ..Cluster::clone(&cluster)
-    })
 }
 
 /// Reads the addresses, and creates or updates the routes, files and keys that the listeners need.

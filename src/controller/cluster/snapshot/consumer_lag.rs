@@ -1,11 +1,11 @@
 //! Reads the lag of each consumer group: the number of records between its committed offsets and the ends of the logs,
 //! summed over all partitions. It's read twice a minute for the metrics. Nothing is decided from it.
 
-use super::kafka::KafkaSnapshot;
 use crate::controller::context::Context;
 use crate::kafka::views::{CommittedOffsets, PartitionsView};
 use crate::kafka::{KafkaAdmin, TopicPartition};
 use crate::model::age::is_recent;
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -6,8 +6,9 @@
 
 use crate::controller::context::Context;
 use crate::model::age::is_recent;
-use crate::model::{Cluster, ClusterState, ports};
-use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::model::ports;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::ControllerLogEnd;
 use jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 
@@ -20,16 +21,6 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const PREFIX: &str = "kafka_server_raft_metrics_";
 const GAUGES: [&str; 3] = ["current_epoch", "log_end_offset", "high_watermark"];
 
-/// What one controller reports about its log.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ControllerLogEnd {
-    pub id: i32,
-    pub epoch: i64,
-    pub log_end: i64,
-    /// Offset up to which the controller knows the log to be committed.
-    pub committed: i64,
-}
-
 /// The last result, and when it was read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ControllerLogEnds {
@@ -38,25 +29,17 @@ pub struct ControllerLogEnds {
 }
 
 /// Asks all running controllers. `last` is the result of the last call.
-pub async fn observe(
-    context: &Context,
-    cluster: &Cluster,
-    state: &ClusterState,
-    pods: &[KafkaPod],
-    last: ControllerLogEnds,
-) -> ControllerLogEnds {
+pub async fn observe(context: &Context, input: &ClusterInput, last: ControllerLogEnds) -> ControllerLogEnds {
     let now = context.now();
     if last.at.is_some_and(|at| is_recent(at, HOLDS, now)) {
         return last;
     }
-    if !cluster.jmx_exporter {
+    if !input.cluster.jmx_exporter {
         return ControllerLogEnds::default();
     }
-    let nodes = cluster.nodes(state).into_iter().filter(|node| node.roles.controller);
+    let nodes = input.nodes().into_iter().filter(|node| node.roles.controller);
     let asked = nodes.filter_map(|node| {
-        let pod = pods
-            .iter()
-            .find(|pod| pod.name == node.names.pod && pod.running && !pod.terminating)?;
+        let pod = input.pod(&node).filter(|pod| pod.running && !pod.terminating)?;
         let address = format!("{}:{}", pod.host()?, ports::METRICS);
         let path = GAUGES.map(|gauge| format!("{PREFIX}{gauge}")).join("&name[]=");
         let answer = context

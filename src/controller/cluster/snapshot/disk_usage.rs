@@ -1,11 +1,11 @@
 //! Reads how full the brokers' volumes are. Each broker is asked once a minute, for the status, the metrics and the
 //! forecast together. The last values of a broker that doesn't answer are used for a while, then count as unknown.
 
-use super::kafka::KafkaSnapshot;
 use crate::controller::context::Context;
 use crate::kafka::{KafkaAdmin, LogDir};
 use crate::model::age::is_recent;
 use crate::planner::capacity::{Forecast, Trend, Usage};
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -47,8 +47,8 @@ impl Scope {
 }
 
 impl DiskUsage {
-    pub fn usage(&self) -> Option<&Usage> {
-        self.seen.as_ref().map(|(_, usage)| usage.as_ref())
+    pub fn usage(&self) -> Option<&Arc<Usage>> {
+        self.seen.as_ref().map(|(_, usage)| usage)
     }
 
     /// Uses the forecast of an earlier process until the first request, so that a restart of the operator doesn't clear a

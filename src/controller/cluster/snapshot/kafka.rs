@@ -6,10 +6,10 @@ use crate::controller::connections::Connections;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::endpoint::{Endpoint, Endpoints, Target};
 use crate::kafka::errors::{ErrorCode, KafkaError};
-use crate::kafka::views::{ClusterView, FeaturesView, PartitionState, PartitionsView, QuorumView};
 use crate::model::age::is_recent;
-use crate::model::{Cluster, ClusterState, ports};
-use crate::planner::cluster::snapshot::pod::{ClusterNodes, KafkaPod};
+use crate::model::{Cluster, ports};
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -18,55 +18,6 @@ use std::sync::Arc;
 pub struct CachedClient {
     pub admin: Arc<dyn KafkaAdmin>,
     pub opened_for: String,
-}
-
-/// The state of Kafka as observed at one time.
-#[derive(Clone, Debug)]
-pub struct KafkaSnapshot {
-    pub at: jiff::Timestamp,
-    pub quorum: Option<QuorumView>,
-    pub brokers: Option<ClusterView>,
-    pub partitions: Option<PartitionsView>,
-    pub features: Option<FeaturesView>,
-    /// Log directories that a broker has taken offline, by broker. The list is empty if the broker doesn't report which
-    /// ones.
-    pub failed_dirs: BTreeMap<i32, Vec<String>>,
-    /// Controllers answer, but none of them is active or follows an active one.
-    pub leaderless: bool,
-    /// Why something couldn't be read.
-    pub problem: Option<String>,
-}
-
-impl KafkaSnapshot {
-    /// Brokers that are registered and not fenced.
-    pub fn all_serving(&self) -> impl Iterator<Item = i32> {
-        let brokers = self.brokers.iter().flat_map(|view| &view.brokers);
-        brokers.filter(|broker| !broker.fenced).map(|broker| broker.id)
-    }
-
-    /// Memory of the partitions, in bytes.
-    pub fn partitions_bytes(&self) -> usize {
-        let partitions = self.partitions.iter().flat_map(|view| &view.partitions);
-        let bytes = |one: &PartitionState| {
-            let ids = one.replicas.len() + one.isr.len() + one.elr.as_ref().map_or(0, Vec::len) + one.offline.len();
-            size_of::<PartitionState>() + one.topic.len() + ids * size_of::<i32>()
-        };
-        partitions.map(bytes).sum()
-    }
-
-    /// The same observation without its partitions, which may be most of it.
-    pub fn without_partitions(&self) -> Self {
-        Self {
-            at: self.at,
-            quorum: self.quorum.clone(),
-            brokers: self.brokers.clone(),
-            partitions: None,
-            features: self.features.clone(),
-            failed_dirs: self.failed_dirs.clone(),
-            leaderless: self.leaderless,
-            problem: self.problem.clone(),
-        }
-    }
 }
 
 /// A client for the cluster's Kafka, and which of its nodes can answer.
@@ -83,15 +34,15 @@ impl KafkaAccess {
     /// reconciliation.
     pub fn open(
         connections: &dyn Connections,
-        ClusterNodes { cluster, state, pods }: ClusterNodes<'_>,
+        input: &ClusterInput,
         certs: &ClusterCertificates,
         open: &mut Option<CachedClient>,
     ) -> Option<Self> {
-        let endpoints = endpoints(cluster, state, pods);
+        let endpoints = endpoints(input);
         let controllers = endpoints.controllers.iter().filter_map(|one| one.node_id).collect();
         Some(Self {
-            admin: client(connections, cluster, certs, endpoints, open)?,
-            brokers_up: brokers_up(cluster, state, pods),
+            admin: client(connections, &input.cluster, certs, endpoints, open)?,
+            brokers_up: brokers_up(input),
             controllers,
         })
     }
@@ -109,13 +60,7 @@ impl KafkaAccess {
     pub async fn observe(&self, now: jiff::Timestamp) -> KafkaSnapshot {
         let mut kafka = KafkaSnapshot {
             at: now,
-            quorum: None,
-            brokers: None,
-            partitions: None,
-            features: None,
-            failed_dirs: BTreeMap::new(),
-            leaderless: false,
-            problem: None,
+            ..KafkaSnapshot::default()
         };
         let (admin, target) = (self.admin.as_ref(), self.target());
         let (quorum, features) =
@@ -136,10 +81,10 @@ impl KafkaAccess {
 }
 
 /// Endpoints of the running pods, with the server names that are in their certificates.
-fn endpoints(cluster: &Cluster, state: &ClusterState, pods: &[KafkaPod]) -> Endpoints {
+fn endpoints(input: &ClusterInput) -> Endpoints {
     let mut endpoints = Endpoints::default();
-    for node in cluster.nodes(state) {
-        let Some(pod) = pods.iter().find(|pod| pod.name == node.names.pod && !pod.terminating) else {
+    for node in input.nodes() {
+        let Some(pod) = input.pod(&node).filter(|pod| !pod.terminating) else {
             continue;
         };
         let Some(host) = pod.host().filter(|_| pod.running) else {
@@ -161,10 +106,10 @@ fn endpoints(cluster: &Cluster, state: &ClusterState, pods: &[KafkaPod]) -> Endp
 }
 
 /// Whether at least one broker's pod is ready.
-fn brokers_up(cluster: &Cluster, state: &ClusterState, pods: &[KafkaPod]) -> bool {
-    let nodes = cluster.nodes(state);
+fn brokers_up(input: &ClusterInput) -> bool {
+    let nodes = input.nodes();
     let mut brokers = nodes.iter().filter(|node| node.roles.broker);
-    brokers.any(|node| pods.iter().any(|pod| pod.name == node.names.pod && pod.ready))
+    brokers.any(|node| input.pod(node).is_some_and(|pod| pod.ready))
 }
 
 /// Returns the cluster's client. It's opened again if the endpoints or the operator's certificate have changed. `None`
@@ -200,9 +145,6 @@ fn client(
         }
     }
 }
-
-/// `controller.quorum.fetch.timeout.ms`. A replica that was caught up within this time counts as caught up.
-pub const FETCH_TIMEOUT_MS: i64 = 2_000;
 
 /// How long the last complete observation replaces an incomplete one.
 const STANDS_IN: jiff::SignedDuration = jiff::SignedDuration::from_secs(20);

@@ -10,13 +10,14 @@ use crate::controller::context::Context;
 use crate::k8s::eviction;
 use crate::k8s::request::bounded;
 use crate::model::age::is_recent;
-use crate::model::{Cluster, ClusterState, Node, ports};
+use crate::model::{Cluster, Node, ports};
+use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::cluster::snapshot::{StartupDelay, StartupDelays};
 use crate::planner::rolling_update::Recovery;
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Node as WorkerNode;
 use kube::api::Api;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Younger pods aren't checked.
@@ -30,36 +31,17 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// Gauge of Kafka's `LogManager` (KIP-831) in the exporter. There is one for each log directory.
 const LOGS: &str = "kafka_log_logmanager_remaininglogstorecover";
 
-/// Why one pod isn't ready.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StartupDelay {
-    /// When the pod was checked. `uid` is empty while there is no pod.
-    at: Timestamp,
-    uid: String,
-    /// Why Kubernetes rejects the pod.
-    pub rejected: Option<String>,
-    /// Why the pod's Kubernetes node doesn't answer.
-    pub lost: Option<String>,
-    pub recovery: Recovery,
-}
-
-/// Delays by name of the pod.
-pub type StartupDelays = BTreeMap<String, StartupDelay>;
-
 /// Checks every pod that should be ready. `last` is the result of the last call.
-pub async fn observe(
-    context: &Context,
-    cluster: &Cluster,
-    state: &ClusterState,
-    pods: &[KafkaPod],
-    last: &StartupDelays,
-) -> StartupDelays {
+pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDelays) -> StartupDelays {
     let mut delays = StartupDelays::new();
     let now = context.now();
-    for node in cluster.nodes(state) {
-        let Some(pod) = pods.iter().find(|pod| pod.name == node.names.pod) else {
+    for node in input.nodes() {
+        let Some(pod) = input.pod(&node) else {
             let known = last.get(&node.names.pod).filter(|known| known.uid.is_empty());
-            delays.insert(node.names.pod.clone(), missing(context, cluster, &node, known).await);
+            delays.insert(
+                node.names.pod.clone(),
+                missing(context, &input.cluster, &node, known).await,
+            );
             continue;
         };
         let Some(age) = pod.created.map(|created| now.duration_since(created)) else {
@@ -79,7 +61,7 @@ pub async fn observe(
                 uid: pod.uid.clone(),
                 rejected: None,
                 lost: lost(context, pod).await,
-                recovery: recovery(context, cluster, &node, pod, age).await,
+                recovery: recovery(context, &input.cluster, &node, pod, age).await,
             }
         };
         delays.insert(pod.name.clone(), delay);

@@ -1,11 +1,11 @@
 //! Reads from Kafka what the rollout planner needs. It's read after the pods were listed.
 
-use super::kafka::FETCH_TIMEOUT_MS;
 use crate::kafka::KafkaAdmin;
 use crate::kafka::endpoint::Target;
 use crate::kafka::errors::KafkaError;
 use crate::kafka::partition::{Reassignment, TopicPartition};
 use crate::kafka::views::{ClusterView, PartitionState, PartitionsView, QuorumView};
+use crate::planner::cluster::snapshot::kafka::FETCH_TIMEOUT_MS;
 use crate::planner::rolling_update::{Broker, KafkaView, Partition, Quorum, Voter};
 use jiff::Timestamp;
 use std::collections::BTreeMap;

@@ -3,20 +3,17 @@
 
 use crate::controller::context::Context;
 use crate::k8s::request::bounded;
+use crate::model::ClusterNames;
 use crate::model::names::cluster_key;
-use crate::model::{Cluster, ClusterNames, ClusterState};
-use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::{ObjectKind, labels};
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Condition of a PVC whose volume has grown and whose file system hasn't yet.
 const PENDING: &str = "FileSystemResizePending";
-/// A kubelet that can grow a file system in use does so within two minutes.
-const IN_USE: SignedDuration = SignedDuration::from_mins(5);
 
 /// PVCs whose file system grows when the node's next pod starts.
 #[derive(Clone, Debug, Default)]
@@ -24,7 +21,7 @@ pub struct Resizes {
     /// resourceVersion of each of the cluster's PVCs when they were last read, by name.
     read: BTreeMap<String, String>,
     /// Since when the file system waits to grow, by name of the PVC.
-    waiting: BTreeMap<String, Timestamp>,
+    pub waiting: BTreeMap<String, Timestamp>,
 }
 
 impl Resizes {
@@ -45,23 +42,6 @@ impl Resizes {
             self.waiting = listed.items.iter().filter_map(waits).collect();
             self.read = versions;
         }
-    }
-
-    /// Uids of the pods that must be restarted so that a file system can grow.
-    pub fn pods(&self, cluster: &Cluster, state: &ClusterState, pods: &[KafkaPod], now: Timestamp) -> BTreeSet<String> {
-        if self.waiting.is_empty() {
-            return BTreeSet::new();
-        }
-        let nodes = cluster.nodes(state).into_iter();
-        let uid = nodes.filter_map(|node| {
-            let pod = pods.iter().find(|pod| pod.name == node.names.pod)?;
-            let mut waiting = node.disks.iter().filter_map(|disk| self.waiting.get(&disk.claim));
-            let waits = |since: &Timestamp| {
-                now.duration_since(*since) > IN_USE && pod.created.is_some_and(|created| created < *since)
-            };
-            waiting.any(waits).then(|| pod.uid.clone())
-        });
-        uid.collect()
     }
 }
 

@@ -4,13 +4,12 @@
 use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource, ConfigSource};
 use crate::kafka::errors::KafkaError;
 use crate::kafka::{ClusterView, KafkaAdmin, LogDir, PartitionsView, Reassignment, TopicPartition};
-use crate::planner::reassignment::config_changes;
-use crate::planner::reassignment::config_changes::CORDONED;
+use crate::planner::cluster::snapshot::live::ReplicaSnapshot;
+use crate::planner::reassignment::config_changes::{self, CORDONED};
 use crate::planner::reassignment::{
     Broker, BrokerState, OngoingReassignment, Partition, PartitionId, PlannerInput, Throttle, ThrottleTarget,
 };
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 /// Brokers that get no further replicas.
 #[derive(Clone, Copy)]
@@ -21,22 +20,6 @@ struct ExcludedBrokers<'a> {
 
 /// Divisor of a volume's size: reassignments leave a tenth of each volume free.
 const SPARE: u64 = 10;
-
-/// The state of Kafka at one moment.
-pub struct ReplicaSnapshot {
-    /// Shared with the thread that plans.
-    pub input: Arc<PlannerInput>,
-    /// The replication throttle that is set in Kafka.
-    pub set: Throttle,
-    /// Brokers that run and aren't fenced.
-    pub up: BTreeSet<i32>,
-    /// Brokers whose log directories are all cordoned.
-    pub cordoned: BTreeSet<i32>,
-    /// Number of replicas on the brokers that are being decommissioned.
-    pub left: usize,
-    /// What couldn't be read. Unless this is empty, nothing may be reassigned.
-    pub unknown: Vec<String>,
-}
 
 type LogDirs = BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>;
 
@@ -77,7 +60,7 @@ pub async fn observe(
     let cordoned = cordoned(&settings);
     Ok(ReplicaSnapshot {
         left: held(&dirs, leaving),
-        input: Arc::new(input(
+        input: input(
             &cluster,
             &partitions,
             &ongoing,
@@ -86,8 +69,8 @@ pub async fn observe(
                 cordoned: &cordoned,
                 leaving,
             },
-        )),
-        set: set(&settings),
+        ),
+        throttle: set(&settings),
         up,
         cordoned,
         unknown,

@@ -1,7 +1,6 @@
 //! Reads what validation needs to know of Kubernetes and Kafka: once per generation, and repeatedly while the resource is
 //! rejected.
 
-use super::kafka::KafkaSnapshot;
 use super::volume_claims::claims_of;
 use super::zones;
 use crate::api::ProductionKafka;
@@ -17,6 +16,7 @@ use crate::model::validate::{listeners, pod_template};
 use crate::model::version::METADATA;
 use crate::model::{ClusterNames, ClusterState, ValidationFacts, Zones, encryption_at_rest};
 use crate::pki;
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::render::labels::{BROKER, CLUSTER as CLUSTER_LABEL, MANAGED_BY, NODE_ID, OPERATOR, POOL};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::storage::v1::StorageClass;

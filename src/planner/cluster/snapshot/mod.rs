@@ -1,6 +1,129 @@
-//! TODO
+//! What the operator has observed of a cluster. `controller::cluster::observe` reads it.
 
 pub mod container_status;
+pub mod kafka;
+pub mod live;
 pub mod pod;
 pub mod pod_phase;
 pub mod users;
+
+use super::node_certificates::NodeCertificates;
+use crate::model::ObservedListeners;
+use crate::model::encryption_at_rest::VolumeEncryption;
+use crate::planner::capacity::Usage;
+use crate::planner::rolling_update::Recovery;
+use jiff::Timestamp;
+use kafka::KafkaSnapshot;
+use pod::KafkaPod;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use users::UsersReport;
+
+/// What every reconciliation observes.
+#[derive(Clone, Default)]
+pub struct Snapshot {
+    /// From the watch cache.
+    pub pods: Vec<KafkaPod>,
+    /// `None` if no pod has an address.
+    pub kafka: Option<Arc<KafkaSnapshot>>,
+    /// What the previous reconciliation has observed.
+    pub kafka_before: Option<Arc<KafkaSnapshot>>,
+    pub addresses: ObservedListeners,
+    pub delays: StartupDelays,
+    /// Read while there is no active controller.
+    pub log_ends: Vec<ControllerLogEnd>,
+    pub certificates: CertificateSnapshot,
+    pub volumes: VolumeSnapshot,
+    pub users: UsersReport,
+    /// Times of `kubectl rollout restart`, by name of the StatefulSet.
+    pub restart_requests: BTreeMap<String, Timestamp>,
+    /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor.
+    pub replication_factors: BTreeMap<String, usize>,
+    /// Listeners whose bootstrap Service has no ready endpoint.
+    pub unreachable_listeners: Vec<String>,
+    pub hibernation: crate::planner::hibernation::Stage,
+    /// Security controls that the rendered objects violate.
+    pub failed_controls: Vec<crate::planner::security_controls::Outcome>,
+    /// StatefulSets that aren't applied yet, and why.
+    pub postponed: BTreeMap<String, String>,
+    /// What is wrong with annotations that are ignored for that reason.
+    pub invalid_requests: Option<String>,
+    /// The finalizer for deletion protection couldn't be added or removed.
+    pub finalizer_failed: bool,
+    /// Some object isn't as it was rendered.
+    pub apply_failed: bool,
+}
+
+#[derive(Clone, Default)]
+pub struct CertificateSnapshot {
+    pub nodes: NodeCertificates,
+    /// What each client listener serves, by uid of the pod and port.
+    pub served: ServedCertificates,
+    pub first_expiry: Option<Timestamp>,
+    /// What CA rotations wait for.
+    pub rotations: Vec<String>,
+    pub ca_problems: Vec<String>,
+    pub external_ca_problems: Vec<String>,
+    /// One CA has signed the other, or they share a key.
+    pub are_stacked: bool,
+}
+
+pub type ServedCertificates = BTreeMap<(String, i32), ServedCertificate>;
+
+/// Whether a client listener of a broker serves the certificate that it should.
+#[derive(Clone, Debug, Default)]
+pub struct ServedCertificate {
+    pub node: i32,
+    pub pod_created: Option<Timestamp>,
+    pub serial: String,
+    pub issued: Option<Timestamp>,
+    /// Since when the listener should serve it.
+    pub since: Timestamp,
+    pub is_served: bool,
+    pub answers: bool,
+    /// When the broker was last asked to reload it.
+    pub reloaded: Option<Timestamp>,
+}
+
+/// All keys are names of PVCs.
+#[derive(Clone, Default)]
+pub struct VolumeSnapshot {
+    /// The PVCs in the watch cache, and whether the operator may delete each once no node uses it.
+    pub claims: BTreeMap<String, bool>,
+    /// They are being deleted, and still exist.
+    pub deleted: BTreeSet<String>,
+    /// They were deleted while the cluster is hibernated.
+    pub lost: BTreeSet<String>,
+    /// Since when the file system waits to grow.
+    pub resizes: BTreeMap<String, Timestamp>,
+    pub usage: Option<Arc<Usage>>,
+    pub days_until_full: Option<i32>,
+    /// `None` if the StorageClasses can't be read.
+    pub encryption: Option<Vec<VolumeEncryption>>,
+}
+
+/// Why one pod isn't ready.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StartupDelay {
+    /// When the pod was checked. `uid` is empty while there is no pod.
+    pub at: Timestamp,
+    pub uid: String,
+    /// Why Kubernetes rejects the pod.
+    pub rejected: Option<String>,
+    /// Why the pod's Kubernetes node doesn't answer.
+    pub lost: Option<String>,
+    pub recovery: Recovery,
+}
+
+/// Delays by name of the pod.
+pub type StartupDelays = BTreeMap<String, StartupDelay>;
+
+/// What one controller reports about its log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ControllerLogEnd {
+    pub id: i32,
+    pub epoch: i64,
+    pub log_end: i64,
+    /// Offset up to which the controller knows the log to be committed.
+    pub committed: i64,
+}

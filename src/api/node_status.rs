@@ -1,0 +1,73 @@
+//! One Kafka node in the status of a cluster.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct NodeStatus {
+    /// Node id.
+    pub id: i32,
+    /// Pool of the node.
+    pub pool: String,
+    /// `Controller`, `Broker` or `Controller,Broker`.
+    pub roles: String,
+    /// Failure domain of the node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rack: Option<String>,
+    /// Name of the pod.
+    pub pod: String,
+    /// `Missing`, `Pending`, `Starting`, `Running`, `Fenced` or `Failing`.
+    #[schemars(with = "String")]
+    pub phase: NodePhase,
+    /// Why the phase isn't `Running`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
+    /// The broker is being decommissioned.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub leaving: bool,
+    /// Hash of the configuration that the pod runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
+    /// Why the pod must restart. Empty if it runs what the resource asks for.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pending_reasons: Vec<String>,
+    /// Volumes of the node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<VolumeStatus>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct VolumeStatus {
+    /// Name of the volume.
+    pub name: String,
+    /// How full it is, in percent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub used_percent: Option<i32>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
+pub enum NodePhase {
+    Missing,
+    Pending,
+    Starting,
+    Running,
+    Fenced,
+    Failing,
+    Hibernated,
+    /// A phase of another version of the operator.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+impl NodeStatus {
+    pub fn is_broker(&self) -> bool {
+        self.roles.contains("Broker")
+    }
+
+    pub fn is_controller(&self) -> bool {
+        self.roles.contains("Controller")
+    }
+}

@@ -1,0 +1,82 @@
+//! Checks which certificates the client listeners of the brokers serve.
+
+use super::bundle::ClusterCertificates;
+use crate::controller::context::Context;
+use crate::model::{Cluster, ClusterState};
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::cluster::snapshot::{ServedCertificate, ServedCertificates};
+use std::time::Duration;
+
+/// Timeout of one TLS handshake.
+const LIMIT: Duration = Duration::from_secs(3);
+
+/// Connects to each listener that isn't known to serve the right certificate.
+pub async fn observe(
+    context: &Context,
+    input: &ClusterInput,
+    certs: &ClusterCertificates,
+    last: &ServedCertificates,
+) -> ServedCertificates {
+    let mut checks = Vec::new();
+    for node in input.nodes().iter().filter(|node| node.roles.broker) {
+        let Some(pod) = input.pod(node).filter(|pod| pod.ready && !pod.terminating) else {
+            continue;
+        };
+        for listener in &input.cluster.listeners {
+            let own = input.snapshot.addresses.own_serials.get(&listener.name);
+            let wanted = match listener.certificate {
+                Some(_) => own.map(|serial| (serial.as_str(), None)),
+                None => certs.shown_by(node),
+            };
+            let (Some((serial, issued)), Some(host), Some(port)) = (wanted, pod.host(), pod.port_of(&listener.name))
+            else {
+                continue;
+            };
+            let key = (pod.uid.clone(), port);
+            let known = last.get(&key).filter(|known| known.serial == serial).cloned();
+            let mut one = known.unwrap_or_else(|| ServedCertificate {
+                node: node.id,
+                pod_created: pod.created,
+                serial: serial.to_owned(),
+                issued,
+                since: context.now(),
+                ..ServedCertificate::default()
+            });
+            checks.push(async move {
+                if !one.is_served {
+                    let served = context.connections.certificate(format!("{host}:{port}"), LIMIT).await;
+                    (one.answers, one.is_served) = (served.is_some(), served.as_ref() == Some(&one.serial));
+                }
+                (key, one)
+            });
+        }
+    }
+    futures::future::join_all(checks).await.into_iter().collect()
+}
+
+/// Whether every client listener of every broker served the right certificate at the last check.
+pub fn are_current(
+    served: &ServedCertificates,
+    cluster: &Cluster,
+    state: &ClusterState,
+    certs: &ClusterCertificates,
+    pods: &[KafkaPod],
+) -> bool {
+    let nodes = cluster.nodes(state);
+    nodes.iter().filter(|node| node.roles.broker).all(|node| {
+        let pod = pods.iter().find(|pod| pod.name == node.names.pod);
+        let serial = certs.servers.get(&node.id);
+        let shows = |pod: &KafkaPod, port: i32| {
+            let seen = served.get(&(pod.uid.clone(), port));
+            seen.is_some_and(|seen| seen.is_served && Some(&seen.serial) == serial)
+        };
+        // A user's own certificate doesn't show which of the cluster's CAs the broker uses. What such a listener trusts
+        // is reloaded with the others.
+        let mut ours = cluster
+            .listeners
+            .iter()
+            .filter(|listener| listener.certificate.is_none());
+        pod.is_some_and(|pod| ours.all(|listener| pod.port_of(&listener.name).is_none_or(|port| shows(pod, port))))
+    })
+}

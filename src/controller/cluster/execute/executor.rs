@@ -1,0 +1,53 @@
+//! What every action needs.
+
+use crate::controller::cluster::cache::ClusterCache;
+use crate::controller::cluster::state;
+use crate::controller::context::Context;
+use crate::error::ReconcileError;
+use crate::k8s::applied_cache::ObjectKey;
+use crate::k8s::apply::HashedObject;
+use crate::kafka::KafkaAdmin;
+use crate::kafka::errors::Outcomes;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::state_change::StateChange;
+use crate::render::ObjectKind;
+use std::sync::Arc;
+
+pub struct Executor<'a> {
+    pub context: &'a Context,
+    /// Actions update its cluster state and its report.
+    pub input: ClusterInput,
+    pub cache: &'a mut ClusterCache,
+    /// The desired StatefulSets.
+    pub stateful_sets: &'a [HashedObject],
+    /// An answer has shown that the next step can follow soon.
+    pub is_busy: bool,
+}
+
+impl Executor<'_> {
+    pub fn admin(&self) -> Result<Arc<dyn KafkaAdmin>, ReconcileError> {
+        self.cache.observed.admin().ok_or(ReconcileError::NoKafkaClient)
+    }
+
+    pub async fn save(&mut self, change: StateChange) -> Result<(), ReconcileError> {
+        let (cluster, mut next) = (&self.input.cluster, self.input.state.clone());
+        change.clone().apply(&mut next, cluster);
+        if next == self.input.state {
+            return Ok(());
+        }
+        if !matches!(change, StateChange::Observed { .. }) {
+            tracing::info!(cluster = %cluster.names.cluster, ?change, "saving the cluster state");
+        }
+        self.input.state = state::commit(self.context, cluster, &mut self.cache.state, next).await?;
+        Ok(())
+    }
+
+    pub fn key(&self, kind: ObjectKind, name: &str) -> ObjectKey {
+        ObjectKey::new(kind, &self.input.cluster.names.namespace, name)
+    }
+}
+
+/// Kafka's message, if it has rejected a part of a request.
+pub fn first_error<K>(outcomes: Outcomes<K>) -> Option<String> {
+    outcomes.into_values().find_map(|one| Some(one.err()?.to_string()))
+}

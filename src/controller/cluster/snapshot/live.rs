@@ -1,0 +1,190 @@
+//! Reads the live state that the planner asks for.
+
+use super::{partitions, replicas, unbound_volumes};
+use crate::controller::cluster::problems::Problems;
+use crate::controller::context::Context;
+use crate::error::{ReconcileError, in_kafka};
+use crate::k8s::applied_cache::ObjectKey;
+use crate::k8s::apply::HashedObject;
+use crate::k8s::eviction;
+use crate::k8s::request::{self, bounded};
+use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource};
+use crate::kafka::errors::ResourceConfigs;
+use crate::kafka::{KafkaAdmin, KafkaError};
+use crate::model::{Cluster, dynamic_config};
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::live::{BrokerSettings, LiveClaim, LivePod, Read};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::cluster::snapshot::pod_phase;
+use crate::planner::rolling_update::Recovery;
+use crate::render::{ObjectKind, labels};
+use futures::future::join_all;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use kube::api::{Api, ListParams};
+use kube::core::DynamicObject;
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Sends each request once, also if it fails.
+pub struct LiveReader<'a> {
+    context: &'a Context,
+    admin: Option<Arc<dyn KafkaAdmin>>,
+    /// The desired StatefulSets.
+    stateful_sets: &'a [HashedObject],
+    sent: BTreeSet<Read>,
+    pub pods: Vec<Pod>,
+}
+
+impl<'a> LiveReader<'a> {
+    pub fn new(context: &'a Context, admin: Option<Arc<dyn KafkaAdmin>>, stateful_sets: &'a [HashedObject]) -> Self {
+        Self {
+            context,
+            admin,
+            stateful_sets,
+            sent: BTreeSet::new(),
+            pods: Vec::new(),
+        }
+    }
+
+    /// Returns false if there was nothing new to read.
+    pub async fn read(
+        &mut self,
+        reads: &BTreeSet<Read>,
+        input: &mut ClusterInput,
+        problems: &mut Problems,
+    ) -> Result<bool, ReconcileError> {
+        let new = reads - &self.sent;
+        self.sent.extend(new.clone());
+        for read in &new {
+            problems.or(Box::pin(self.one(read, input)).await, ())?;
+            input.now = self.context.now();
+        }
+        Ok(!new.is_empty())
+    }
+
+    async fn one(&mut self, read: &Read, input: &mut ClusterInput) -> Result<(), ReconcileError> {
+        let (context, cluster) = (self.context, Arc::clone(&input.cluster));
+        let namespace = &cluster.names.namespace;
+        match (read, self.admin.as_deref()) {
+            (Read::LogLevels(nodes), Some(admin)) => {
+                let requests: Vec<_> = nodes
+                    .iter()
+                    .map(|id| admin.describe_loggers(input.target(*id)))
+                    .collect();
+                for (node, answer) in nodes.iter().zip(join_all(requests).await) {
+                    let level = |entry: ConfigEntry| Some((entry.name, entry.value?));
+                    match entries(answer).map(|entries| entries.into_iter().filter_map(level).collect()) {
+                        Ok(levels) => drop(input.live.log_levels.insert(*node, levels)),
+                        Err(problem) => tracing::warn!(node, %problem, "can't read log levels"),
+                    }
+                }
+            }
+            (Read::BrokerSettings(ids), Some(admin)) => {
+                input.live.broker_settings = Some(broker_settings(&cluster, admin, ids).await?);
+            }
+            (Read::Replicas, Some(admin)) => {
+                let replicas = replicas::observe(
+                    admin,
+                    &(&input.state.leaving | &input.state.drained),
+                    &input.state.drained,
+                )
+                .await;
+                input.live.replicas = Some(replicas.map_err(|error| error.explain()));
+            }
+            (Read::Kafka, Some(admin)) => input.live.kafka = partitions::observe(admin, context.now()).await,
+            (Read::LogLevels(_) | Read::BrokerSettings(_) | Read::Replicas | Read::Kafka, None) => {}
+            (Read::Claim(name), _) => {
+                let key = ObjectKey::new(ObjectKind::PersistentVolumeClaim, namespace, name);
+                let claim = request::get(context, &key).await?.as_ref().map(live_claim);
+                input.live.claims.insert(name.clone(), claim);
+            }
+            (Read::StatefulSet(name), _) => {
+                let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), namespace);
+                let set = bounded("get", "StatefulSet", namespace, name, api.get_opt(name)).await?;
+                input.live.stateful_sets.insert(name.clone(), set);
+            }
+            (Read::Pods, _) => {
+                let (api, name) = (
+                    Api::<Pod>::namespaced(context.client.clone(), namespace),
+                    &cluster.names.cluster,
+                );
+                let nodes = ListParams::default().labels(&format!("{}={name},{}", labels::CLUSTER, labels::NODE_ID));
+                input.live.pods_at = context.now();
+                self.pods = bounded("list", "Pod", namespace, name, api.list(&nodes)).await?.items;
+                let pods = self.pods.iter().map(|pod| (pod.name_any(), live_pod(pod, input)));
+                input.live.pods = Some(pods.collect());
+            }
+            (Read::Replacement { node, as_before }, _) => {
+                let Some(names) = input.node(*node).map(|node| node.names) else {
+                    return Ok(());
+                };
+                let set = self.stateful_sets.iter().find(|set| set.name == names.stateful_set);
+                let set = set.filter(|_| !as_before).map(HashedObject::object);
+                let pod = self.pods.iter().find(|pod| pod.name_any() == names.pod);
+                let refusal = eviction::dry_run_replacement(context, namespace, &names.stateful_set, set.as_ref(), pod);
+                input.live.replacements.insert(*node, refusal.await?);
+            }
+        }
+        Ok(())
+    }
+}
+
+fn live_claim(claim: &DynamicObject) -> LiveClaim {
+    let class = claim.data.pointer("/spec/storageClassName").and_then(Value::as_str);
+    LiveClaim {
+        class: class.map(str::to_owned),
+        may_have_data: unbound_volumes::may_have_data(claim),
+        is_deleted: claim.metadata.deletion_timestamp.is_some(),
+    }
+}
+
+fn live_pod(pod: &Pod, input: &ClusterInput) -> LivePod {
+    let (lost, recovery) = match input.snapshot.delays.get(&pod.name_any()) {
+        Some(delay) => (delay.lost.clone(), delay.recovery),
+        // Only a broker has logs that take long to recover.
+        None if pod.labels().contains_key(labels::BROKER) => (None, Recovery::Unknown),
+        None => (None, Recovery::No),
+    };
+    LivePod {
+        summary: KafkaPod::of(pod),
+        pod: pod_phase::pod(pod, lost, recovery, input.live.pods_at),
+    }
+}
+
+/// Queries all brokers at the same time, for the wanted keys and all thread pools.
+async fn broker_settings(
+    cluster: &Cluster,
+    admin: &dyn KafkaAdmin,
+    ids: &[i32],
+) -> Result<BrokerSettings, ReconcileError> {
+    let mut keys: Vec<String> = cluster.dynamic_config().into_keys().collect();
+    keys.extend(dynamic_config::POOLS.map(str::to_owned));
+    let query = ConfigQuery {
+        keys: Some(keys),
+        synonyms: true,
+    };
+    let request = |id: &i32| admin.query_configs(vec![ConfigResource::Broker(*id)], query.clone());
+    let requests: Vec<_> = ids.iter().map(request).collect();
+    let defaults = admin.describe_configs(vec![ConfigResource::ClusterDefault]);
+    let (defaults, answers) = futures::future::join(defaults, join_all(requests)).await;
+    let defaults = defaults.map_err(in_kafka("read dynamic configuration"))?;
+    let mut settings = BrokerSettings {
+        defaults: defaults.into_values().find_map(Result::ok),
+        ..BrokerSettings::default()
+    };
+    for (id, answer) in ids.iter().zip(answers) {
+        match entries(answer) {
+            Ok(entries) => drop(settings.brokers.insert(*id, entries)),
+            Err(why) => drop(settings.errors.insert(*id, why)),
+        }
+    }
+    Ok(settings)
+}
+
+fn entries(answer: Result<ResourceConfigs, KafkaError>) -> Result<Vec<ConfigEntry>, String> {
+    let entries = answer.map_err(|error| error.explain())?.into_values().next();
+    entries.ok_or("the answer is empty")?.map_err(|error| error.to_string())
+}

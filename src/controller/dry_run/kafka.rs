@@ -1,0 +1,84 @@
+//! Observes Kafka as the operator does. If it can't be reached from here, the status is used instead, and the preview says so.
+
+use super::Preview;
+use crate::api::ProductionKafkaStatus;
+use crate::controller::cluster::cache::ClusterCache;
+use crate::controller::cluster::certificates::bundle::ClusterCertificates;
+use crate::controller::cluster::observe;
+use crate::controller::cluster::snapshot::kafka::KafkaAccess;
+use crate::controller::context::Context;
+use crate::error::ReconcileError;
+use crate::planner::cluster::cause::{Cause, Effect};
+use crate::planner::cluster::input::ClusterInput;
+use jiff::Timestamp;
+use std::time::Duration;
+
+/// Timeout of the first request. Kafka counts as unreachable after that.
+const REACHED: Duration = Duration::from_secs(5);
+
+/// Timeout of all further requests together.
+const ANSWERED: Duration = Duration::from_secs(30);
+
+/// Returns why Kafka can't be reached.
+pub async fn observe(
+    context: &Context,
+    input: &mut ClusterInput,
+    certs: Option<&ClusterCertificates>,
+    cache: &mut ClusterCache,
+) -> Result<(), String> {
+    let certs = certs.ok_or("the Secrets with the certificates can't be read")?;
+    let access = KafkaAccess::open(&*context.connections, input, certs, &mut cache.observed.client);
+    let access = access.ok_or_else(|| ReconcileError::NoKafkaClient.to_string())?;
+    let late = |bound: Duration| format!("no answer within {} s", bound.as_secs());
+    let first = tokio::time::timeout(REACHED, access.admin.describe_quorum(access.target())).await;
+    first.map_err(|_| late(REACHED))?.map_err(|error| error.to_string())?;
+    let all = tokio::time::timeout(ANSWERED, observe::kafka(context, input, certs, cache)).await;
+    all.map_err(|_| late(ANSWERED))?;
+    // The operator has watched the listeners since their certificates were issued.
+    for listener in input.snapshot.certificates.served.values_mut() {
+        listener.since = listener.issued.unwrap_or(listener.since);
+    }
+    match input.kafka().filter(|kafka| kafka.partitions.is_none()) {
+        Some(kafka) => Err(kafka.problem.as_deref().unwrap_or("no broker is ready").to_owned()),
+        None => Ok(()),
+    }
+}
+
+/// Adds what blocks changes according to the status.
+pub fn add_status(input: &ClusterInput, why: &str, preview: &mut Preview) {
+    let status = input.status().cloned().unwrap_or_default();
+    let as_of = as_of(&status).map_or_else(|| "an unknown time".to_owned(), |time| time.to_string());
+    preview.notes.insert(
+        0,
+        format!(
+            "Kafka can't be reached from here: {why}. What blocks changes is taken from the status, as of {as_of}, and \
+         dynamic settings and moves of replicas aren't listed"
+        ),
+    );
+    let cause = Cause::of(&status);
+    // The forecast knows the others from the resource.
+    let is_kafka = |cause: &Cause| {
+        (Cause::AuthorityLost..=Cause::UnderReplicated).contains(cause)
+            && matches!(cause.properties().effect, Effect::Progresses | Effect::None)
+    };
+    let next = match cause {
+        Some(cause) => Vec::from_iter(status.next_action.filter(|_| is_kafka(&cause))),
+        None => status.rollout.unwrap_or_default().blocked_by,
+    };
+    for why in next {
+        preview.hold(why);
+    }
+}
+
+/// The time of the last change in the status.
+fn as_of(status: &ProductionKafkaStatus) -> Option<Timestamp> {
+    let rollout = status.rollout.as_ref().and_then(|rollout| rollout.since.clone());
+    let conditions = status
+        .conditions
+        .iter()
+        .map(|condition| &condition.last_transition_time);
+    let times = conditions
+        .chain(&rollout)
+        .filter_map(|time| time.parse::<Timestamp>().ok());
+    times.max()
+}

@@ -1,0 +1,32 @@
+//! Publishes Kubernetes events.
+
+use super::context::Context;
+use crate::api::ProductionKafka;
+use k8s_openapi::api::core::v1::ObjectReference;
+use kube::Resource;
+use kube::runtime::events::{Event, EventType};
+
+/// Publishes an event of the resource. An error is only logged.
+pub async fn publish_event(context: &Context, resource: &ProductionKafka, type_: EventType, reason: &str, note: &str) {
+    publish_event_of(context, &resource.object_ref(&()), type_, reason, note).await;
+}
+
+/// The same for an object of any kind.
+pub async fn publish_event_of(context: &Context, object: &ObjectReference, type_: EventType, reason: &str, note: &str) {
+    let event = Event {
+        type_,
+        reason: reason.to_owned(),
+        note: Some(within(note, 1_024).to_owned()),
+        // Kubernetes merges events with the same reason and action, and keeps the note of the first one.
+        action: within(note, 128).to_owned(),
+        secondary: None,
+    };
+    if let Err(error) = context.recorder.publish(&event, object).await {
+        tracing::debug!(%error, "can't publish an event");
+    }
+}
+
+/// The beginning of a text, at most this many bytes long. Kubernetes limits the length of events in bytes.
+fn within(text: &str, bytes: usize) -> &str {
+    text.get(..text.floor_char_boundary(bytes)).unwrap_or_default()
+}

@@ -1,0 +1,212 @@
+//! What the operator will do if nothing else changes the cluster: asks the planner again and again, and applies each plan to a model.
+//! It must not decide anything itself.
+
+mod model;
+
+use super::action::{Action, Disruption, Plan};
+use super::cause::Cause;
+use super::input::ClusterInput;
+use super::observed_state::as_served;
+use super::snapshot::live::Read;
+use super::state_change::StateChange;
+use super::status::causes;
+use super::{plan, restart_input, restarts, volumes};
+use crate::api::RolloutPhase;
+use crate::kafka::configs::ConfigOp;
+use crate::model::Cluster;
+use crate::model::version::METADATA;
+use crate::planner::feature_levels::{self, Raise};
+use crate::planner::quorum::Step;
+use crate::planner::reassignment::Move;
+use crate::planner::rolling_update::{self, PodToRestart, Restart, RestartReason};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// With more moves left than this, they are made at once instead of in batches: each batch needs another plan.
+const MOVES_IN_BATCHES: usize = 200;
+
+/// Each list is in the order in which it happens.
+#[derive(Default)]
+pub struct Forecast {
+    /// What the plans depend on. The caller reads it, and asks again.
+    pub reads: BTreeSet<Read>,
+    pub settings: Vec<ConfigOp>,
+    pub voters: Vec<Step>,
+    pub moves: Vec<Move>,
+    pub dynamic_quorum: bool,
+    pub restarts: Vec<Restart>,
+    /// Pods that stay outdated even in a healthy cluster.
+    pub blocked_pods: Vec<PodToRestart>,
+    /// Brokers that get new volumes.
+    pub volumes: Vec<i32>,
+    pub levels: Vec<Raise>,
+    pub blocks: Vec<Block>,
+}
+
+#[derive(PartialEq)]
+pub struct Block {
+    /// Index of the restart that has to wait.
+    pub restart: Option<usize>,
+    /// The text of `nextAction`.
+    pub message: String,
+}
+
+/// What the steps before the planner do.
+pub struct Scenario<'a> {
+    /// The cluster without former listeners.
+    pub spec: &'a Arc<Cluster>,
+    /// Nodes that get their first pod, or start after a hibernation.
+    pub new_nodes: BTreeSet<i32>,
+    /// How often all nodes get a new certificate for the rotation of the cluster CA.
+    pub certificate_rounds: usize,
+    pub revisions: &'a dyn Fn(&ClusterInput) -> BTreeMap<String, String>,
+}
+
+pub fn forecast(mut input: ClusterInput, scenario: &Scenario<'_>) -> Forecast {
+    let mut forecast = Forecast::default();
+    if !input.state.bootstrapped && input.snapshot.pods.is_empty() {
+        return forecast;
+    }
+    let missing = input.snapshot.addresses.missing(&input.cluster, &input.state);
+    match missing.into_values().next() {
+        // Kubernetes was asked for the address already, and may never assign one.
+        Some(why) if input.status().and_then(Cause::of) == Some(Cause::AddressPending) => {
+            forecast.block(None, Cause::AddressPending.with(why).to_string());
+        }
+        _ => model::assign_addresses(&mut input),
+    }
+    input.revisions = (scenario.revisions)(&input);
+    model::complete(&mut input, &scenario.new_nodes);
+    forecast.volumes = volumes::candidates(&input).iter().map(|node| node.id).collect();
+    let mut certificate_rounds = 0..scenario.certificate_rounds;
+    model::issue_certificates(&mut input, certificate_rounds.next());
+    for _ in 0..100 + 10 * input.nodes().len() {
+        let state = input.state.clone();
+        if !forecast.apply(plan::plan(&input), &mut input)
+            && !forecast.roll(&mut input)
+            && !model::end_listener_overlap(&mut input, scenario.spec)
+            && !model::issue_certificates(&mut input, certificate_rounds.next())
+        {
+            break;
+        }
+        if input.state != state {
+            input.cluster = as_served(Arc::clone(scenario.spec), &input.state, &input.snapshot.pods);
+            input.revisions = (scenario.revisions)(&input);
+        }
+    }
+    input.report.restarts = None;
+    let mut notices = causes::of_changes(&input);
+    notices.sort_by_key(|notice| notice.cause);
+    notices.retain(|notice| notice.cause != Cause::Rebalancing || input.state.leaving.is_empty());
+    for notice in notices {
+        forecast.block(None, notice.to_string());
+    }
+    forecast.levels = levels(&input, &forecast);
+    forecast
+}
+
+impl Forecast {
+    /// Applies everything but restarts. Returns whether that has changed the model.
+    fn apply(&mut self, plan: Plan, input: &mut ClusterInput) -> bool {
+        self.reads.extend(plan.reads);
+        let status = input.resource.status.get_or_insert_default();
+        let mut has_changed = plan.report.rebalance.is_some() && status.rebalance != plan.report.rebalance;
+        status.rebalance.clone_from(&plan.report.rebalance);
+        input.report = plan.report;
+        for action in plan.actions {
+            has_changed |= self.apply_action(action, input);
+        }
+        match plan.disruption {
+            Some(Disruption::ChangeVoters(step)) => {
+                model::change_voters(input, &step);
+                self.voters.push(step);
+                true
+            }
+            // What follows a recovery depends on the logs of the controllers, so it stays a block.
+            Some(Disruption::DeletePods(_) | Disruption::RestartPods { .. } | Disruption::ElectPreferredLeaders(_))
+            | None => has_changed,
+        }
+    }
+
+    fn apply_action(&mut self, action: Action, input: &mut ClusterInput) -> bool {
+        let (state, cluster) = (&mut input.state, &input.cluster);
+        match action {
+            Action::SaveState(change) => {
+                if let StateChange::StorageClassNamed(node, _) = change {
+                    self.volumes.retain(|id| *id != node);
+                }
+                change.apply(state, cluster);
+            }
+            Action::ReleaseBrokers(ids) => StateChange::BrokersDrained(ids).apply(state, cluster),
+            Action::UnregisterControllers(ids) => StateChange::ControllersUnregistered(ids).apply(state, cluster),
+            Action::RemoveNodes(ids) => model::remove_nodes(input, ids),
+            Action::AlterBrokerConfig(edits) => (self.settings, input.live.broker_settings) = (edits, None),
+            Action::MakeQuorumDynamic => {
+                self.dynamic_quorum = true;
+                model::make_quorum_dynamic(input);
+            }
+            Action::MoveReplicas(mut moves) => {
+                if !moves.batch.is_empty() && moves.remaining.len() > MOVES_IN_BATCHES {
+                    moves.batch = std::mem::take(&mut moves.remaining);
+                }
+                model::move_replicas(input, &moves);
+                self.moves.extend(moves.batch);
+            }
+            // No other decision depends on these.
+            Action::ReloadCertificates(_)
+            | Action::SetLogLevels(_)
+            | Action::RaiseFeatureLevel(_)
+            | Action::DeleteVolume { .. } => return false,
+        }
+        true
+    }
+
+    /// Runs a whole rolling update. Returns whether it has restarted pods.
+    fn roll(&mut self, input: &mut ClusterInput) -> bool {
+        if input.snapshot.hibernation.is_resting() || input.state.recovery.is_some() {
+            return false;
+        }
+        let mut plan = Plan::after(input);
+        let mut nodes = restart_input::nodes(input, &mut plan);
+        for node in &mut nodes {
+            // Other differences end with the new settings.
+            let settings = input.report.broker_config.as_ref();
+            node.other_settings = settings.and_then(|all| all.rejected_by(node.id)).map(str::to_owned);
+        }
+        let update = restarts::ask(input, &nodes, rolling_update::simulate);
+        self.reads.extend(plan.reads);
+        self.reads
+            .extend(input.snapshot.volumes.deleted.iter().cloned().map(Read::Claim));
+        for hold in &update.holds {
+            if let Some(notice) = restarts::notice(&hold.decision, RolloutPhase::Waiting) {
+                self.block(Some(self.restarts.len() + hold.after), notice.to_string());
+            }
+        }
+        model::restart_pods(input, &update);
+        self.blocked_pods = update.left;
+        self.restarts.extend_from_slice(&update.steps);
+        !update.steps.is_empty()
+    }
+
+    fn block(&mut self, restart: Option<usize>, message: String) {
+        let block = Block { restart, message };
+        if !self.blocks.contains(&block) {
+            self.blocks.push(block);
+        }
+    }
+}
+
+/// The feature levels that rise after the soak. What a new image supports isn't known before it runs.
+fn levels(input: &ClusterInput, forecast: &Forecast) -> Vec<Raise> {
+    let Some(features) = input.features().filter(|_| input.level(METADATA).is_some()) else {
+        return Vec::new();
+    };
+    let pods = forecast.restarts.iter().flat_map(|restart| &restart.pods);
+    let is_upgrade = pods
+        .chain(&forecast.blocked_pods)
+        .any(|pod| pod.why.contains(&RestartReason::ImageChanged));
+    let is_supported =
+        |raise: &Raise| matches!(features.supported.get(raise.feature), Some(levels) if levels.max >= raise.to);
+    let behind = feature_levels::behind(input.cluster.version, &features.finalized);
+    behind.filter(|raise| is_upgrade || is_supported(raise)).collect()
+}

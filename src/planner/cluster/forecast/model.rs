@@ -1,0 +1,294 @@
+//! How Kubernetes and Kafka answer an action in a forecast: it succeeds at once.
+
+use crate::kafka::views::{FeaturesView, PartitionsView, QuorumView, ReplicaState};
+use crate::model::version::METADATA;
+use crate::model::{Cluster, ListenerAddress};
+use crate::planner::cluster::action::{Plan, ReplicaMoves};
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::kraft_version::KRAFT;
+use crate::planner::cluster::restart_input;
+use crate::planner::cluster::snapshot::kafka::{FETCH_TIMEOUT_MS, KafkaSnapshot};
+use crate::planner::cluster::snapshot::live::{LivePod, ReplicaSnapshot};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::cluster::state_change::StateChange;
+use crate::planner::quorum::Step;
+use crate::planner::reassignment::{self, BrokerState, PartitionId};
+use crate::planner::rolling_update::{self, Phase, SimulatedUpdate, Voter};
+use jiff::Timestamp;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Starts the new nodes, and lets what Kafka is doing come to its end. If Kafka can't be reached, it is assumed to be healthy, and to
+/// have no partitions.
+pub fn complete(input: &mut ClusterInput, new_nodes: &BTreeSet<i32>) {
+    let is_assumed = input.kafka().is_none();
+    if is_assumed {
+        input.snapshot.kafka = Some(Arc::new(from_status(input)));
+        input.live.kafka = Some(rolling_update::unseen(&[], None, input.now));
+        input.live.replicas = Some(Ok(ReplicaSnapshot::default()));
+    }
+    input.state.voting = None;
+    for node in restart_input::nodes(input, &mut Plan::default()) {
+        if new_nodes.contains(&node.id) {
+            let phase = Phase::Ready {
+                since: Timestamp::UNIX_EPOCH,
+                restarts: 0,
+            };
+            run(
+                input,
+                node.id,
+                rolling_update::Pod {
+                    uid: "new".to_owned(),
+                    created: input.now,
+                    runs: node.wants.clone(),
+                    phase,
+                },
+            );
+        }
+        if is_assumed || new_nodes.contains(&node.id) {
+            register(input, &node);
+        }
+    }
+    edit_quorum(input, |_| {});
+    if let Some(Ok(ReplicaSnapshot { input: placement, .. })) = &mut input.live.replicas {
+        let ongoing = placement
+            .partitions
+            .iter()
+            .filter(|one| placement.ongoing.contains_key(&one.id));
+        let targets = ongoing.map(|one| (one.id.clone(), placement.target(one))).collect();
+        placement.ongoing.clear();
+        place(input, &targets);
+    }
+}
+
+/// Gives brokers the addresses that they wait for. Their values aren't known yet.
+pub fn assign_addresses(input: &mut ClusterInput) {
+    let (cluster, addresses) = (&input.cluster, &mut input.snapshot.addresses.brokers);
+    let former = std::mem::take(&mut input.snapshot.addresses.former);
+    addresses.retain(|key, _| !former.contains(key));
+    for node in cluster.nodes(&input.state).iter().filter(|node| node.roles.broker) {
+        for listener in cluster.listeners.iter().filter(|listener| listener.is_exposed()) {
+            let (key, host) = ((listener.name.clone(), node.id), Some("unknown".to_owned()));
+            addresses.entry(key).or_insert(ListenerAddress { host, port: 0 });
+        }
+    }
+}
+
+fn from_status(input: &ClusterInput) -> KafkaSnapshot {
+    let status = input.status().cloned().unwrap_or_default();
+    let quorum = status.quorum.unwrap_or_default();
+    let mut voters: BTreeSet<i32> = quorum.voters.iter().map(|voter| voter.id).collect();
+    if voters.is_empty() {
+        voters.extend(status.nodes.iter().filter(|one| one.is_controller()).map(|one| one.id));
+    }
+    let mut finalized = BTreeMap::from([(KRAFT.to_owned(), i16::from(input.state.static_voters.is_empty()))]);
+    let levels = status.finalized_features.iter().filter_map(|one| one.split_once('='));
+    finalized.extend(levels.filter_map(|(name, level)| Some((name.to_owned(), level.parse().ok()?))));
+    KafkaSnapshot {
+        at: input.now,
+        quorum: Some(QuorumView {
+            leader_id: quorum.leader_id.or(voters.first().copied()),
+            leader_epoch: quorum.leader_epoch,
+            high_watermark: None,
+            voters: voters.into_iter().map(|id| replica(id, Some(0))).collect(),
+            observers: Vec::new(),
+        }),
+        partitions: Some(PartitionsView::default()),
+        features: Some(FeaturesView {
+            finalized,
+            ..FeaturesView::default()
+        }),
+        ..KafkaSnapshot::default()
+    }
+}
+
+fn replica(id: i32, caught_up: Option<i64>) -> ReplicaState {
+    ReplicaState {
+        id,
+        directory_id: String::new(),
+        log_end_offset: 0,
+        last_fetch_ms: caught_up,
+        last_caught_up_ms: caught_up,
+    }
+}
+
+fn kafka(input: &mut ClusterInput) -> &mut KafkaSnapshot {
+    Arc::make_mut(input.snapshot.kafka.get_or_insert_default())
+}
+
+/// Changes the quorum, and commits the change.
+fn edit_quorum(input: &mut ClusterInput, edit: impl FnOnce(&mut QuorumView)) {
+    let Some(quorum) = &mut kafka(input).quorum else { return };
+    edit(quorum);
+    quorum.high_watermark = Some(i64::MAX);
+    let caught_up = quorum.caught_up(FETCH_TIMEOUT_MS);
+    let voter = |one: &ReplicaState| Voter {
+        id: one.id,
+        caught_up: caught_up.contains(&one.id),
+    };
+    let (leader, voters) = (quorum.leader_id, quorum.voters.iter().map(voter).collect());
+    if let Some(live) = &mut input.live.kafka {
+        live.quorum = rolling_update::Quorum { leader, voters };
+    }
+    let mut before = kafka(input).without_partitions();
+    before.at = Timestamp::MIN;
+    input.snapshot.kafka_before = Some(Arc::new(before));
+}
+
+fn register(input: &mut ClusterInput, node: &rolling_update::Node) {
+    edit_quorum(input, |quorum| {
+        let now = quorum.voters.iter().filter_map(|voter| voter.last_caught_up_ms).max();
+        match quorum.voters.iter_mut().find(|voter| voter.id == node.id) {
+            Some(voter) => voter.last_caught_up_ms = now,
+            None => quorum.observers.push(replica(node.id, now)),
+        }
+    });
+    if let (true, Some(live)) = (node.roles.broker, &mut input.live.kafka) {
+        live.brokers.insert(node.id, rolling_update::Broker { fenced: false });
+    }
+    if let (true, Some(Ok(replicas))) = (node.roles.broker, &mut input.live.replicas) {
+        replicas.up.insert(node.id);
+        replicas.input.brokers.retain(|broker| broker.id != node.id);
+        replicas.input.brokers.push(reassignment::Broker {
+            id: node.id,
+            rack: node.rack.clone(),
+            state: BrokerState::Serving,
+            capacity_bytes: None,
+        });
+    }
+}
+
+/// Gives a node a ready pod.
+fn run(input: &mut ClusterInput, id: i32, pod: rolling_update::Pod) {
+    let Some(node) = input.node(id) else { return };
+    let summary = KafkaPod {
+        name: node.names.pod,
+        uid: pod.uid.clone(),
+        node_id: Some(id),
+        claims: node.disks.into_iter().map(|disk| disk.claim).collect(),
+        created: Some(pod.created),
+        ready: true,
+        running: true,
+        revision: Some(pod.runs.revision.clone()),
+        certificate: pod.runs.certificate.clone(),
+        ..KafkaPod::default()
+    };
+    input.snapshot.certificates.served.retain(|_, one| one.node != id);
+    input.snapshot.pods.retain(|old| old.name != summary.name);
+    input.snapshot.pods.push(summary.clone());
+    let pods = input.live.pods.get_or_insert_default();
+    pods.insert(summary.name.clone(), LivePod { summary, pod });
+}
+
+pub fn restart_pods(input: &mut ClusterInput, update: &SimulatedUpdate) {
+    for node in &update.nodes {
+        let mut restarted = update.steps.iter().flat_map(|step| &step.pods);
+        if let Some(pod) = node.pod.clone().filter(|_| restarted.any(|pod| pod.node == node.id)) {
+            run(input, node.id, pod);
+        }
+    }
+    edit_quorum(input, |quorum| quorum.leader_id = update.leader.or(quorum.leader_id));
+    input.resource.status.get_or_insert_default().rollout = update.state.status();
+    input.state.observed.halt = None;
+}
+
+pub fn change_voters(input: &mut ClusterInput, step: &Step) {
+    edit_quorum(input, |quorum| {
+        let (Step::Add(voter) | Step::Remove { voter, .. } | Step::Resign(voter)) = step else {
+            return;
+        };
+        let is_voter = |one: &mut ReplicaState| one.id == voter.id && one.directory_id == voter.directory;
+        quorum.voters.extend(quorum.observers.extract_if(.., is_voter));
+        if matches!(step, Step::Remove { .. }) {
+            quorum.voters.retain(|one| one.id != voter.id);
+        }
+        if quorum.leader_id == Some(voter.id) {
+            quorum.leader_id = quorum.voters.iter().map(|one| one.id).find(|id| *id != voter.id);
+        }
+    });
+}
+
+pub fn make_quorum_dynamic(input: &mut ClusterInput) {
+    let features = kafka(input).features.get_or_insert_default();
+    features.finalized.insert(KRAFT.to_owned(), 1);
+    edit_quorum(input, |quorum| {
+        quorum.voters.iter_mut().for_each(|voter| voter.directory_id.clear());
+    });
+}
+
+pub fn move_replicas(input: &mut ClusterInput, moves: &ReplicaMoves) {
+    let cordons = input.level(METADATA) >= Some(reassignment::config_changes::CORDON_SINCE);
+    if let Some(Ok(replicas)) = &mut input.live.replicas {
+        replicas.throttle = reassignment::Throttle::default();
+        replicas.cordoned = &replicas.cordoned - &moves.progress.leaving;
+        replicas.cordoned.extend(moves.goal.leaving.iter().filter(|_| cordons));
+        for broker in &mut replicas.input.brokers {
+            if broker.state == BrokerState::Cordoned && !replicas.cordoned.contains(&broker.id) {
+                broker.state = BrokerState::Serving;
+            }
+        }
+    }
+    let targets = moves.batch.iter().map(|one| (one.id.clone(), one.to.clone()));
+    place(input, &targets.collect());
+}
+
+/// Gives partitions other replicas, which are all in sync.
+fn place(input: &mut ClusterInput, targets: &BTreeMap<PartitionId, Vec<i32>>) {
+    let set = |topic: &str, partition, replicas: &mut Vec<i32>, isr: &mut Vec<i32>| {
+        let topic = topic.to_owned();
+        let target = targets.get(&PartitionId { topic, partition });
+        target.inspect(|&target| (*replicas, *isr) = (target.clone(), target.clone()))
+    };
+    for one in kafka(input).partitions.iter_mut().flat_map(|view| &mut view.partitions) {
+        set(&one.topic, one.partition, &mut one.replicas, &mut one.isr);
+    }
+    for one in input.live.kafka.iter_mut().flat_map(|view| &mut view.partitions) {
+        if let Some(target) = set(&one.topic, one.partition, &mut one.replicas, &mut one.isr) {
+            (one.leader, one.reassigning) = (target.first().copied(), false);
+        }
+    }
+    if let Some(Ok(replicas)) = &mut input.live.replicas {
+        let factors = std::mem::take(&mut input.snapshot.replication_factors);
+        replicas.left = 0;
+        for one in &mut replicas.input.partitions {
+            set(&one.id.topic, one.id.partition, &mut one.replicas, &mut one.isr);
+            if let Some(&factor) = factors.get(&one.id.topic)
+                && factor != one.replicas.len()
+            {
+                input.snapshot.replication_factors.insert(one.id.topic.clone(), factor);
+            }
+        }
+    }
+}
+
+pub fn remove_nodes(input: &mut ClusterInput, ids: BTreeSet<i32>) {
+    if let Some(live) = &mut input.live.kafka {
+        live.brokers.retain(|id, _| !ids.contains(id));
+    }
+    if let Some(Ok(replicas)) = &mut input.live.replicas {
+        replicas.input.brokers.retain(|broker| !ids.contains(&broker.id));
+        replicas.up = &replicas.up - &ids;
+    }
+    StateChange::NodesRemoved(ids).apply(&mut input.state, &input.cluster);
+}
+
+/// Lets `maintenance.listenerOverlap` pass. Returns whether a former address has ended.
+pub fn end_listener_overlap(input: &mut ClusterInput, spec: &Cluster) -> bool {
+    let listeners = &mut input.state.observed.listeners;
+    let before = listeners.clone();
+    listeners.begin_overlap(true, input.now);
+    listeners.follow(&spec.listeners, true, Duration::ZERO, input.now);
+    *listeners != before
+}
+
+/// Gives every node another certificate, if there is such a round.
+pub fn issue_certificates(input: &mut ClusterInput, round: Option<usize>) -> bool {
+    let Some(round) = round else { return false };
+    let certificates = &mut input.snapshot.certificates.nodes;
+    certificates.formers.clear();
+    for serial in certificates.serials.values_mut() {
+        *serial = format!("rotation {round}");
+    }
+    true
+}

@@ -1,0 +1,92 @@
+//! What is only read when a decision depends on it. A field that isn't read, or can't be, is `None`, and the decision waits.
+
+use super::pod::KafkaPod;
+use crate::kafka::configs::ConfigEntry;
+use crate::planner::broker_config::Brokers;
+use crate::planner::log_levels::Levels;
+use crate::planner::reassignment::{PlannerInput, Throttle};
+use crate::planner::rolling_update::{self, KafkaView};
+use jiff::Timestamp;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A request for a field of [`LiveState`]. Requests are answered in this order: all pods of a former template exist before the
+/// pods are listed, and every ready pod was ready before Kafka reports which replicas are in sync.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Read {
+    LogLevels(Vec<i32>),
+    BrokerSettings(Vec<i32>),
+    Replicas,
+    Claim(String),
+    StatefulSet(String),
+    Pods,
+    Kafka,
+    /// A dry run of the node's next pod. `as_before`: from the template that its StatefulSet has.
+    Replacement {
+        node: i32,
+        as_before: bool,
+    },
+}
+
+#[derive(Clone, Default)]
+pub struct LiveState {
+    pub log_levels: BTreeMap<i32, Levels>,
+    pub broker_settings: Option<BrokerSettings>,
+    pub replicas: Option<Result<ReplicaSnapshot, String>>,
+    /// By name. `None` if the PVC doesn't exist.
+    pub claims: BTreeMap<String, Option<LiveClaim>>,
+    pub stateful_sets: BTreeMap<String, Option<StatefulSet>>,
+    /// By name.
+    pub pods: Option<BTreeMap<String, LivePod>>,
+    /// When listing the pods began.
+    pub pods_at: Timestamp,
+    pub kafka: Option<KafkaView>,
+    /// Why Kubernetes would reject the next pod of a node.
+    pub replacements: BTreeMap<i32, Option<String>>,
+}
+
+#[derive(Clone)]
+pub struct LivePod {
+    pub summary: KafkaPod,
+    pub pod: rolling_update::Pod,
+}
+
+#[derive(Clone)]
+pub struct LiveClaim {
+    pub class: Option<String>,
+    pub may_have_data: bool,
+    /// It exists only as long as a pod uses it (`kubernetes.io/pvc-protection`).
+    pub is_deleted: bool,
+}
+
+/// The settings that Kafka has stored, and those that the brokers run with.
+#[derive(Clone, Default)]
+pub struct BrokerSettings {
+    /// The cluster-wide settings; `None` if Kafka returned an error for them.
+    pub defaults: Option<Vec<ConfigEntry>>,
+    pub brokers: Brokers,
+    /// Why the other brokers didn't report their settings.
+    pub errors: BTreeMap<i32, String>,
+}
+
+/// Where the replicas are, and how they are being moved.
+#[derive(Clone, Default)]
+pub struct ReplicaSnapshot {
+    pub input: PlannerInput,
+    /// The replication throttle that is set in Kafka.
+    pub throttle: Throttle,
+    /// Brokers that run and aren't fenced.
+    pub up: BTreeSet<i32>,
+    /// Brokers whose log directories are all cordoned.
+    pub cordoned: BTreeSet<i32>,
+    /// Number of replicas on the brokers that are being decommissioned.
+    pub left: usize,
+    /// What couldn't be read. Unless this is empty, nothing may be reassigned.
+    pub unknown: Vec<String>,
+}
+
+impl LiveState {
+    pub fn pod(&self, name: &str) -> Option<&LivePod> {
+        self.pods.as_ref()?.get(name)
+    }
+}

@@ -1,0 +1,81 @@
+//! Decisions and observations that are saved in the cluster state.
+
+use crate::model::cluster_state::RecoveryDecision;
+use crate::model::listener_changes::ListenerRecords;
+use crate::model::observed_state::Halt;
+use crate::model::principals::Principals;
+use crate::model::{Cluster, ClusterState, NodeVolumes};
+use jiff::Timestamp;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Each change touches only its own fields, so it stays right if another one of the same plan fails.
+#[derive(Clone, Debug, PartialEq)]
+pub enum StateChange {
+    Observed {
+        metadata_version: Option<i32>,
+        listeners: ListenerRecords,
+    },
+    /// Saved before the request, because Kafka's answer may get lost.
+    MetadataVersionRaised(i16),
+    RolloutHalt(Option<Halt>),
+    /// The quorum has a leader, so no volume is formatted with the list of initial voters again.
+    QuorumFormed,
+    /// When a change of voters was attempted, until Kafka has answered.
+    VoterChangeAttempt(Option<Timestamp>),
+    /// These controllers have no vote any more, so they can be removed.
+    ControllersRetired(BTreeSet<i32>),
+    ControllersUnregistered(BTreeSet<i32>),
+    /// The quorum is dynamic, so the nodes need no list of voters.
+    VoterListRemoved,
+    /// A user has decided to continue with one controller. The others get new volumes.
+    RecoveryBegun(RecoveryDecision),
+    /// The chosen controller is the only voter, so the others can join again.
+    RecoveryEnded,
+    /// These brokers are registered in Kafka and unknown to the resource, so they're nodes again until they're empty.
+    BrokersAdopted(BTreeMap<i32, NodeVolumes>),
+    BrokersDrained(BTreeSet<i32>),
+    /// These brokers got a replica at the last moment, so they have to be drained again.
+    BrokersRefilled(BTreeSet<i32>),
+    /// All objects of these nodes are deleted.
+    NodesRemoved(BTreeSet<i32>),
+    VolumesReplaced(i32, NodeVolumes),
+    /// The node's volumes already have the StorageClass that the resource names now.
+    StorageClassNamed(i32, NodeVolumes),
+    /// One step towards names that no client can log in under. Each step restarts every node.
+    PrincipalsReserved(Principals),
+}
+
+impl StateChange {
+    pub fn apply(self, state: &mut ClusterState, cluster: &Cluster) {
+        match self {
+            Self::Observed {
+                metadata_version,
+                listeners,
+            } => (state.observed.metadata_version, state.observed.listeners) = (metadata_version, listeners),
+            Self::MetadataVersionRaised(level) => state.observed.metadata_version = Some(level.into()),
+            Self::RolloutHalt(halt) => state.observed.halt = halt,
+            Self::QuorumFormed => (state.bootstrapped, state.formats) = (true, BTreeMap::new()),
+            Self::VoterChangeAttempt(at) => state.voting = at.map(|at| at.to_string()),
+            Self::ControllersRetired(ids) => ids.into_iter().for_each(|id| state.retire(id, &cluster.pools)),
+            Self::ControllersUnregistered(ids) => state.departed = &state.departed - &ids,
+            Self::VoterListRemoved => state.static_voters.clear(),
+            Self::RecoveryBegun(recovery) => state.abandon_others(&recovery),
+            Self::RecoveryEnded => state.recovered = state.recovery.take().map(|recovery| recovery.asked),
+            Self::BrokersAdopted(volumes) => {
+                state.leaving.extend(volumes.keys());
+                state.disks.extend(volumes);
+            }
+            Self::BrokersDrained(ids) => {
+                (state.leaving, state.drained) = (&state.leaving - &ids, &state.drained | &ids);
+            }
+            Self::BrokersRefilled(ids) => {
+                (state.leaving, state.drained) = (&state.leaving | &ids, &state.drained - &ids);
+            }
+            Self::NodesRemoved(ids) => state.drained = &state.drained - &ids,
+            Self::VolumesReplaced(id, volumes) | Self::StorageClassNamed(id, volumes) => {
+                state.disks.insert(id, volumes);
+            }
+            Self::PrincipalsReserved(principals) => state.principals = principals,
+        }
+    }
+}

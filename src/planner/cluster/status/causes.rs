@@ -1,0 +1,171 @@
+//! Finds all causes that apply to a cluster. Their order doesn't matter here.
+
+use super::verdict::Verdict;
+use super::{capacity, conditions, quorum, upgradeable};
+use crate::api::{
+    ConditionStatus, NodePhase, NodeStatus, ProductionKafkaStatus, RebalancePhase, RebalanceStatus, RolloutPhase,
+};
+use crate::planner::cluster::cause::{Cause, Notice};
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::restart_input::deleted_claim_message;
+use crate::planner::rolling_update::node_list;
+use std::collections::BTreeSet;
+
+/// What the requested changes wait for.
+pub fn of_changes(input: &ClusterInput) -> Vec<Notice> {
+    let (snapshot, report) = (&input.snapshot, &input.report);
+    let refused = report.broker_config.iter().flat_map(|settings| &settings.refused);
+    let refused = refused.map(|(key, why)| format!("spec.tuning.config[{key}]: Kafka says: {why}"));
+    let unknown = report.log_levels.iter().flat_map(|levels| &levels.unknown);
+    let unknown =
+        unknown.map(|name| format!("spec.logging.loggers[{name}]: no Kafka node has such a logger: correct the name"));
+    let refused: Vec<String> = refused.chain(unknown).collect();
+    let refused = (!refused.is_empty()).then(|| format!("{}; the old values are in force", refused.join("; ")));
+    let moves = report.rebalance.as_ref().and_then(moves);
+    let leaving = input.nodes().iter().find(|node| node.leaving).map(|node| match &moves {
+        Some(moves) => format!("{moves}; node {} is being removed", node.id),
+        None => format!("node {} is being removed", node.id),
+    });
+    let all = [
+        (Cause::RequestUnreadable, snapshot.invalid_requests.clone()),
+        (Cause::ConfigRefused, refused),
+        (Cause::HibernationBlocked, snapshot.hibernation.blocked()),
+        (Cause::NodesLeaving, leaving),
+        (Cause::Rebalancing, moves),
+    ];
+    present(all).chain(report.notices().cloned()).collect()
+}
+
+fn present(all: impl IntoIterator<Item = (Cause, Option<String>)>) -> impl Iterator<Item = Notice> {
+    all.into_iter().filter_map(|(cause, why)| Some(cause.with(why?)))
+}
+
+fn moves(rebalance: &RebalanceStatus) -> Option<String> {
+    match (rebalance.phase, rebalance.blocked_by.first()) {
+        (RebalancePhase::Finished, _) => None,
+        (RebalancePhase::Waiting, Some(why)) => Some(format!("replicas can't be moved: {why}")),
+        _ => Some(format!("replicas are being moved, {} % done", rebalance.percent)),
+    }
+}
+
+/// What is wrong with a cluster that should run.
+pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) -> Vec<Notice> {
+    let (cluster, snapshot, nodes) = (&input.cluster, &input.snapshot, input.nodes());
+    let cas = Some(snapshot.certificates.ca_problems.join("; ")).filter(|why| !why.is_empty());
+    let address = snapshot.addresses.missing(cluster, &input.state).into_values().next();
+    let unreachable = snapshot.unreachable_listeners.first().map(|listener| {
+        let service = cluster.names.bootstrap_service(listener);
+        format!("Service {service} has no ready endpoint, so clients can't connect to listener {listener}")
+    });
+    let settings = nodes.iter().find_map(|node| {
+        let why = input.report.broker_config.as_ref()?.rejected_by(node.id)?;
+        Some(format!("broker {} {why}", node.id))
+    });
+    let deleted = nodes.iter().find_map(|node| {
+        let mut claims = node.disks.iter().map(|disk| &disk.claim);
+        let why = deleted_claim_message(claims.find(|claim| snapshot.volumes.deleted.contains(*claim))?);
+        Some(format!("node {}: {why}", node.id))
+    });
+    let (users, listeners) = (&snapshot.users, &input.state.observed.listeners);
+    let outdated = users.secrets.as_ref().and_then(|secrets| secrets.outdated.as_deref());
+    let listener = listeners.waits_for(cluster.maintenance.listener_overlap, outdated);
+    let acls = users.trouble.as_ref().map(|why| format!("ACLs: {why}"));
+    let others = present([
+        (Cause::AuthorityLost, cas),
+        (Cause::AddressPending, address),
+        (Cause::ListenerUnreachable, unreachable),
+        (Cause::SettingsNotInForce, settings),
+        (Cause::ImageOfAnotherVersion, upgradeable::held_by_image(input)),
+        (Cause::VolumeDeleted, deleted),
+        (Cause::AclsFailing, acls),
+        (Cause::ListenerChanging, listener),
+    ]);
+    let all = [
+        of_quorum(input, status),
+        of_nodes(input, status),
+        of_partitions(status),
+        capacity::full_volumes(input),
+    ];
+    all.into_iter().flatten().chain(others).collect()
+}
+
+fn of_partitions(status: &ProductionKafkaStatus) -> Option<Notice> {
+    let cause = match &status.replication {
+        None => Cause::KafkaNotObserved,
+        Some(partitions) if partitions.offline > 0 => Cause::PartitionsOffline,
+        Some(partitions) if partitions.under_replicated > 0 => Cause::UnderReplicated,
+        Some(_) => return None,
+    };
+    Some(cause.with(conditions::fully_replicated(status.replication.as_ref()).message))
+}
+
+fn of_quorum(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {
+    if input.quorum().is_some_and(|quorum| quorum.leader_id.is_some()) {
+        return None;
+    }
+    let verdict = quorum::healthy(status.quorum.as_ref(), &status.nodes, input);
+    if verdict.status == ConditionStatus::Unknown {
+        return Some(Cause::KafkaNotObserved.with(verdict.message));
+    }
+    // An empty disk has no vote, so waiting doesn't help if another controller has metadata and no majority is left.
+    let (logs, all) = (&input.snapshot.log_ends, input.state.controllers.len());
+    let empty = logs.iter().filter(|log| log.log_end == 0);
+    let empty: Vec<String> = empty.map(|log| format!("controller {}", log.id)).collect();
+    if (1..logs.len()).contains(&empty.len()) && all.saturating_sub(empty.len()) <= all / 2 {
+        let (empty, names) = (empty.join(", "), &input.cluster.names);
+        return Some(Cause::QuorumLost.with(format!(
+            "too few controllers have metadata to elect a leader (empty disks: {empty}); \
+             `productionkafka quorum {} -n {}` says what you can do",
+            names.cluster, names.namespace
+        )));
+    }
+    let mut controllers = input.nodes().into_iter().filter(|node| node.roles.controller);
+    let failing = controllers.find_map(|node| Some((node.id, input.pod(&node)?.trouble.as_ref()?)));
+    let runs =
+        |node: &&NodeStatus| node.is_controller() && matches!(node.phase, NodePhase::Running | NodePhase::Starting);
+    Some(Cause::NoLeader.with(match failing {
+        Some((id, why)) => format!("there is no active controller, since controller {id} doesn't run: {why}"),
+        None if status.nodes.iter().filter(runs).count() > all / 2 => {
+            "the controllers run and are electing a leader; if this takes minutes, see docs/quorum.md".to_owned()
+        }
+        None => format!("{} (docs/quorum.md says what a person can do)", verdict.message),
+    }))
+}
+
+fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {
+    let restarting = restarting(input, status);
+    let is_down = |node: &&NodeStatus| node.phase != NodePhase::Running && !restarting.contains(&node.id);
+    let cause = |node: &NodeStatus| match (node.phase, input.snapshot.delays.get(&node.pod)) {
+        (NodePhase::Failing, _) => Cause::NodesFailing,
+        (NodePhase::Missing, Some(delay)) if delay.rejected.is_some() => Cause::PodRejected,
+        _ => Cause::NodesStarting,
+    };
+    let (down, all) = (status.nodes.iter().filter(is_down), status.nodes.len());
+    let (running, node) = (all - down.clone().count(), down.min_by_key(|node| cause(node))?);
+    let (id, phase) = (node.id, node.phase.to_string().to_lowercase());
+    let why = node.message.as_deref().unwrap_or_default();
+    Some(cause(node).with(format!("node {id} is {phase}: {why} ({running} of {all} nodes run)")))
+}
+
+/// Nodes that are being restarted, or have just been: the watch cache may not have their new pods yet. They don't make the cluster
+/// unready as long as every partition accepts writes.
+fn restarting(input: &ClusterInput, status: &ProductionKafkaStatus) -> BTreeSet<i32> {
+    let is_writable = matches!(&status.replication, Some(all) if all.offline == 0 && all.under_min_isr == 0);
+    let is_halted = matches!(&status.rollout, Some(rollout) if rollout.phase == RolloutPhase::Halted);
+    let rollouts = input.status().into_iter().chain([status]).flat_map(|one| &one.rollout);
+    let nodes = rollouts.flat_map(|rollout| &rollout.current).map(|pod| pod.node);
+    nodes.filter(|_| is_writable && !is_halted).collect()
+}
+
+/// `Ready`, unless a cause says otherwise.
+pub(super) fn ready(input: &ClusterInput, status: &ProductionKafkaStatus) -> Verdict {
+    let nodes = node_list(&restarting(input, status));
+    match status.nodes.len() {
+        _ if !nodes.is_empty() => Verdict::yes(
+            Cause::Rolling.reason(),
+            format!("node {nodes} is being restarted, every partition takes writes"),
+        ),
+        1 => Verdict::yes("AllNodesRunning", "the node runs"),
+        all => Verdict::yes("AllNodesRunning", format!("all {all} nodes run")),
+    }
+}

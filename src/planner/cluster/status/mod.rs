@@ -1,0 +1,126 @@
+//! Builds the status of a cluster from the planner's input and report.
+
+mod capacity;
+pub mod causes;
+mod conditions;
+mod hibernation;
+mod nodes;
+mod quorum;
+mod replication;
+mod security_controls;
+pub mod summary;
+mod upgradeable;
+mod verdict;
+
+use super::cause::Notice;
+use super::input::ClusterInput;
+use super::snapshot::pod::KafkaPod;
+use crate::api::{ConditionType, ListenerStatus, NodePhase, NodeStatus, ProductionKafkaStatus};
+use crate::model::listener_changes::ListenerRecords;
+use crate::model::version::METADATA;
+use crate::model::{ClientListener, Cluster, ObservedListeners};
+use crate::render::{self, DesiredObject, DisruptionsAllowed};
+use verdict::Verdict;
+
+pub use security_controls::of_objects;
+
+/// `notices`: what the planner can't know, such as a failed request.
+pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafkaStatus {
+    let mut status = fields(input);
+    let (quorum, encryption) = (status.quorum.as_ref(), input.snapshot.volumes.encryption.as_deref());
+    for (kind, verdict) in [
+        (ConditionType::Ready, causes::ready(input, &status)),
+        (ConditionType::Reconciling, summary::settled()),
+        (ConditionType::Stalled, Verdict::no("Valid", "the resource is valid")),
+        (
+            ConditionType::QuorumHealthy,
+            quorum::healthy(quorum, &status.nodes, input),
+        ),
+        (
+            ConditionType::FullyReplicated,
+            conditions::fully_replicated(status.replication.as_ref()),
+        ),
+        (ConditionType::CertificatesValid, conditions::certificates_valid(input)),
+        (ConditionType::CapacitySufficient, capacity::sufficient(input)),
+        (
+            ConditionType::EncryptedAtRest,
+            conditions::encrypted_at_rest(encryption),
+        ),
+        (ConditionType::Upgradeable, upgradeable::upgradeable(input)),
+    ] {
+        verdict.set(&mut status, kind);
+    }
+    security_controls::secure(input, &status.nodes, &status.conditions).set(&mut status, ConditionType::Secure);
+    notices.extend(causes::of_changes(input));
+    if input.snapshot.hibernation.is_resting() {
+        status = hibernation::status(input, status, &mut notices);
+    } else {
+        notices.extend(causes::of_health(input, &status));
+    }
+    status.nodes = nodes::listed(status.nodes);
+    summary::summarize(status, &input.resource, notices, input.now)
+}
+
+fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
+    let (cluster, report, old) = (&input.cluster, &input.report, input.status());
+    let nodes = capacity::steadied(nodes::nodes(input), old.map_or(&[], |old| &old.nodes));
+    let quorum = input.quorum().and_then(|view| quorum::status(view, input));
+    let is_ready = |node: &&NodeStatus| node.is_broker() && node.phase == NodePhase::Running && !node.leaving;
+    let features = input.features().into_iter().flat_map(|features| &features.finalized);
+    let loggers = report.log_levels.as_ref().map(|levels| &levels.set);
+    ProductionKafkaStatus {
+        observed_generation: Some(cluster.generation),
+        cluster_id: Some(input.state.cluster_id.to_string()),
+        kafka_version: Some(upgradeable::running(input)),
+        metadata_version: input.level(METADATA).map(i32::from),
+        finalized_features: features.map(|(name, level)| format!("{name}={level}")).collect(),
+        brokers: Some(format!(
+            "{}/{}",
+            nodes.iter().filter(is_ready).count(),
+            cluster.brokers()
+        )),
+        quorum: quorum.or_else(|| quorum::without_leader(&input.snapshot.log_ends)),
+        replication: input
+            .partitions()
+            .map(|view| replication::replication(view, cluster.min_in_sync_replicas)),
+        nodes,
+        listeners: listeners(cluster, &input.state.observed.listeners, &input.snapshot.addresses),
+        rollout: report.rollout.clone(),
+        upgrade: report.upgrade.clone(),
+        capacity: capacity::status(input, old.and_then(|old| old.capacity.as_ref())),
+        rebalance: report.rebalance.clone().or_else(|| old?.rebalance.clone()),
+        loggers: loggers.or(old.map(|old| &old.loggers)).cloned().unwrap_or_default(),
+        ..ProductionKafkaStatus::default()
+    }
+}
+
+/// PodDisruptionBudgets allow evictions only while Kafka can spare a node.
+pub fn budgets(input: &ClusterInput, status: Option<&ProductionKafkaStatus>) -> Vec<DesiredObject> {
+    let is_true = |kind| status.is_some_and(|status| crate::api::conditions::is_true(&status.conditions, kind));
+    let allowed = DisruptionsAllowed {
+        brokers: is_true(ConditionType::FullyReplicated),
+        controllers: is_true(ConditionType::QuorumHealthy),
+    };
+    render::budgets(&input.cluster, allowed, KafkaPod::any_combined(&input.snapshot.pods))
+}
+
+fn listeners(cluster: &Cluster, records: &ListenerRecords, addresses: &ObservedListeners) -> Vec<ListenerStatus> {
+    cluster
+        .listeners
+        .iter()
+        .map(|listener| ListenerStatus {
+            name: listener.name.clone(),
+            bootstrap_servers: records
+                .address_before(listener)
+                .unwrap_or_else(|| render::bootstrap_servers(cluster, listener, addresses)),
+            certificate_authority: authority(cluster, listener, addresses),
+        })
+        .collect()
+}
+
+/// Name of the Secret whose `ca.crt` clients of the listener must trust.
+fn authority(cluster: &Cluster, listener: &ClientListener, addresses: &ObservedListeners) -> String {
+    let own = listener.certificate.clone();
+    own.filter(|_| addresses.authorities.contains_key(&listener.name))
+        .unwrap_or_else(|| cluster.names.cluster_ca_cert())
+}

@@ -1,0 +1,238 @@
+//! One status entry per Kafka node: the phase of its pod, and what the pod doesn't run yet.
+
+use crate::api::{NodePhase, NodeStatus, ProductionKafkaStatus, VolumeStatus};
+use crate::model::{MountedVolume, Node, names};
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::restart_input;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::rolling_update::{Recovery, RestartReason};
+use crate::render;
+use jiff::{SignedDuration, Timestamp};
+
+/// A pod that still exists this long after it should have ended is on a Kubernetes node that doesn't answer: a kubelet
+/// reports within seconds.
+const OVERDUE: SignedDuration = SignedDuration::from_secs(60);
+/// Most volumes are provisioned within this time.
+const PROVISIONED: SignedDuration = SignedDuration::from_secs(60);
+
+/// Returns all nodes by id.
+pub fn nodes(input: &ClusterInput) -> Vec<NodeStatus> {
+    let wanted = input.nodes();
+    let mut nodes: Vec<NodeStatus> = wanted.iter().map(|node| one(input, node)).collect();
+    nodes.sort_by_key(|node| node.id);
+    nodes
+}
+
+/// The nodes that the status lists. If there are too many, it prefers controllers, then brokers that don't run, then those
+/// that wait for a restart.
+pub fn listed(mut nodes: Vec<NodeStatus>) -> Vec<NodeStatus> {
+    nodes.sort_by_key(|node| {
+        (
+            !node.is_controller(),
+            node.phase == NodePhase::Running,
+            node.pending_reasons.is_empty(),
+        )
+    });
+    nodes.truncate(ProductionKafkaStatus::LISTED_NODES);
+    nodes.sort_by_key(|node| node.id);
+    nodes
+}
+
+fn one(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
+    let pod = input.pod(node);
+    let (phase, message) = phase(input, node, pod);
+    NodeStatus {
+        id: node.id,
+        pool: node.pool.name.clone(),
+        roles: node.roles.display().to_owned(),
+        rack: node.rack.map(str::to_owned),
+        pod: node.names.pod.clone(),
+        leaving: node.leaving,
+        phase,
+        message,
+        revision: pod.and_then(|pod| pod.revision.clone()),
+        pending_reasons: pod.map(|pod| pending(input, node, pod)).unwrap_or_default(),
+        volumes: (0..node.disks.len())
+            .map(|index| VolumeStatus {
+                name: names::volume(index),
+                used_percent: used(input, node.id, index),
+            })
+            .collect(),
+    }
+}
+
+fn used(input: &ClusterInput, node: i32, index: usize) -> Option<i32> {
+    let path = render::log_dir(index);
+    let mut volumes = input.snapshot.volumes.usage.as_deref()?.volumes.iter();
+    let volume = volumes.find(|volume| volume.node == node && volume.path == path)?;
+    Some(volume.percent())
+}
+
+fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (NodePhase, Option<String>) {
+    let Some(pod) = pod else {
+        let delay = input.snapshot.delays.get(&node.names.pod);
+        let rejected = delay.and_then(|delay| delay.rejected.as_ref());
+        let rejected = rejected.map(|why| format!("Kubernetes rejects the pod: {why}"));
+        let why = rejected.or_else(|| input.snapshot.postponed.get(&node.names.stateful_set).cloned());
+        return (
+            NodePhase::Missing,
+            Some(why.unwrap_or_else(|| "the pod doesn't exist yet".to_owned())),
+        );
+    };
+    if pod.terminating {
+        return match overdue(pod, input.now) {
+            Some(why) => (NodePhase::Failing, Some(why)),
+            None => (NodePhase::Pending, Some("the pod is being deleted".into())),
+        };
+    }
+    if !pod.running {
+        if let Some(trouble) = &pod.trouble {
+            return (NodePhase::Failing, Some(with_zone(trouble, node, pod)));
+        }
+        let claim = node.disks.first().map(|disk| disk.claim.as_str());
+        return (NodePhase::Pending, Some(not_running(input.now, claim, pod)));
+    }
+    let (ready, kafka) = (pod.ready, input.kafka());
+    if !ready {
+        return late(input, pod);
+    }
+    if let Some(dirs) = kafka.and_then(|kafka| kafka.failed_dirs.get(&node.id)) {
+        return (NodePhase::Failing, Some(failed_disk(node, dirs)));
+    }
+    let fenced = kafka
+        .and_then(|kafka| kafka.brokers.as_ref())
+        .and_then(|view| view.brokers.iter().find(|broker| broker.id == node.id))
+        .is_some_and(|broker| broker.fenced);
+    if node.roles.broker && fenced {
+        return (NodePhase::Fenced, Some("Kafka still fences the broker".into()));
+    }
+    let leaving = node
+        .disks
+        .iter()
+        .find(|disk| input.snapshot.volumes.deleted.contains(&disk.claim));
+    let settings = input
+        .report
+        .broker_config
+        .as_ref()
+        .and_then(|settings| settings.rejected_by(node.id));
+    let message = leaving.map(|disk| restart_input::deleted_claim_message(&disk.claim));
+    (NodePhase::Running, message.or(settings.map(str::to_owned)))
+}
+
+/// Why a pod doesn't run yet. If it waits for its volume for longer than usual, the scheduler doesn't say why there is no
+/// volume, and for up to ten minutes it may say nothing at all. `claim`: the PVC of the first volume.
+fn not_running(now: Timestamp, claim: Option<&str>, pod: &KafkaPod) -> String {
+    let is_late = || {
+        pod.created
+            .is_some_and(|created| now.duration_since(created) > PROVISIONED)
+    };
+    match claim.filter(|_| pod.worker_node.is_none() && is_late()) {
+        Some(claim) => {
+            format!("the pod waits for its volume. If it isn't created soon, `kubectl describe pvc {claim}` says why")
+        }
+        None => pod.waiting.as_deref().unwrap_or("the pod is being started").to_owned(),
+    }
+}
+
+/// Adds the node's zone to the scheduler's message, which doesn't name it.
+fn with_zone(trouble: &str, node: &Node<'_>, pod: &KafkaPod) -> String {
+    match node.rack {
+        Some(zone) if pod.worker_node.is_none() => {
+            format!("{} (it must run in zone {zone})", trouble.trim_end_matches('.'))
+        }
+        _ => trouble.to_owned(),
+    }
+}
+
+/// Phase of a pod that runs and isn't ready.
+fn late(input: &ClusterInput, pod: &KafkaPod) -> (NodePhase, Option<String>) {
+    let delay = input.snapshot.delays.get(&pod.name);
+    if let Some(lost) = delay.and_then(|delay| delay.lost.clone()) {
+        return (NodePhase::Failing, Some(lost));
+    }
+    if let Some(Recovery::Progressing { logs_left }) = delay.map(|delay| delay.recovery) {
+        let why = format!("Kafka recovers its logs after an unclean stop, {logs_left} to go");
+        return (NodePhase::Starting, Some(why));
+    }
+    let why = pod.trouble.as_deref().unwrap_or("Kafka is starting or not ready");
+    (NodePhase::Starting, Some(why.to_owned()))
+}
+
+/// Kafka keeps running without a failed disk, and uses it again only after a restart.
+fn failed_disk(node: &Node<'_>, dirs: &[String]) -> String {
+    let claim = |dir: &String| {
+        let on = |(index, _): &(usize, &MountedVolume)| *dir == render::log_dir(*index);
+        let disk = node.disks.iter().enumerate().find(on);
+        disk.map_or_else(|| dir.clone(), |(_, disk)| format!("{dir} (claim {})", disk.claim))
+    };
+    let named: Vec<String> = dirs.iter().map(claim).collect();
+    let which = if named.is_empty() {
+        "a log directory".to_owned()
+    } else {
+        named.join(", ")
+    };
+    format!(
+        "Kafka has taken {which} offline after an error. The replicas on it are offline; other disks work. Repair the disk \
+         and restart the pod; or, to start with an empty disk, delete the PVC and then the pod"
+    )
+}
+
+/// Explains what to do about a pod that should have ended. The operator doesn't delete it by force: two processes on one
+/// disk or with one node id are worse than a missing node. Kubernetes does so once it knows that the Kubernetes node is
+/// gone.
+fn overdue(pod: &KafkaPod, now: Timestamp) -> Option<String> {
+    let late = now.duration_since(pod.ends?);
+    let worker_node = pod.worker_node.as_deref().unwrap_or("its Kubernetes node");
+    (late > OVERDUE).then(|| {
+        format!(
+            "the pod should have ended and {worker_node} doesn't confirm it. If that Kubernetes node is off for good, delete its \
+             Node object, or taint it with node.kubernetes.io/out-of-service=nodeshutdown:NoExecute: only then does \
+             Kubernetes delete the pod"
+        )
+    })
+}
+
+/// Why the pod doesn't match the resource, derived from the pod itself.
+fn pending(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> Vec<String> {
+    let mut reasons = Vec::new();
+    let wanted = input.revision(node);
+    if wanted.is_some() && pod.revision.as_ref() != wanted {
+        reasons.push("the pod runs an older configuration".to_owned());
+    }
+    let runs = pod.certificate.as_deref();
+    let serial = input.snapshot.certificates.nodes.wanted(node.id, runs, input.now);
+    if serial.is_some() && serial != runs {
+        reasons.push("the pod was started with an older certificate".to_owned());
+    }
+    let disks = input.state.disks.get(&node.id);
+    if disks.is_some_and(|disks| disks.differs(&node.pool.volumes)) {
+        reasons.push("the resource asks for other volumes".to_owned());
+    }
+    if restart_input::extra_restart_reasons(input, node, pod).contains(&RestartReason::FileSystemResizePending) {
+        reasons.push("the file system of a volume grows when the pod is replaced".to_owned());
+    }
+    if pod.restart_asked {
+        reasons.push("a restart of the pod was requested".to_owned());
+    }
+    reasons
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_pod_that_waits_long_for_its_volume_names_the_pvc() {
+        let message = "0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims. not found";
+        let unbound = json!({"type": "PodScheduled", "status": "False", "message": message});
+        for conditions in [json!([unbound]), json!([])] {
+            let pod = json!({"metadata": {"name": "p", "creationTimestamp": "2026-01-01T00:00:00Z"},
+                "status": {"conditions": conditions}});
+            let pod = KafkaPod::of(&serde_json::from_value(pod).unwrap());
+            let says = |time: &str| not_running(time.parse().unwrap(), Some("data-0"), &pod);
+            assert!(!says("2026-01-01T00:00:30Z").contains("describe pvc"));
+            assert!(says("2026-01-01T00:02:00Z").contains("`kubectl describe pvc data-0`"));
+        }
+    }
+}

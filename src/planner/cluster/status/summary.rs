@@ -1,0 +1,112 @@
+//! Derives `nextAction` and the conditions of kstatus from the causes.
+
+use super::verdict::Verdict;
+use crate::api::conditions::merge;
+use crate::api::{ConditionType, ProductionKafka, ProductionKafkaStatus};
+use crate::planner::cluster::cause::{Cause, Effect, Notice};
+use jiff::Timestamp;
+
+pub(super) fn settled() -> Verdict {
+    Verdict::no(Cause::Settled.reason(), "the cluster matches the resource")
+}
+
+/// `nextAction` and `Reconciling` name the first cause. `Ready` and `Stalled` name the first one that concerns them, and stay as
+/// they are if there is none. Conditions about the cluster itself keep the generation that they were determined for.
+pub fn summarize(
+    mut status: ProductionKafkaStatus,
+    resource: &ProductionKafka,
+    mut notices: Vec<Notice>,
+    now: Timestamp,
+) -> ProductionKafkaStatus {
+    notices.sort_by_key(|notice| notice.cause);
+    let first = notices.first().cloned().unwrap_or(Cause::Settled.with("nothing to do"));
+    let (reason, next) = (first.cause.reason(), first.to_string());
+    let observed = std::mem::replace(&mut status.observed_generation, resource.metadata.generation);
+    let unready = notices.iter().find(|one| !one.cause.properties().allows_ready);
+    if let Some(notice) = unready {
+        Verdict::no(notice.cause.reason(), &notice.message).set(&mut status, ConditionType::Ready);
+    } else if status.conditions.is_empty() {
+        Verdict::no(Cause::Failing.reason(), &first.message).set(&mut status, ConditionType::Ready);
+    }
+    let reconciling = match first.cause.properties().effect {
+        Effect::Progresses => Verdict::yes(reason, &next),
+        Effect::Rests | Effect::Stalls => Verdict::no(reason, &next),
+        Effect::None if unready.is_some() => Verdict::yes("Progressing", &next),
+        Effect::None => settled(),
+    };
+    reconciling.set(&mut status, ConditionType::Reconciling);
+    let stalls = |notice: &&Notice| notice.cause.properties().effect == Effect::Stalls;
+    if first.cause == Cause::Waiting {
+        Verdict::no(reason, "another controller may still create what is missing")
+            .set(&mut status, ConditionType::Stalled);
+    } else if let Some(notice) = notices.iter().find(stalls) {
+        Verdict::yes(notice.cause.reason(), &notice.message).set(&mut status, ConditionType::Stalled);
+    }
+    status.conditions.retain(|one| !one.is(ConditionType::DeletionHeld));
+    if let Some(notice) = notices.iter().find(|notice| notice.cause == Cause::DeletionHeld) {
+        Verdict::yes("DeletionProtection", &notice.message).set(&mut status, ConditionType::DeletionHeld);
+    }
+    if !matches!(first.cause, Cause::InvalidSpec | Cause::Waiting) {
+        status.observed_generation = observed;
+    }
+    let old = resource.status.as_ref().map(|old| old.conditions.as_slice());
+    status.conditions = merge(old, status.conditions, now);
+    status.cause = Some(<&str>::from(first.cause).to_owned());
+    status.next_action = Some(next);
+    status
+}
+
+/// Sets the conditions about Kafka to `Unknown`, because the operator has no spec with which it could observe it.
+pub fn forget_kafka(status: &mut ProductionKafkaStatus) {
+    for kind in [
+        ConditionType::QuorumHealthy,
+        ConditionType::FullyReplicated,
+        ConditionType::CapacitySufficient,
+    ] {
+        if status.conditions.iter().any(|one| one.is(kind)) {
+            Verdict::not_observed("the operator doesn't observe Kafka until the resource is corrected")
+                .set(status, kind);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use strum::IntoEnumIterator;
+
+    #[test]
+    fn next_action_and_the_conditions_agree_for_every_pair_of_causes() {
+        let example = include_str!("../../../../examples/production.yaml")
+            .split("\n---\n")
+            .find(|text| text.contains("kind: ProductionKafka"));
+        let resource = crate::cli::yaml::from_str(example.unwrap()).unwrap();
+        let mut healthy = ProductionKafkaStatus::default();
+        Verdict::yes("AllNodesRunning", "").set(&mut healthy, ConditionType::Ready);
+        for (one, other) in Cause::iter().flat_map(|one| Cause::iter().map(move |other| (one, other))) {
+            let notice = |cause: Cause| cause.with(format!("{cause:?}"));
+            let status = summarize(
+                healthy.clone(),
+                &resource,
+                vec![notice(one), notice(other)],
+                Timestamp::UNIX_EPOCH,
+            );
+            let (next, reconciling) = (status.next_action.unwrap(), &status.conditions[1]);
+            assert_eq!(next, notice(one.min(other)).to_string());
+            if reconciling.reason == "Settled" {
+                assert_eq!(
+                    [one, other].map(|cause| cause.properties().effect),
+                    [Effect::None; 2],
+                    "{one:?} {other:?}"
+                );
+            } else {
+                assert_eq!(reconciling.message, next);
+            }
+            let is_ready = crate::api::conditions::is_true(&status.conditions, ConditionType::Ready);
+            assert_eq!(
+                is_ready,
+                one.properties().allows_ready && other.properties().allows_ready
+            );
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! Deletes volumes that no Kafka node uses any more, if their pool had `storage.reclaim: Delete` while they were in
+//! use. The PVC has an annotation with this policy, so a volume that was kept on purpose is still kept when the policy
+//! changes later.
+//!
+//! There are two cases:
+//! - A broker was decommissioned. `decommission` calls this when the broker's pod and registration are gone.
+//! - A volume was replaced. The previous one is deleted when every pod runs what the resource asks for, and Kafka
+//!   reports that every partition has a leader and all its replicas in sync.
+//!
+//! It must not delete a PVC that is in use according to the cluster state, a PVC without the annotation, or a previous
+//! volume of a controller.
+
+use super::action::{Action, Plan};
+use super::input::ClusterInput;
+use crate::model::{NodeNames, NodeVolume, NodeVolumes};
+use crate::planner::rolling_update::{KafkaView, Partition};
+
+pub fn plan(input: &ClusterInput, plan: &mut Plan) {
+    let mut replaced = Vec::new();
+    for node in input.nodes().iter().filter(|node| !node.roles.controller) {
+        let known = input.state.disks.get(&node.id).into_iter();
+        let claims = known.flat_map(|known| former(&node.names, known));
+        let claims = claims.filter(|claim| input.snapshot.volumes.claims.get(claim) == Some(&true));
+        replaced.extend(claims.map(|claim| Action::DeleteVolume { node: node.id, claim }));
+    }
+    let is_safe = |kafka: &KafkaView| kafka.partitions.iter().all(is_whole);
+    if !replaced.is_empty() && input.is_settled() && plan.read_kafka(input).is_some_and(is_safe) {
+        plan.actions.extend(replaced);
+    }
+}
+
+/// The PVCs to delete with a node. Previous volumes of controllers are kept: a controller only gets a new volume when a lost
+/// quorum is recovered, and the previous one may have the only copy of the metadata that was abandoned.
+pub fn of_removed(input: &ClusterInput, id: i32, names: &NodeNames) -> Vec<String> {
+    let mut pools = input.cluster.pools.iter();
+    let is_controller = pools.any(|pool| pool.roles.controller && input.state.pool_of(id) == Some(&pool.name));
+    match input.state.disks.get(&id) {
+        Some(known) if is_controller => current(names, known),
+        Some(known) => all(names, known),
+        None => Vec::new(),
+    }
+}
+
+/// Names of the PVCs that a node used earlier and doesn't use any more.
+fn former(names: &NodeNames, known: &NodeVolumes) -> Vec<String> {
+    let current = |index: usize| known.disks.get(index).map(|disk| disk.generation);
+    let at = |(index, used): (usize, &u32)| {
+        let kept = current(index);
+        let gone = (0..*used).filter(move |generation| Some(*generation) != kept);
+        gone.map(move |generation| names.claim(index, generation))
+    };
+    known.used.iter().enumerate().flat_map(at).collect()
+}
+
+/// Names of the PVCs that a node uses.
+fn current(names: &NodeNames, known: &NodeVolumes) -> Vec<String> {
+    let disks = known.disks.iter().enumerate();
+    disks
+        .map(|(index, disk): (usize, &NodeVolume)| names.claim(index, disk.generation))
+        .collect()
+}
+
+/// Names of all PVCs that a node uses or used earlier.
+fn all(names: &NodeNames, known: &NodeVolumes) -> Vec<String> {
+    let nothing = NodeVolumes {
+        disks: Vec::new(),
+        used: known.used.clone(),
+    };
+    former(names, &nothing)
+}
+
+/// Whether every replica is in sync. For a partition without a leader, Kafka only reports which replicas were in sync
+/// before.
+fn is_whole(partition: &Partition) -> bool {
+    partition.leader.is_some() && partition.isr.len() == partition.replicas.len()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{NodeVolume, validate::tests::valid_cluster};
+
+    #[test]
+    fn pvcs_in_use_are_not_among_the_former_ones() {
+        let names = valid_cluster().names.node("brokers", 100);
+        let disk = |generation| NodeVolume {
+            generation,
+            class: None,
+        };
+        let known = NodeVolumes {
+            disks: vec![disk(2)],
+            used: vec![3, 1],
+        };
+        let pod = &names.pod;
+        let first = [format!("data-0-{pod}"), format!("data-0-{pod}-1")];
+        let second = format!("data-1-{pod}");
+        assert_eq!(
+            former(&names, &known),
+            [first.as_slice(), std::slice::from_ref(&second)].concat()
+        );
+        let all_of = [first.as_slice(), &[format!("data-0-{pod}-2"), second]].concat();
+        assert_eq!(all(&names, &known), all_of);
+    }
+
+    #[test]
+    fn replaced_volumes_are_kept_while_a_partition_is_out_of_sync_or_has_no_leader() {
+        for (leader, isr, expected) in [
+            (Some(1), vec![1, 2], true),
+            (None, vec![1, 2], false),
+            (Some(1), vec![1], false),
+        ] {
+            let partition = Partition {
+                topic: "orders".into(),
+                partition: 0,
+                leader,
+                replicas: vec![1, 2],
+                isr,
+                elr: Vec::new(),
+                min_isr: 1,
+                reassigning: false,
+            };
+            assert_eq!(is_whole(&partition), expected, "{partition:?}");
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! What `productionkafka plan` prints before random edits is what the operator then does.
+//!
+//! `PREVIEW=17` plays one sequence of edits, and `PREVIEWS=500` that many.
+
+use super::events::Event;
+use super::themes::{self, Start};
+use super::world::World;
+use super::{number, runner};
+use crate::cli::plan::report::text;
+use crate::controller::dry_run::{Preview, VoterAction};
+use crate::tests::simulation::on_one_thread;
+use proptest::collection::vec;
+use proptest::strategy::{Strategy, ValueTree};
+
+const SAMPLE: u64 = 30;
+
+#[derive(Debug, Default, PartialEq)]
+struct Changes {
+    restarts: Vec<String>,
+    voters: Vec<String>,
+    moves: Vec<String>,
+    blocks: Vec<String>,
+}
+
+/// What happens until the first block.
+fn previewed(preview: &Preview) -> Changes {
+    let mut changes = Changes::default();
+    for voter in &preview.voters {
+        match voter.action {
+            VoterAction::Add => changes.voters.push(format!("+{}", voter.node)),
+            VoterAction::Remove => changes.voters.push(format!("-{}", voter.node)),
+            VoterAction::RestartLeader => changes.restarts.push(format!("orders-controllers-{}-0", voter.node)),
+        }
+    }
+    let block = preview.holds.first();
+    let pods = preview
+        .restarts
+        .iter()
+        .flat_map(|step| &step.pods)
+        .map(|pod| pod.pod.clone());
+    changes
+        .restarts
+        .extend(pods.take_while(|pod| block.and_then(|block| block.before.as_ref()) != Some(pod)));
+    changes.moves.extend(
+        preview
+            .moves
+            .iter()
+            .map(|one| format!("{} {:?}", one.partition, one.to)),
+    );
+    changes.blocks.extend(block.map(|block| block.why.clone()));
+    changes
+}
+
+async fn executed(world: &mut World) -> Result<Changes, String> {
+    let restarts = world.simulation.taken().len();
+    let votes = world.simulation.kafka.state().votes.len();
+    for _ in 0..2 {
+        world.until("never rests", |_| true).await?;
+    }
+    let (restarts, status) = (world.simulation.taken().split_off(restarts), world.status());
+    let is_blocked = status["cause"] != "Settled" && status["cause"] != "InvalidSpec";
+    let mut kafka = world.simulation.kafka.state();
+    Ok(Changes {
+        restarts,
+        voters: kafka.votes[votes..].to_vec(),
+        moves: std::mem::take(&mut kafka.reassignments),
+        blocks: Vec::from_iter(is_blocked.then(|| status["nextAction"].as_str().unwrap().to_owned())),
+    })
+}
+
+async fn play(edits: &[Vec<Event>], all: &mut Vec<Changes>) -> Result<(), String> {
+    let mut world = World::new(Start {
+        is_early: false,
+        names_digests: false,
+        binds_at_once: false,
+    })
+    .await;
+    executed(&mut world).await?;
+    for events in edits {
+        let before = world.spec.clone();
+        for event in events {
+            Box::pin(world.happen(event)).await?;
+        }
+        let preview = world.simulation.plan(world.simulation.file()).await;
+        if !preview.findings.is_empty() {
+            // Requests still count, with the last valid spec.
+            world.spec = before;
+            world.write_spec();
+            continue;
+        }
+        let (previewed, executed) = (previewed(&preview), executed(&mut world).await?);
+        if previewed != executed {
+            return Err(format!(
+                "{events:?}\npreviewed {previewed:?}\nexecuted  {executed:?}\n{}",
+                text(&preview)
+            ));
+        }
+        all.push(executed);
+    }
+    Ok(())
+}
+
+#[test]
+fn the_operator_does_what_plan_has_printed() {
+    let cases = number("PREVIEW").map_or(0..number("PREVIEWS").unwrap_or(SAMPLE), |one| one..one + 1);
+    let (mut all, mut failures) = (Vec::new(), 0);
+    for case in cases.clone() {
+        let edits = vec(vec(themes::previewed(), 1..3), 4)
+            .new_tree(&mut runner(case))
+            .unwrap()
+            .current();
+        if let Err(difference) = on_one_thread(Box::pin(play(&edits, &mut all))) {
+            println!("PREVIEW={case} {difference}");
+            failures += 1;
+        }
+    }
+    let count = |of: fn(&Changes) -> usize| all.iter().map(of).sum::<usize>();
+    let counts = [
+        count(|one| one.restarts.len()),
+        count(|one| one.voters.len()),
+        count(|one| one.moves.len()),
+        count(|one| one.blocks.len()),
+    ];
+    println!(
+        "{} edits; restarts, changes of voters, moves and blocks: {counts:?}",
+        all.len()
+    );
+    assert_eq!(failures, 0);
+    assert!(cases.end - cases.start < SAMPLE || !counts.contains(&0));
+}
