@@ -1,16 +1,16 @@
 //! Runs the command that the command line names.
 
+use crate::cli::{self, Cli};
+use crate::{checks, demo, release, runner};
+use anyhow::{Context as _, Result, bail};
+use e2e_suites::harness::inside;
+use e2e_suites::suites::readme;
+use local_cluster::args::Target;
+use local_cluster::build::{go, operator};
+use local_cluster::cluster::{Spec, boot, containerd, down, enter, up};
+use local_cluster::paths;
 use std::fs;
 use std::process::{Command, ExitCode};
-
-use anyhow::{Context as _, Result, bail};
-
-use crate::build::{go, operator};
-use crate::cli::{self, Cli, Target};
-use crate::harness::inside;
-use crate::local_cluster::{Spec, boot, containerd, down, enter, up};
-use crate::suites::readme;
-use crate::{checks, demo, paths, release, runner};
 
 /// Runs one command.
 pub fn run(cli: Cli) -> Result<ExitCode> {
@@ -92,7 +92,7 @@ fn images(target: &Target) -> Result<()> {
 
 fn logs(name: &str, wanted: Option<&str>) -> Result<()> {
     let folder = paths::cluster(name)?.join("log");
-    let files = crate::digest::files(&folder).with_context(|| format!("cluster {name} has no logs"))?;
+    let files = local_cluster::digest::files(&folder).with_context(|| format!("cluster {name} has no logs"))?;
     for file in files {
         let log = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         match wanted {

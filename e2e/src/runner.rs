@@ -1,18 +1,18 @@
 //! Runs suites on the running local cluster, on a temporary one, or on the caller's own cluster.
 
+use crate::checks;
+use crate::checks::background::Beside;
+use crate::cli::{CheckArgs, Part, TestArgs};
+use anyhow::{Context as _, Result, bail};
+use e2e_suites::harness::suite::Suite;
+use e2e_suites::harness::{Context, Report, existing_cluster, install};
+use e2e_suites::suites;
+use local_cluster::args::{Target, UpArgs};
+use local_cluster::build::operator::{self, Purpose};
+use local_cluster::cluster::{Spec, containerd, down, enter, up};
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::time::Instant;
-
-use anyhow::{Context as _, Result, bail};
-
-use crate::build::operator::{self, Purpose};
-use crate::checks;
-use crate::checks::background::Beside;
-use crate::cli::{self, CheckArgs, Part, Target, TestArgs, UpArgs};
-use crate::harness::{Context, Report, existing_cluster, install};
-use crate::local_cluster::{Spec, containerd, down, enter, up};
-use crate::suites::{self, Suite};
 
 /// Name of the temporary cluster that is started if no cluster is running and `--name` isn't given.
 const FRESH: &str = "test";
@@ -231,7 +231,7 @@ fn on_cluster(
         }
         return work(&Context::new(target.clone(), arguments.full, arguments.only.clone())?);
     }
-    let asked_for = target.name != cli::DEFAULT_CLUSTER;
+    let asked_for = target.name != local_cluster::args::DEFAULT_CLUSTER;
     let fresh = Target {
         name: if asked_for {
             target.name.clone()
@@ -250,7 +250,7 @@ fn on_cluster(
             &UpArgs {
                 nodes,
                 kafka,
-                network: cli::Network::default(),
+                network: local_cluster::args::Network::default(),
             },
         )
     })

@@ -134,8 +134,11 @@ pub fn source_folder() -> PathBuf {
 
 /// All source files that aren't tests, in order, by their path below `src/`.
 pub fn source_files() -> Vec<PathBuf> {
-    let root = source_folder();
-    let (mut found, mut folders) = (Vec::new(), vec![root.clone()]);
+    files_in(&source_folder())
+}
+
+fn files_in(root: &Path) -> Vec<PathBuf> {
+    let (mut found, mut folders) = (Vec::new(), vec![root.to_owned()]);
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();
@@ -146,7 +149,7 @@ pub fn source_files() -> Vec<PathBuf> {
             if path.is_dir() {
                 folders.push(path);
             } else if path.extension().is_some_and(|end| end == "rs") {
-                found.push(path.strip_prefix(&root).unwrap().to_owned());
+                found.push(path.strip_prefix(root).unwrap().to_owned());
             }
         }
     }
@@ -160,18 +163,18 @@ pub fn parsed(path: &Path) -> syn::File {
     syn::parse_file(&text).unwrap()
 }
 
-/// Reads all source files.
-pub fn imports() -> Imports {
+/// Reads all source files of the crate in this folder.
+pub fn imports(root: &Path) -> Imports {
     let mut files = BTreeMap::new();
-    for path in source_files() {
+    for path in files_in(root) {
         let place = path.with_extension("");
         let mut module: Module = place.iter().map(|part| part.to_str().unwrap().to_owned()).collect();
-        module.pop_if(|name| ["mod", "lib"].contains(&name.as_str()));
+        module.pop_if(|name| ["mod", "lib", "main"].contains(&name.as_str()));
         let mut file = File {
             module: module.clone(),
             ..File::default()
         };
-        file.visit_file(&parsed(&path));
+        file.visit_file(&parsed(&root.join(path)));
         files.insert(module, file);
     }
     let all = Crate(files);

@@ -182,7 +182,7 @@ fn the_clients_of_kafka_and_connect_do_not_use_kubernetes_libraries() {
 
 #[test]
 fn no_layer_imports_a_higher_one() {
-    let imports = imports();
+    let imports = imports(&source_folder());
     let mut wrong = Vec::new();
     for (module, may_import) in MAY_IMPORT {
         let files = imports
@@ -200,9 +200,11 @@ fn no_layer_imports_a_higher_one() {
 
 #[test]
 fn there_are_no_import_cycles() {
-    let imports = imports();
-    assert!(imports.values().map(BTreeSet::len).sum::<usize>() > imports.len());
-    assert_eq!(circles(&imports), Vec::<String>::new());
+    for folder in ["src", "e2e/src", "e2e/local-cluster/src", "e2e/suites/src"] {
+        let imports = imports(&source_folder().with_file_name(folder));
+        assert!(imports.values().map(BTreeSet::len).sum::<usize>() > imports.len());
+        assert_eq!(circles(&imports), Vec::<String>::new(), "{folder}");
+    }
     let module = |name: &str| vec![name.to_owned()];
     let circle = [("a", "b"), ("b", "c"), ("c", "b"), ("d", "a")];
     let circle = circle.map(|(file, of)| (module(file), BTreeSet::from([module(of)])));

@@ -1,19 +1,13 @@
 //! Checks the alert rules without a cluster. promtool parses them and runs their tests, and every alert must have a
 //! test and an existing runbook.
 
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::exec;
+use local_cluster::paths::{self, alert_rules};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-use anyhow::{Context as _, Result, ensure};
-
-use crate::{exec, paths};
-
-/// Path of the alert rules in Prometheus's own format.
-pub fn rules() -> PathBuf {
-    paths::repository().join("charts/productionkafka/rules/alerts.yaml")
-}
 
 fn tests() -> PathBuf {
     paths::repository().join("e2e/rules/alerts_test.yaml")
@@ -22,14 +16,14 @@ fn tests() -> PathBuf {
 /// Runs `promtool check rules` and `promtool test rules`.
 pub fn judged(promtool: &Path) -> Result<()> {
     let run = |words: [&str; 2], file: &Path| exec::output(Command::new(promtool).args(words).arg(file));
-    run(["check", "rules"], &rules())?;
+    run(["check", "rules"], &alert_rules())?;
     run(["test", "rules"], &tests()).map(drop)
 }
 
 /// Checks that each alert has a runbook, and a test in which it fires.
 pub fn complete() -> Result<()> {
     let read = |path: &Path| fs::read_to_string(path).with_context(|| format!("read {}", path.display()));
-    let (rules, tests) = (read(&rules())?, read(&tests())?);
+    let (rules, tests) = (read(&alert_rules())?, read(&tests())?);
     let alerts: BTreeSet<&str> = after(&rules, "- alert: ").collect();
     ensure!(alerts.len() > 15, "only {} alerts were found", alerts.len());
     let fired: BTreeSet<&str> = tests

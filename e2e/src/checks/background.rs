@@ -1,14 +1,12 @@
 //! Runs work at the same time as the suites, which spend half of their time waiting: other suites on a second cluster,
 //! and the slow checks. The checks get only idle CPU time (`SCHED_IDLE`), so that they don't slow down the suites.
 
+use crate::cli::TestArgs;
+use anyhow::{Context as _, Result};
+use local_cluster::paths;
 use std::fs::{self, File};
 use std::path::PathBuf;
 use std::process::{Child, Command};
-
-use anyhow::{Context as _, Result};
-
-use crate::cli::TestArgs;
-use crate::paths;
 
 /// Shell script that runs its arguments with the lowest CPU priority (sched(7): autogroups, `SCHED_IDLE`).
 const IDLE: &str = r#"echo 19 2>/dev/null > /proc/self/autogroup; exec chrt --idle 0 nice -n 19 "$0" "$@""#;

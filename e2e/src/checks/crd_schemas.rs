@@ -1,15 +1,13 @@
 //! Creates JSON schemas of the operator's kinds from `crds/`, so that kubeconform finds misspelt fields in
 //! examples. They don't include CEL rules, which only an API server evaluates.
 
+use super::kubernetes_schemas;
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::{digest, paths};
+use serde_json::{Map, Value, json};
 use std::fs;
 use std::path::Path;
-
-use anyhow::{Context as _, Result, ensure};
-use serde_json::{Map, Value, json};
 use tempfile::TempDir;
-
-use super::kubernetes_schemas;
-use crate::{digest, paths};
 
 /// Writes a schema file for each kind and version into a temporary folder.
 pub fn folder() -> Result<TempDir> {

@@ -1,18 +1,16 @@
 //! Renders the charts and examples as other tools do: Flux and Argo CD from Git, and Helm as dependencies of another chart.
 
+use super::CHARTS;
+use super::manifests::Kubeconform;
+use anyhow::{Context as _, Result, bail, ensure};
+use local_cluster::build::{go, operator};
+use local_cluster::{digest, exec, paths};
+use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::{Value, json};
 use tempfile::TempDir;
-
-use super::CHARTS;
-use super::manifests::Kubeconform;
-use crate::build::{go, operator};
-use crate::{digest, exec, paths};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

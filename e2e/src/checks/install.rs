@@ -1,13 +1,11 @@
 //! Installs the command line with `cargo install --git`, as people without a checkout do.
 
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::build::{lock, remove};
+use local_cluster::{exec, paths};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
-
-use anyhow::{Context as _, Result, ensure};
-
-use crate::build::{lock, remove};
-use crate::{exec, paths};
 
 /// Name of the Git repository. Cargo keeps its copies under this name.
 const NAME: &str = "productionkafka-install-check";

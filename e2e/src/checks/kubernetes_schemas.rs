@@ -2,15 +2,13 @@
 //! and the schemas match the local cluster's version. They reject unknown fields, for which the API server only
 //! returns a warning.
 
+use anyhow::{Context as _, Result};
+use local_cluster::build::{self, go};
+use local_cluster::{exec, versions};
+use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-
-use anyhow::{Context as _, Result};
-use serde_json::{Map, Value, json};
-
-use crate::build::{self, go};
-use crate::{exec, versions};
 
 const PREFIX: &str = "#/definitions/";
 

@@ -1,15 +1,13 @@
 //! Runs kubeconform with the schemas of Kubernetes and of the operator's kinds. Needs no cluster.
 
+use super::{crd_schemas, kubernetes_schemas};
+use anyhow::{Context as _, Result, bail, ensure};
+use local_cluster::build::go;
+use local_cluster::exec;
+use serde_json::Value;
 use std::path::PathBuf;
 use std::process::Command;
-
-use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::Value;
 use tempfile::TempDir;
-
-use super::{crd_schemas, kubernetes_schemas};
-use crate::build::go;
-use crate::exec;
 
 /// Kinds of other projects, whose schemas aren't available. Any other unknown kind is an error, because it may be
 /// misspelt.

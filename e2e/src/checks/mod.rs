@@ -14,18 +14,16 @@ pub(crate) mod manifests;
 pub(crate) mod prose;
 pub(crate) mod workflows;
 
+use self::manifests::Kubeconform;
+use crate::cli::{CheckArgs, Part};
+use anyhow::{Context as _, Result, bail, ensure};
+use local_cluster::build::operator::Purpose;
+use local_cluster::build::{crates, go, released};
+use local_cluster::{digest, exec, paths, versions};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::Instant;
-
-use anyhow::{Context as _, Result, bail, ensure};
-
-use self::manifests::Kubeconform;
-use crate::build::operator::Purpose;
-use crate::build::{crates, go, released};
-use crate::cli::{CheckArgs, Part};
-use crate::{digest, exec, paths, versions};
 
 const CHARTS: [&str; 3] = ["productionkafka-crds", "productionkafka", "productionkafka-node-tuning"];
 

@@ -1,11 +1,9 @@
 //! Checks that the documentation and the operator's messages use the terms of Kafka and Kubernetes.
 
+use anyhow::{Context as _, Result, bail};
+use local_cluster::paths;
 use std::fs;
 use std::path::Path;
-
-use anyhow::{Context as _, Result, bail};
-
-use crate::paths;
 
 /// Words to avoid, and what to write instead.
 const GLOSSARY: [(&str, &str); 15] = [

@@ -1,12 +1,10 @@
 //! Checks GitHub's workflows with actionlint. Needs no network.
 
+use anyhow::{Context as _, Result, bail, ensure};
+use local_cluster::{digest, exec, paths};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-use anyhow::{Context as _, Result, bail, ensure};
-
-use crate::{digest, exec, paths};
 
 /// Broken workflows, each with a text that the error must contain.
 const BROKEN: [(&str, &str); 3] = [

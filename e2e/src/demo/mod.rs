@@ -4,16 +4,13 @@
 
 mod steps;
 
-use std::time::{Duration, Instant};
-
 use anyhow::{Context as _, Result};
-
-use crate::build::operator;
-use crate::cli::{Network, Target, UpArgs};
-use crate::harness::{Context, existing_cluster};
-use crate::harness::{diagnosis, install};
-use crate::local_cluster::{containerd, enter, up};
-use crate::versions;
+use e2e_suites::harness::{Context, diagnosis, existing_cluster, install};
+use local_cluster::args::{Network, Target, UpArgs};
+use local_cluster::build::operator;
+use local_cluster::cluster::{containerd, enter, up};
+use local_cluster::versions;
+use std::time::{Duration, Instant};
 
 /// Namespace of the resources in `examples/production.yaml`.
 const NAMESPACE: &str = "kafka";

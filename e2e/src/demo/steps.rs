@@ -1,17 +1,14 @@
 //! The steps of the demo that use the cluster.
 
+use super::{Clock, NAMESPACE, NAMESPACES};
+use anyhow::{Context as _, Result, bail, ensure};
+use e2e_suites::harness::client_pod::{BIN, Client, numbered};
+use e2e_suites::harness::{Context, diagnosis, existing_cluster};
+use local_cluster::args::Target;
+use local_cluster::paths;
+use serde_json::Value;
 use std::thread::sleep;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-
-use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::Value;
-
-use super::{Clock, NAMESPACE, NAMESPACES};
-use crate::cli::Target;
-use crate::harness::client_pod::{BIN, Client, numbered};
-use crate::harness::diagnosis;
-use crate::harness::{Context, existing_cluster};
-use crate::paths;
 
 const RECORDS: usize = 10_000;
 /// Secret that the operator creates for the example's user `payments-app`.

@@ -1,14 +1,12 @@
 //! Writes the bill of materials of the operator image in `CycloneDX` format.
 
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::build::{crates, pack, sources};
+use local_cluster::{exec, versions};
+use serde_json::{Value, json};
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-
-use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
-
-use crate::build::{crates, pack, sources};
-use crate::{exec, versions};
 
 /// Writes `sbom.cdx.json` into `to`. It lists every crate in the binary, and the JMX exporter's jar.
 pub fn write(work: &Path, to: &Path) -> Result<()> {

@@ -1,15 +1,13 @@
 //! Packages the charts with the image's digest, and renders `install.yaml` from the packages.
 
+use super::{Registry, VERSION};
+use crate::checks::manifests::Kubeconform;
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::build::{go, operator};
+use local_cluster::{exec, paths};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-use anyhow::{Context as _, Result, ensure};
-
-use super::{Registry, VERSION};
-use crate::build::{go, operator};
-use crate::checks::manifests::Kubeconform;
-use crate::{exec, paths};
 
 /// Charts in the order in which they are installed, and whether they run the operator image.
 const CHARTS: [(&str, bool); 3] = [

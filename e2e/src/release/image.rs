@@ -1,15 +1,13 @@
 //! The operator image and the command line, which is the image's binary.
 
+use super::{Built, VERSION};
+use anyhow::{Context as _, Result, bail, ensure};
+use local_cluster::build::operator::{self, Purpose};
+use local_cluster::build::pack::architecture;
+use local_cluster::build::{lock, oci, sources};
+use local_cluster::{digest, paths};
 use std::path::Path;
 use std::{fs, thread};
-
-use anyhow::{Context as _, Result, bail, ensure};
-
-use super::{Built, VERSION};
-use crate::build::operator::{self, Purpose};
-use crate::build::pack::architecture;
-use crate::build::{lock, oci, sources};
-use crate::{digest, paths};
 
 /// Name of the command line's files, before system and architecture.
 const PROGRAM: &str = "productionkafka-";

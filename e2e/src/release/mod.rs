@@ -15,15 +15,14 @@ mod image;
 mod notes;
 mod push;
 
+use crate::checks;
+use crate::cli::ReleaseArgs;
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::digest;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-
-use anyhow::{Context as _, Result, ensure};
-
-use crate::cli::ReleaseArgs;
-use crate::{checks, digest};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

@@ -1,15 +1,13 @@
 //! Writes the release notes: how to install the release, and the commits since the last one.
 
+use super::{Registry, VERSION};
+use anyhow::{Context as _, Result};
+use local_cluster::{exec, paths};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-
-use anyhow::{Context as _, Result};
-
-use super::{Registry, VERSION};
-use crate::{exec, paths};
 
 /// Number of commits to list. GitHub accepts 125 000 characters.
 const MOST: usize = 1000;

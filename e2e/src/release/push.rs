@@ -1,14 +1,12 @@
 //! Pushes the image and the charts to their registry, and signs them. Without `--push`, it prints the commands.
 
+use super::{Built, Registry, VERSION};
+use crate::cli::ReleaseArgs;
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::build::go;
+use local_cluster::exec;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-use anyhow::{Context as _, Result, ensure};
-
-use super::{Built, Registry, VERSION};
-use crate::build::go;
-use crate::cli::ReleaseArgs;
-use crate::exec;
 
 pub fn all(registry: &Registry, (image, charts): (&Built, &[PathBuf]), arguments: &ReleaseArgs) -> Result<()> {
     if !arguments.push {

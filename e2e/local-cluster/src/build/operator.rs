@@ -1,0 +1,282 @@
+//! Builds the operator image from this checkout. It contains only a static binary and the JMX exporter's jar.
+//! `images/operator/Dockerfile` builds an image with the same content.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::thread;
+
+use anyhow::{Context as _, Result, bail};
+use serde_json::json;
+
+use super::pack::{Image, docker_archive};
+use super::{cached, jdk, packages, remove};
+use crate::{digest, exec, paths, versions};
+
+/// User and group of the process. 65532 is the usual id of an unprivileged user.
+const USER: &str = "65532:65532";
+
+/// Each process reads the binary's relocations when it starts. This shrinks them from 2.5 MB to 20 KB.
+const PACKED_RELOCATIONS: &str = "link-arg=-Wl,-z,pack-relative-relocs";
+
+/// Repository of the image in the charts' default values.
+pub const REPOSITORY: &str = "localhost/productionkafka/operator";
+
+/// It has the profile and the flags of a release.
+pub const DOCKERFILE: &str = "images/operator/Dockerfile";
+
+/// What the binary is compiled for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    /// Optimised as in the source's Dockerfile, and without paths of this computer, so that the same source gives the
+    /// same bytes everywhere. Compiled dependencies are not shared with other checkouts.
+    Release,
+    /// Optimised, but quicker to compile than a release. For benchmarks, and for tests of the operator's memory.
+    Measurement,
+    /// Not optimised, so that the demo and the tests start soon.
+    Suites,
+}
+
+impl Purpose {
+    /// Name of the folder in the cache where Cargo compiles, and of its lock.
+    const fn target(self) -> &'static str {
+        match self {
+            Self::Release => "operator-release",
+            Self::Measurement => "operator-target",
+            Self::Suites => "operator-unoptimised",
+        }
+    }
+}
+
+/// Name of the image inside the cluster. Its tag is the crate's version, which both workspace members share.
+pub fn image_name() -> String {
+    format!("{REPOSITORY}:{}", env!("CARGO_PKG_VERSION"))
+}
+
+/// Builds the operator image. The archive in the checkout's `target` folder is replaced each time.
+pub fn image_for(purpose: Purpose) -> Result<PathBuf> {
+    let folder = paths::repository().join("target/e2e");
+    let layer = folder.join("operator-image");
+    fill_shared(&layer, &paths::repository(), purpose)?;
+    let archive = archive();
+    docker_archive(&image_named(&image_name()), &[layer], &archive)?;
+    Ok(archive)
+}
+
+/// The archive that [`image_for`] has written last.
+pub fn archive() -> PathBuf {
+    paths::repository().join("target/e2e/operator.tar")
+}
+
+/// The operator's binary in that image.
+pub fn binary() -> PathBuf {
+    paths::repository().join("target/e2e/operator-image/productionkafka")
+}
+
+/// Compiles the binary as for a release, which takes about a quarter of an hour. It needs less memory than [`binary`].
+pub fn binary_for_release() -> Result<PathBuf> {
+    let _lock = super::lock(Purpose::Release.target())?;
+    let target = paths::cache()?.join(Purpose::Release.target());
+    let binary = target.join("productionkafka");
+    // Another benchmark may be running it, and a running program can't be overwritten.
+    remove(&binary)?;
+    compile(&paths::repository(), &target, Purpose::Release, &binary)?;
+    Ok(binary)
+}
+
+/// Starts a cluster with `start`, and builds the operator image at the same time if it has a `purpose`. On a new machine
+/// both take minutes, and the cluster's images spend much of theirs on downloads. If both fail, the cluster's error is
+/// returned.
+pub fn image_beside(purpose: Option<Purpose>, start: impl FnOnce() -> Result<()>) -> Result<Option<PathBuf>> {
+    thread::scope(|scope| {
+        let building = purpose.map(|purpose| scope.spawn(move || image_for(purpose)));
+        let started = start();
+        let built = building.map(|handle| {
+            handle
+                .join()
+                .unwrap_or_else(|_| bail!("building the operator image crashed"))
+        });
+        started?;
+        built.transpose()
+    })
+}
+
+/// Name and configuration of the image.
+pub fn image_named(name: &str) -> Image {
+    Image {
+        name: name.to_owned(),
+        config: json!({"User": USER, "Entrypoint": ["/productionkafka"], "Env": ["PATH=/"], "WorkingDir": "/"}),
+        ..Image::default()
+    }
+}
+
+/// Writes the image's files into a folder. It compiles in the cache, which all checkouts share.
+pub fn fill_shared(layer: &Path, source: &Path, purpose: Purpose) -> Result<()> {
+    // Held until the binary is copied.
+    let _lock = super::lock(purpose.target())?;
+    fill(layer, source, &paths::cache()?.join(purpose.target()), purpose)
+}
+
+/// Writes the image's files into the folder `layer`: the binary, compiled from `source` in `target`, and the
+/// exporter.
+pub fn fill(layer: &Path, source: &Path, target: &Path, purpose: Purpose) -> Result<()> {
+    remove(layer)?;
+    fs::create_dir_all(layer)?;
+    compile(source, target, purpose, &layer.join("productionkafka"))?;
+    let jar = exporter()?;
+    fs::copy(&jar, layer.join("jmx_prometheus_javaagent.jar")).with_context(|| format!("copy {}", jar.display()))?;
+    Ok(())
+}
+
+/// Compiles the operator in its own target folder. Its flags differ from the usual ones, and would rebuild
+/// everything each time.
+fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<()> {
+    fs::create_dir_all(target)?;
+    let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
+    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.current_dir(source);
+    // A static binary also runs inside the Kafka image, whatever libc that has.
+    let mut flags = vec!["-C target-feature=+crt-static".to_owned()];
+    let dockerfile = fs::read_to_string(source.join(DOCKERFILE))
+        .with_context(|| format!("read {DOCKERFILE} in {}", source.display()))?;
+    let profile = match purpose {
+        Purpose::Measurement | Purpose::Suites => {
+            // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.
+            cargo.env("CARGO_PROFILE_RELEASE_LTO", "off");
+            // A released version is compiled once. The other setting also keeps its files apart from those of the checkout.
+            let is_checkout = source == paths::repository();
+            cargo.env("CARGO_PROFILE_RELEASE_INCREMENTAL", is_checkout.to_string());
+            if purpose == Purpose::Suites {
+                cargo.env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0");
+            }
+            "release"
+        }
+        Purpose::Release => {
+            let places = [(source, "/source"), (target, "/target"), (&cargo_home()?, "/cargo")];
+            flags.extend(places.map(|(path, name)| format!("--remap-path-prefix={}={name}", path.display())));
+            let mapped = places.map(|(path, name)| format!("-ffile-prefix-map={}={name}", path.display()));
+            cargo.env("CFLAGS", mapped.join(" "));
+            profile_of(&dockerfile)
+        }
+    };
+    cargo.args([
+        "rustc",
+        "--profile",
+        profile,
+        "--locked",
+        "--package",
+        "productionkafka",
+        "--bin",
+        "productionkafka",
+        "--target",
+        &triple,
+        "--target-dir",
+    ]);
+    cargo.arg(target);
+    if packs_relocations(&dockerfile) {
+        cargo.args(["--", "-C", PACKED_RELOCATIONS]);
+    }
+    cargo.env("RUSTFLAGS", flags.join(" "));
+    exec::run(&mut cargo).context("compile the operator")?;
+    let binary = target.join(triple).join(profile).join("productionkafka");
+    fs::copy(&binary, to).with_context(|| format!("copy {}", binary.display()))?;
+    Ok(())
+}
+
+/// The Cargo profile that a Dockerfile compiles with.
+fn profile_of(dockerfile: &str) -> &str {
+    let mut words = dockerfile.split_whitespace().skip_while(|word| *word != "--profile");
+    words.nth(1).unwrap_or("release")
+}
+
+/// Whether the Dockerfile packs relocations, and this computer's glibc can read them.
+fn packs_relocations(dockerfile: &str) -> bool {
+    let glibc = Command::new("getconf").arg("GNU_LIBC_VERSION").output();
+    dockerfile.contains(PACKED_RELOCATIONS)
+        && glibc.is_ok_and(|glibc| reads_packed_relocations(&String::from_utf8_lossy(&glibc.stdout)))
+}
+
+/// A static binary with an older glibc than 2.36 would crash at its start.
+fn reads_packed_relocations(glibc: &str) -> bool {
+    let minor = glibc
+        .trim()
+        .strip_prefix("glibc 2.")
+        .and_then(|minor| minor.parse::<u32>().ok());
+    minor.is_some_and(|minor| minor >= 36)
+}
+
+/// Folder where Cargo keeps the sources of dependencies.
+fn cargo_home() -> Result<PathBuf> {
+    let home = || Some(PathBuf::from(std::env::var_os("HOME")?).join(".cargo"));
+    let given = std::env::var_os("CARGO_HOME").map(PathBuf::from);
+    given.or_else(home).context("neither CARGO_HOME nor HOME is set")
+}
+
+/// Downloads the exporter from Maven Central and checks its SHA-256 digest.
+fn exporter() -> Result<PathBuf> {
+    cached(&format!("jmx-exporter-{}.jar", versions::JMX_EXPORTER), |scratch| {
+        packages::for_maven()?;
+        let folder = tempfile::tempdir_in(scratch.parent().unwrap_or(Path::new("/tmp")))?;
+        let mut maven = Command::new("mvn");
+        maven
+            .args([
+                "-B",
+                "-q",
+                "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy",
+            ])
+            .env("JAVA_HOME", jdk::home()?);
+        maven.arg(format!(
+            "-Dmaven.repo.local={}",
+            paths::cache()?.join("maven").display()
+        ));
+        maven.arg(format!(
+            "-Dartifact=io.prometheus.jmx:jmx_prometheus_javaagent:{}",
+            versions::JMX_EXPORTER
+        ));
+        maven
+            .arg(format!("-DoutputDirectory={}", folder.path().display()))
+            .current_dir(folder.path());
+        let _lock = super::lock("maven")?;
+        exec::quietly(&mut maven)?;
+        let jars = digest::files(folder.path())?;
+        let jar = jars.first().context("Maven copied the jar")?;
+        let found = digest::file(jar)?;
+        if found != versions::JMX_EXPORTER_SHA256 {
+            bail!(
+                "the JMX exporter has SHA-256 {found}, expected {}",
+                versions::JMX_EXPORTER_SHA256
+            );
+        }
+        fs::rename(jar, scratch).context("keep the jar")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DOCKERFILE: &str = include_str!("../../../../images/operator/Dockerfile");
+
+    #[test]
+    fn relocations_are_packed_only_with_a_glibc_that_reads_them() {
+        for (glibc, reads) in [
+            ("glibc 2.36\n", true),
+            ("glibc 2.35\n", false),
+            ("glibc 2.4", false),
+            ("", false),
+        ] {
+            assert_eq!(reads_packed_relocations(glibc), reads, "{glibc}");
+        }
+    }
+
+    #[test]
+    fn the_dockerfile_packs_relocations() {
+        assert!(DOCKERFILE.contains(PACKED_RELOCATIONS));
+    }
+
+    #[test]
+    fn a_release_is_compiled_with_the_profile_of_its_dockerfile() {
+        assert_eq!(profile_of(DOCKERFILE), "image");
+        assert_eq!(profile_of("RUN cargo build --release --locked"), "release");
+    }
+}

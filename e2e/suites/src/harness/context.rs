@@ -1,0 +1,245 @@
+//! Access to the cluster under test: kubectl and Helm, waiting for conditions, the audit log, and installing the
+//! operator. All functions work on a local cluster and on the caller's own, except where `audit` is needed.
+
+use super::Audit;
+use anyhow::{Context as _, Result, bail};
+use local_cluster::args::Target;
+use local_cluster::cluster::{Spec, enter};
+use local_cluster::{exec, paths};
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+/// Name of the Helm release and of the operator's Deployment.
+pub const RELEASE: &str = "productionkafka";
+
+/// [`Context::wait_until`] pauses for a tenth of the time that it has waited, within these limits. Each check starts a
+/// process, and takes CPU time from the cluster.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(300);
+const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+
+/// A command that runs against the target cluster: inside the local cluster, or with the caller's KUBECONFIG.
+pub fn inside(target: &Target, words: &[String]) -> Result<Command> {
+    if !target.use_current_context {
+        return enter::command(&target.name, words);
+    }
+    let (program, arguments) = words.split_first().context("a command has at least one word")?;
+    let mut command = Command::new(program);
+    command.args(arguments);
+    Ok(command)
+}
+
+pub struct Context {
+    target: Target,
+    /// Whether to run the tests that take too long for CI.
+    pub full: bool,
+    /// Run only tests whose name contains one of these texts.
+    pub only: Vec<String>,
+    /// `None` on the caller's own cluster.
+    pub audit: Option<Audit>,
+}
+
+impl Context {
+    pub fn new(target: Target, full: bool, only: Vec<String>) -> Result<Self> {
+        let audit = if target.use_current_context {
+            None
+        } else {
+            Some(Audit::at(&Spec::read(&target.name)?.audit_log()))
+        };
+        Ok(Self {
+            target,
+            full,
+            only,
+            audit,
+        })
+    }
+
+    /// Whether this is a local cluster, whose processes, logs and images are accessible. Otherwise it is the caller's
+    /// own.
+    pub fn is_local(&self) -> bool {
+        !self.target.use_current_context
+    }
+
+    /// Name of the local cluster on which other suites may run at the same time.
+    pub fn second_cluster(&self) -> String {
+        format!("{:.13}-second", self.target.name)
+    }
+
+    pub fn target(&self) -> &Target {
+        &self.target
+    }
+
+    /// A command that runs against the cluster. Use it for streamed output or for a process that runs during the test.
+    pub fn command(&self, words: &[&str]) -> Result<Command> {
+        let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
+        inside(&self.target, &words)
+    }
+
+    /// Runs `kubectl` and returns its standard output.
+    pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
+        exec::output(&mut self.command(&[&["kubectl"], arguments].concat())?)
+    }
+
+    /// Runs `kubectl … -o json` and parses its output.
+    pub fn kubectl_json(&self, arguments: &[&str]) -> Result<Value> {
+        let text = self.kubectl(&[arguments, &["-o", "json"]].concat())?;
+        serde_json::from_str(&text).with_context(|| format!("parse the answer of kubectl {}", arguments.join(" ")))
+    }
+
+    /// Server-side apply of YAML text. An error includes the API server's message. On the caller's own cluster, the
+    /// Kafka image is replaced by the one that the caller chose.
+    pub fn apply(&self, yaml: &str) -> Result<String> {
+        let words = ["kubectl", "apply", "--server-side", "--force-conflicts", "-f", "-"];
+        let yaml = crate::harness::images::with_kafka_image(&self.target, yaml);
+        exec::output_with_input(&mut self.command(&words)?, &yaml)
+    }
+
+    /// Runs a shell command inside the cluster's network and returns its standard output.
+    pub fn sh(&self, line: &str) -> Result<String> {
+        exec::output(&mut self.command(&["sh", "-c", line])?)
+    }
+
+    /// Calls `check` repeatedly until it returns a value. On timeout, the error includes the result of the last check.
+    pub fn wait_until<T>(
+        &self,
+        what: &str,
+        timeout: Duration,
+        mut check: impl FnMut() -> Result<Option<T>>,
+    ) -> Result<T> {
+        let begun = Instant::now();
+        let deadline = begun + timeout;
+        loop {
+            let attempt = check();
+            if let Ok(Some(value)) = attempt {
+                return Ok(value);
+            }
+            if Instant::now() > deadline {
+                let last = attempt
+                    .err()
+                    .map_or_else(|| "not yet".to_owned(), |error| format!("{error:#}"));
+                bail!("waited {} s until {what}: {last}", timeout.as_secs());
+            }
+            sleep((begun.elapsed() / 10).clamp(SHORTEST_PAUSE, LONGEST_PAUSE));
+        }
+    }
+
+    /// Waits until the namespace has exactly `count` pods that match `selector`, and all are ready.
+    pub fn wait_ready_pods(&self, namespace: &str, selector: &str, count: usize, timeout: Duration) -> Result<()> {
+        self.wait_until(
+            &format!("{count} pods {selector} in {namespace} are Ready"),
+            timeout,
+            || {
+                let pods = self.kubectl_json(&["-n", namespace, "get", "pods", "-l", selector])?;
+                let pods = pods
+                    .pointer("/items")
+                    .and_then(Value::as_array)
+                    .cloned()
+                    .unwrap_or_default();
+                let ready = pods.iter().filter(|pod| is_ready(pod)).count();
+                if ready == count && pods.len() == count {
+                    Ok(Some(()))
+                } else {
+                    bail!("{ready} of {} are Ready", pods.len())
+                }
+            },
+        )
+    }
+
+    /// Installs or upgrades the CRDs and the operator from this checkout's charts, and waits until the operator is
+    /// ready. `values` is YAML.
+    pub fn install_operator(&self, namespace: &str, values: &str) -> Result<()> {
+        self.install_chart("productionkafka-crds", namespace, "")?;
+        self.install_chart(RELEASE, namespace, values)
+    }
+
+    /// Installs or upgrades one of this checkout's charts as a release of the same name, and waits until it is ready.
+    /// `values` is YAML. The chart is packaged first, as for a release, so it must not need other files.
+    pub fn install_chart(&self, release: &str, namespace: &str, values: &str) -> Result<()> {
+        let folder = tempfile::tempdir().context("a folder for the packaged chart")?;
+        let (chart, to) = (
+            paths::repository().join("charts").join(release),
+            folder.path().to_string_lossy(),
+        );
+        let words = ["helm", "package", &chart.to_string_lossy(), "--destination", &to];
+        exec::quietly(&mut self.command(&words)?)?;
+        let package = folder
+            .path()
+            .join(format!("{release}-{}.tgz", env!("CARGO_PKG_VERSION")));
+        self.install_from(&package, release, namespace, values)
+    }
+
+    /// Like [`Context::install_chart`], with a chart from another folder, which isn't packaged.
+    pub fn install_chart_of(&self, charts: &Path, release: &str, namespace: &str, values: &str) -> Result<()> {
+        self.install_from(&charts.join(release), release, namespace, values)
+    }
+
+    fn install_from(&self, chart: &Path, release: &str, namespace: &str, values: &str) -> Result<()> {
+        let chart: PathBuf = chart
+            .canonicalize()
+            .with_context(|| format!("find the chart {}", chart.display()))?;
+        let chart = chart.to_string_lossy();
+        let words = [
+            "helm",
+            "upgrade",
+            "--install",
+            release,
+            &chart,
+            "--namespace",
+            namespace,
+            "--create-namespace",
+        ];
+        let rest = ["--values", "-", "--wait", "--timeout", "180s"];
+        exec::output_with_input(&mut self.command(&[&words[..], &rest].concat())?, values).map(drop)
+    }
+
+    /// Deletes a namespace, and waits until it is gone.
+    pub fn delete_namespace(&self, namespace: &str) -> Result<()> {
+        self.kubectl(&[
+            "delete",
+            "namespace",
+            namespace,
+            "--ignore-not-found",
+            "--wait",
+            "--timeout=180s",
+        ])
+        .map(drop)
+    }
+
+    /// Creates a namespace that only admits pods of the restricted Pod Security profile, and labels it as created by
+    /// this program. The label has its own field manager, so that applying another manifest of the namespace doesn't
+    /// remove it.
+    pub fn restricted_namespace(&self, namespace: &str) -> Result<()> {
+        let labels = format!("pod-security.kubernetes.io/enforce: restricted, {MARK}: \"true\"");
+        let yaml = format!("apiVersion: v1\nkind: Namespace\nmetadata: {{name: {namespace}, labels: {{{labels}}}}}\n");
+        self.apply_as("e2e", &yaml)
+    }
+
+    /// Server-side apply with the given field manager.
+    pub fn apply_as(&self, manager: &str, yaml: &str) -> Result<()> {
+        let manager = format!("--field-manager={manager}");
+        let words = [
+            "kubectl",
+            "apply",
+            "--server-side",
+            "--force-conflicts",
+            &manager,
+            "-f",
+            "-",
+        ];
+        exec::output_with_input(&mut self.command(&words)?, yaml).map(drop)
+    }
+}
+
+fn is_ready(pod: &Value) -> bool {
+    let conditions = pod.pointer("/status/conditions").and_then(Value::as_array);
+    let ready = |condition: &Value| {
+        condition.get("type") == Some(&"Ready".into()) && condition.get("status") == Some(&"True".into())
+    };
+    pod.pointer("/metadata/deletionTimestamp").is_none()
+        && conditions.is_some_and(|conditions| conditions.iter().any(ready))
+}
+
+/// Label of the namespaces that the demo and the suites create. Namespaces without it are never used or deleted.
+pub const MARK: &str = "e2e.productionkafka.dev/made-here";

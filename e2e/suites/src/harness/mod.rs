@@ -1,0 +1,26 @@
+//! What suites and the demo work with: access to a cluster, clients, test results and measurements.
+
+pub mod audit;
+pub mod client_pod;
+mod context;
+pub mod diagnosis;
+pub mod documented;
+pub mod dry_run;
+pub mod existing_cluster;
+pub mod images;
+pub mod install;
+pub mod kafka_tools;
+mod measurements;
+mod processes;
+mod report;
+pub mod resources;
+mod server;
+pub mod server_pod;
+pub mod suite;
+
+pub use audit::Audit;
+pub use context::{Context, RELEASE, inside};
+pub use measurements::Figures;
+pub use processes::Processes;
+pub use report::{Measurement, Report};
+pub use server::Server;

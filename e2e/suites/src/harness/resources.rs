@@ -1,0 +1,151 @@
+//! Helpers for the operator's resources: start a Kafka cluster, wait until one is ready, delete a namespace
+//! quickly.
+
+use super::diagnosis::{self, kinds};
+use super::{Context, Report, install};
+use anyhow::{Result, bail};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// Installs the operator, applies a manifest, and waits until its `ProductionKafka` `name` is ready.
+pub fn start(context: &Context, namespace: &str, (name, manifest): (&str, &str), timeout: Duration) -> Result<()> {
+    install::operator(context, "")?;
+    context.restricted_namespace(namespace)?;
+    context.apply(manifest)?;
+    wait_ready(context, namespace, &format!("pk/{name}"), timeout).map(drop)
+}
+
+/// Ends a suite. If a test failed, it prints the state of the namespace and keeps it. Otherwise it deletes the
+/// namespace.
+pub fn end(context: &Context, namespace: &str, report: Report) -> Result<Report> {
+    if report.failed.is_empty() {
+        discard(context, namespace)?;
+    } else {
+        diagnosis::print(context, namespace, install::NAMESPACE);
+    }
+    Ok(report)
+}
+
+/// A small node pool with one role.
+pub fn pool(name: &str, role: &str, replicas: i32) -> Value {
+    json!({
+        "name": name,
+        "roles": [role],
+        "replicas": replicas,
+        "storage": {"volumes": [{"size": "1Gi"}]},
+        "resources": {"requests": {"cpu": "50m", "memory": "512Mi"}, "limits": {"memory": "1Gi"}},
+    })
+}
+
+/// Waits until `object`, for example `pk/orders`, is ready. On timeout, the error includes its conditions.
+pub fn wait_ready(context: &Context, namespace: &str, object: &str, timeout: Duration) -> Result<Value> {
+    context.wait_until(&format!("{object} is Ready"), timeout, || {
+        let resource = context.kubectl_json(&["-n", namespace, "get", object])?;
+        if diagnosis::holds(&resource, "Ready") {
+            return Ok(Some(resource));
+        }
+        bail!("{}", diagnosis::summary(&resource))
+    })
+}
+
+/// A value of a Secret.
+pub fn secret_text(context: &Context, namespace: &str, secret: &str, key: &str) -> Result<String> {
+    let template = format!("go-template={{{{index .data {key:?} | base64decode}}}}");
+    context.kubectl(&["-n", namespace, "get", "secret", secret, "-o", &template])
+}
+
+/// Deletes a namespace and everything in it.
+pub fn clean(context: &Context, namespace: &str) -> Result<()> {
+    empty(context, namespace)?;
+    context.delete_namespace(namespace)
+}
+
+/// Like [`clean`], but waits only for the pods. Kubernetes deletes the rest while the next suite starts.
+pub fn discard(context: &Context, namespace: &str) -> Result<()> {
+    empty(context, namespace)?;
+    let words = ["delete", "namespace", namespace, "--ignore-not-found", "--wait=false"];
+    context.kubectl(&words).map(drop)
+}
+
+/// Deletes the resources and pods of a namespace.
+fn empty(context: &Context, namespace: &str) -> Result<()> {
+    let kinds = kinds(context)?;
+    if !kinds.is_empty() {
+        orphan(context, namespace, &kinds)?;
+    }
+    stop_pods(context, namespace)
+}
+
+/// Deletes objects but not their dependents, because garbage collection would give each pod its whole grace period.
+fn orphan(context: &Context, namespace: &str, kinds: &str) -> Result<()> {
+    let words = [
+        "-n",
+        namespace,
+        "delete",
+        kinds,
+        "--all",
+        "--cascade=orphan",
+        "--wait=false",
+    ];
+    context.kubectl(&words).map(drop)
+}
+
+/// Deletes all pods with a grace period of 1 s. Otherwise the last node with both roles would wait five minutes for
+/// a lost quorum, and Kubernetes would check the namespace again only after half of the longest grace period.
+fn stop_pods(context: &Context, namespace: &str) -> Result<()> {
+    let delete = [
+        "-n",
+        namespace,
+        "delete",
+        "pods",
+        "--all",
+        "--grace-period=1",
+        "--wait=false",
+    ];
+    context.wait_until("the pods are gone", Duration::from_mins(2), || {
+        orphan(context, namespace, "statefulsets,jobs")?;
+        context.kubectl(&delete)?;
+        let left = context.kubectl(&["-n", namespace, "get", "pods", "-o", "name"])?;
+        Ok(left.is_empty().then_some(()))
+    })
+}
+
+/// Waits until the condition `Ready` of `object` has all these words, and prints its message.
+pub fn wait_message(context: &Context, namespace: &str, object: &str, words: &[&str]) -> Result<Value> {
+    context.wait_until(&format!("{object} says {words:?}"), Duration::from_mins(3), || {
+        let resource = context.kubectl_json(&["-n", namespace, "get", object])?;
+        match diagnosis::condition(&resource, "Ready")
+            .filter(|ready| words.iter().all(|word| ready.to_string().contains(word)))
+        {
+            Some(ready) => println!("          {}", ready.get("message").unwrap_or(ready)),
+            None => bail!("{}", diagnosis::summary(&resource)),
+        }
+        Ok(Some(resource))
+    })
+}
+
+/// Applies a merge patch to a manifest.
+pub fn merge(manifest: &mut Value, patch: &Value) {
+    match (manifest, patch) {
+        (Value::Object(fields), Value::Object(changes)) => {
+            for (name, change) in changes {
+                merge(fields.entry(name).or_insert(Value::Null), change);
+            }
+            fields.retain(|_, value| !value.is_null());
+        }
+        (manifest, patch) => manifest.clone_from(patch),
+    }
+}
+
+/// A resource of a file in `examples`, with a merge patch.
+pub fn example(file: &str, name: &str, patch: &Value) -> Result<Value> {
+    let text = std::fs::read_to_string(local_cluster::paths::repository().join("examples").join(file))?;
+    for document in text.split("\n---\n") {
+        let mut resource: Value = serde_saphyr::from_str(document)?;
+        if resource.pointer("/metadata/name") == Some(&json!(name)) {
+            merge(&mut resource, patch);
+            return Ok(resource);
+        }
+    }
+    bail!("examples/{file} has no resource {name}")
+}

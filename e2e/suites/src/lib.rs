@@ -1,0 +1,5 @@
+//! The end-to-end suites and benchmarks.
+
+pub mod harness;
+pub mod ledger;
+pub mod suites;

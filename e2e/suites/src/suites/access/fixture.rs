@@ -1,0 +1,97 @@
+//! What the tests in this folder share.
+
+use crate::harness::{Context, diagnosis, resources};
+use anyhow::{Result, bail};
+use local_cluster::versions::DEFAULT_KAFKA;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+pub const NAMESPACE: &str = "access";
+
+pub const CLUSTER: &str = "orders";
+
+/// Name of a broker pod that keeps running.
+pub const BROKER: &str = "orders-brokers-100-0";
+
+pub const READY: Duration = Duration::from_mins(5);
+
+/// Time limit for a user to become ready. Its ACLs are set by a Job.
+pub const SOON: Duration = Duration::from_mins(2);
+
+pub fn start(context: &Context) -> Result<()> {
+    resources::start(context, NAMESPACE, (CLUSTER, &resource().to_string()), READY)
+}
+
+/// The suite's cluster. Clients must re-authenticate every 10 s, so that an old password is soon tried again.
+pub fn resource() -> Value {
+    json!({
+        "apiVersion": "productionkafka.dev/v1alpha1",
+        "kind": "ProductionKafka",
+        "metadata": {"name": CLUSTER, "namespace": NAMESPACE},
+        "spec": {
+            "version": DEFAULT_KAFKA,
+            "nodePools": [resources::pool("controllers", "Controller", 1), resources::pool("brokers", "Broker", 3)],
+            "listeners": [
+                {"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}},
+                {"name": "mtls", "port": 9095, "authentication": {"type": "Mtls"}},
+            ],
+            "security": {"delegationTokens": {"expiry": "1h"}},
+            "tuning": {
+                "config": {"connections.max.reauth.ms": "10000"},
+                "jvm": {"options": ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]},
+            },
+        },
+    })
+}
+
+/// Merges `spec` into the spec of an object such as `pku/app`.
+pub fn change(context: &Context, object: &str, spec: &Value) -> Result<()> {
+    let patch = json!({"spec": spec}).to_string();
+    let words = ["-n", NAMESPACE, "patch", object, "--type=merge", "-p", &patch];
+    context.kubectl(&words).map(drop)
+}
+
+/// Sets the cluster's listeners to the suite's own and `more`.
+pub fn listen(context: &Context, more: Vec<Value>) -> Result<()> {
+    let own = resource();
+    let own = own.pointer("/spec/listeners").and_then(Value::as_array).cloned();
+    let all: Vec<Value> = own.into_iter().flatten().chain(more).collect();
+    change(context, &format!("pk/{CLUSTER}"), &json!({"listeners": all}))
+}
+
+/// Creates a user, and waits until it is ready.
+pub fn user(context: &Context, name: &str, spec: &Value) -> Result<()> {
+    let mut object = json!({
+        "apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaUser",
+        "metadata": {"name": name, "namespace": NAMESPACE},
+        "spec": {"cluster": CLUSTER, "authentication": {"type": "ScramSha512"}},
+    });
+    if let (Some(all), Some(more)) = (
+        object.pointer_mut("/spec").and_then(Value::as_object_mut),
+        spec.as_object(),
+    ) {
+        all.extend(more.clone());
+    }
+    context.apply(&object.to_string())?;
+    resources::wait_ready(context, NAMESPACE, &format!("pku/{name}"), SOON).map(drop)
+}
+
+/// Waits until the rolling restart is complete and the cluster is ready.
+pub fn settled(context: &Context) -> Result<()> {
+    let generation = |object: &Value, field: &str| object.pointer(field).and_then(Value::as_i64);
+    context.wait_until("the roll is over", Duration::from_mins(8), || {
+        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
+        let seen = generation(&resource, "/status/observedGeneration") == generation(&resource, "/metadata/generation");
+        let calm = resource.pointer("/status/rollout").is_none() && !diagnosis::holds(&resource, "Reconciling");
+        if seen && calm && diagnosis::holds(&resource, "Ready") {
+            return Ok(Some(()));
+        }
+        bail!("{}", diagnosis::summary(&resource))
+    })?;
+    resources::wait_ready(context, NAMESPACE, &format!("pk/{CLUSTER}"), READY).map(drop)
+}
+
+/// Prints a line of details below the test that it belongs to.
+pub fn say(line: &str) {
+    println!("          {line}");
+}

@@ -1,0 +1,164 @@
+//! What the tests in this folder share.
+
+use crate::harness::{Context, diagnosis};
+use crate::ledger::{Authentication, Ledger, Load};
+use anyhow::{Context as _, Result, bail, ensure};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+pub const NAMESPACE: &str = "trust";
+
+pub const CLUSTER: &str = "orders";
+
+pub const READY: Duration = Duration::from_mins(5);
+
+/// Time limit for new certificates at the listeners. The kubelet updates a mounted Secret within two minutes, later
+/// on a busy machine.
+pub const SHOWN: Duration = Duration::from_mins(5);
+
+/// Seconds in which both the old and the new credentials are valid.
+pub const OVERLAP: u64 = 60;
+
+/// Ports of the two client listeners.
+pub const PORTS: [i32; 2] = [9094, 9095];
+
+/// Merges `spec` into the cluster's spec.
+pub fn merge(context: &Context, spec: &Value) -> Result<()> {
+    let (cluster, patch) = (format!("pk/{CLUSTER}"), json!({"spec": spec}).to_string());
+    let words = ["-n", NAMESPACE, "patch", &cluster, "--type=merge", "-p", &patch];
+    context.kubectl(&words).map(drop)
+}
+
+/// Requests an action by setting the annotation `productionkafka.dev/WHAT` to the current time.
+pub fn ask(context: &Context, what: &str) -> Result<()> {
+    let annotation = format!("productionkafka.dev/{what}={}", jiff::Timestamp::now());
+    let words = [
+        "-n",
+        NAMESPACE,
+        "annotate",
+        "--overwrite",
+        &format!("pk/{CLUSTER}"),
+        &annotation,
+    ];
+    context.kubectl(&words).map(drop)
+}
+
+pub fn texts(context: &Context, secret: &str) -> Result<BTreeMap<String, String>> {
+    let secret = context.kubectl_json(&["-n", NAMESPACE, "get", "secret", secret])?;
+    let data = secret.get("data").and_then(Value::as_object);
+    let decode = |(key, value): (&String, &Value)| {
+        let bytes = STANDARD.decode(value.as_str().unwrap_or_default())?;
+        Ok((key.clone(), String::from_utf8(bytes)?))
+    };
+    data.into_iter().flatten().map(decode).collect()
+}
+
+/// Pods of the Kafka nodes: name, uid with the number of restarts, and address.
+pub fn pods(context: &Context) -> Result<BTreeMap<String, (String, String)>> {
+    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", "productionkafka.dev/node-id"])?;
+    let named = |pod: &Value| {
+        let text = |field: &str| pod.pointer(field).and_then(Value::as_str).map(str::to_owned);
+        let restarts = pod.pointer("/status/containerStatuses/0/restartCount");
+        let process = format!("{} {}", text("/metadata/uid")?, restarts?);
+        Some((text("/metadata/name")?, (process, text("/status/podIP")?)))
+    };
+    Ok(diagnosis::items(&list).iter().filter_map(named).collect())
+}
+
+/// Output of `openssl x509` for the first certificate in a PEM text, which may also contain a key.
+pub fn said(context: &Context, pem: &str, what: &str) -> Result<String> {
+    let file = tempfile::NamedTempFile::new()?;
+    let start = pem.find("-----BEGIN CERTIFICATE").context("a certificate")?;
+    std::fs::write(file.path(), pem.get(start..).unwrap_or_default())?;
+    let line = format!("openssl x509 -noout -{what} -in {}", file.path().display());
+    Ok(context.sh(&line)?.trim().to_owned())
+}
+
+/// Output of `openssl x509` for the certificate that a listener presents. Empty if there is none.
+pub fn shown(context: &Context, address: &str, port: i32, what: &str) -> Result<String> {
+    let line = format!(
+        "timeout 10 openssl s_client -connect {address}:{port} </dev/null 2>/dev/null | openssl x509 -noout -{what} 2>/dev/null || true"
+    );
+    Ok(context.sh(&line)?.trim().to_owned())
+}
+
+/// Waits until every broker presents the certificate of its Secret at both client listeners, and it isn't the one
+/// in `other_than`. Returns the serial numbers by pod.
+pub fn all_shown(context: &Context, other_than: &BTreeMap<String, String>) -> Result<BTreeMap<String, String>> {
+    context.wait_until("every listener shows its new certificate", SHOWN, || {
+        let mut all = BTreeMap::new();
+        for (pod, (_, address)) in pods(context)?.iter().filter(|(pod, _)| pod.contains("brokers")) {
+            let secret = format!("{}-server-tls", pod.trim_end_matches("-0"));
+            let serial = said(
+                context,
+                texts(context, &secret)?.get("server.pem").context("server.pem")?,
+                "serial",
+            )?;
+            if other_than.get(pod) == Some(&serial) {
+                bail!("{pod}: not made anew yet");
+            }
+            for port in PORTS {
+                let at_port = shown(context, address, port, "serial")?;
+                if at_port != serial {
+                    bail!("{pod}:{port} shows {at_port}, wanted {serial}");
+                }
+            }
+            all.insert(pod.clone(), serial);
+        }
+        ensure!(all.len() == 3, "{all:?}");
+        Ok(Some(all))
+    })
+}
+
+/// Waits until no change is in progress and the cluster is ready.
+pub fn settled(context: &Context) -> Result<()> {
+    context.wait_until("everything runs what it should", Duration::from_mins(10), || {
+        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
+        let certificates = reason(&resource, "CertificatesValid");
+        let calm = resource.pointer("/status/rollout").is_none() && !diagnosis::holds(&resource, "Reconciling");
+        if calm && certificates == "Current" && diagnosis::holds(&resource, "Ready") {
+            return Ok(Some(()));
+        }
+        bail!("certificates {certificates}; {}", diagnosis::summary(&resource))
+    })
+}
+
+pub fn reason(resource: &Value, kind: &str) -> String {
+    let conditions = resource.pointer("/status/conditions").and_then(Value::as_array);
+    let mut found = conditions
+        .into_iter()
+        .flatten()
+        .filter(|condition| condition["type"] == kind);
+    let reason = found.next().and_then(|condition| condition["reason"].as_str());
+    reason.unwrap_or_default().to_owned()
+}
+
+/// Errors of clients that can't connect or authenticate.
+pub const TROUBLE: &str =
+    "SaslAuthenticationException|SslAuthenticationException|SSLHandshakeException|Authentication failed";
+
+pub fn load<'a>(context: &'a Context, name: &str, authentication: Authentication) -> Result<Ledger<'a>> {
+    let load = Load {
+        rate: 200,
+        authentication,
+        ..Load::new(name).in_batches()
+    };
+    Ledger::start(context, NAMESPACE, CLUSTER, load)
+}
+
+/// Ends a load. It must have lost no record, and had no certificate or authentication errors.
+pub fn blameless(ledger: Ledger<'_>) -> Result<()> {
+    let trouble = ledger.grep(TROUBLE)?;
+    ensure!(trouble.is_empty(), "a running application was told: {trouble}");
+    let report = ledger.finish()?;
+    say(report.text().lines().next().unwrap_or_default());
+    report.verdict()
+}
+
+/// Prints a line of details below the test that it belongs to.
+pub fn say(line: &str) {
+    println!("          {line}");
+}

@@ -1,0 +1,148 @@
+//! Runs `productionkafka verify` on a running cluster. Only the controls that need a user's action may fail, and
+//! the exit code must match.
+
+use super::fixture::{CLUSTER, NAMESPACE, say};
+use crate::harness::{Context, Report};
+use anyhow::{Context as _, Result, bail, ensure};
+use local_cluster::build::operator;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+const POD: &str = "verify";
+const CLASS: &str = "storageclass/standard";
+const VOUCHED: &str = "productionkafka.dev/encrypted-at-rest";
+
+pub fn run(context: &Context, report: &mut Report) {
+    report.test(
+        "the controls of a running cluster fail for what's left to do, and for nothing else",
+        || {
+            let result = verified(context);
+            // The StorageClass is shared, so the annotation must be removed.
+            context.kubectl(&["annotate", CLASS, &format!("{VOUCHED}-")])?;
+            super::admission_policies::protect(context, false)?;
+            end_review(context)?;
+            result
+        },
+    );
+    report.test("a sabotaged cluster fails every control that an object shows", || {
+        review(context)?;
+        let result = super::failing_controls::run(context);
+        end_review(context)?;
+        result
+    });
+}
+
+/// Creates a service account for the pod that runs the command.
+fn review(context: &Context) -> Result<()> {
+    context.kubectl(&["-n", NAMESPACE, "create", "serviceaccount", "reviewer"])?;
+    let account = format!("--serviceaccount={NAMESPACE}:reviewer");
+    let words = [
+        "create",
+        "clusterrolebinding",
+        "trust-reviewer",
+        "--clusterrole=cluster-admin",
+        &account,
+    ];
+    context.kubectl(&words).map(drop)
+}
+
+fn end_review(context: &Context) -> Result<()> {
+    context.kubectl(&["delete", "clusterrolebinding", "trust-reviewer", "--ignore-not-found"])?;
+    let words = [
+        "-n",
+        NAMESPACE,
+        "delete",
+        "serviceaccount/reviewer",
+        "pod/verify",
+        "--ignore-not-found",
+        "--grace-period=1",
+    ];
+    context.kubectl(&words).map(drop)
+}
+
+fn verified(context: &Context) -> Result<()> {
+    review(context)?;
+    // The images have tags instead of digests, deletion protection is off, and the StorageClass doesn't show
+    // encryption.
+    let (code, failed, _) = judged(context, "")?;
+    ensure!(failed == BTreeSet::from([8, 21, 43]), "{failed:?} failed");
+    ensure!(code == 3, "it ended with {code}");
+    context.kubectl(&["annotate", "--overwrite", CLASS, &format!("{VOUCHED}=a test")])?;
+    // The operator reads StorageClasses when the cluster's resource changes.
+    super::admission_policies::protect(context, true)?;
+    context.wait_until("the class is seen", Duration::from_mins(1), || {
+        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
+        Ok((super::fixture::reason(&resource, "EncryptedAtRest") == "ShownByStorageClass").then_some(()))
+    })?;
+    let (code, failed, open) = judged(context, "8")?;
+    ensure!(
+        failed == BTreeSet::from([8]) && code == 0,
+        "{failed:?} failed, it ended with {code}"
+    );
+    // Controls 9 and 45 are about the content and origin of images. Control 36 needs `prune`, because others may have
+    // set ACLs otherwise.
+    ensure!(open == BTreeSet::from([9, 36, 45]), "{open:?} weren't checked");
+    Ok(())
+}
+
+/// Runs the command. Returns its exit code, the failed controls, and those that weren't checked.
+pub fn judged(context: &Context, except: &str) -> Result<(i64, BTreeSet<u64>, BTreeSet<u64>)> {
+    context.kubectl(&[
+        "-n",
+        NAMESPACE,
+        "delete",
+        "pod",
+        POD,
+        "--ignore-not-found",
+        "--grace-period=1",
+    ])?;
+    context.apply(&pod(except).to_string())?;
+    let code = context.wait_until("the command has ended", Duration::from_mins(1), || {
+        let pod = context.kubectl_json(&["-n", NAMESPACE, "get", "pod", POD])?;
+        let code = pod
+            .pointer("/status/containerStatuses/0/state/terminated/exitCode")
+            .and_then(Value::as_i64);
+        match code {
+            Some(code) => Ok(Some(code)),
+            None => bail!("{:?}", pod.pointer("/status/phase")),
+        }
+    })?;
+    let text = context.kubectl(&["-n", NAMESPACE, "logs", POD])?;
+    let output: Value = serde_json::from_str(&text).with_context(|| text.clone())?;
+    let controls = output.get("controls").and_then(Value::as_array).context("controls")?;
+    ensure!(controls.len() == 50, "{} controls", controls.len());
+    let of = |verdict: &str| -> BTreeSet<u64> {
+        let all = controls.iter().filter(|control| control["verdict"] == verdict);
+        all.filter_map(|control| control["id"].as_u64()).collect()
+    };
+    let shown = |control: &&Value| control["verdict"] == "FAIL" || control["verdict"] == "not checked";
+    for control in controls.iter().filter(shown) {
+        say(&format!(
+            "{} {}",
+            control["id"],
+            control["evidence"].as_str().unwrap_or_default()
+        ));
+    }
+    Ok((code, of("FAIL"), of("not checked")))
+}
+
+fn pod(except: &str) -> Value {
+    let mut words = vec!["/productionkafka", "verify", CLUSTER, "-n", NAMESPACE, "-o", "json"];
+    if !except.is_empty() {
+        words.extend(["--except", except]);
+    }
+    json!({
+        "apiVersion": "v1", "kind": "Pod",
+        "metadata": {"name": POD, "namespace": NAMESPACE},
+        "spec": {
+            "restartPolicy": "Never",
+            "serviceAccountName": "reviewer",
+            "securityContext": {"runAsNonRoot": true, "runAsUser": 65532, "seccompProfile": {"type": "RuntimeDefault"}},
+            "containers": [{
+                "name": POD, "image": operator::image_name(), "imagePullPolicy": "IfNotPresent", "command": words,
+                "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}},
+            }],
+        },
+    })
+}

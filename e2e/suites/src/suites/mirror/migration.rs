@@ -1,0 +1,164 @@
+//! Moves a topic and its consumer group from a Kafka that this operator doesn't manage, with the steps of
+//! `docs/mirrors.md`. That Kafka is one process in a pod, configured by hand.
+
+use super::fixture::evidence;
+use super::sites::{self, EAST, MOVED, Sites, WEST, connect};
+use crate::harness::client_pod::{BIN, Client, numbered};
+use crate::harness::{Context, Report, diagnosis};
+use anyhow::{Result, bail, ensure};
+use local_cluster::cluster::pki;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// Name of the old cluster's pod and Service, of the Secrets, and of the mirror.
+const OLD: &str = "old";
+const PASSWORD: &str = "of-the-old-cluster";
+const COUNT: usize = 1000;
+const GROUP: &str = "app-moved";
+
+/// Clients log in with SASL/PLAIN, or use a listener without TLS and login. Tools in the pod use a listener of its own.
+const SERVER: &str = "process.roles=broker,controller
+node.id=1
+controller.quorum.voters=1@localhost:9093
+listeners=CLIENTS://:9092,OPEN://:9095,CONTROLLER://localhost:9093,LOCAL://localhost:9094
+advertised.listeners=CLIENTS://old.east.svc:9092,OPEN://old.east.svc:9095,LOCAL://localhost:9094
+listener.security.protocol.map=CLIENTS:SASL_SSL,OPEN:PLAINTEXT,CONTROLLER:PLAINTEXT,LOCAL:PLAINTEXT
+controller.listener.names=CONTROLLER
+inter.broker.listener.name=LOCAL
+sasl.enabled.mechanisms=PLAIN
+ssl.keystore.type=PEM
+ssl.keystore.location=/secrets/old/keystore.pem
+offsets.topic.replication.factor=1
+transaction.state.log.replication.factor=1
+transaction.state.log.min.isr=1
+group.initial.rebalance.delay.ms=0
+log.dirs=/tmp/kafka
+";
+
+pub fn run(sites: &Sites<'_>, report: &mut Report) {
+    report.test(
+        "a topic and its group move here from a Kafka that this operator doesn't manage, also without TLS and login",
+        || migrate(sites),
+    );
+}
+
+fn migrate(sites: &Sites<'_>) -> Result<()> {
+    let context = sites.context;
+    let old = start(context)?;
+    let local = format!("--bootstrap-server localhost:9094 --topic {MOVED}");
+    let read = |connect: &str| {
+        format!("{BIN}/kafka-console-consumer.sh {connect} --group {GROUP} --timeout-ms 5000 2>/dev/null | wc -l")
+    };
+    old.run(
+        90,
+        &format!(
+            "{BIN}/kafka-topics.sh {local} --create --partitions 3 && {} | {BIN}/kafka-console-producer.sh {local}",
+            numbered("old", COUNT)
+        ),
+    )?;
+    let all = old.run(60, &read(&format!("{local} --from-beginning")))?;
+    ensure!(all.trim() == COUNT.to_string(), "the group has read {all} records");
+    let open =
+        json!({"bootstrapServers": ["old.east.svc:9095"], "tls": "Disabled", "authentication": {"type": "None"}});
+    follow(context, &open, false)?;
+    let secure =
+        json!({"bootstrapServers": ["old.east.svc:9092"], "authentication": {"type": "Plain", "secretName": OLD}});
+    follow(context, &secure, true)?;
+    role(context, "Primary", &secure)?;
+    wait(context, "applications may write here", "/status/writes", "Allowed")?;
+    let new = format!("{} --topic {MOVED}", connect());
+    sites::wait_writable(context, &sites.west, MOVED, "new")?;
+    let more = sites.west.run(60, &read(&new))?;
+    ensure!(
+        more.trim() == "1",
+        "the group reads {more} records instead of the new one"
+    );
+    let there = format!(
+        "{BIN}/kafka-console-consumer.sh {new} --group {GROUP}-again --from-beginning --timeout-ms 5000 2>/dev/null | wc -l"
+    );
+    let there = sites.west.run(60, &there)?;
+    ensure!(there.trim() == (COUNT + 1).to_string(), "{there} records are here");
+    evidence(format!(
+        "{COUNT} records and the group's position moved; it reads on with the new one"
+    ));
+    context.kubectl(&["-n", WEST, "delete", "pkm", OLD])?;
+    old.delete()
+}
+
+/// Starts the old cluster, and gives west the credentials for it.
+fn start(context: &Context) -> Result<Client<'_>> {
+    let authority = pki::authority("authority-of-the-old-cluster")?;
+    let (chain, key) = pki::server(&authority, &["old.east.svc"])?;
+    let module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+    let users = format!("listener.name.clients.plain.sasl.jaas.config={module} user_mirror=\"{PASSWORD}\";\n");
+    let allowed = json!({"productionkafka.dev/credentials-of": OLD});
+    let secrets = [
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": OLD, "namespace": EAST},
+            "stringData": {"keystore.pem": key + &chain, "server.properties": SERVER.to_owned() + &users}}),
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": OLD, "namespace": WEST, "annotations": allowed},
+            "stringData": {"ca.crt": authority.pem(), "username": "mirror", "password": PASSWORD}}),
+        json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": OLD, "namespace": EAST},
+            "spec": {"selector": {"client": OLD}, "ports": [{"name": "clients", "port": 9092}, {"name": "open", "port": 9095}]}}),
+    ];
+    for object in secrets {
+        context.apply(&object.to_string())?;
+    }
+    let pod = Client::start(context, EAST, OLD, &[OLD])?;
+    let settings = format!("/secrets/{OLD}/server.properties");
+    let start = format!(
+        "{BIN}/kafka-storage.sh format -t $({BIN}/kafka-storage.sh random-uuid) -c {settings} && \
+         export KAFKA_HEAP_OPTS=-Xmx256m LOG_DIR=/tmp/logs && \
+         ({BIN}/kafka-server-start.sh {settings} > /tmp/server.log 2>&1 < /dev/null &)"
+    );
+    pod.run(60, &start)?;
+    context.wait_until("the old Kafka answers", Duration::from_mins(1), || {
+        let asked = pod.attempt(
+            20,
+            &format!("{BIN}/kafka-topics.sh --bootstrap-server localhost:9094 --list"),
+        )?;
+        let log = pod.attempt(10, "tail -3 /tmp/server.log")?;
+        ensure!(asked.succeeded, "{}", log.tail());
+        Ok(Some(()))
+    })?;
+    Ok(pod)
+}
+
+/// Copies everything from this source, and checks the condition `Secure`.
+fn follow(context: &Context, source: &Value, is_secure: bool) -> Result<()> {
+    role(context, "Standby", source)?;
+    let mirror = context.wait_until("everything is copied", Duration::from_mins(2), || {
+        let mirror = context.kubectl_json(&["-n", WEST, "get", "pkm", OLD])?;
+        let is_current = mirror.pointer("/status/observedGeneration") == mirror.pointer("/metadata/generation");
+        let holds = |kind: &&str| diagnosis::holds(&mirror, kind);
+        let is_copied = ["Ready", "CaughtUp", "Complete"].iter().all(holds);
+        ensure!(is_current && is_copied, "{}", diagnosis::summary(&mirror));
+        Ok(Some(mirror))
+    })?;
+    let secure = diagnosis::condition(&mirror, "Secure").and_then(|condition| condition.get("status"));
+    let expected = json!(if is_secure { "True" } else { "False" });
+    ensure!(secure == Some(&expected), "Secure is {secure:?}");
+    Ok(())
+}
+
+fn role(context: &Context, role: &str, source: &Value) -> Result<()> {
+    let mirror = json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaMirror",
+    "metadata": {"name": OLD, "namespace": WEST},
+    "spec": {
+        "cluster": "orders",
+        "role": role,
+        "source": source,
+        "topics": [{"name": MOVED}],
+        "groups": [{"name": GROUP}],
+    }});
+    context.apply(&mirror.to_string()).map(drop)
+}
+
+fn wait(context: &Context, what: &str, field: &str, wanted: &str) -> Result<()> {
+    context.wait_until(what, Duration::from_mins(2), || {
+        let mirror = context.kubectl_json(&["-n", WEST, "get", "pkm", OLD])?;
+        if mirror.pointer(field).and_then(Value::as_str) == Some(wanted) {
+            return Ok(Some(()));
+        }
+        bail!("{}", diagnosis::summary(&mirror))
+    })
+}

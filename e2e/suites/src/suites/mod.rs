@@ -1,0 +1,93 @@
+//! The list of all suites. Each suite has a file or folder here and a line in `ALL`.
+
+mod access;
+mod backup;
+mod certificates;
+mod connect;
+mod disaster;
+mod ledger;
+mod local_cluster;
+mod mirror;
+mod mirror_faults;
+mod networks;
+mod observability;
+mod operator_rbac;
+mod quorum;
+pub mod readme;
+mod release;
+mod rolling_updates;
+mod scale;
+mod smoke;
+mod tour;
+
+use crate::harness::suite::Suite;
+
+/// Names of suites in version 0.1.0. They still work.
+const FORMER_NAMES: [(&str, &str); 6] = [
+    ("cluster", "local-cluster"),
+    ("first-light", "smoke"),
+    ("insight", "observability"),
+    ("rights", "operator-rbac"),
+    ("safe-change", "rolling-updates"),
+    ("trust", "certificates"),
+];
+
+/// Finds a suite by its current or former name.
+pub fn find(name: &str) -> Option<&'static Suite> {
+    let current = FORMER_NAMES.iter().find(|(former, _)| *former == name);
+    let name = current.map_or(name, |(_, current)| current);
+    ALL.iter().find(|suite| suite.name == name)
+}
+
+/// All suites, in the order in which `cargo e2e test` runs them.
+pub const ALL: &[Suite] = &[
+    local_cluster::SUITE,
+    readme::SUITE,
+    release::SUITE,
+    tour::SUITE,
+    ledger::SUITE,
+    smoke::SUITE,
+    access::SUITE,
+    certificates::SUITE,
+    observability::SUITE,
+    rolling_updates::SUITE,
+    quorum::SUITE,
+    mirror::SUITE,
+    mirror_faults::SUITE,
+    networks::SUITE,
+    connect::SUITE,
+    backup::SUITE,
+    disaster::SUITE,
+    scale::SUITE,
+    operator_rbac::SUITE,
+];
+
+/// The suites that run only with `--full`, or if they are named. They test nothing that a resource does.
+pub const LONG: &[&str] = &[ledger::SUITE.name, release::SUITE.name];
+
+/// The suites that check how much memory the operator needs. They get an optimised build.
+pub const MEASURING: &[&str] = &[certificates::SUITE.name, scale::SUITE.name];
+
+/// The suites that run on a second cluster if all are asked for. They take about as long as the others.
+pub const ON_SECOND_CLUSTER: &[&str] = &[access::SUITE.name, rolling_updates::SUITE.name, quorum::SUITE.name];
+
+/// The suite that reads what all others have done, and so waits for the second cluster.
+pub const LAST: &str = operator_rbac::SUITE.name;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_suite_that_waits_for_the_second_cluster_runs_last() {
+        assert_eq!(ALL.last().unwrap().name, LAST);
+    }
+
+    #[test]
+    fn former_names_of_suites_still_work() {
+        for (former, current) in FORMER_NAMES {
+            assert_eq!(find(former).map(|suite| suite.name), Some(current));
+        }
+        assert!(find("smoke").is_some() && find("nothing").is_none());
+    }
+}

@@ -1,0 +1,93 @@
+//! The operator in other networks than that of the other suites. This suite starts two local clusters of its own, one after
+//! the other. Both enforce NetworkPolicies.
+
+mod connections;
+mod dual_stack;
+mod ipv6;
+mod oauth;
+
+use crate::harness::suite::Suite;
+use crate::harness::{Context, Report};
+use anyhow::Result;
+use local_cluster::args::Target;
+use local_cluster::build::{operator, packages};
+use local_cluster::cluster::{containerd, down};
+use local_cluster::exec;
+use std::process::Command;
+
+pub const SUITE: Suite = Suite {
+    name: "networks",
+    about: "enforced NetworkPolicies, IPv6, dual stack, external addresses and a proxy",
+    nodes: 0,
+    kafka: &[],
+    operator: true,
+    namespaces: &[],
+    run,
+    bench: None,
+};
+
+/// Runs its arguments as on Ubuntu, where `/etc/resolv.conf` is a link into `/run`. Needs a mount namespace of its own.
+const WITH_SYSTEMD_RESOLVED: &str = r#"set -e
+settings=$(cat /etc/resolv.conf)
+mount -t tmpfs tmpfs /run
+mkdir -p /run/systemd/resolve
+echo "$settings" > /run/systemd/resolve/stub-resolv.conf
+cp -a /etc /run/etc
+ln -sf ../run/systemd/resolve/stub-resolv.conf /run/etc/resolv.conf
+mount --bind /run/etc /etc
+exec "$0" "$@""#;
+
+struct Variant {
+    /// The names of its tests begin with this, and so must a text for `--only`.
+    name: &'static str,
+    flags: &'static str,
+    tests: fn(&Context, &mut Report) -> Result<()>,
+}
+
+const VARIANTS: [Variant; 2] = [
+    Variant {
+        name: "dual stack",
+        flags: "--ip-family=dual --external-addresses",
+        tests: dual_stack::run,
+    },
+    Variant {
+        name: "IPv6",
+        flags: "--ip-family=ipv6 --nodes=2",
+        tests: ipv6::run,
+    },
+];
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip("other networks", "it starts local clusters");
+        return Ok(report);
+    }
+    // Packages must not be installed into the copy of /etc.
+    packages::for_images()?;
+    let target = Target {
+        name: format!("{:.16}-net", context.target().name),
+        ..context.target().clone()
+    };
+    let is_chosen =
+        |variant: &&Variant| context.only.is_empty() || context.only.iter().any(|only| only.starts_with(variant.name));
+    for variant in VARIANTS.iter().filter(is_chosen) {
+        let tested = start(&target, variant.flags).and_then(|own| (variant.tests)(&own, &mut report));
+        down::down(&target.name)?;
+        tested?;
+    }
+    Ok(report)
+}
+
+/// Starts a local cluster that enforces NetworkPolicies.
+pub(super) fn start(target: &Target, flags: &str) -> Result<Context> {
+    let mut up = Command::new("unshare");
+    up.args(["--mount", "sh", "-c", WITH_SYSTEMD_RESOLVED])
+        .arg(std::env::current_exe()?);
+    exec::run(
+        up.args(["--name", &target.name, "up", "--enforce-policies"])
+            .args(flags.split(' ')),
+    )?;
+    containerd::load(&target.name, &operator::archive())?;
+    Context::new(target.clone(), false, Vec::new())
+}

@@ -1,0 +1,54 @@
+//! An OAuth provider whose Service has another port than its pod, as behind an ingress.
+
+use crate::harness::client_pod::{BIN, Client};
+use crate::harness::{Context, resources};
+use crate::suites::access::identity_providers::{self, AUTHORITY, ISSUER, SHOP, TOKENS};
+use crate::suites::access::{self};
+use crate::suites::rolling_updates::fixture::{CLUSTER, NAMESPACE};
+use anyhow::{Result, ensure};
+use serde_json::{Value, json};
+
+/// Starts the provider, and returns a listener for it.
+pub fn listener(context: &Context) -> Result<Value> {
+    context.restricted_namespace(access::fixture::NAMESPACE)?;
+    identity_providers::start(context)?;
+    let ports = json!({"spec": {"ports": [{"name": "https", "port": 443, "targetPort": 8443}]}}).to_string();
+    context.kubectl(&[
+        "-n",
+        access::fixture::NAMESPACE,
+        "patch",
+        "service",
+        "idp",
+        "-p",
+        &ports,
+    ])?;
+    let ca = resources::secret_text(context, access::fixture::NAMESPACE, AUTHORITY, "ca.crt")?;
+    context.kubectl(&[
+        "-n",
+        NAMESPACE,
+        "create",
+        "secret",
+        "generic",
+        AUTHORITY,
+        &format!("--from-literal=ca.crt={ca}"),
+    ])?;
+    let oauth = json!({"jwksEndpoint": "https://idp.access/keys", "morePorts": [8443], "issuer": ISSUER, "audience": ["kafka"],
+        "principalClaim": "kafka_user", "caSecretName": AUTHORITY});
+    Ok(json!({"name": "oauth", "port": 9099, "authentication": {"type": "OAuth", "oauth": oauth}}))
+}
+
+/// The token names the user of the suite's application, so it may see that topic.
+pub fn log_in(context: &Context) -> Result<()> {
+    let trust = format!("{CLUSTER}-cluster-ca-cert");
+    let client = Client::start(context, NAMESPACE, "oauth", &[&trust, AUTHORITY])?;
+    let settings =
+        identity_providers::oauth_settings(&trust) + &identity_providers::client_credentials(SHOP, "shop-secret");
+    client.run(10, &format!("cat > /tmp/oauth.properties <<'END'\n{settings}\nEND"))?;
+    let list = format!(
+        "KAFKA_OPTS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={TOKENS} {BIN}/kafka-topics.sh --list \
+         --bootstrap-server {CLUSTER}-oauth-bootstrap:9099 --command-config /tmp/oauth.properties"
+    );
+    let topics = client.run(60, &list)?;
+    ensure!(topics.contains("payments"), "it sees {topics}");
+    client.delete()
+}

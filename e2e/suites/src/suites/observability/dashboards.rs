@@ -1,0 +1,134 @@
+//! Every query of every dashboard must return data from a running cluster. An empty panel has a wrong name in its
+//! query.
+
+use super::fixture::{CLUSTER, NAMESPACE, USER, say};
+use super::prometheus::Prometheus;
+use crate::harness::{Context, Report};
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::paths;
+use serde_json::{Value, json};
+use std::fs;
+use std::time::Duration;
+
+/// Rates over five minutes need two scrapes, and the operator checks consumer lag twice a minute.
+const FILLED: Duration = Duration::from_mins(2);
+/// The mirror of this suite copies nothing, so it doesn't have this metric. The suite `mirror` reads it.
+const ONLY_OF_COPIES: &str = "productionkafka_mirror_complete_until_timestamp_seconds{";
+
+/// Titles of the dashboards whose resources only other suites have.
+const OF_OTHER_SUITES: [&str; 2] = ["Kafka: backups", "Kafka: Connect"];
+
+pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) {
+    report.test("every query of every dashboard returns data", || {
+        filled(context, prometheus)
+    });
+    report.test("an expression of a metric that doesn't exist returns none", || {
+        let none = prometheus.query("productionkafka_cluster_no_such_thing")?;
+        ensure!(none.is_empty(), "{none:?}");
+        Ok(())
+    });
+}
+
+/// A mirror of the suite's own cluster. It copies nothing, but it has metrics.
+fn mirror(context: &Context) -> Result<()> {
+    let secret = format!("{USER}-kafka-credentials");
+    let allowed = "productionkafka.dev/credentials-of=itself";
+    context.kubectl(&["-n", NAMESPACE, "annotate", "--overwrite", "secret", &secret, allowed])?;
+    let server = format!("{CLUSTER}-scram-bootstrap.{NAMESPACE}.svc:9094");
+    let mirror = json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaMirror",
+    "metadata": {"name": "itself", "namespace": NAMESPACE},
+    "spec": {
+        "cluster": CLUSTER,
+        "source": {"bootstrapServers": [server], "authentication": {"type": "ScramSha512", "secretName": secret}},
+        "topics": [{"name": "none"}],
+    }});
+    context.apply(&mirror.to_string()).map(drop)
+}
+
+fn filled(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
+    mirror(context)?;
+    let queries = queries(NAMESPACE)?;
+    ensure!(queries.len() > 50, "only {} queries were found", queries.len());
+    let mut left: Vec<&(String, String)> = queries.iter().collect();
+    left.retain(|(panel, expression)| {
+        !expression.contains(ONLY_OF_COPIES) && !OF_OTHER_SUITES.iter().any(|title| panel.starts_with(title))
+    });
+    await_data(context, prometheus, left)?;
+    context.kubectl(&["-n", NAMESPACE, "delete", "pkm", "itself"]).map(drop)
+}
+
+/// Checks the dashboard with this title, for resources in any namespace.
+pub fn check_one(context: &Context, title: &str) -> Result<()> {
+    let mut queries = queries(".*")?;
+    queries.retain(|(panel, _)| panel.starts_with(title));
+    ensure!(!queries.is_empty(), "{title} has no queries");
+    await_data(context, &Prometheus::start(context)?, queries.iter().collect())
+}
+
+fn await_data(context: &Context, prometheus: &Prometheus<'_>, mut left: Vec<&(String, String)>) -> Result<()> {
+    let count = left.len();
+    context.wait_until("every query returns data", FILLED, || {
+        let mut empty = Vec::new();
+        for query in &left {
+            if prometheus.query(&query.1)?.is_empty() {
+                empty.push(*query);
+            }
+        }
+        left = empty;
+        let named: Vec<String> = left
+            .iter()
+            .map(|(panel, expression)| format!("{panel}: {expression}"))
+            .collect();
+        ensure!(left.is_empty(), "no data: {}", named.join("; "));
+        Ok(Some(()))
+    })?;
+    say(&format!("{count} queries"));
+    Ok(())
+}
+
+/// All queries with the names of dashboard and panel. Variables are replaced by values.
+fn queries(namespace: &str) -> Result<Vec<(String, String)>> {
+    let folder = paths::repository().join("charts/productionkafka/dashboards");
+    let mut all = Vec::new();
+    for file in fs::read_dir(&folder).context("list the dashboards")? {
+        let path = file?.path();
+        let text = fs::read_to_string(&path).with_context(|| format!("read {}", path.display()))?;
+        let board: Value = serde_json::from_str(&text).with_context(|| format!("parse {}", path.display()))?;
+        let text = |value: &Value, field: &str| value.get(field).and_then(Value::as_str).unwrap_or_default().to_owned();
+        for panel in board.get("panels").and_then(Value::as_array).into_iter().flatten() {
+            for target in panel.get("targets").and_then(Value::as_array).into_iter().flatten() {
+                let name = format!("{}, {}", text(&board, "title"), text(panel, "title"));
+                all.push((name, filled_in(&text(target, "expr"), namespace)));
+            }
+        }
+    }
+    Ok(all)
+}
+
+fn filled_in(expression: &str, namespace: &str) -> String {
+    let variables = [
+        ("$namespace", namespace),
+        ("$name", CLUSTER),
+        ("$node", ".*"),
+        ("$group", ".*"),
+    ];
+    let fill = |text: String, (variable, value): (&str, &str)| text.replace(variable, value);
+    variables.into_iter().fold(expression.to_owned(), fill)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_panel_has_a_query_without_unknown_variables() {
+        let all = queries(NAMESPACE).unwrap();
+        assert!(all.len() > 50);
+        for (panel, expression) in all {
+            assert!(
+                !expression.is_empty() && !expression.contains('$'),
+                "{panel}: {expression}"
+            );
+        }
+    }
+}

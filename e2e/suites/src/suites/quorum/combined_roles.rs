@@ -1,0 +1,66 @@
+//! Separates the roles of combined nodes under load: new controllers take over the votes, and the old nodes
+//! continue as brokers. This test replaces the suite's cluster by another one.
+
+use super::fixture::voters_by;
+use super::{NAMESPACE, change, say, settled, under_load};
+use crate::harness::{Context, Report, resources};
+use crate::suites::rolling_updates::fixture::{pools, resource_to_apply, start_as};
+use crate::suites::rolling_updates::pod_history;
+use anyhow::{Result, ensure};
+use jiff::Timestamp;
+use serde_json::{Value, json};
+use std::time::Instant;
+
+pub fn run(context: &Context, report: &mut Report) {
+    if report.test("three nodes of both roles are Ready", || start(context)) {
+        report.test(
+            "they become brokers, with controllers of their own: each restarts once",
+            || separated(context),
+        );
+    }
+}
+
+fn start(context: &Context) -> Result<()> {
+    resources::clean(context, NAMESPACE)?;
+    let mut cluster = resource_to_apply();
+    if let Some(pools) = cluster.pointer_mut("/spec/nodePools").and_then(Value::as_array_mut) {
+        pools.remove(0);
+        super::fixture::set(pools, "roles", &json!(["Controller", "Broker"]));
+    }
+    start_as(context, &cluster)
+}
+
+fn separated(context: &Context) -> Result<()> {
+    let (before, since) = (pod_history::pods(context)?, Timestamp::now());
+    let first = before.keys().next().cloned().unwrap_or_default();
+    let voted = voters_by(context, &first)?;
+    under_load(context, "separated", |_| {
+        let begun = Instant::now();
+        let mut pools = pools(context)?;
+        let mut controllers = pools.clone();
+        super::fixture::set(&mut controllers, "name", &json!("controllers"));
+        super::fixture::set(&mut controllers, "roles", &json!(["Controller"]));
+        super::fixture::set(&mut pools, "roles", &json!(["Broker"]));
+        pools.extend(controllers);
+        let generation = change(context, &json!({"nodePools": pools}))?;
+        settled(context, generation)?;
+        say(&format!("separated after {:.1} s", begun.elapsed().as_secs_f64()));
+        Ok(())
+    })?;
+    let vote = voters_by(context, &first)?;
+    ensure!(
+        vote.len() == 3 && !vote.keys().any(|id| voted.contains_key(id)),
+        "voters: {vote:?}, before {voted:?}"
+    );
+    let taken = pod_history::taken(context, since)?;
+    ensure!(
+        taken.len() == 3 && taken.keys().all(|pod| before.contains_key(pod)) && taken.values().all(|times| *times == 1),
+        "pods taken away: {taken:?}"
+    );
+    ensure!(
+        pod_history::pods(context)?.len() == 6,
+        "pods: {:?}",
+        pod_history::pods(context)?
+    );
+    Ok(())
+}

@@ -1,0 +1,152 @@
+//! What the tests in this folder share.
+
+use crate::harness::kafka_tools::Admin;
+use crate::harness::{Context, diagnosis};
+use crate::suites::rolling_updates::fixture::{
+    CLUSTER, NAMESPACE, change, generation, is_settled, pools as asked_pools, resource, say, settled, under_load,
+};
+use crate::suites::rolling_updates::pod_history;
+use anyhow::{Context as _, Result, bail, ensure};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+pub const MOVED: Duration = Duration::from_mins(10);
+
+/// Directory id of each voter, by node id.
+pub type Voters = BTreeMap<i64, String>;
+
+/// Changes the node pools under load, and waits until exactly `count` controllers are voters. No existing pod may
+/// restart.
+pub fn voting(context: &Context, name: &str, count: usize, pools: impl Fn(&mut Vec<Value>)) -> Result<Voters> {
+    let before = pod_history::pods(context)?;
+    let took = under_load(context, name, |_| repooled(context, pools))?;
+    say(&format!("{name}: {took:.1} s"));
+    let after = kept(context, &before)?;
+    let voters = voters(context)?;
+    ensure!(voters.len() == count, "voters: {voters:?}");
+    let pods = after.keys().filter(|pod| !pod.contains("-brokers-")).count();
+    ensure!(pods == count, "pods of controllers: {after:?}");
+    Ok(voters)
+}
+
+/// The current pods. Fails if one of the earlier pods was replaced.
+pub fn kept(context: &Context, before: &pod_history::Pods) -> Result<pod_history::Pods> {
+    let after = pod_history::pods(context)?;
+    let replaced: Vec<String> = pod_history::replaced(before, &after)
+        .into_iter()
+        .filter(|pod| after.contains_key(pod))
+        .collect();
+    ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
+    Ok(after)
+}
+
+/// Changes the node pools, and waits until that is done. Returns the seconds that it took.
+pub fn repooled(context: &Context, pools: impl Fn(&mut Vec<Value>)) -> Result<f64> {
+    let mut all = asked_pools(context)?;
+    pools(&mut all);
+    let begun = Instant::now();
+    let generation = change(context, &json!({"nodePools": all}))?;
+    settled(context, generation)?;
+    Ok(begun.elapsed().as_secs_f64())
+}
+
+pub fn scaled(context: &Context, count: usize) -> Result<()> {
+    let pool = |pools: &mut Vec<Value>| set(pools, "replicas", &json!(count));
+    voting(context, &format!("voters-{count}"), count, pool).map(drop)
+}
+
+/// Id of the active controller.
+pub fn active(resource: &Value) -> Result<i64> {
+    let leader = resource.pointer("/status/quorum/leaderId").and_then(Value::as_i64);
+    leader.context("somebody leads")
+}
+
+pub fn set(pools: &mut [Value], field: &str, value: &Value) {
+    if let Some(pool) = pools.first_mut().and_then(Value::as_object_mut) {
+        pool.insert(field.to_owned(), value.clone());
+    }
+}
+
+/// Deletes PVC and pod of a controller that isn't active, as after the loss of a disk. Returns its id, and the
+/// seconds until it is a voter again.
+pub fn replaced(context: &Context, before: &Voters) -> Result<(i64, f64)> {
+    let leader = active(&resource(context)?)?;
+    let id = before
+        .keys()
+        .find(|id| **id != leader)
+        .copied()
+        .context("a voter that doesn't lead")?;
+    let pod = format!("{CLUSTER}-controllers-{id}-0");
+    let begun = Instant::now();
+    lose_claim(context, &pod)?;
+    context.kubectl(&["-n", NAMESPACE, "delete", "pod", &pod])?;
+    context.wait_until("the other disk votes", MOVED, || {
+        let resource = resource(context)?;
+        let voters = resource
+            .pointer("/status/quorum/voters")
+            .and_then(Value::as_array)
+            .cloned()
+            .unwrap_or_default();
+        let directory = voters
+            .iter()
+            .find(|voter| voter.get("id").and_then(Value::as_i64) == Some(id))
+            .and_then(|voter| voter.get("directoryId")?.as_str().map(str::to_owned));
+        let other = directory.is_some_and(|directory| before.get(&id) != Some(&directory));
+        if other && is_settled(&resource, generation(&resource)) {
+            return Ok(Some(()));
+        }
+        bail!("{}", diagnosis::summary(&resource))
+    })?;
+    Ok((id, begun.elapsed().as_secs_f64()))
+}
+
+/// Deletes the PVC of a pod. It exists until the pod is deleted.
+pub fn lose_claim(context: &Context, pod: &str) -> Result<()> {
+    let claim = claim_of(context, pod)?;
+    context
+        .kubectl(&["-n", NAMESPACE, "delete", "pvc", &claim, "--wait=false"])
+        .map(drop)
+}
+
+/// Name of the PVC with a pod's metadata log.
+pub fn claim_of(context: &Context, pod: &str) -> Result<String> {
+    let path = "jsonpath={.spec.volumes[?(@.name==\"data-0\")].persistentVolumeClaim.claimName}";
+    context.kubectl(&["-n", NAMESPACE, "get", "pod", pod, "-o", path])
+}
+
+/// Waits until the status reports that there is no active controller, and what the remaining ones have. Returns its
+/// message.
+pub fn leaderless(context: &Context) -> Result<String> {
+    context.wait_until("the status says that nobody leads", Duration::from_mins(3), || {
+        let resource = resource(context)?;
+        let healthy = diagnosis::condition(&resource, "QuorumHealthy")
+            .cloned()
+            .unwrap_or_default();
+        let survivors = resource.pointer("/status/quorum/survivors").and_then(Value::as_array);
+        if healthy.get("reason").is_some_and(|reason| reason == "NoLeader")
+            && survivors.is_some_and(|all| !all.is_empty())
+        {
+            return Ok(Some(healthy.get("message").map(Value::to_string).unwrap_or_default()));
+        }
+        bail!("{}", diagnosis::summary(&resource))
+    })
+}
+
+/// The voters according to Kafka's own tool.
+pub fn voters(context: &Context) -> Result<Voters> {
+    voters_by(context, &format!("{CLUSTER}-brokers-100-0"))
+}
+
+/// Like [`voters`], using this broker pod.
+pub fn voters_by(context: &Context, broker: &str) -> Result<Voters> {
+    let admin = Admin::start(context, NAMESPACE, CLUSTER, broker)?;
+    let status = admin.tool("kafka-metadata-quorum.sh", "describe --status")?;
+    let line = status.lines().find_map(|line| line.strip_prefix("CurrentVoters:"));
+    let list: Value = serde_json::from_str(line.context("CurrentVoters is listed")?.trim())?;
+    let voter = |one: &Value| {
+        let disk = one.get("directoryId").and_then(Value::as_str);
+        Some((one.get("id")?.as_i64()?, disk.unwrap_or_default().to_owned()))
+    };
+    Ok(list.as_array().into_iter().flatten().filter_map(voter).collect())
+}

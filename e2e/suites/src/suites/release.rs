@@ -1,0 +1,154 @@
+//! Runs the release as its workflow does, with a registry on loopback. Then it installs what was pushed, with the commands of
+//! the release notes and outside of the checkout.
+
+use super::readme;
+use crate::harness::suite::Suite;
+use crate::harness::{Context, Report, Server, documented, install, resources};
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::build::{debian, operator, pack, packages, sources};
+use local_cluster::cluster::Spec;
+use local_cluster::versions::DEFAULT_KAFKA;
+use local_cluster::{digest, exec, paths};
+use serde_json::json;
+use std::fs;
+use std::net::TcpListener;
+use std::path::Path;
+use std::process::Command;
+
+pub const SUITE: Suite = Suite {
+    name: "release",
+    about: "a release is pushed to a registry, and installed from there",
+    nodes: 1,
+    kafka: &[DEFAULT_KAFKA],
+    operator: false,
+    namespaces: &[readme::NAMESPACE],
+    run,
+    bench: None,
+};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip("the release", "its registry runs on the nodes of the local cluster");
+        return Ok(report);
+    }
+    packages::for_release()?;
+    let work = tempfile::tempdir()?;
+    let (address, _registry) = registry(context, work.path())?;
+    let files = work.path().join("release");
+    if report.test(
+        "release: the image and the charts are pushed, with the binary that the benchmarks measure",
+        || publish(&address, work.path()),
+    ) {
+        report.test(
+            "release: the commands of the notes install the charts, up to a record",
+            || {
+                let notes = fs::read_to_string(files.join("notes.md"))?;
+                let commands = documented::commands(&notes, "## Install\n").join("\n");
+                install_with(
+                    context,
+                    &files,
+                    &commands.replace("helm install", "helm install --plain-http"),
+                )
+            },
+        );
+        report.test("release: install.yaml installs the operator, up to a record", || {
+            install_with(context, &files, "kubectl apply --server-side -f install.yaml")
+        });
+        resources::clean(context, readme::NAMESPACE)?;
+        context.kubectl(&[
+            "delete",
+            "--ignore-not-found",
+            "-f",
+            &files.join("install.yaml").to_string_lossy(),
+        ])?;
+    }
+    report.test("the Dockerfile's command links a binary for arm64 that starts", arm64);
+    Ok(report)
+}
+
+/// Serves one folder of images at the same loopback address in each network: that of this computer, of the control plane, and
+/// of each node.
+fn registry(context: &Context, work: &Path) -> Result<(String, Vec<Server>)> {
+    let program = debian::program("docker-registry", "docker-registry")?;
+    let address = TcpListener::bind("127.0.0.1:0")?.local_addr()?.to_string();
+    let config = work.join("registry.yaml");
+    let settings = json!({"version": "0.1", "http": {"addr": address}, "storage": {"filesystem": {"rootdirectory": work.join("images")}}});
+    fs::write(&config, settings.to_string())?;
+    let mut places = vec![Command::new("env"), context.command(&["env"])?];
+    for node in Spec::read(&context.target().name)?.node_list() {
+        places.push(context.command(&["nsenter", &format!("--net=/run/netns/{}", node.name)])?);
+    }
+    let servers = places
+        .iter_mut()
+        .map(|place| Server::start(place.arg(&program).arg("serve").arg(&config)));
+    Ok((address, servers.collect::<Result<_>>()?))
+}
+
+fn program() -> String {
+    format!("productionkafka-linux-{}", pack::architecture())
+}
+
+fn publish(registry: &str, work: &Path) -> Result<()> {
+    let common = format!("release --tag v{VERSION} --image-repository {registry}/Owner/productionkafka-operator");
+    for step in [
+        "--only-image --to built",
+        "--built built --to release --push --without-advisories",
+    ] {
+        let mut release = Command::new(std::env::current_exe()?);
+        exec::run(release.args(common.split(' ').chain(step.split(' '))).current_dir(work))?;
+    }
+    let released = digest::file(&work.join("release").join(program()))?;
+    ensure!(
+        released == digest::file(&operator::binary_for_release()?)?,
+        "the benchmarks measure another binary"
+    );
+    Ok(())
+}
+
+fn install_with(context: &Context, files: &Path, commands: &str) -> Result<()> {
+    readme::remove(context)?;
+    let run = |commands: &str| context.sh(&format!("set -e\ncd '{}'\n{commands}", files.display()));
+    run("sha256sum --check SHA256SUMS")?;
+    run(commands)?;
+    run("kubectl wait --for=condition=Established crd --all && kubectl apply -f dev.yaml")?;
+    readme::tutorial(context)?;
+    let image = fs::read_to_string(files.join("image.txt"))?;
+    ensure!(
+        json!(install::pods(context)?).to_string().contains(image.trim()),
+        "the operator doesn't run {image}"
+    );
+    run(&format!("./{} plan dev.yaml", program())).map(drop)
+}
+
+/// Runs the Dockerfile's last `RUN` without Docker, and without optimisation, which would take a quarter of an hour.
+fn arm64() -> Result<()> {
+    let folder = paths::cache()?.join("operator-arm64");
+    sources::copy(&folder)?;
+    let dockerfile = fs::read_to_string(folder.join(operator::DOCKERFILE))?.replace("\\\n", "");
+    let line = dockerfile
+        .lines()
+        .rev()
+        .find_map(|line| line.strip_prefix("RUN "))
+        .context("a RUN instruction")?;
+    let words: Vec<&str> = line.split(' ').skip_while(|word| word.starts_with("--mount")).collect();
+    let mut shell = Command::new("sh");
+    shell
+        .args(["-c", &words.join(" ")])
+        .env("TARGETARCH", "arm64")
+        .env_remove("CARGO_TARGET_DIR");
+    for (setting, value) in [("OPT_LEVEL", "0"), ("LTO", "off"), ("CODEGEN_UNITS", "16")] {
+        shell.env(format!("CARGO_PROFILE_IMAGE_{setting}"), value);
+    }
+    exec::quietly(shell.current_dir(&folder))?;
+    let mut emulated = Command::new(debian::program("qemu-user-static", "qemu-aarch64-static")?);
+    emulated
+        .arg(folder.join("productionkafka"))
+        .arg("render")
+        .arg(paths::repository().join("examples/dev.yaml"));
+    let rendered = exec::output(&mut emulated)?;
+    ensure!(rendered.contains("kind: StatefulSet"), "it has printed {rendered}");
+    Ok(())
+}

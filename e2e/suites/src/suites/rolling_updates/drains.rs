@@ -1,0 +1,52 @@
+//! Runs `kubectl drain` on every Kubernetes node, one right after the other. Each drain must succeed, but no second
+//! broker may be evicted while the replicas of the first one still catch up.
+
+use super::fixture::{READY, generation, is_settled, resource, say, under_load};
+use super::pod_history;
+use crate::harness::{Context, Report};
+use anyhow::{Result, bail, ensure};
+use std::time::Instant;
+
+/// Drain only Kafka's pods. The load continues.
+const OF_KAFKA: &str = "--pod-selector=productionkafka.dev/node-id";
+
+pub fn run(context: &Context, report: &mut Report) {
+    report.test("every node is drained in turn: no partition below its minimum", || {
+        drained(context)
+    });
+}
+
+fn drained(context: &Context) -> Result<()> {
+    let before = pod_history::pods(context)?;
+    under_load(context, "drains", |_| {
+        for number in 1..=3 {
+            let (node, begun) = (format!("node-{number}"), Instant::now());
+            let result = drain(context, &node);
+            context.kubectl(&["uncordon", &node])?;
+            result?;
+            say(&format!("{node} was drained in {:.1} s", begun.elapsed().as_secs_f64()));
+        }
+        context.wait_until("all is back", READY, || {
+            let resource = resource(context)?;
+            if is_settled(&resource, generation(&resource)) {
+                return Ok(Some(()));
+            }
+            bail!("{}", crate::harness::diagnosis::summary(&resource))
+        })
+    })?;
+    let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
+    ensure!(replaced.len() == before.len(), "replaced pods: {replaced:?}");
+    Ok(())
+}
+
+fn drain(context: &Context, node: &str) -> Result<()> {
+    let words = [
+        "drain",
+        node,
+        OF_KAFKA,
+        "--ignore-daemonsets",
+        "--delete-emptydir-data",
+        "--timeout=5m",
+    ];
+    context.kubectl(&words).map(drop)
+}

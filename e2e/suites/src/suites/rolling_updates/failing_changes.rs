@@ -1,0 +1,157 @@
+//! Changes that can't work. At most one pod may fail, the rollout must halt and report the reason, and reverting
+//! the spec must repair the cluster.
+
+use super::fixture::{JVM, change, resource, say, settled, under_load, wait};
+use super::pod_history;
+use crate::harness::{Context, Report, diagnosis};
+use anyhow::{Result, ensure};
+use jiff::Timestamp;
+use serde_json::{Value, json};
+use std::thread::sleep;
+use std::time::Duration;
+
+pub fn run(context: &Context, report: &mut Report) {
+    report.test(
+        "an image that doesn't exist: one pod, halted, reverting recovers",
+        || {
+            broken(
+                context,
+                &Change {
+                    name: "image",
+                    bad: json!({"image": "registry.invalid/kafka:none"}),
+                    good: json!({"image": null}),
+                    says: "can't pull image registry.invalid/kafka:none",
+                },
+            )
+        },
+    );
+    report.test(
+        "options that the JVM refuses: one pod, halted, reverting recovers",
+        || {
+            broken(
+                context,
+                &Change {
+                    name: "jvm",
+                    bad: jvm(&["-XX:+NoSuchOption"]),
+                    good: jvm(&[]),
+                    says: "NoSuchOption",
+                },
+            )
+        },
+    );
+    report.test(
+        "memory that doesn't suffice: one pod, halted, reverting recovers",
+        || {
+            broken(
+                context,
+                &Change {
+                    name: "memory",
+                    bad: jvm(&["-Xshare:off", "-XX:MaxMetaspaceSize=16m"]),
+                    good: jvm(&[]),
+                    says: "ended with",
+                },
+            )
+        },
+    );
+    report.test(
+        "an identity provider that isn't there: one pod fails, and the status quotes Kafka's error",
+        || {
+            let listeners = resource(context)?.pointer("/spec/listeners").cloned();
+            let good = listeners.and_then(|all| all.as_array().cloned()).unwrap_or_default();
+            let issuer = "https://nobody.safe-change.svc";
+            let oauth = json!({"jwksEndpoint": format!("{issuer}/keys"), "issuer": issuer, "audience": ["kafka"]});
+            let oauth = json!({"name": "oauth", "port": 9099, "authentication": {"type": "OAuth", "oauth": oauth}});
+            let bad: Vec<Value> = good.iter().cloned().chain([oauth]).collect();
+            broken(
+                context,
+                &Change {
+                    name: "provider",
+                    bad: json!({"listeners": bad}),
+                    good: json!({"listeners": good}),
+                    says: "UnknownHostException",
+                },
+            )
+        },
+    );
+    report.test(
+        "a value that Kafka refuses while it runs: said in its words, nothing restarts",
+        || refused(context),
+    );
+}
+
+/// The cluster's JVM options with additional ones.
+fn jvm(more: &[&str]) -> Value {
+    let options: Vec<&str> = JVM.iter().chain(more).copied().collect();
+    json!({"tuning": {"jvm": {"options": options}}})
+}
+
+fn refused(context: &Context) -> Result<()> {
+    // A list of `host:count`. Only Kafka checks its form.
+    const KEY: &str = "max.connections.per.ip.overrides";
+    let before = pod_history::pods(context)?;
+    under_load(context, "refused", |_| {
+        change(context, &json!({"tuning": {"config": {KEY: "nobody"}}}))?;
+        let says = wait(context, "Kafka refuses it", Duration::from_mins(1), |resource| {
+            reason(resource).as_deref() == Some("ConfigRefused")
+        })?;
+        let message = diagnosis::condition(&says, "Stalled")
+            .map(Value::to_string)
+            .unwrap_or_default();
+        say(&message);
+        ensure!(message.contains(KEY), "{message}");
+        sleep(Duration::from_secs(10));
+        let generation = change(context, &json!({"tuning": {"config": {KEY: null}}}))?;
+        settled(context, generation).map(drop)
+    })?;
+    let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
+    ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
+    ensure!(
+        !diagnosis::holds(&resource(context)?, "Stalled"),
+        "the cluster is stalled still"
+    );
+    Ok(())
+}
+
+/// Reason of the `Stalled` condition.
+fn reason(resource: &Value) -> Option<String> {
+    let stalled = diagnosis::condition(resource, "Stalled")?;
+    stalled.get("reason")?.as_str().map(str::to_owned)
+}
+
+/// A change that can't work.
+struct Change {
+    name: &'static str,
+    bad: Value,
+    /// The change that reverts it.
+    good: Value,
+    /// Text that the status must contain.
+    says: &'static str,
+}
+
+fn broken(context: &Context, change: &Change) -> Result<()> {
+    let before = pod_history::pods(context)?;
+    let since = Timestamp::now();
+    under_load(context, &format!("bad-{}", change.name), |_| {
+        super::fixture::change(context, &change.bad)?;
+        let halted = wait(context, "the roll is halted", Duration::from_mins(3), |resource| {
+            reason(resource).as_deref() == Some("RolloutHalted")
+        })?;
+        let told = diagnosis::summary(&halted);
+        say(&told);
+        ensure!(told.contains(change.says), "{:?} isn't told", change.says);
+        sleep(Duration::from_secs(15));
+        let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
+        ensure!(replaced.len() == 1, "pods that are hit: {replaced:?}");
+        let generation = super::fixture::change(context, &change.good)?;
+        settled(context, generation).map(drop)
+    })?;
+    let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
+    ensure!(replaced.len() == 1, "replaced pods: {replaced:?}");
+    let taken = pod_history::taken(context, since)?;
+    ensure!(taken.values().sum::<usize>() == 2, "pods taken away: {taken:?}");
+    ensure!(
+        !diagnosis::holds(&resource(context)?, "Stalled"),
+        "the cluster is stalled still"
+    );
+    Ok(())
+}

@@ -1,0 +1,248 @@
+//! Rolling restarts while the operator is killed repeatedly, while other pods are killed, and while the operator
+//! can't reach Kafka.
+
+use super::fixture::{CLUSTER, NAMESPACE, ask_for_restart, change, say, settled, under_load, wait};
+use super::pod_history::{self, all_new};
+use crate::harness::{Context, Report, diagnosis, install};
+use crate::ledger::{Ledger, Load};
+use anyhow::{Context as _, Result, ensure};
+use jiff::Timestamp;
+use serde_json::{Value, json};
+use std::thread::sleep;
+use std::time::Duration;
+
+/// Maximum number of kills during one rolling restart.
+const KILLS: u32 = 6;
+/// Each operator runs this much longer than the one before.
+const LATER: Duration = Duration::from_millis(1_100);
+/// Ports of the internal listeners: controllers and brokers.
+const INTERNAL: &str = "9090,9091";
+
+pub fn run(context: &Context, report: &mut Report) {
+    report.test(
+        "the operator is killed through a whole roll: the same roll goes on",
+        || killed(context),
+    );
+    report.test("other pods are killed through a whole roll: it waits for each", || {
+        disturbed(context)
+    });
+    report.test("cut off from Kafka, the operator restarts nothing and says so", || {
+        cut_off(context)
+    });
+}
+
+/// Restarts all six nodes while the operator is killed repeatedly, each time a little later after it became leader.
+/// The next operator must wait until the Lease expires, so only a few kills fit into one rolling restart.
+fn killed(context: &Context) -> Result<()> {
+    let before = pod_history::pods(context)?;
+    let since = Timestamp::now();
+    let kills = under_load(context, "killed", |_| {
+        let generation = ask_for_restart(context)?;
+        let kills = killed_through(context, KILLS, || all_new(context, &before, generation))?;
+        context.wait_until("the roll is over", super::fixture::ROLLED, || {
+            Ok(all_new(context, &before, generation)?.then_some(()))
+        })?;
+        Ok(kills)
+    })?;
+    say(&format!("the operator was killed {kills} times"));
+    ensure!(kills > 1, "the operator was killed {kills} times only");
+    let taken = pod_history::taken(context, since)?;
+    ensure!(
+        taken.len() == 6 && taken.values().all(|times| *times == 1),
+        "pods taken away: {taken:?}"
+    );
+    Ok(())
+}
+
+/// Kills the leading operator until `over` returns true, but at most `most` times. Each one runs a little longer
+/// than the one before. Returns the number of kills.
+fn killed_through(context: &Context, most: u32, over: impl Fn() -> Result<bool>) -> Result<u32> {
+    let mut kills: u32 = 0;
+    while kills < most && !over()? {
+        let leader = leader(context)?;
+        sleep(Duration::from_millis(500) + LATER * kills);
+        kill(context, &leader)?;
+        kills += 1;
+    }
+    Ok(kills)
+}
+
+/// Kills another broker each time one restarts. With two of three brokers down, partitions are below their minimum
+/// because of the test. The rolling restart may only continue when all are ready, and no acknowledged record may be
+/// lost.
+fn disturbed(context: &Context) -> Result<()> {
+    let before = pod_history::pods(context)?;
+    let since = Timestamp::now();
+    let load = Load {
+        rate: 1000,
+        ..Load::new("disturbed")
+    };
+    let ledger = Ledger::start(context, NAMESPACE, CLUSTER, load)?;
+    let generation = ask_for_restart(context)?;
+    let killed = kill_others(context, &before);
+    let over = context.wait_until("the roll is over", super::fixture::ROLLED, || {
+        Ok(all_new(context, &before, generation)?.then_some(()))
+    });
+    let report = ledger.finish()?;
+    super::fixture::evidence(&report);
+    let killed = killed?;
+    over?;
+    report.verdict()?;
+    let evictions = pod_history::evictions(context, since)?;
+    for Away { pod, from, to } in killed {
+        say(&format!("{pod} was killed and away until {to}"));
+        let early = evictions.iter().find(|(_, at)| from < *at && *at < to);
+        ensure!(early.is_none(), "evicted while {pod} was away: {early:?}");
+    }
+    Ok(())
+}
+
+/// A pod that was killed, and the time in which it wasn't ready.
+struct Away {
+    pod: String,
+    from: Timestamp,
+    to: Timestamp,
+}
+
+/// Kills another broker while one restarts, twice. The first one that is killed needs no restart of its own.
+fn kill_others(context: &Context, before: &pod_history::Pods) -> Result<Vec<Away>> {
+    let mut old: Vec<&String> = before.keys().filter(|pod| pod.contains("-brokers-")).collect();
+    let brokers = old.clone();
+    let mut killed = Vec::new();
+    for _ in 0..2 {
+        let restarting = context.wait_until("the next broker has a new pod", super::fixture::ROLLED, || {
+            let now = pod_history::pods(context)?;
+            let is_new = |pod: &&String| now.get(*pod).is_some_and(|now| before.get(*pod) != Some(now));
+            Ok(old.iter().copied().find(is_new))
+        })?;
+        let other = brokers.iter().copied().rfind(|pod| *pod != restarting);
+        let pod = other.context("another broker")?;
+        old.retain(|name| ![pod, restarting].contains(name));
+        let from = Timestamp::now();
+        context.kubectl(&["-n", NAMESPACE, "delete", "pod", pod, "--force", "--grace-period=0"])?;
+        let to = context.wait_until("the killed broker is back", Duration::from_mins(3), || {
+            let pod = context.kubectl_json(&["-n", NAMESPACE, "get", "pod", pod])?;
+            Ok(ready_since(&pod).filter(|since| *since > from))
+        })?;
+        let pod = pod.clone();
+        killed.push(Away { pod, from, to });
+    }
+    Ok(killed)
+}
+
+fn ready_since(pod: &Value) -> Option<Timestamp> {
+    let conditions = pod.pointer("/status/conditions")?.as_array()?;
+    let ready = conditions
+        .iter()
+        .find(|one| one.get("type").is_some_and(|kind| kind == "Ready"))?;
+    let since = ready.get("lastTransitionTime")?.as_str()?;
+    (ready.get("status")? == "True").then(|| since.parse().ok())?
+}
+
+/// Name of the leading operator pod. Waits until there is one that isn't being deleted.
+pub(in crate::suites) fn leader(context: &Context) -> Result<String> {
+    context.wait_until("an operator leads", Duration::from_mins(2), || install::leader(context))
+}
+
+fn end_process(context: &Context) -> Result<()> {
+    context.sh("pkill -KILL -f '^/productionkafka run'; true").map(drop)
+}
+
+/// Kills the operator's process and deletes its pod. Otherwise the kubelet would delay its restart after the crash.
+pub(in crate::suites) fn kill(context: &Context, pod: &str) -> Result<()> {
+    end_process(context)?;
+    let words = [
+        "-n",
+        install::NAMESPACE,
+        "delete",
+        "pod",
+        pod,
+        "--force",
+        "--grace-period=0",
+        "--ignore-not-found",
+    ];
+    context.kubectl(&words).map(drop)
+}
+
+/// Kills the leader and deletes its Lease, so that the next operator leads at once.
+pub(in crate::suites) fn kill_at_once(context: &Context) -> Result<()> {
+    end_process(context)?;
+    context
+        .sh(&format!(
+            "kubectl -n {0} delete pods -l {1} --force --grace-period=0 --wait=false >/dev/null 2>&1
+             kubectl -n {0} delete lease --all >/dev/null",
+            install::NAMESPACE,
+            install::SELECTOR
+        ))
+        .map(drop)
+}
+
+fn cut_off(context: &Context) -> Result<()> {
+    let before = pod_history::pods(context)?;
+    let since = Timestamp::now();
+    let mut wall = Wall::build(context)?;
+    let config = json!({"group.initial.rebalance.delay.ms": "2500"});
+    let generation = change(context, &json!({"tuning": {"config": config}}))?;
+    let says = wait(
+        context,
+        "the status says that Kafka is out of reach",
+        Duration::from_mins(2),
+        |resource| {
+            let blocked = resource.pointer("/status/rollout/blockedBy").map(Value::to_string);
+            blocked.is_some_and(|text| text.contains("reached"))
+        },
+    )?;
+    sleep(Duration::from_secs(if context.full { 300 } else { 20 }));
+    let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
+    ensure!(replaced.is_empty(), "replaced while cut off: {replaced:?}");
+    ensure!(pod_history::taken(context, since)?.is_empty(), "pods were taken away");
+    say(&diagnosis::summary(&says));
+    wall.fall()?;
+    settled(context, generation)?;
+    let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
+    ensure!(replaced.len() == 3, "replaced pods: {replaced:?}");
+    Ok(())
+}
+
+/// Drops packets from the operator to Kafka, in the operator's own network namespace.
+struct Wall<'a> {
+    context: &'a Context,
+    process: String,
+    stands: bool,
+}
+
+impl<'a> Wall<'a> {
+    fn build(context: &'a Context) -> Result<Self> {
+        let process = context.wait_until("the operator runs", Duration::from_mins(1), || {
+            let found = context.sh("pgrep -f '^/productionkafka run' | head -1")?;
+            Ok(Some(found.trim().to_owned()).filter(|found| !found.is_empty()))
+        })?;
+        let wall = Self {
+            context,
+            process,
+            stands: true,
+        };
+        wall.rule("-A").context("keep the operator from Kafka")?;
+        Ok(wall)
+    }
+
+    fn rule(&self, verb: &str) -> Result<()> {
+        let rule = format!("OUTPUT -p tcp -m multiport --dports {INTERNAL} -j DROP");
+        let line = format!("nsenter -t {} -n iptables {verb} {rule}", self.process);
+        self.context.sh(&line).map(drop)
+    }
+
+    fn fall(&mut self) -> Result<()> {
+        self.stands = false;
+        self.rule("-D")
+    }
+}
+
+impl Drop for Wall<'_> {
+    fn drop(&mut self) {
+        if self.stands {
+            // Fails if the operator's process has ended, and its network namespace with it.
+            let _ = self.rule("-D");
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! Upgrades the released operator to this version with `helm upgrade`, with a cluster in use. All data must be
+//! kept, and no pod may restart without a reported reason.
+
+use super::fixture::{
+    CLUSTER, NAMESPACE, READY, ROLLED, change, generation, is_settled, resource, say, settled, under_load, wait,
+};
+use super::pod_history;
+use crate::harness::{Context, Report, diagnosis, install, resources};
+use anyhow::{Context as _, Result, ensure};
+use jiff::Timestamp;
+use local_cluster::build::operator::Purpose;
+use local_cluster::build::released;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+const OURS: &str = "productionkafka.dev/cluster=orders";
+const UPGRADE: &str = "helm upgrade from the released operator keeps identity, passwords, certificates and records";
+const PRINCIPALS: &str = "its nodes get names that no client can log in under";
+
+/// Whether one of these tests runs. Otherwise the suite starts with this version of the operator.
+pub fn is_selected(report: &Report) -> bool {
+    report.selects(UPGRADE) || report.selects(PRINCIPALS)
+}
+
+/// Starts a cluster with the operator of a released commit. Returns false if the repository has no history to compile
+/// it from.
+pub fn start(context: &Context, commit: &str, resource: &Value) -> Result<bool> {
+    let Some(released) = released::operator(commit, Purpose::Suites)? else {
+        return Ok(false);
+    };
+    install::released(context, &released)?;
+    context.restricted_namespace(NAMESPACE)?;
+    context.apply(&resource.to_string())?;
+    resources::wait_ready(context, NAMESPACE, &format!("pk/{CLUSTER}"), READY)?;
+    Ok(true)
+}
+
+pub fn run(context: &Context, report: &mut Report) {
+    // All later tests need the new operator.
+    report.setup(UPGRADE, || upgrade(context));
+    report.long(PRINCIPALS, "two restarts of all nodes", || reserve_principals(context));
+}
+
+/// Gives the nodes new principals, which takes two restarts of each node. Nodes with old and new principals must
+/// work together.
+fn reserve_principals(context: &Context) -> Result<()> {
+    let since = Timestamp::now();
+    under_load(context, "principals", |_| {
+        let request = "productionkafka.dev/reserve-principals=true";
+        context.kubectl(&["-n", NAMESPACE, "annotate", "pk", CLUSTER, request])?;
+        let generation = generation(&resource(context)?);
+        wait(context, "every node goes by its new name", 2 * ROLLED, |resource| {
+            let pods = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", OURS]);
+            let name = |pod: &Value| {
+                pod.pointer("/metadata/annotations/productionkafka.dev~1principals")
+                    .cloned()
+            };
+            let nodes = pods.iter().flat_map(diagnosis::items).filter_map(name);
+            nodes.filter(|name| name == "Reserved").count() == 6 && is_settled(resource, generation)
+        })
+        .map(drop)
+    })?;
+    let taken = pod_history::taken(context, since)?;
+    ensure!(
+        taken.len() == 6 && taken.values().all(|times| *times == 2),
+        "pods taken away: {taken:?}"
+    );
+    Ok(())
+}
+
+/// Data that must stay the same during the upgrade. The key names its kind, object and field.
+type Kept = BTreeMap<String, String>;
+
+fn kept(context: &Context) -> Result<Kept> {
+    let mut kept = Kept::new();
+    let id = resource(context)?.pointer("/status/clusterId").cloned();
+    kept.insert(
+        "the cluster id".into(),
+        id.context("the status has a cluster id")?.to_string(),
+    );
+    for secret in owned(context, "secrets")? {
+        let data = secret.get("data").and_then(Value::as_object).into_iter().flatten();
+        // Client settings may change between versions. The credentials are in other keys. The certificate of client
+        // listeners is issued again with more names.
+        for (key, value) in
+            data.filter(|(key, _)| !["librdkafka.conf", "kcat.conf", "server.pem"].contains(&key.as_str()))
+        {
+            kept.insert(format!("key {key} of Secret {}", name(&secret)), value.to_string());
+        }
+    }
+    for claim in owned(context, "persistentvolumeclaims")? {
+        let uid = claim.pointer("/metadata/uid").map(Value::to_string).unwrap_or_default();
+        kept.insert(format!("claim {}", name(&claim)), uid);
+    }
+    Ok(kept)
+}
+
+fn owned(context: &Context, kind: &str) -> Result<Vec<Value>> {
+    let list = context.kubectl_json(&["-n", NAMESPACE, "get", kind, "-l", OURS])?;
+    Ok(diagnosis::items(&list).to_vec())
+}
+
+fn name(object: &Value) -> &str {
+    object
+        .pointer("/metadata/name")
+        .and_then(Value::as_str)
+        .unwrap_or_default()
+}
+
+pub fn upgrade(context: &Context) -> Result<()> {
+    let (before, pods) = (kept(context)?, pod_history::pods(context)?);
+    ensure!(before.len() > 12, "too little to keep: {:?}", before.keys());
+    under_load(context, "released", |_| {
+        install::operator(context, "")?;
+        // Only the new operator can have observed this generation.
+        let generation = change(context, &json!({"upgrade": {"soak": "6s"}}))?;
+        settled(context, generation).map(drop)
+    })?;
+    let after = kept(context)?;
+    let lost: Vec<&String> = before
+        .iter()
+        .filter(|(what, value)| after.get(*what) != Some(value))
+        .map(|(what, _)| what)
+        .collect();
+    ensure!(lost.is_empty(), "not as the released operator left it: {lost:?}");
+    let replaced = pod_history::replaced(&pods, &pod_history::pods(context)?);
+    say(&format!("{} of {} pods restarted", replaced.len(), pods.len()));
+    let reasons = reasons(context)?;
+    for pod in replaced {
+        let node = pod.rsplit('-').nth(1).unwrap_or_default();
+        let why = reasons.iter().find(|note| is_about(note, node));
+        say(why.with_context(|| format!("{pod} restarted without a reason: {reasons:?}"))?);
+    }
+    Ok(())
+}
+
+/// Reasons in the operator's restart events, for example `restart node 100, the first one: ConfigChanged` or
+/// `restart node 101, 102: ConfigChanged`.
+fn reasons(context: &Context) -> Result<Vec<String>> {
+    let events = context.kubectl_json(&["-n", NAMESPACE, "get", "events.events.k8s.io"])?;
+    let notes = diagnosis::items(&events)
+        .iter()
+        .filter_map(|event| event.get("note")?.as_str());
+    Ok(notes
+        .filter(|note| note.starts_with("restart node "))
+        .map(str::to_owned)
+        .collect())
+}
+
+fn is_about(reason: &str, node: &str) -> bool {
+    let parts = reason
+        .strip_prefix("restart node ")
+        .and_then(|rest| rest.split_once(": "));
+    parts.is_some_and(|(nodes, why)| !why.is_empty() && nodes.split(", ").any(|one| one == node))
+}

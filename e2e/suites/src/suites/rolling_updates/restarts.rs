@@ -1,0 +1,178 @@
+//! Rolling restarts that succeed: version upgrades, a changed static setting, and a setting that needs no restart.
+//! Each pod may restart only once.
+
+use super::fixture::{CLUSTER, NAMESPACE, change, say, settled, under_load, wait};
+use super::pod_history;
+use crate::harness::kafka_tools::Admin;
+use crate::harness::{Context, Report, dry_run, resources};
+use anyhow::{Result, ensure};
+use jiff::Timestamp;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+pub fn run(context: &Context, report: &mut Report) {
+    report.long(
+        "a static setting of brokers restarts brokers alone",
+        "a roll, and an upgrade rolls too",
+        || setting(context),
+    );
+    report.test("a setting that Kafka takes over while it runs restarts nothing", || {
+        dynamic(context)
+    });
+}
+
+/// Must run after the tests that need 4.2.1, because raised feature levels can't be lowered.
+pub fn upgrade_first(context: &Context, report: &mut Report) {
+    report.test(
+        "4.2.1 to 4.3.2 with another profile: every pod once, every broker with the new settings, then the feature levels",
+        || {
+            upgrade(context, &json!({"version": "4.3.2", "tuning": {"profile": "Reference"}}), 30)?;
+            runs_with_reference_settings(context)
+        },
+    );
+}
+
+pub fn upgrade_last(context: &Context, report: &mut Report) {
+    report.test("4.3.2 to 4.4.0: every pod once, then the feature levels", || {
+        upgrade(context, &json!({"version": "4.4.0"}), 33)
+    });
+}
+
+/// Upgrades the cluster. `spec` contains the new version and other changes, and is merged into the spec. `level` is
+/// the expected `metadata.version` afterwards.
+pub(in crate::suites) fn upgrade(context: &Context, spec: &Value, level: i64) -> Result<()> {
+    let before = pod_history::pods(context)?;
+    let since = Timestamp::now();
+    let planned = dry_run::merged(context, (NAMESPACE, CLUSTER), spec)?;
+    under_load(context, &format!("upgrade-{level}"), |_| {
+        let begun = Instant::now();
+        let generation = change(context, spec)?;
+        settled(context, generation)?;
+        say(&format!("rolled in {:.1} s", begun.elapsed().as_secs_f64()));
+        wait(
+            context,
+            "the feature levels are raised",
+            Duration::from_mins(2),
+            |resource| resource.pointer("/status/metadataVersion") == Some(&json!(level)),
+        )
+        .map(drop)
+    })?;
+    let after = pod_history::pods(context)?;
+    let replaced = pod_history::replaced(&before, &after);
+    let taken = pod_history::taken(context, since)?;
+    ensure!(replaced.len() == 6, "replaced pods: {replaced:?}");
+    ensure!(
+        taken.len() == 6 && taken.values().all(|times| *times == 1),
+        "pods taken away: {taken:?}"
+    );
+    // Compares only the set of pods, because the active controller may change, and with it the order.
+    let pods: BTreeSet<&String> = planned.pods.iter().collect();
+    ensure!(
+        taken.keys().collect::<BTreeSet<_>>() == pods,
+        "planned: {}",
+        planned.text()
+    );
+    Ok(())
+}
+
+fn setting(context: &Context) -> Result<()> {
+    removed_user(context)?;
+    let before = pod_history::pods(context)?;
+    let since = Timestamp::now();
+    let unchanged = dry_run::merged(context, (NAMESPACE, CLUSTER), &json!({}))?;
+    ensure!(unchanged.exit_code == 0, "planned of no change: {}", unchanged.text());
+    let config = json!({"group.initial.rebalance.delay.ms": "1500"});
+    let planned = dry_run::merged(context, (NAMESPACE, CLUSTER), &json!({"tuning": {"config": config}}))?;
+    ensure!(planned.exit_code == 2, "planned: {}", planned.text());
+    let windows = json!({"windows": [tomorrow()]});
+    let later = json!({"tuning": {"config": config}, "maintenance": windows});
+    let held = dry_run::merged(context, (NAMESPACE, CLUSTER), &later)?;
+    ensure!(
+        held.exit_code == 3 && held.text().contains("maintenance window"),
+        "planned for later: {}",
+        held.text()
+    );
+    under_load(context, "setting", |_| {
+        change(context, &later)?;
+        wait(context, "it waits for its window", Duration::from_mins(1), |resource| {
+            let blocked = resource.pointer("/status/rollout/blockedBy/0");
+            blocked.is_some_and(|why| why.to_string().contains("maintenance window"))
+        })?;
+        let early = pod_history::replaced(&before, &pod_history::pods(context)?);
+        ensure!(early.is_empty(), "replaced before the window opened: {early:?}");
+        let generation = change(context, &json!({"maintenance": {"windows": null}}))?;
+        settled(context, generation).map(drop)
+    })?;
+    let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
+    let brokers = replaced.iter().filter(|pod| pod.contains("-brokers-")).count();
+    ensure!((brokers, replaced.len()) == (3, 3), "replaced pods: {replaced:?}");
+    let taken: Vec<String> = pod_history::evictions(context, since)?
+        .into_iter()
+        .map(|(pod, _)| pod)
+        .collect();
+    ensure!(
+        taken == planned.pods,
+        "taken away: {taken:?}, planned: {:?}",
+        planned.pods
+    );
+    Ok(())
+}
+
+/// A daily maintenance window of one hour that opens in twelve hours.
+fn tomorrow() -> Value {
+    let hour = (jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).hour() + 12) % 24;
+    json!({"cron": format!("0 {hour} * * *"), "duration": "1h", "timeZone": "UTC"})
+}
+
+/// Creates and deletes a user. Brokers read it at their start together with all other users. Its name (hash 3104,
+/// bucket 0) comes first in a Java `HashMap`. In this case Kafka could lose the other users (`ScramDelta.apply`).
+fn removed_user(context: &Context) -> Result<()> {
+    context.apply(&format!(
+        r"
+apiVersion: productionkafka.dev/v1alpha1
+kind: KafkaUser
+metadata: {{name: aa, namespace: {NAMESPACE}}}
+spec: {{cluster: {CLUSTER}, authentication: {{type: ScramSha512}}}}
+"
+    ))?;
+    resources::wait_ready(context, NAMESPACE, "kafkauser/aa", Duration::from_mins(1))?;
+    context
+        .kubectl(&["-n", NAMESPACE, "delete", "kafkauser", "aa", "--timeout=60s"])
+        .map(drop)
+}
+
+fn dynamic(context: &Context) -> Result<()> {
+    let before = pod_history::pods(context)?;
+    let config = json!({"message.max.bytes": "2000000"});
+    let planned = dry_run::merged(context, (NAMESPACE, CLUSTER), &json!({"tuning": {"config": config}}))?;
+    ensure!(
+        planned.exit_code == 2 && planned.pods.is_empty() && planned.text().contains("message.max.bytes"),
+        "planned: {}",
+        planned.text()
+    );
+    let generation = change(context, &json!({"tuning": {"config": config}}))?;
+    settled(context, generation)?;
+    let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
+    ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
+    Ok(())
+}
+
+/// Checks the settings of each running broker with Kafka's own tool. The new thread counts are more than twice
+/// Kafka's defaults. A broker that starts with the defaults would reject such a change, together with all other
+/// settings.
+fn runs_with_reference_settings(context: &Context) -> Result<()> {
+    let admin = Admin::start(context, NAMESPACE, CLUSTER, &format!("{CLUSTER}-brokers-100-0"))?;
+    for broker in 100..103 {
+        let entity = format!("--describe --all --entity-type brokers --entity-name {broker}");
+        let said = admin.tool("kafka-configs.sh", &entity)?;
+        for wanted in ["min.insync.replicas=2", "num.network.threads=8", "num.io.threads=16"] {
+            let mut settings = said.split_whitespace();
+            ensure!(
+                settings.any(|setting| setting == wanted),
+                "broker {broker} doesn't run with {wanted}: {said}"
+            );
+        }
+    }
+    Ok(())
+}

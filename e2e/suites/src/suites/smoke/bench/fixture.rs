@@ -1,0 +1,3 @@
+//! What the tests in this folder share.
+
+pub const NAMESPACE: &str = crate::suites::smoke::fixture::BENCH_NAMESPACE;

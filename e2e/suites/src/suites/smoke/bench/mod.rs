@@ -1,0 +1,107 @@
+//! Benchmarks of the smoke suite. One cluster really runs. The other 19 need Kubernetes nodes that don't exist, so
+//! that only the operator has work with them.
+
+pub mod fixture;
+mod many_clusters;
+mod object_creation;
+pub(in crate::suites) mod process;
+mod start;
+mod steady_state;
+
+use super::setup;
+use crate::harness::{Context, Figures, Measurement, diagnosis, install};
+use anyhow::{Context as _, Result};
+use local_cluster::build;
+use local_cluster::build::operator::Purpose;
+use local_cluster::build::released::Released;
+use local_cluster::cluster::containerd;
+use local_cluster::versions::FIRST_RELEASE;
+use std::time::Duration;
+
+/// Time until the operator is idle and has freed unused memory.
+const SETTLE: Duration = Duration::from_secs(10);
+
+pub fn run(context: &Context) -> Result<Vec<Measurement>> {
+    let mut figures = Figures::default();
+    let built = build_both(context)?;
+    let result = released(context, built, &mut figures).and_then(|()| measure(context, &mut figures));
+    if let Err(error) = result {
+        diagnosis::print(context, super::fixture::NAMESPACE, install::NAMESPACE);
+        return Err(error);
+    }
+    Ok(figures.0)
+}
+
+/// Builds the released operator. With `--full`, both operators are compiled as for their published images, because most
+/// of their memory is the pages of their binaries.
+fn build_both(context: &Context) -> Result<Option<Released>> {
+    if !context.is_local() {
+        return Ok(None);
+    }
+    if !context.full {
+        return build::released::operator(FIRST_RELEASE, Purpose::Measurement);
+    }
+    containerd::load(&context.target().name, &build::operator::image_for(Purpose::Release)?)?;
+    build::released::operator(FIRST_RELEASE, Purpose::Release)
+}
+
+/// Measures the released operator in the same way, to compare it with this one within one run.
+fn released(context: &Context, built: Option<Released>, figures: &mut Figures) -> Result<()> {
+    let Some(released) = built else {
+        println!("not measured: the released operator, which needs a local cluster and the repository's history");
+        return Ok(());
+    };
+    setup::clean(context)?;
+    install::released(context, &released)?;
+    let mut own = Figures::default();
+    one_cluster(context, &mut own).context("the released operator")?;
+    for figure in own.0 {
+        figures.add(&format!("released_{}", figure.name), figure.value, figure.unit);
+    }
+    Ok(())
+}
+
+fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
+    setup::clean(context)?;
+    if context.is_local() {
+        image_size(figures)?;
+    } else {
+        println!("not measured: size, start, memory, requests and processor time, which only a local cluster shows");
+    }
+    install::operator(context, "")?;
+    start::process(context, figures).context("start of the operator")?;
+    std::thread::sleep(SETTLE);
+    resident(context, figures, "operator_rss_idle")?;
+    object_creation::alone(context, figures).context("objects without pods")?;
+    one_cluster(context, figures)?;
+    steady_state::service(context, figures).context("Service deleted")?;
+    many_clusters::to_twenty(context).context("twenty clusters")?;
+    std::thread::sleep(SETTLE);
+    resident(context, figures, "operator_rss_20_clusters_19_unschedulable")?;
+    setup::clean(context)
+}
+
+fn one_cluster(context: &Context, figures: &mut Figures) -> Result<()> {
+    start::cluster(context, figures).context("start of a cluster")?;
+    steady_state::window(context, figures).context("steady state")?;
+    resident(context, figures, "operator_rss_1_cluster")
+}
+
+/// Size of the uncompressed image archive. Registries store it compressed.
+fn image_size(figures: &mut Figures) -> Result<()> {
+    let archive = build::operator::archive();
+    let bytes = std::fs::metadata(&archive)
+        .with_context(|| format!("read {}", archive.display()))?
+        .len();
+    let megabytes = f64::from(u32::try_from(bytes / 1000)?) / 1000.0;
+    figures.add("operator_image_uncompressed", megabytes, "MB");
+    Ok(())
+}
+
+/// Measures the operator's memory. Skipped on the caller's own cluster, whose processes aren't accessible.
+fn resident(context: &Context, figures: &mut Figures, name: &str) -> Result<()> {
+    if context.audit.is_some() {
+        figures.add(name, process::operator(context)?.resident_mib, "MiB");
+    }
+    Ok(())
+}

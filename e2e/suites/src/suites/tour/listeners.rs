@@ -1,0 +1,43 @@
+//! A listener gets another port, first while restarts are paused. New clients connect all the time, with the address in their
+//! Secret and with the one that they read before.
+
+use super::application::Application;
+use crate::harness::{Context, diagnosis};
+use crate::suites::rolling_updates::fixture::{ROLLED, change, is_settled, resource, say, wait};
+use anyhow::{Result, ensure};
+use serde_json::json;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+pub fn other_port(context: &Context, application: &Application<'_>) -> Result<()> {
+    let former = application.address()?;
+    let listeners = json!([{"name": "scram", "port": 9096, "authentication": {"type": "ScramSha512"}}]);
+    change(
+        context,
+        &json!({"maintenance": {"paused": true}, "listeners": listeners}),
+    )?;
+    wait(context, "the restarts are paused", Duration::from_mins(1), |resource| {
+        resource.pointer("/status/rollout/phase") == Some(&json!("Paused"))
+    })?;
+    ensure!(
+        application.address()? == former,
+        "the Secret has an address that no broker has"
+    );
+    application.connect(&former)?;
+
+    let generation = change(context, &json!({"maintenance": {"paused": false}}))?;
+    let (begun, mut clients) = (Instant::now(), 0);
+    loop {
+        let (address, resource) = (application.address()?, resource(context)?);
+        application.connect(&former)?;
+        clients += 1;
+        if address != former && is_settled(&resource, generation) {
+            say(&format!(
+                "{clients} clients connected to {former} during the restarts; the Secret now has {address}"
+            ));
+            return application.connect(&address);
+        }
+        ensure!(begun.elapsed() < ROLLED, "{}", diagnosis::summary(&resource));
+        sleep(Duration::from_secs(2));
+    }
+}

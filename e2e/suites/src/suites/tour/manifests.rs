@@ -1,0 +1,98 @@
+//! Manifests and commands as people write them: values without quotes or in another spelling than Kafka's, settings that repeat
+//! the spec, a needless ACL, and short host names.
+
+use super::application::Application;
+use crate::harness::kafka_tools::Admin;
+use crate::harness::{Context, resources};
+use crate::suites::rolling_updates::fixture::{CLUSTER, NAMESPACE, ROLLED, change, generation, resource, settled};
+use crate::suites::rolling_updates::pod_history;
+use anyhow::{Result, ensure};
+use serde_json::json;
+use std::time::Duration;
+
+const RESOURCES: &str = r#"
+apiVersion: productionkafka.dev/v1alpha1
+kind: KafkaTopic
+metadata: {name: unquoted, namespace: NAMESPACE}
+spec:
+  cluster: orders
+  config:
+    retention.ms: 604800000
+    min.insync.replicas: 2
+    preallocate: false
+    min.cleanable.dirty.ratio: "0.50"
+    cleanup.policy: compact, delete
+---
+apiVersion: productionkafka.dev/v1alpha1
+kind: KafkaUser
+metadata: {name: viewer, namespace: NAMESPACE}
+spec:
+  cluster: orders
+  authentication: {type: ScramSha512}
+  acls:
+  - {resource: {type: Topic, name: "*"}, operations: [Read, Describe]}
+  - {resource: {type: Cluster}, operations: [Read, Describe]}
+"#;
+
+pub fn take_effect(context: &Context, application: &Application<'_>) -> Result<()> {
+    let before = pod_history::pods(context)?;
+    let admin = Admin::start(context, NAMESPACE, CLUSTER, "orders-brokers-100-0")?;
+    admin.tool("kafka-topics.sh", "--create --topic unquoted --partitions 3")?;
+    let config = |config| change(context, &json!({"tuning": {"config": config}}));
+    let rejected = config(json!({"min.insync.replicas": 1}))
+        .err()
+        .map(|error| error.to_string())
+        .unwrap_or_default();
+    ensure!(
+        rejected.contains("use highAvailability.minInSyncReplicas"),
+        "a contradiction gives: {rejected}"
+    );
+    let generation = config(json!({
+        "default.replication.factor": "3", "offsets.topic.replication.factor": 3, "min.insync.replicas": "2",
+        "auto.create.topics.enable": false, "log.retention.hours": "72",
+    }))?;
+    context.apply(&RESOURCES.replace("NAMESPACE", NAMESPACE))?;
+    let ready = |object| resources::wait_ready(context, NAMESPACE, object, Duration::from_mins(2));
+    ready("pkt/unquoted")?;
+    contains(
+        &ready("pku/viewer")?.to_string(),
+        &[
+            "Allow Read Topic *",
+            "warning: spec.acls[1].operations: Kafka never asks for Read",
+        ],
+    )?;
+    settled(context, generation)?;
+    let topics = admin.tool("kafka-topics.sh", "--describe --topic 'unquoted|payments'")?;
+    contains(
+        &topics,
+        &[
+            "retention.ms=604800000",
+            "preallocate=false",
+            "min.insync.replicas=2",
+            "retention.ms=259200000",
+        ],
+    )?;
+    ensure!(before == pod_history::pods(context)?, "pods have restarted");
+    context.wait_until("the brokers have their short names", Duration::from_mins(2), || {
+        application.connect("orders-scram-bootstrap:9094").map(Some)
+    })
+}
+
+fn contains(text: &str, parts: &[&str]) -> Result<()> {
+    ensure!(
+        parts.iter().all(|part| text.contains(part)),
+        "not all of {parts:?} are in {text}"
+    );
+    Ok(())
+}
+
+pub fn rollout_restart(context: &Context) -> Result<()> {
+    let before = pod_history::pods(context)?;
+    let replaced = || pod_history::pods(context).map(|now| pod_history::replaced(&before, &now));
+    context.kubectl(&["-n", NAMESPACE, "rollout", "restart", "statefulset/orders-brokers-101"])?;
+    context.wait_until("a pod is replaced", ROLLED, || Ok(replaced()?.pop()))?;
+    settled(context, generation(&resource(context)?))?;
+    let replaced = replaced()?;
+    ensure!(replaced == ["orders-brokers-101-0"], "{replaced:?} have restarted");
+    Ok(())
+}

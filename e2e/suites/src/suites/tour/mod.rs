@@ -1,0 +1,190 @@
+//! The suite that `make test` runs. It uses each kind of resource and each disruptive action once, on a cluster that the last
+//! release has created. The tests share that cluster, and run in this order.
+
+pub(super) mod application;
+mod listeners;
+mod manifests;
+pub(super) mod recovery;
+mod restore;
+
+use super::certificates::external_ca;
+use super::rolling_updates::fixture::{CLUSTER, NAMESPACE, resource_to_apply, settled};
+use super::rolling_updates::{self, pod_history, released_operator, volumes};
+use super::{connect, disaster, mirror};
+use crate::harness::suite::Suite;
+use crate::harness::{Context, Report, diagnosis, resources};
+use anyhow::{Context as _, Result, ensure};
+use application::Application;
+use local_cluster::versions::{DEFAULT_KAFKA, LAST_RELEASE};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+pub const SUITE: Suite = Suite {
+    name: "tour",
+    about: "each kind of resource and each disruptive action once, after an upgrade from the last release",
+    nodes: 1,
+    kafka: &[DEFAULT_KAFKA],
+    operator: true,
+    namespaces: &[NAMESPACE],
+    run,
+    bench: None,
+};
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if context.audit.is_none() {
+        report.skip("the tour", "needs the images and volumes of the local cluster");
+        return Ok(report);
+    }
+    resources::clean(context, NAMESPACE)?;
+    if start(context, &mut report)? {
+        let application = Application::start(context)?;
+        report.test("manifests as people write them take effect without a restart", || {
+            manifests::take_effect(context, &application)
+        });
+        report.test("kubectl rollout restart restarts one broker", || {
+            manifests::rollout_restart(context)
+        });
+        report.test(
+            "a listener gets another port while clients connect to the former and the new address",
+            || listeners::other_port(context, &application),
+        );
+        report.test("a broker joins, gets replicas, and is decommissioned", || {
+            decommission(context)
+        });
+        report.test("the brokers get volumes of another class, one after the other", || {
+            volumes::rolled(
+                context,
+                "other-class",
+                &json!({"volumes": [{"size": "1Gi", "storageClassName": "encrypted"}]}),
+            )
+        });
+        report.test(
+            "a lost quorum is recovered while an edit of the controllers waits",
+            || recovery::with_waiting_edit(context, &application),
+        );
+        report.test(
+            "after hibernation and a restore, the brokers start on PVCs that weren't bound yet",
+            || restore::unbound_claims(context, &application),
+        );
+        report.test("Debezium copies a table of PostgreSQL into a topic", || {
+            connect::Pipeline {
+                context,
+                namespace: NAMESPACE,
+                cluster: CLUSTER,
+            }
+            .capture_one_table()
+        });
+        report.test("that topic is saved to S3, and restored with a prefix", || {
+            let records = disaster::restore_with_prefix(context, NAMESPACE, CLUSTER, "shop.public.orders")?;
+            ensure!(records == Some(100), "{records:?} records are restored");
+            Ok(())
+        });
+    }
+    let mut report = resources::end(context, NAMESPACE, report)?;
+    report.test("a mirror copies a topic of another cluster", || {
+        mirror::copy_one_topic(context)
+    });
+    Ok(report)
+}
+
+/// Starts the cluster with the last release, which accepts stacked CAs, and upgrades the operator.
+fn start(context: &Context, report: &mut Report) -> Result<bool> {
+    context.restricted_namespace(NAMESPACE)?;
+    let mut is_released = false;
+    let is_up = report.setup("three controllers and three brokers are Ready", || {
+        context.apply(&external_ca::stacked(NAMESPACE, "upper", "lower")?.to_string())?;
+        is_released = released_operator::start(context, LAST_RELEASE, &manifest(CLUSTER, true)?)?;
+        if is_released {
+            Ok(())
+        } else {
+            rolling_updates::fixture::start_as(context, &manifest(CLUSTER, false)?)
+        }
+    });
+    if !is_up || !is_released {
+        report.skip(
+            "the upgrade from the last release",
+            "it needs the repository's history and a cluster",
+        );
+        return Ok(is_up);
+    }
+    let is_upgraded = report.setup(
+        "helm upgrade from the last release keeps pods, identity, passwords, CAs and records",
+        || {
+            let before = pod_history::pods(context)?;
+            released_operator::upgrade(context)?;
+            ensure!(before == pod_history::pods(context)?, "pods have restarted");
+            Ok(())
+        },
+    );
+    report.test(
+        "stacked CAs are reported for a running cluster, and rejected for a new one",
+        || stacked_cas(context),
+    );
+    Ok(is_upgraded)
+}
+
+fn manifest(name: &str, has_stacked_cas: bool) -> Result<Value> {
+    let mut resource = resource_to_apply();
+    *resource.pointer_mut("/metadata/name").context("a name")? = json!(name);
+    let spec = resource
+        .get_mut("spec")
+        .and_then(Value::as_object_mut)
+        .context("a spec")?;
+    spec.insert("version".into(), json!(DEFAULT_KAFKA));
+    let tls = json!({"clusterAuthority": {"secretName": "upper"}, "clientsAuthority": {"secretName": "lower"}});
+    spec.extend(has_stacked_cas.then(|| ("security".to_owned(), json!({"tls": tls}))));
+    Ok(resource)
+}
+
+fn stacked_cas(context: &Context) -> Result<()> {
+    let running = rolling_updates::fixture::resource(context)?;
+    let reason = diagnosis::condition(&running, "Secure").and_then(|secure| secure.get("reason"));
+    ensure!(
+        reason == Some(&json!("StackedCertificateAuthorities")) && diagnosis::holds(&running, "Ready"),
+        "{}",
+        diagnosis::summary(&running)
+    );
+    context.apply(&manifest("second", true)?.to_string())?;
+    context.wait_until("the new cluster is rejected", Duration::from_mins(1), || {
+        let second = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", "second"])?;
+        Ok(second.to_string().contains("isn't independent").then_some(()))
+    })?;
+    let created = context.kubectl(&[
+        "-n",
+        NAMESPACE,
+        "get",
+        "statefulsets,secrets",
+        "-l",
+        "productionkafka.dev/cluster=second",
+        "-o",
+        "name",
+    ])?;
+    ensure!(created.is_empty(), "it has {created}");
+    context.kubectl(&["-n", NAMESPACE, "delete", "pk", "second"]).map(drop)
+}
+
+fn decommission(context: &Context) -> Result<()> {
+    let scale = |replicas: u8| {
+        settled(
+            context,
+            rolling_updates::fixture::brokers(context, &json!({"replicas": replicas}))?,
+        )
+    };
+    scale(4)?;
+    let topic = json!({
+        "apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "spread", "namespace": NAMESPACE},
+        "spec": {"cluster": CLUSTER, "partitions": 4},
+    });
+    context.apply(&topic.to_string())?;
+    resources::wait_ready(context, NAMESPACE, "pkt/spread", Duration::from_mins(1))?;
+    scale(3)?;
+    context.wait_ready_pods(NAMESPACE, "productionkafka.dev/broker=true", 3, Duration::from_mins(2))?;
+    let resource = rolling_updates::fixture::resource(context)?;
+    ensure!(
+        diagnosis::holds(&resource, "FullyReplicated"),
+        "{}",
+        diagnosis::summary(&resource)
+    );
+    Ok(())
+}

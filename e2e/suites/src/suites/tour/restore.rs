@@ -1,0 +1,70 @@
+//! The brokers' PVCs are restored under their names, into another StorageClass, and then the resource is created. With
+//! `WaitForFirstConsumer` they aren't bound until a pod uses them. The local cluster has no snapshots, so each PVC selects the
+//! volume that has the records.
+
+use super::application::Application;
+use crate::harness::{Context, diagnosis};
+use crate::suites::rolling_updates::fixture::{
+    CLUSTER, NAMESPACE, ROLLED, change, generation, resource, settled, wait,
+};
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+
+const BROKERS: &str = "productionkafka.dev/broker=true";
+const CLASS: &str = "restored";
+
+pub fn unbound_claims(context: &Context, application: &Application<'_>) -> Result<()> {
+    let claims = claims_in_use(context)?;
+    change(context, &json!({"maintenance": {"hibernated": true}}))?;
+    let stopped = wait(context, "the cluster is hibernated", ROLLED, |resource| {
+        diagnosis::condition(resource, "Ready").and_then(|ready| ready.get("reason")) == Some(&json!("Hibernated"))
+    })?;
+    context.kubectl(&["-n", NAMESPACE, "delete", "pk", CLUSTER, "--cascade=foreground"])?;
+    let class = json!({
+        "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": CLASS},
+        "provisioner": "productionkafka.dev/directory", "volumeBindingMode": "WaitForFirstConsumer",
+    });
+    context.apply(&class.to_string())?;
+    claims.iter().try_for_each(|claim| restore(context, claim))?;
+
+    let mut spec = stopped.get("spec").cloned().context("a spec")?;
+    *spec.pointer_mut("/maintenance/hibernated").context("hibernated")? = json!(false);
+    let storage = spec
+        .pointer_mut("/nodePools/1/storage/volumes")
+        .context("the brokers' volumes")?;
+    *storage = json!([{"size": "1Gi", "storageClassName": CLASS}]);
+    let metadata = json!({"name": CLUSTER, "namespace": NAMESPACE});
+    context.apply(&json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "ProductionKafka", "metadata": metadata, "spec": spec}).to_string())?;
+    settled(context, generation(&resource(context)?))?;
+    let now = claims_in_use(context)?;
+    ensure!(now == claims, "the brokers run on {now:?}, not on {claims:?}");
+    application.has_its_records()
+}
+
+fn claims_in_use(context: &Context) -> Result<Vec<String>> {
+    let path = "jsonpath={.items[*].spec.volumes[*].persistentVolumeClaim.claimName}";
+    let names = context.kubectl(&["-n", NAMESPACE, "get", "pods", "-l", BROKERS, "-o", path])?;
+    Ok(names.split_whitespace().map(str::to_owned).collect())
+}
+
+/// Replaces a PVC by an unbound one that selects the same volume.
+fn restore(context: &Context, name: &str) -> Result<()> {
+    let claim = context.kubectl_json(&["-n", NAMESPACE, "get", "pvc", name])?;
+    let volume = claim
+        .pointer("/spec/volumeName")
+        .and_then(Value::as_str)
+        .context("the PVC is bound")?;
+    let patch = |patch: Value| context.kubectl(&["patch", "pv", volume, "--type=merge", "-p", &patch.to_string()]);
+    patch(json!({"metadata": {"labels": {"restores": name}}, "spec": {"persistentVolumeReclaimPolicy": "Retain"}}))?;
+    context.kubectl(&["-n", NAMESPACE, "delete", "pvc", name])?;
+    patch(json!({"spec": {"claimRef": null, "storageClassName": CLASS}}))?;
+    let restored = json!({
+        "apiVersion": "v1", "kind": "PersistentVolumeClaim",
+        "metadata": {"name": name, "namespace": NAMESPACE, "labels": claim.pointer("/metadata/labels")},
+        "spec": {
+            "accessModes": ["ReadWriteOnce"], "storageClassName": CLASS, "resources": claim.pointer("/spec/resources"),
+            "selector": {"matchLabels": {"restores": name}},
+        },
+    });
+    context.apply(&restored.to_string()).map(drop)
+}
