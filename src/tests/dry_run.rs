@@ -429,3 +429,57 @@ fn the_plan_for_a_new_ca_names_the_restarts() {
         );
     });
 }
+
+#[test]
+fn a_block_in_the_status_is_shown_although_another_cause_comes_first() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation.kafka.state().lagging.insert(101);
+        let mut file = simulation.file();
+        file["spec"]["tuning"]["config"]["group.initial.rebalance.delay.ms"] = json!("4000");
+        let mut invalid = file.clone();
+        invalid["spec"]["tuning"]["config"]["log.dirs"] = json!("/tmp");
+        for edit in [&file, &invalid] {
+            simulation.apply(edit);
+            for _ in 0..30 {
+                simulation.tick().await;
+            }
+        }
+        assert_eq!(
+            simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["cause"],
+            "InvalidSpec"
+        );
+        simulation.kafka.state().cut_off = true;
+        let told = text(&simulation.plan(file).await);
+        assert!(told.contains("broker 101 isn't in sync"), "{told}");
+    });
+}
+
+#[test]
+fn a_removal_that_would_block_is_shown_beforehand() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let (three, mut four) = (simulation.file(), simulation.file());
+        four["spec"]["nodePools"][1]["replicas"] = json!(4);
+        simulation.apply(&four);
+        simulation.settle().await.unwrap();
+        let spec = json!({"cluster": "orders", "partitions": 1, "replicationFactor": 4});
+        simulation.put(
+            "kafkatopics",
+            "wide",
+            json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {}, "spec": spec}),
+        );
+        simulation.settle().await.unwrap();
+        let plan = simulation.plan(three.clone()).await;
+        assert_eq!(plan.verdict(), Verdict::Held, "{}", text(&plan));
+        simulation.apply(&three);
+        for _ in 0..20 {
+            simulation.tick().await;
+        }
+        assert!(plan.holds[0].why.contains("replicas can't be moved"), "{}", text(&plan));
+        assert_eq!(
+            simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"],
+            plan.holds[0].why
+        );
+    });
+}

@@ -37,6 +37,10 @@ impl Problems {
         }
     }
 
+    pub fn into_result(self) -> Result<(), ReconcileError> {
+        self.first.map_or(Ok(()), Err)
+    }
+
     pub fn first(&self) -> Option<&ReconcileError> {
         self.first.as_ref()
     }

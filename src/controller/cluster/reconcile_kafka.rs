@@ -17,6 +17,7 @@ use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::plan::{confirm_restart, plan};
 use crate::planner::cluster::snapshot::live::LiveState;
 use crate::planner::cluster::status;
+use crate::planner::hibernation::Stage;
 use crate::runtime::metrics::Outcome;
 use kube::runtime::events::EventType;
 use std::time::Duration;
@@ -53,8 +54,10 @@ pub async fn reconcile(
 
     let status = status_with_budgets(executor, &mut problems).await?;
     let is_ready = conditions::is_true(&status.conditions, ConditionType::Ready);
-    let is_idle = executor.input.snapshot.hibernation == crate::planner::hibernation::Stage::Hibernated
-        || is_ready && conditions::is_true(&status.conditions, ConditionType::FullyReplicated);
+    // A rejected spec makes the resource unready, although the cluster may be healthy.
+    let is_only_rejected = executor.cache.spec.refused.is_some() && executor.input.is_settled();
+    let is_idle = executor.input.snapshot.hibernation == Stage::Hibernated
+        || (is_ready || is_only_rejected) && conditions::is_true(&status.conditions, ConditionType::FullyReplicated);
     if executor.is_busy || !is_idle && plan.again.is_none() {
         plan.again_in(BUSY_INTERVAL);
     }

@@ -186,50 +186,33 @@ mod tests {
             ..ObservedListeners::default()
         };
         let (renewed, one) = (BTreeMap::from([(100, "01".to_owned())]), BTreeSet::from([0]));
-        for (what, changed) in [
-            (
-                "cluster",
-                Input {
-                    cluster: &newer,
-                    ..input
-                },
-            ),
-            (
-                "identity",
-                Input {
-                    state: &formed,
-                    ..input
-                },
-            ),
-            (
-                "image",
-                Input {
-                    operator_image: "operator:2",
-                    ..input
-                },
-            ),
-            (
-                "certificates",
-                Input {
-                    certificates: &renewed,
-                    ..input
-                },
-            ),
-            (
-                "found",
-                Input {
-                    addresses: &users,
-                    ..input
-                },
-            ),
-            (
-                "withheld",
-                Input {
-                    withhold_voters: &one,
-                    ..input
-                },
-            ),
-        ] {
+        let changes = [
+            Input {
+                cluster: &newer,
+                ..input
+            },
+            Input {
+                state: &formed,
+                ..input
+            },
+            Input {
+                operator_image: "operator:2",
+                ..input
+            },
+            Input {
+                certificates: &renewed,
+                ..input
+            },
+            Input {
+                addresses: &users,
+                ..input
+            },
+            Input {
+                withhold_voters: &one,
+                ..input
+            },
+        ];
+        for (what, changed) in changes.into_iter().enumerate() {
             let other = RenderedCluster::of(&changed, Some(Arc::clone(&first)));
             assert!(!Arc::ptr_eq(&first, &other), "{what}");
         }

@@ -1,7 +1,7 @@
 //! Observes Kafka as the operator does. If it can't be reached from here, the status is used instead, and the preview says so.
 
 use super::Preview;
-use crate::api::ProductionKafkaStatus;
+use crate::api::{ProductionKafkaStatus, RolloutPhase, RolloutStatus};
 use crate::controller::cluster::cache::ClusterCache;
 use crate::controller::cluster::certificates::bundle::ClusterCertificates;
 use crate::controller::cluster::observe;
@@ -55,17 +55,17 @@ pub fn add_status(input: &ClusterInput, why: &str, preview: &mut Preview) {
          dynamic settings and moves of replicas aren't listed"
         ),
     );
+    // The forecast knows pauses and maintenance windows from the resource.
     let cause = Cause::of(&status);
-    // The forecast knows the others from the resource.
-    let is_kafka = |cause: &Cause| {
-        (Cause::AuthorityLost..=Cause::UnderReplicated).contains(cause)
-            && matches!(cause.properties().effect, Effect::Progresses | Effect::None)
+    let is_waiting = |rollout: &RolloutStatus| {
+        rollout.phase != RolloutPhase::Paused && cause != Some(Cause::MaintenanceWindowClosed)
     };
-    let next = match cause {
-        Some(cause) => Vec::from_iter(status.next_action.filter(|_| is_kafka(&cause))),
-        None => status.rollout.unwrap_or_default().blocked_by,
-    };
-    for why in next {
+    let restarts = status.rollout.filter(is_waiting).unwrap_or_default().blocked_by;
+    let mut blocks = [restarts, status.rebalance.unwrap_or_default().blocked_by].concat();
+    if blocks.is_empty() && cause.is_some_and(|cause| cause.is_wait() && cause.properties().effect != Effect::Rests) {
+        blocks.extend(status.next_action);
+    }
+    for why in blocks {
         preview.hold(why);
     }
 }

@@ -159,7 +159,7 @@ async fn fill(draft: &mut Draft<'_>, spec: &Arc<Cluster>, preview: &mut Preview)
         // The dry run of a pod needs the permission to create one.
         forecast.reads.retain(|read| !matches!(read, Read::Replacement { .. }));
     }
-    preview.notes.extend(problems.first().map(ReconcileError::chain));
+    problems.into_result()?;
     preview.notes.extend(hibernation_note(&draft.input).map(str::to_owned));
     if draft.input.state.observed.listeners.is_changing() {
         preview.notes.push(LISTENERS_CHANGE.to_owned());

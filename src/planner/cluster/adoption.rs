@@ -5,6 +5,7 @@
 use super::action::Plan;
 use super::cause::Cause;
 use super::input::ClusterInput;
+use super::snapshot::live::Read;
 use super::state_change::StateChange;
 use crate::model::NodeVolumes;
 use crate::planner::rolling_update::node_list;
@@ -20,7 +21,9 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) -> bool {
     unknown.retain(|id| !state.drained.contains(id) && nodes.iter().all(|node| node.id != *id));
     if !unknown.is_empty() {
         // The snapshot may be older than the removal of a broker.
-        let Some(kafka) = plan.read_kafka(input) else {
+        let kafka = plan.read(Read::Kafka, input.live.kafka.as_ref());
+        let Some(kafka) = kafka.filter(|kafka| !kafka.brokers.is_empty()) else {
+            plan.report.adoption = Some(Cause::BrokersUnknown.with(input.live.kafka_problem()));
             return true;
         };
         unknown.retain(|id| kafka.brokers.contains_key(id));

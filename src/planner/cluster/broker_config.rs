@@ -36,7 +36,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let edits = edits.unwrap_or_default();
     plan.report.broker_config = Some(result(input, settings, &edits, BTreeMap::new()));
     if !edits.is_empty() {
-        plan.push(Action::AlterBrokerConfig(edits));
+        plan.actions.push(Action::AlterBrokerConfig(edits));
     }
 }
 

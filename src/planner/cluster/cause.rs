@@ -230,6 +230,11 @@ impl Cause {
         }
     }
 
+    /// Whether the operator waits for Kafka, Kubernetes or a repair.
+    pub fn is_wait(self) -> bool {
+        matches!(self.properties().prefix, WAIT | FIX)
+    }
+
     /// The reason of conditions and events. Some causes share one.
     pub fn reason(self) -> &'static str {
         match self {

@@ -14,8 +14,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         return;
     }
     let Some(kafka) = plan.read_kafka(input) else {
-        plan.report.decommission =
-            Some(Cause::NodesLeaving.with("empty nodes are removed once Kafka reports every topic"));
+        plan.report.decommission = Some(Cause::NodesLeaving.with(input.live.kafka_problem()));
         return plan.again_in(BUSY_INTERVAL);
     };
     let has_replicas = |id: &i32| kafka.partitions.iter().any(|one| one.replicas.contains(id));

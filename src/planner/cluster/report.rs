@@ -21,6 +21,8 @@ pub struct Report {
     pub volumes: Option<Notice>,
     pub restarts: Option<Notice>,
     pub rollout: Option<RolloutStatus>,
+    /// A read has failed, so `rollout` is that of the last status.
+    pub is_rollout_stale: bool,
     /// Names of the reasons that block the rolling update, so that each event is published once.
     pub blocked_by: Vec<&'static str>,
     pub rebalance: Option<RebalanceStatus>,

@@ -18,6 +18,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let last = halt::last_rollout(&input.cluster, &input.state, input.status());
     let last = last.as_ref();
     (plan.report.rollout, plan.report.restarts) = (None, None);
+    plan.report.is_rollout_stale = false;
     let is_outdated = |node| restart_input::is_outdated(input, &node, last);
     if last.is_none_or(|last| last.phase == RolloutPhase::Settled && !last.restore_leaders)
         && !input.nodes().into_iter().any(is_outdated)
@@ -29,6 +30,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let halt = last.filter(|last| last.phase == RolloutPhase::Halted);
     plan.report.restarts =
         halt.map(|last| halted(last.blocked_by.first().map_or("restarts are halted", String::as_str)));
+    plan.report.is_rollout_stale = true;
     plan.reads.extend([Read::Pods, Read::Kafka]);
     if input.live.pods.is_none() {
         return;
@@ -57,6 +59,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         Decision::Hold { again, .. } | Decision::Halted { again, .. } => (None, again.unsigned_abs()),
         Decision::Settled => (None, BUSY_INTERVAL),
     };
+    plan.report.is_rollout_stale = false;
     let halt = halt::after(&input.cluster, &input.state, &decision, &current);
     if halt != input.state.observed.halt {
         plan.actions.push(Action::SaveState(StateChange::RolloutHalt(halt)));

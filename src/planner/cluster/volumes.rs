@@ -6,7 +6,7 @@
 //! Kafka isn't queried while every broker has the volumes that the resource asks for. It must not let a second broker
 //! begin before the first one has all of its data again: both together may have all replicas of a partition.
 
-use super::action::{BUSY_INTERVAL, Plan};
+use super::action::{Action, BUSY_INTERVAL, Plan};
 use super::cause::Cause;
 use super::input::ClusterInput;
 use super::restart_input;
@@ -63,6 +63,8 @@ fn next(input: &ClusterInput, plan: &mut Plan) -> Option<String> {
         "no maintenance window is open"
     } else if !input.is_settled() {
         "another node is being restarted, or isn't ready"
+    } else if plan.actions.iter().any(|one| matches!(one, Action::MoveReplicas(_))) {
+        "partitions are being moved"
     } else if !classes_differ(input, &candidates, plan) {
         "the operator compares the StorageClasses of the PVCs"
     } else if let Some(kafka) = plan.read_kafka(input) {
@@ -71,7 +73,7 @@ fn next(input: &ClusterInput, plan: &mut Plan) -> Option<String> {
             Err(why) => why,
         });
     } else {
-        "Kafka doesn't report every topic"
+        &input.live.kafka_problem()
     };
     Some(why.to_owned())
 }

@@ -105,7 +105,7 @@ fn unregister(input: &ClusterInput, plan: &mut Plan) {
         && input.is_settled()
         && pods.count() == input.nodes().len()
     {
-        plan.push(Action::UnregisterControllers(departed));
+        plan.actions.push(Action::UnregisterControllers(departed));
     }
 }
 

@@ -163,3 +163,22 @@ fn a_halt_survives_the_loss_of_the_status() {
         assert_ne!(image(&simulation, BROKERS[0]), BAD_IMAGE);
     });
 }
+
+#[test]
+fn a_failing_canary_is_not_ready_while_pods_cannot_be_listed() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["image"] = json!("registry.example.com/kafka:4.3.2-no-such");
+        });
+        assert!(simulation.until(|simulation| !simulation.taken().is_empty()).await);
+        simulation.api.state().unlisted = Some("pods");
+        for _ in 0..20 {
+            simulation.tick().await;
+        }
+        assert_eq!(
+            simulation.condition(CLUSTER.0, CLUSTER.1, "Ready")["reason"],
+            "NodesFailing"
+        );
+    });
+}

@@ -27,6 +27,7 @@ pub async fn alter(executor: &mut Executor<'_>, edits: &[ConfigOp]) -> Result<()
             refused.extend(message.map(|message| (key(edit).to_owned(), message.chars().take(400).collect())));
         }
     }
+    executor.is_busy |= refused.len() < edits.len();
     input.report.broker_config = Some(result(input, &settings, edits, refused));
     Ok(())
 }

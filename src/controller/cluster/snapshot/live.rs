@@ -94,7 +94,9 @@ impl<'a> LiveReader<'a> {
                 .await;
                 input.live.replicas = Some(replicas.map_err(|error| error.explain()));
             }
-            (Read::Kafka, Some(admin)) => input.live.kafka = partitions::observe(admin, context.now()).await,
+            (Read::Kafka, Some(admin)) => {
+                input.live.kafka = partitions::observe(admin, context.now(), &mut input.live.kafka_error).await;
+            }
             (Read::LogLevels(_) | Read::BrokerSettings(_) | Read::Replicas | Read::Kafka, None) => {}
             (Read::Claim(name), _) => {
                 let key = ObjectKey::new(ObjectKind::PersistentVolumeClaim, namespace, name);

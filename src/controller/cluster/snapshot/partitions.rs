@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 
 /// Reads everything at once. Returns `None` if Kafka can't be reached. An incomplete result is marked as such.
-pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp) -> Option<KafkaView> {
+pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp, error: &mut Option<String>) -> Option<KafkaView> {
     let asked = futures::future::join4(
         admin.describe_quorum(Target::Brokers),
         admin.describe_cluster(true),
@@ -24,6 +24,13 @@ pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp) -> Option<KafkaView
         // Brokers are down: ask the controllers instead.
         Err(_) => admin.describe_quorum(Target::Controllers).await,
     };
+    let errors = [
+        quorum.as_ref().err(),
+        cluster.as_ref().err(),
+        partitions.as_ref().err(),
+        moving.as_ref().err(),
+    ];
+    *error = errors.into_iter().flatten().next().map(KafkaError::explain);
     if quorum.is_err() && cluster.is_err() && partitions.is_err() {
         return None;
     }
@@ -33,6 +40,7 @@ pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp) -> Option<KafkaView
     } else {
         admin.min_in_sync_replicas(topics).await
     };
+    *error = error.take().or(minimums.as_ref().err().map(KafkaError::explain));
     Some(whole(
         now,
         Answers {

@@ -76,11 +76,22 @@ pub fn forecast(mut input: ClusterInput, scenario: &Scenario<'_>) -> Forecast {
         _ => model::assign_addresses(&mut input),
     }
     input.revisions = (scenario.revisions)(&input);
+    let is_assumed = input.kafka().is_none();
+    let moving = input
+        .live
+        .kafka
+        .iter()
+        .flat_map(|kafka| &kafka.partitions)
+        .filter(|one| one.reassigning);
+    let moving: BTreeSet<i32> = moving.flat_map(|one| one.replicas.clone()).collect();
     model::complete(&mut input, &scenario.new_nodes);
     forecast.volumes = volumes::candidates(&input).iter().map(|node| node.id).collect();
     let mut certificate_rounds = 0..scenario.certificate_rounds;
     model::issue_certificates(&mut input, certificate_rounds.next());
-    for _ in 0..100 + 10 * input.nodes().len() {
+    for rounds_left in (0..5 * MOVES_IN_BATCHES + 10 * input.nodes().len()).rev() {
+        if rounds_left == 0 {
+            forecast.block(None, "the change has too many steps to list them all".to_owned());
+        }
         let state = input.state.clone();
         if !forecast.apply(plan::plan(&input), &mut input)
             && !forecast.roll(&mut input)
@@ -93,6 +104,15 @@ pub fn forecast(mut input: ClusterInput, scenario: &Scenario<'_>) -> Forecast {
             input.cluster = as_served(Arc::clone(scenario.spec), &input.state, &input.snapshot.pods);
             input.revisions = (scenario.revisions)(&input);
         }
+    }
+    let waits = |restart: &Restart| restart.pods.iter().any(|pod| moving.contains(&pod.node));
+    if let Some(index) = forecast.restarts.iter().position(waits) {
+        let notice = Cause::RolloutWaiting.with("replicas of this broker are being moved");
+        forecast.block(Some(index), notice.to_string());
+    }
+    if let Some(notice) = input.report.recovery.as_mut().filter(|_| is_assumed) {
+        *notice = Cause::QuorumRecovering
+            .with("a recovery of the quorum is requested; check it with `productionkafka quorum`");
     }
     input.report.restarts = None;
     let mut notices = causes::of_changes(&input);

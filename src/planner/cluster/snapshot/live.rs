@@ -41,6 +41,8 @@ pub struct LiveState {
     /// When listing the pods began.
     pub pods_at: Timestamp,
     pub kafka: Option<KafkaView>,
+    /// Why `kafka` is missing or incomplete.
+    pub kafka_error: Option<String>,
     /// Why Kubernetes would reject the next pod of a node.
     pub replacements: BTreeMap<i32, Option<String>>,
 }
@@ -86,6 +88,11 @@ pub struct ReplicaSnapshot {
 }
 
 impl LiveState {
+    pub fn kafka_problem(&self) -> String {
+        let why = self.kafka_error.as_deref().unwrap_or("a topic can't be read");
+        format!("Kafka doesn't report all brokers and partitions: {why}")
+    }
+
     pub fn pod(&self, name: &str) -> Option<&LivePod> {
         self.pods.as_ref()?.get(name)
     }

@@ -12,6 +12,7 @@ use crate::model::ObservedListeners;
 use crate::model::encryption_at_rest::VolumeEncryption;
 use crate::planner::capacity::Usage;
 use crate::planner::rolling_update::Recovery;
+use crate::planner::{hibernation, security_controls};
 use jiff::Timestamp;
 use kafka::KafkaSnapshot;
 use pod::KafkaPod;
@@ -41,9 +42,9 @@ pub struct Snapshot {
     pub replication_factors: BTreeMap<String, usize>,
     /// Listeners whose bootstrap Service has no ready endpoint.
     pub unreachable_listeners: Vec<String>,
-    pub hibernation: crate::planner::hibernation::Stage,
+    pub hibernation: hibernation::Stage,
     /// Security controls that the rendered objects violate.
-    pub failed_controls: Vec<crate::planner::security_controls::Outcome>,
+    pub failed_controls: Vec<security_controls::Outcome>,
     /// StatefulSets that aren't applied yet, and why.
     pub postponed: BTreeMap<String, String>,
     /// What is wrong with annotations that are ignored for that reason.

@@ -154,7 +154,9 @@ fn restarting(input: &ClusterInput, status: &ProductionKafkaStatus) -> BTreeSet<
     let is_halted = matches!(&status.rollout, Some(rollout) if rollout.phase == RolloutPhase::Halted);
     let rollouts = input.status().into_iter().chain([status]).flat_map(|one| &one.rollout);
     let nodes = rollouts.flat_map(|rollout| &rollout.current).map(|pod| pod.node);
-    nodes.filter(|_| is_writable && !is_halted).collect()
+    nodes
+        .filter(|_| is_writable && !is_halted && !input.report.is_rollout_stale)
+        .collect()
 }
 
 /// `Ready`, unless a cause says otherwise.
