@@ -1,6 +1,6 @@
 //! Renders the charts and examples as other tools do: Flux and Argo CD from Git, and Helm as dependencies of another chart.
 
-use super::CHARTS;
+use super::manifests::CHARTS;
 use super::manifests::Kubeconform;
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::{go, operator};

@@ -9,6 +9,8 @@ use std::path::PathBuf;
 use std::process::Command;
 use tempfile::TempDir;
 
+pub const CHARTS: [&str; 3] = ["productionkafka-crds", "productionkafka", "productionkafka-node-tuning"];
+
 /// Kinds of other projects, whose schemas aren't available. Any other unknown kind is an error, because it may be
 /// misspelt.
 const FOREIGN: [&str; 8] = [

@@ -20,12 +20,11 @@ use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::operator::Purpose;
 use local_cluster::build::{crates, go, released};
 use local_cluster::{digest, exec, paths, versions};
+use manifests::CHARTS;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::Instant;
-
-const CHARTS: [&str; 3] = ["productionkafka-crds", "productionkafka", "productionkafka-node-tuning"];
 
 /// Chart values to check: the defaults, and a set that enables all optional parts.
 const VARIANTS: [(&str, &str); 3] = [

@@ -11,11 +11,8 @@ use local_cluster::build::operator;
 use local_cluster::cluster::{containerd, enter, up};
 use local_cluster::versions;
 use std::time::{Duration, Instant};
+use steps::{Clock, NAMESPACE, NAMESPACES};
 
-/// Namespace of the resources in `examples/production.yaml`.
-const NAMESPACE: &str = "kafka";
-/// All namespaces that the demo creates.
-const NAMESPACES: &[&str] = &[NAMESPACE, install::NAMESPACE];
 /// Name of the local cluster if `--name` isn't given.
 const CLUSTER: &str = "demo";
 
@@ -95,13 +92,4 @@ fn on_cluster(clock: &Clock, context: &Context) -> Result<()> {
     steps::write_and_read(context, clock)?;
     println!("{}", context.kubectl(&["get", "pkafka", "-A"])?);
     Ok(())
-}
-
-/// Prints lines with the time since the start.
-pub struct Clock(Instant);
-
-impl Clock {
-    pub fn say(&self, line: &str) {
-        println!("[{:6.1} s] {line}", self.0.elapsed().as_secs_f64());
-    }
 }

@@ -1,14 +1,28 @@
 //! The steps of the demo that use the cluster.
 
-use super::{Clock, NAMESPACE, NAMESPACES};
 use anyhow::{Context as _, Result, bail, ensure};
 use e2e_suites::harness::client_pod::{BIN, Client, numbered};
-use e2e_suites::harness::{Context, diagnosis, existing_cluster};
+use e2e_suites::harness::{Context, diagnosis, existing_cluster, install};
 use local_cluster::args::Target;
 use local_cluster::paths;
 use serde_json::Value;
 use std::thread::sleep;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+/// Namespace of the resources in `examples/production.yaml`.
+pub const NAMESPACE: &str = "kafka";
+
+/// All namespaces that the demo creates.
+pub const NAMESPACES: &[&str] = &[NAMESPACE, install::NAMESPACE];
+
+/// Prints lines with the time since the start.
+pub struct Clock(pub Instant);
+
+impl Clock {
+    pub fn say(&self, line: &str) {
+        println!("[{:6.1} s] {line}", self.0.elapsed().as_secs_f64());
+    }
+}
 
 const RECORDS: usize = 10_000;
 /// Secret that the operator creates for the example's user `payments-app`.

@@ -1,6 +1,6 @@
 //! Packages the charts with the image's digest, and renders `install.yaml` from the packages.
 
-use super::{Registry, VERSION};
+use super::artifacts::{Registry, VERSION};
 use crate::checks::manifests::Kubeconform;
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::{go, operator};

@@ -1,6 +1,6 @@
 //! The operator image and the command line, which is the image's binary.
 
-use super::{Built, VERSION};
+use super::artifacts::{Built, VERSION};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::operator::{self, Purpose};
 use local_cluster::build::pack::architecture;

@@ -9,6 +9,7 @@
 //!
 //! Without `--push`, it only prints the commands that push the image and the charts.
 
+pub mod artifacts;
 mod bill;
 mod charts;
 mod image;
@@ -18,39 +19,12 @@ mod push;
 use crate::checks;
 use crate::cli::ReleaseArgs;
 use anyhow::{Context as _, Result, ensure};
+use artifacts::{Registry, VERSION};
 use local_cluster::digest;
 use std::fmt::Write as _;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::ExitCode;
-
-const VERSION: &str = env!("CARGO_PKG_VERSION");
-
-/// Where the release is published. Registries accept only lower-case names, but owners of repositories may have
-/// capital letters.
-struct Registry {
-    /// Repository of the image, without tag.
-    image: String,
-    /// Repository that contains one repository for each chart.
-    charts: String,
-}
-
-impl Registry {
-    fn of(arguments: &ReleaseArgs) -> Self {
-        let image = arguments.image_repository.to_lowercase();
-        let beside = || format!("{}/charts", image.rsplit_once('/').map_or("", |(parent, _)| parent));
-        let charts = arguments.chart_repository.as_ref();
-        let charts = charts.map_or_else(beside, |charts| charts.to_lowercase());
-        Self { image, charts }
-    }
-}
-
-/// The image that the charts install.
-struct Built {
-    archive: PathBuf,
-    /// `sha256:…`
-    digest: String,
-}
 
 pub fn release(arguments: &ReleaseArgs) -> Result<ExitCode> {
     let to = std::path::absolute(&arguments.to)?;
@@ -116,6 +90,8 @@ fn sums(folder: &Path) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use crate::release::artifacts::Registry;
+    use crate::release::artifacts::VERSION;
     use clap::Parser as _;
 
     use super::*;

@@ -1,6 +1,6 @@
 //! Writes the release notes: how to install the release, and the commits since the last one.
 
-use super::{Registry, VERSION};
+use super::artifacts::{Registry, VERSION};
 use anyhow::{Context as _, Result};
 use local_cluster::{exec, paths};
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! Pushes the image and the charts to their registry, and signs them. Without `--push`, it prints the commands.
 
-use super::{Built, Registry, VERSION};
+use super::artifacts::{Built, Registry, VERSION};
 use crate::cli::ReleaseArgs;
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::go;

@@ -5,6 +5,7 @@
 //! the same one.
 
 pub mod archive;
+mod cache;
 pub mod conda;
 pub mod crates;
 pub mod debian;
@@ -26,14 +27,12 @@ pub mod sources;
 pub mod store;
 pub mod system;
 
-use std::fs::{self, File};
-use std::path::{Path, PathBuf};
+use crate::versions::Kafka;
+use anyhow::{Result, anyhow};
+use std::path::PathBuf;
 use std::thread;
 
-use anyhow::{Context as _, Result, anyhow};
-
-use crate::paths;
-use crate::versions::Kafka;
+pub use cache::{cached, lock, remove};
 
 /// Everything that a cluster needs to start.
 #[derive(Clone, Debug)]
@@ -70,44 +69,4 @@ pub fn all(kafka: &[Kafka]) -> Result<Artefacts> {
     archives.extend(kafka_images?);
     let store = store::unpacked(&archives)?;
     Ok(Artefacts { programs, store })
-}
-
-/// Locks `what` until the returned file is dropped or the process ends.
-pub fn lock(what: &str) -> Result<File> {
-    let folder = paths::built()?.join(".locks");
-    fs::create_dir_all(&folder).with_context(|| format!("create {}", folder.display()))?;
-    let path = folder.join(what);
-    let file = File::create(&path).with_context(|| format!("open {}", path.display()))?;
-    file.lock().with_context(|| format!("lock {}", path.display()))?;
-    Ok(file)
-}
-
-/// Returns the cache entry `name`. If it doesn't exist, `make` builds it at the path that it gets.
-pub fn cached(name: &str, make: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
-    let entry = paths::built()?.join(name);
-    if entry.exists() {
-        return Ok(entry);
-    }
-    let _lock = lock(name)?;
-    if entry.exists() {
-        return Ok(entry);
-    }
-    let scratch = paths::built()?.join(format!(".making-{name}"));
-    remove(&scratch)?;
-    make(&scratch).with_context(|| format!("build {name}"))?;
-    fs::rename(&scratch, &entry).with_context(|| format!("move {} into place", entry.display()))?;
-    Ok(entry)
-}
-
-/// Removes a file or folder. It is fine if it doesn't exist.
-pub fn remove(path: &Path) -> Result<()> {
-    let Ok(metadata) = path.symlink_metadata() else {
-        return Ok(());
-    };
-    let removed = if metadata.is_dir() {
-        fs::remove_dir_all(path)
-    } else {
-        fs::remove_file(path)
-    };
-    removed.with_context(|| format!("remove {}", path.display()))
 }

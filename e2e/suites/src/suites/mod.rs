@@ -39,6 +39,17 @@ pub fn find(name: &str) -> Option<&'static Suite> {
     ALL.iter().find(|suite| suite.name == name)
 }
 
+const OPERATOR_RBAC: Suite = Suite {
+    name: "operator-rbac",
+    about: "the operator's rights are those that the other suites saw it use",
+    nodes: 3,
+    kafka: &[::local_cluster::versions::DEFAULT_KAFKA],
+    operator: true,
+    namespaces: &[],
+    run: |context| operator_rbac::run(context, ALL, LONG),
+    bench: None,
+};
+
 /// All suites, in the order in which `cargo e2e test` runs them.
 pub const ALL: &[Suite] = &[
     local_cluster::SUITE,
@@ -59,7 +70,7 @@ pub const ALL: &[Suite] = &[
     backup::SUITE,
     disaster::SUITE,
     scale::SUITE,
-    operator_rbac::SUITE,
+    OPERATOR_RBAC,
 ];
 
 /// The suites that run only with `--full`, or if they are named. They test nothing that a resource does.
@@ -72,7 +83,7 @@ pub const MEASURING: &[&str] = &[certificates::SUITE.name, scale::SUITE.name];
 pub const ON_SECOND_CLUSTER: &[&str] = &[access::SUITE.name, rolling_updates::SUITE.name, quorum::SUITE.name];
 
 /// The suite that reads what all others have done, and so waits for the second cluster.
-pub const LAST: &str = operator_rbac::SUITE.name;
+pub const LAST: &str = OPERATOR_RBAC.name;
 
 #[cfg(test)]
 mod tests {

@@ -1,7 +1,6 @@
 //! Compares the permissions of the operator's account with the requests that it sent in all other suites, according
 //! to the audit log. Unused permissions would only help an attacker.
 
-use super::{ALL, LONG};
 use crate::harness::audit::Entry;
 use crate::harness::suite::Suite;
 use crate::harness::{Audit, Context, Report, install};
@@ -9,20 +8,8 @@ use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
 use local_cluster::cluster::Spec;
 use local_cluster::paths;
-use local_cluster::versions::DEFAULT_KAFKA;
 use std::collections::BTreeSet;
 use std::time::Duration;
-
-pub const SUITE: Suite = Suite {
-    name: "operator-rbac",
-    about: "the operator's rights are those that the other suites saw it use",
-    nodes: 3,
-    kafka: &[DEFAULT_KAFKA],
-    operator: true,
-    namespaces: &[],
-    run,
-    bench: None,
-};
 
 /// The documentation page that lists the permissions.
 const PAGE: &str = "docs/security.md";
@@ -81,7 +68,8 @@ const UNSEEN: [(&str, &str); 14] = [
     ),
 ];
 
-fn run(context: &Context) -> Result<Report> {
+/// `long`: names of the suites that needn't have run.
+pub fn run(context: &Context, all: &[Suite], long: &[&str]) -> Result<Report> {
     let mut report = Report::of(context);
     let name = "every right was used and is documented, and no other exists";
     let Some(audit) = &context.audit else {
@@ -101,9 +89,9 @@ fn run(context: &Context) -> Result<Report> {
         };
         entries.iter().any(of)
     };
-    let mut others = ALL
+    let mut others = all
         .iter()
-        .filter(|suite| suite.operator && !suite.namespaces.is_empty() && !LONG.contains(&suite.name));
+        .filter(|suite| suite.operator && !suite.namespaces.is_empty() && !long.contains(&suite.name));
     if let Some(missing) = others.find(|suite| !suite.namespaces.iter().any(&seen)) {
         report.skip(name, &format!("suite {} hasn't run on this cluster", missing.name));
         return Ok(report);

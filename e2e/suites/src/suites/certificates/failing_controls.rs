@@ -3,7 +3,7 @@
 //! its own control.
 
 use super::fixture::{CLUSTER, NAMESPACE, merge, say, settled};
-use super::security_controls::judged;
+use super::verify_pod::judged;
 use crate::harness::{Context, install};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::exec;

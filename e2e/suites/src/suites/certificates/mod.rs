@@ -19,6 +19,7 @@ pub mod setup;
 mod shared_operator;
 mod teams;
 mod undone_deletion;
+pub mod verify_pod;
 
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};

@@ -1,15 +1,13 @@
 //! Runs `productionkafka verify` on a running cluster. Only the controls that need a user's action may fail, and
 //! the exit code must match.
 
-use super::fixture::{CLUSTER, NAMESPACE, say};
+use super::fixture::{CLUSTER, NAMESPACE};
+use super::verify_pod::judged;
 use crate::harness::{Context, Report};
-use anyhow::{Context as _, Result, bail, ensure};
-use local_cluster::build::operator;
-use serde_json::{Value, json};
+use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-const POD: &str = "verify";
 const CLASS: &str = "storageclass/standard";
 const VOUCHED: &str = "productionkafka.dev/encrypted-at-rest";
 
@@ -84,65 +82,4 @@ fn verified(context: &Context) -> Result<()> {
     // set ACLs otherwise.
     ensure!(open == BTreeSet::from([9, 36, 45]), "{open:?} weren't checked");
     Ok(())
-}
-
-/// Runs the command. Returns its exit code, the failed controls, and those that weren't checked.
-pub fn judged(context: &Context, except: &str) -> Result<(i64, BTreeSet<u64>, BTreeSet<u64>)> {
-    context.kubectl(&[
-        "-n",
-        NAMESPACE,
-        "delete",
-        "pod",
-        POD,
-        "--ignore-not-found",
-        "--grace-period=1",
-    ])?;
-    context.apply(&pod(except).to_string())?;
-    let code = context.wait_until("the command has ended", Duration::from_mins(1), || {
-        let pod = context.kubectl_json(&["-n", NAMESPACE, "get", "pod", POD])?;
-        let code = pod
-            .pointer("/status/containerStatuses/0/state/terminated/exitCode")
-            .and_then(Value::as_i64);
-        match code {
-            Some(code) => Ok(Some(code)),
-            None => bail!("{:?}", pod.pointer("/status/phase")),
-        }
-    })?;
-    let text = context.kubectl(&["-n", NAMESPACE, "logs", POD])?;
-    let output: Value = serde_json::from_str(&text).with_context(|| text.clone())?;
-    let controls = output.get("controls").and_then(Value::as_array).context("controls")?;
-    ensure!(controls.len() == 50, "{} controls", controls.len());
-    let of = |verdict: &str| -> BTreeSet<u64> {
-        let all = controls.iter().filter(|control| control["verdict"] == verdict);
-        all.filter_map(|control| control["id"].as_u64()).collect()
-    };
-    let shown = |control: &&Value| control["verdict"] == "FAIL" || control["verdict"] == "not checked";
-    for control in controls.iter().filter(shown) {
-        say(&format!(
-            "{} {}",
-            control["id"],
-            control["evidence"].as_str().unwrap_or_default()
-        ));
-    }
-    Ok((code, of("FAIL"), of("not checked")))
-}
-
-fn pod(except: &str) -> Value {
-    let mut words = vec!["/productionkafka", "verify", CLUSTER, "-n", NAMESPACE, "-o", "json"];
-    if !except.is_empty() {
-        words.extend(["--except", except]);
-    }
-    json!({
-        "apiVersion": "v1", "kind": "Pod",
-        "metadata": {"name": POD, "namespace": NAMESPACE},
-        "spec": {
-            "restartPolicy": "Never",
-            "serviceAccountName": "reviewer",
-            "securityContext": {"runAsNonRoot": true, "runAsUser": 65532, "seccompProfile": {"type": "RuntimeDefault"}},
-            "containers": [{
-                "name": POD, "image": operator::image_name(), "imagePullPolicy": "IfNotPresent", "command": words,
-                "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}},
-            }],
-        },
-    })
 }

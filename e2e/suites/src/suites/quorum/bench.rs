@@ -2,9 +2,9 @@
 //! how long growing and shrinking take, and how long producers wait at most.
 
 use super::fixture::{replaced, repooled, set, voters};
-use super::{CLUSTER, NAMESPACE, start};
 use crate::harness::{Context, Figures, Measurement, resources};
 use crate::ledger::{Ledger, Load};
+use crate::suites::rolling_updates::fixture::{CLUSTER, NAMESPACE, start};
 use anyhow::{Result, ensure};
 use serde_json::json;
 

@@ -1,8 +1,9 @@
 //! Simulates a power failure: all Kafka nodes start at the same time, and cluster DNS answers only after 90 s.
 
 use super::fixture::voters;
-use super::{NAMESPACE, generation, is_settled, say};
 use crate::harness::{Context, Report, diagnosis};
+use crate::suites::rolling_updates;
+use crate::suites::rolling_updates::fixture::{NAMESPACE, generation, is_settled, say};
 use anyhow::{Result, ensure};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -26,7 +27,7 @@ fn cold_start(context: &Context) -> Result<()> {
     let delete = ["-n", NAMESPACE, "delete", "pod", "--force", "--grace-period=0"];
     context.kubectl(&[&delete[..], &nodes].concat())?;
     sleep(WITHOUT_DNS);
-    let resource = super::resource(context)?;
+    let resource = rolling_updates::fixture::resource(context)?;
     let summary = diagnosis::summary(&resource);
     ensure!(
         !is_settled(&resource, generation(&resource)),
@@ -36,7 +37,7 @@ fn cold_start(context: &Context) -> Result<()> {
     drop(dns);
     let begun = Instant::now();
     context.wait_until("the cluster is back", BACK, || {
-        let resource = super::resource(context)?;
+        let resource = rolling_updates::fixture::resource(context)?;
         Ok(is_settled(&resource, generation(&resource)).then_some(()))
     })?;
     say(&format!("back {:.1} s after DNS", begun.elapsed().as_secs_f64()));

@@ -2,9 +2,10 @@
 //! continue as brokers. This test replaces the suite's cluster by another one.
 
 use super::fixture::voters_by;
-use super::{NAMESPACE, change, say, settled, under_load};
 use crate::harness::{Context, Report, resources};
-use crate::suites::rolling_updates::fixture::{pools, resource_to_apply, start_as};
+use crate::suites::rolling_updates::fixture::{
+    NAMESPACE, change, pools, resource_to_apply, say, settled, start_as, under_load,
+};
 use crate::suites::rolling_updates::pod_history;
 use anyhow::{Result, ensure};
 use jiff::Timestamp;

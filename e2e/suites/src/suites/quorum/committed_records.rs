@@ -3,10 +3,12 @@
 //! after it has voted.
 
 use super::fixture::{MOVED, active, claim_of, leaderless, lose_claim, voters};
-use super::{CLUSTER, NAMESPACE, generation, is_settled, metadata_logs, resource, say, under_load};
+use super::metadata_logs;
 use crate::harness::kafka_tools::Admin;
 use crate::harness::{Context, Processes, Report, diagnosis};
-use crate::suites::rolling_updates::fixture::settled;
+use crate::suites::rolling_updates::fixture::{
+    CLUSTER, NAMESPACE, generation, is_settled, resource, say, settled, under_load,
+};
 use crate::suites::rolling_updates::volumes::folder;
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;

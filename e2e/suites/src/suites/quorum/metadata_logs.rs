@@ -2,9 +2,9 @@
 //! contains every topic.
 
 use super::fixture::{claim_of, voters};
-use super::{CLUSTER, NAMESPACE};
 use crate::harness::Context;
 use crate::harness::kafka_tools::Admin;
+use crate::suites::rolling_updates::fixture::{CLUSTER, NAMESPACE};
 use crate::suites::rolling_updates::volumes::folder;
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;

@@ -12,7 +12,7 @@ mod removed_controllers;
 mod static_quorum;
 
 use super::rolling_updates::fixture::{
-    CLUSTER, NAMESPACE, change, generation, is_settled, pools as asked_pools, resource, say, settled, start, under_load,
+    CLUSTER, NAMESPACE, change, generation, pools as asked_pools, resource, say, settled, start, under_load,
 };
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};

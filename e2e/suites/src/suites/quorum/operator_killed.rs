@@ -2,10 +2,11 @@
 //! as without kills.
 
 use super::fixture::{kept, set, voters};
-use super::{NAMESPACE, is_settled, resource, say, settled, under_load};
 use crate::harness::audit::Entry;
 use crate::harness::{Context, Report, install};
-use crate::suites::rolling_updates::fixture::{change, pools};
+use crate::suites::rolling_updates::fixture::{
+    NAMESPACE, change, generation, is_settled, pools, resource, say, settled, under_load,
+};
 use crate::suites::rolling_updates::{operator_faults, pod_history};
 use crate::suites::smoke::steady_state::line;
 use anyhow::{Context as _, Result, bail, ensure};
@@ -39,7 +40,7 @@ fn through(context: &Context, count: usize) -> Result<()> {
         let mut pools = pools(context)?;
         set(&mut pools, "replicas", &json!(count));
         let kills = killed(context, || change(context, &json!({"nodePools": pools})))?;
-        settled(context, super::generation(&resource(context)?))?;
+        settled(context, generation(&resource(context)?))?;
         Ok(kills)
     })?;
     say(&format!("{name}: the operator was killed after {kills} writes"));

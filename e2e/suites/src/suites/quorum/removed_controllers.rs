@@ -2,9 +2,9 @@
 //! Kafka 4.4 they must be unregistered. `kafka-cluster.sh` checks the result.
 
 use super::fixture::{active, scaled, voters};
-use super::{CLUSTER, NAMESPACE, resource, say, under_load};
 use crate::harness::kafka_tools::Admin;
 use crate::harness::{Context, Report};
+use crate::suites::rolling_updates::fixture::{CLUSTER, NAMESPACE, resource, say, under_load};
 use crate::suites::rolling_updates::restarts;
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Value, json};

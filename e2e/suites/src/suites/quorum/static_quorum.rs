@@ -2,8 +2,10 @@
 //! dynamic one. The change happens under load.
 
 use super::fixture::{scaled, voters};
-use super::{CLUSTER, NAMESPACE, generation, resource, say, settled, start, under_load};
 use crate::harness::{Context, Report, diagnosis};
+use crate::suites::rolling_updates::fixture::{
+    CLUSTER, NAMESPACE, generation, resource, say, settled, start, under_load,
+};
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
