@@ -64,7 +64,8 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if halt != input.state.observed.halt {
         plan.actions.push(Action::SaveState(StateChange::RolloutHalt(halt)));
     }
-    if disruption.is_some() && plan.blocks_restarts {
+    if disruption.is_some() && (plan.blocks_restarts || input.expects_addresses()) {
+        plan.again_in(BUSY_INTERVAL);
         return;
     }
     let refusal = plan.report.refused_restart.take().filter(|refusal| match &decision {

@@ -57,11 +57,13 @@ fn next(input: &ClusterInput, plan: &mut Plan) -> Option<String> {
         }
     }
     let policy = restart_input::policy(input);
+    let rollout = input.status().and_then(|status| status.rollout.as_ref());
+    let is_due = |node: &Node<'_>| !node.leaving && restart_input::is_outdated(input, node, rollout);
     let why = if policy.paused {
         "maintenance is paused"
     } else if !policy.window.is_open() {
         "no maintenance window is open"
-    } else if !input.is_settled() {
+    } else if !input.is_settled() || input.nodes().iter().any(is_due) || input.expects_addresses() {
         "another node is being restarted, or isn't ready"
     } else if plan.actions.iter().any(|one| matches!(one, Action::MoveReplicas(_))) {
         "partitions are being moved"

@@ -19,6 +19,7 @@ use super::kraft_version::{self, KRAFT};
 use super::snapshot::kafka::{FETCH_TIMEOUT_MS, KafkaSnapshot};
 use super::state_change::StateChange;
 use crate::kafka::views::{QuorumView, ReplicaState};
+use crate::model::Node;
 use crate::model::version::METADATA;
 use crate::planner::quorum::{self, PendingChange, PlannerInput, QuorumSnapshot, Replica, Step, VoterId};
 use std::collections::BTreeSet;
@@ -70,8 +71,22 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             let reasons: Vec<String> = reasons.iter().map(ToString::to_string).collect();
             plan.report_quorum(Cause::QuorumChanging, reasons.join("; "));
         }
+        // A quorum of two has no leader during that restart, so no other node could start or stop cleanly.
+        Step::Resign(_) if has_unready_nodes(input) => {
+            plan.report_quorum(
+                Cause::QuorumChanging,
+                "the active controller restarts once all other nodes are ready",
+            );
+        }
         step @ (Step::Add(_) | Step::Remove { .. } | Step::Resign(_)) => change(input, step, plan),
     }
+}
+
+fn has_unready_nodes(input: &ClusterInput) -> bool {
+    let rollout = input.status().and_then(|status| status.rollout.as_ref());
+    let is_ready = |node: &Node<'_>| input.pod(node).is_some_and(|pod| pod.ready && !pod.terminating);
+    rollout.is_some_and(|rollout| !rollout.current.is_empty())
+        || input.nodes().iter().any(|node| !node.leaving && !is_ready(node))
 }
 
 /// An eviction that Kubernetes has rejected is retried rarely.

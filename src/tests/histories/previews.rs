@@ -11,12 +11,17 @@ use crate::controller::dry_run::{Preview, VoterAction};
 use crate::tests::simulation::on_one_thread;
 use proptest::collection::vec;
 use proptest::strategy::{Strategy, ValueTree};
+use std::collections::BTreeSet;
 
 const SAMPLE: u64 = 30;
+/// Restarts that coincide with new volumes, new addresses, or the handover of the active controller.
+const OVERLAPPING: [u64; 4] = [68, 80, 141, 164];
 
 #[derive(Debug, Default, PartialEq)]
 struct Changes {
     restarts: Vec<String>,
+    /// Restarts of an active controller that is then removed.
+    handovers: Vec<String>,
     voters: Vec<String>,
     moves: Vec<String>,
     blocks: Vec<String>,
@@ -29,7 +34,7 @@ fn previewed(preview: &Preview) -> Changes {
         match voter.action {
             VoterAction::Add => changes.voters.push(format!("+{}", voter.node)),
             VoterAction::Remove => changes.voters.push(format!("-{}", voter.node)),
-            VoterAction::RestartLeader => changes.restarts.push(format!("orders-controllers-{}-0", voter.node)),
+            VoterAction::RestartLeader => changes.handovers.push(format!("orders-controllers-{}-0", voter.node)),
         }
     }
     let block = preview.holds.first();
@@ -52,16 +57,19 @@ fn previewed(preview: &Preview) -> Changes {
 }
 
 async fn executed(world: &mut World) -> Result<Changes, String> {
-    let restarts = world.simulation.taken().len();
     let votes = world.simulation.kafka.state().votes.len();
     for _ in 0..2 {
         world.until("never rests", |_| true).await?;
     }
-    let (restarts, status) = (world.simulation.taken().split_off(restarts), world.status());
+    let mut restarts = std::mem::take(&mut world.simulation.api.state().oracles.restarts);
+    let status = world.status();
+    let pods = world.names("pods", "");
+    let handovers = restarts.extract_if(.., |pod| !pods.contains(pod)).collect();
     let is_blocked = status["cause"] != "Settled" && status["cause"] != "InvalidSpec";
     let mut kafka = world.simulation.kafka.state();
     Ok(Changes {
         restarts,
+        handovers,
         voters: kafka.votes[votes..].to_vec(),
         moves: std::mem::take(&mut kafka.reassignments),
         blocks: Vec::from_iter(is_blocked.then(|| status["nextAction"].as_str().unwrap().to_owned())),
@@ -88,7 +96,10 @@ async fn play(edits: &[Vec<Event>], all: &mut Vec<Changes>) -> Result<(), String
             world.write_spec();
             continue;
         }
-        let (previewed, executed) = (previewed(&preview), executed(&mut world).await?);
+        let (previewed, executed) = (
+            previewed(&preview),
+            executed(&mut world).await.map_err(|why| format!("{events:?}: {why}"))?,
+        );
         if previewed != executed {
             return Err(format!(
                 "{events:?}\npreviewed {previewed:?}\nexecuted  {executed:?}\n{}",
@@ -102,7 +113,8 @@ async fn play(edits: &[Vec<Event>], all: &mut Vec<Changes>) -> Result<(), String
 
 #[test]
 fn the_operator_does_what_plan_has_printed() {
-    let cases = number("PREVIEW").map_or(0..number("PREVIEWS").unwrap_or(SAMPLE), |one| one..one + 1);
+    let sample = (0..number("PREVIEWS").unwrap_or(SAMPLE)).chain(OVERLAPPING);
+    let cases: BTreeSet<u64> = number("PREVIEW").map_or(sample.collect(), |one| [one].into());
     let (mut all, mut failures) = (Vec::new(), 0);
     for case in cases.clone() {
         let edits = vec(vec(themes::previewed(), 1..3), 4)
@@ -126,5 +138,5 @@ fn the_operator_does_what_plan_has_printed() {
         all.len()
     );
     assert_eq!(failures, 0);
-    assert!(cases.end - cases.start < SAMPLE || !counts.contains(&0));
+    assert!(cases.len() == 1 || !counts.contains(&0));
 }

@@ -45,6 +45,8 @@ pub struct Invariants {
     /// ConfigMaps that others have changed. The operator restores an immutable one by creating it again.
     tampered: BTreeSet<Key>,
     disrupted: BTreeMap<String, usize>,
+    /// The same in their order.
+    pub restarts: Vec<String>,
     /// Images that failed to start, and the first pod that did.
     failed: BTreeMap<String, String>,
     /// Pods whose image was changed before the quorum bootstrap was complete. Until then, corrections are applied to all
@@ -158,6 +160,7 @@ impl Invariants {
 
     /// Checks an eviction or deletion by the operator. `down`: how many pods weren't ready.
     pub fn disrupted(&mut self, key: &Key, was_up: bool, down: usize) {
+        self.restarts.push(key.name.clone());
         *self.disrupted.entry(key.name.clone()).or_default() += 1;
         // In an unsafe recovery, the user has abandoned the other controllers.
         let alone = self.identity.iter().any(|identity| identity.recovery.is_some());

@@ -131,6 +131,7 @@ impl Forecast {
         self.reads.extend(plan.reads);
         let status = input.resource.status.get_or_insert_default();
         let mut has_changed = plan.report.rebalance.is_some() && status.rebalance != plan.report.rebalance;
+        has_changed |= status.observed_generation.replace(input.cluster.generation) < status.observed_generation;
         status.rebalance.clone_from(&plan.report.rebalance);
         input.report = plan.report;
         for action in plan.actions {
