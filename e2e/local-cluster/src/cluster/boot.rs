@@ -14,7 +14,7 @@ use nix::sys::wait::{WaitStatus, waitpid};
 use super::kubeconfig::kubectl;
 use super::spec::{Node, Spec};
 use super::startup::Kubelets;
-use super::{addons, cloud_provider, control_plane, kubeconfig, network, node, pki, state::State};
+use super::{addons, cloud_provider, control_plane, kubeconfig, network, node, pki, state::State, volumes};
 use crate::{exec, paths};
 
 /// Time limit of each step of the start.
@@ -69,7 +69,7 @@ pub fn boot(name: &str) -> Result<()> {
     network::prepare(&spec)?;
     pki::write(&spec)?;
     kubeconfig::write(&spec)?;
-    fs::create_dir_all(spec.folder.join("volumes"))?;
+    volumes::prepare(&spec)?;
     control_plane::start(&spec)?;
     say("networks, certificates and control plane started");
     let nodes = spec.node_list();

@@ -26,5 +26,6 @@ pub mod spec;
 pub mod startup;
 pub mod state;
 pub mod up;
+pub mod volumes;
 
 pub use spec::Spec;

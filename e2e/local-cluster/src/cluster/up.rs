@@ -6,15 +6,11 @@ use crate::args::UpArgs;
 use crate::versions::{self, Kafka};
 use crate::{build, paths};
 use anyhow::{Context as _, Result, bail};
-use nix::sys::statfs::statfs;
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
-
-/// Share of the disk that should be free at the start, in percent. Images and records take some more.
-const LEAST_FREE: u64 = 13;
 
 /// Starts the cluster `name` unless it is already running.
 pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
@@ -31,7 +27,6 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
         return already_up(name, arguments);
     }
     down::clean(name)?;
-    warn_about_disk(&paths::clusters()?);
     let kafka: Vec<Kafka> = arguments
         .kafka
         .iter()
@@ -60,18 +55,6 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
         started.elapsed().as_secs_f64()
     );
     Ok(())
-}
-
-/// Warns if little space is left. Kafka's volumes are folders on the same disk, so brokers report it as full.
-fn warn_about_disk(folder: &Path) {
-    let Ok(disk) = statfs(folder) else { return };
-    let free = disk.blocks_available().saturating_mul(100) / disk.blocks().max(1);
-    if free < LEAST_FREE {
-        println!(
-            "only {free} % of the disk with {} is free: no replicas are moved to a broker below 10 %, so tests may fail",
-            folder.display()
-        );
-    }
 }
 
 fn already_up(name: &str, arguments: &UpArgs) -> Result<()> {
