@@ -266,8 +266,8 @@ pub enum Infeasible {
         racks: usize,
     },
     #[error(
-        "topic {topic} needs {bytes} more bytes on another broker, and none has them: the operator leaves a tenth of each \
-         volume free"
+        "no other broker has room for a replica of topic {topic} ({bytes} bytes), because a tenth of each volume must \
+         stay free; enlarge the volumes or add a broker"
     )]
     NoRoom { topic: String, bytes: u64 },
     #[error("there is no topic {topic}")]
