@@ -25,13 +25,7 @@ const GLOSSARY: [(&str, &str); 15] = [
 ];
 
 /// Phrases that contain such a word but are allowed.
-const RIGHT: [&str; 5] = [
-    "certificate authority",
-    "certificate authorities",
-    "virtual machine",
-    "an authority that others make",
-    "replacing an authority",
-];
+const RIGHT: [&str; 3] = ["certificate authority", "certificate authorities", "virtual machine"];
 
 /// Checks all pages of the documentation and all messages of the operator.
 pub fn check() -> Result<()> {
