@@ -2903,6 +2903,24 @@ spec:
                 description: Version that all nodes run.
                 nullable: true
                 type: string
+              laggingGroups:
+                description: >-
+                  Consumer groups whose lag is above `monitoring.thresholds`, at most 10. The
+                  metrics have the exact lag.
+                items:
+                  properties:
+                    group:
+                      description: Name of the group, at most 249 characters of it.
+                      type: string
+                    moreThan:
+                      description: The highest threshold that its lag is above, in records.
+                      format: int64
+                      type: integer
+                  required:
+                  - group
+                  - moreThan
+                  type: object
+                type: array
               listeners:
                 description: How clients reach each listener.
                 items:

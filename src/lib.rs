@@ -15,6 +15,7 @@ pub mod k8s;
 pub mod kafka;
 pub mod mirror;
 pub mod model;
+pub mod overview;
 pub mod pki;
 pub mod planner;
 pub mod render;

@@ -69,9 +69,9 @@ pub use security::{
     NetworkPolicySettings, Security, Tls, TlsVersion,
 };
 pub use status::{
-    AnsweredRestart, CapacityStatus, Condition, ConditionStatus, ListenerStatus, ObserverStatus, PartitionProblem,
-    ProductionKafkaStatus, QuorumStatus, RebalanceGoal, RebalancePhase, RebalanceStatus, ReplicationStatus,
-    RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus,
+    AnsweredRestart, CapacityStatus, Condition, ConditionStatus, LaggingGroup, ListenerStatus, ObserverStatus,
+    PartitionProblem, ProductionKafkaStatus, QuorumStatus, RebalanceGoal, RebalancePhase, RebalanceStatus,
+    ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus,
 };
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};
 pub use tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};

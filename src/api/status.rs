@@ -48,6 +48,9 @@ pub struct ProductionKafkaStatus {
     pub capacity: Option<CapacityStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rebalance: Option<RebalanceStatus>,
+    /// Consumer groups whose lag is above `monitoring.thresholds`, at most 10. The metrics have the exact lag.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lagging_groups: Vec<LaggingGroup>,
     /// Loggers whose levels the operator has set.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub loggers: Vec<String>,
@@ -233,6 +236,15 @@ pub struct TopicShare {
     pub topic: String,
     /// Share of all volumes, in percent, rounded down.
     pub percent: i32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct LaggingGroup {
+    /// Name of the group, at most 249 characters of it.
+    pub group: String,
+    /// The highest threshold that its lag is above, in records.
+    pub more_than: i64,
 }
 
 /// Feature levels that are behind the version of Kafka.

@@ -1,5 +1,6 @@
 //! `backup`: lists, checks and prints a backup. It only reads the bucket.
 
+use super::flags::OutputFlag;
 use super::output;
 use crate::api::{ObjectStorage, Pattern, PatternType};
 use crate::backup::bucket::Bucket;
@@ -8,7 +9,8 @@ use crate::backup::segment::{Segment, pieces};
 use crate::backup::{BackupError, Credentials};
 use crate::kafka::TopicPartition;
 use crate::kafka::records::Record;
-use base64::{Engine, engine::general_purpose::STANDARD};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use futures::{StreamExt, stream};
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -65,6 +67,8 @@ struct BucketArgs {
     /// File with more CAs to trust.
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
+    #[command(flatten)]
+    output: OutputFlag,
 }
 
 fn endpoint(text: &str) -> Result<String, &'static str> {
@@ -76,8 +80,8 @@ fn endpoint(text: &str) -> Result<String, &'static str> {
 
 pub async fn run(args: Args) -> Result<(), BackupError> {
     match args.command {
-        Command::List(place) => list(&open(place)?).await.map(output::print),
-        Command::Verify(place) => verify(&open(place)?).await,
+        Command::List(place) => list(place.output, &open(place)?).await.map(output::print),
+        Command::Verify(place) => verify(place.output, &open(place)?).await,
         Command::Dump { place, topic, until } => dump(&open(place)?, topic, until, &mut io::stdout()).await,
     }
 }
@@ -89,6 +93,7 @@ fn open(
         region,
         account,
         ca,
+        ..
     }: BucketArgs,
 ) -> Result<Bucket, BackupError> {
     let mut credentials = Credentials::default();
@@ -116,12 +121,16 @@ fn no_backup(bucket: &Bucket) -> BackupError {
     ))
 }
 
-pub(crate) async fn list(bucket: &Bucket) -> Result<String, BackupError> {
+pub(crate) async fn list(format: OutputFlag, bucket: &Bucket) -> Result<String, BackupError> {
     let (owner, times) = (bucket.owner().await?, bucket.checkpoints().await?);
     let (owner, (first, last)) = owner
         .zip(times.first().zip(times.last()))
         .ok_or_else(|| no_backup(bucket))?;
     let last = bucket.checkpoint(*last).await?;
+    if format.is_json() {
+        let document = json!({"owner": owner, "checkpoints": times.len(), "restorableFrom": first, "completeUntil": last.complete_until(), "last": last});
+        return Ok(format!("{document:#}\n"));
+    }
     let width = last.topics.keys().map(String::len).max().unwrap_or(0).clamp(5, 249);
     let mut lines = vec![
         format!(
@@ -167,17 +176,20 @@ pub(crate) async fn list(bucket: &Bucket) -> Result<String, BackupError> {
 
 /// A line without the control characters that somebody may have put into the bucket.
 fn printable(line: &str) -> String {
-    line.replace(char::is_control, "\u{fffd}") + "\n"
+    crate::runtime::printable::line(line) + "\n"
 }
 
-pub(crate) async fn verify(bucket: &Bucket) -> Result<(), BackupError> {
+pub(crate) async fn verify(format: OutputFlag, bucket: &Bucket) -> Result<(), BackupError> {
     let times = bucket.checkpoints().await?;
     bucket
         .owner()
         .await?
         .filter(|_| !times.is_empty())
         .ok_or_else(|| no_backup(bucket))?;
-    let mut tally = Tally::default();
+    let mut tally = Tally {
+        format,
+        ..Tally::default()
+    };
     // The offsets that any checkpoint needs, by directory.
     let mut needed = BTreeMap::<String, (TopicPartition, Range<i64>)>::new();
     let mut checkpoints = stream::iter(&times)
@@ -194,12 +206,9 @@ pub(crate) async fn verify(bucket: &Bucket) -> Result<(), BackupError> {
             offsets,
             &bucket.url_of(&directory),
         ))?;
-        output::print(
-            all.iter()
-                .filter_map(|piece| piece.gap(&id))
-                .map(|gap| printable(&gap))
-                .collect::<String>(),
-        );
+        for gap in all.iter().filter_map(|piece| piece.gap(&id)) {
+            format.progress(printable(&gap));
+        }
         let mut checks = stream::iter(&all)
             .map(|piece| piece.segment.verify(bucket, &directory))
             .buffered(AT_ONCE);
@@ -208,11 +217,16 @@ pub(crate) async fn verify(bucket: &Bucket) -> Result<(), BackupError> {
             tally.segments += 1;
         }
     }
-    output::print(format_args!(
-        "read {} checkpoints and {} objects with records\n",
-        times.len(),
-        tally.segments
-    ));
+    format.print(
+        &json!({"checkpoints": times.len(), "objects": tally.segments, "broken": tally.broken}),
+        || {
+            format!(
+                "read {} checkpoints and {} objects with records\n",
+                times.len(),
+                tally.segments
+            )
+        },
+    );
     match tally.broken {
         0 => Ok(()),
         count => Err(BackupError::Invalid(format!("missing or damaged objects: {count}"))),
@@ -221,6 +235,7 @@ pub(crate) async fn verify(bucket: &Bucket) -> Result<(), BackupError> {
 
 #[derive(Default)]
 struct Tally {
+    format: OutputFlag,
     segments: usize,
     broken: usize,
 }
@@ -231,7 +246,7 @@ impl Tally {
         let Err(error @ (BackupError::Missing(_) | BackupError::Damaged(_))) = result else {
             return result;
         };
-        output::print(printable(&error.to_string()));
+        self.format.progress(printable(&error.to_string()));
         self.broken += 1;
         Ok(T::default())
     }
@@ -263,7 +278,7 @@ pub(crate) async fn dump(
             let print = |record: &Record<'_>| {
                 line(id, record)
                     .ok_or(io::ErrorKind::InvalidData.into())
-                    .and_then(|line| writeln!(to, "{line}"))
+                    .and_then(|line| write!(to, "{}", printable(&line.to_string())))
                     .err()
             };
             match content.find(piece.offsets.start..stop.unwrap_or(piece.offsets.end), print)? {

@@ -1,9 +1,10 @@
 //! `client-config`: prints the client configuration of a `KafkaUser` for any listener that accepts its credentials.
 //! Reads them from the user's Secret, so it works only for users who may read that Secret.
 
+use super::flags::{KubeFlags, OutputFlag};
 use super::output;
 use crate::api::{AuthenticationType, KafkaUser, ListenerStatus, ProductionKafka, UserAuthenticationType};
-use crate::k8s::client::{ClientError, of_command};
+use crate::k8s::client::ClientError;
 use crate::planner::credential_rotation::Rotation;
 use crate::render::{ClientCredentials, client_files};
 use crate::runtime::telemetry::print_error;
@@ -18,9 +19,10 @@ use std::process::ExitCode;
 pub struct Args {
     /// The KafkaUser resource.
     user: String,
-    /// Its namespace; without it that of the kubeconfig's context.
-    #[arg(short, long)]
-    namespace: Option<String>,
+    #[command(flatten)]
+    kube: KubeFlags,
+    #[command(flatten)]
+    output: OutputFlag,
     /// Listener of the cluster; without it `spec.listener` of the user, or the first that the user can log in at.
     #[arg(short, long)]
     listener: Option<String>,
@@ -59,7 +61,11 @@ enum ConfigError {
 pub async fn run(args: Args) -> ExitCode {
     match text(&args).await {
         Ok(text) => {
-            output::print(text);
+            if args.output.is_json() {
+                output::json(&serde_json::json!({"file": args.format.file(), "content": text}));
+            } else {
+                output::file(&text);
+            }
             ExitCode::SUCCESS
         }
         Err(error) => {
@@ -70,10 +76,8 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn text(args: &Args) -> Result<String, ConfigError> {
-    // Fails if a provider is already installed, which is harmless: it's the same one.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let client = of_command(None).await?;
-    let namespace = args.namespace.as_deref().unwrap_or_else(|| client.default_namespace());
+    let client = args.kube.client().await?;
+    let namespace = client.default_namespace();
     let read = |what: &str, name: &str| format!("{what} {namespace}/{name}");
     let users: Api<KafkaUser> = Api::namespaced(client.clone(), namespace);
     // Lists instead of getting, because the operator's own account may only list users.
@@ -239,7 +243,8 @@ mod tests {
     fn the_file_contains_the_settings_of_the_profile_and_the_credentials() {
         let args = |format| Args {
             user: "app".into(),
-            namespace: None,
+            kube: KubeFlags::default(),
+            output: OutputFlag::default(),
             listener: None,
             format,
         };

@@ -1,10 +1,11 @@
 //! `connector`: shows and changes the offsets of a `KafkaConnector`. It reaches a worker through the API server, with the
 //! caller's own permissions.
 
+use super::flags::KubeFlags;
 use super::{output, text};
 use crate::api::{ConnectorState, KafkaConnect, KafkaConnector};
 use crate::connect::{ConnectClient, ConnectError, LARGEST, Offset, Transport};
-use crate::k8s::client::{ClientError, of_command};
+use crate::k8s::client::ClientError;
 use crate::kafka::{ClientIdentity, Secret as Key, TlsError};
 use crate::model::connect::ConnectNames;
 use crate::model::ports;
@@ -62,9 +63,11 @@ enum Offsets {
 struct ConnectorArgs {
     /// The KafkaConnector resource.
     name: String,
-    /// Namespace of the resource. By default, that of the kubeconfig's context.
-    #[arg(short, long)]
-    namespace: Option<String>,
+    #[command(flatten)]
+    kube: KubeFlags,
+    /// Format of the output.
+    #[arg(short, long = "output", default_value = "json", value_parser = ["json"], value_name = "FORMAT")]
+    output: String,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -86,12 +89,10 @@ pub enum ConnectorError {
 }
 
 pub async fn run(args: Args) -> Result<(), ConnectorError> {
-    // Fails if a provider is already installed, which is harmless: it's the same one.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let Command::Offsets(command) = args.command;
     let (Offsets::Get(place) | Offsets::Set { place, .. } | Offsets::Reset(place)) = &command;
-    let client = of_command(None).await?;
-    let namespace = place.namespace.as_deref().unwrap_or(client.default_namespace());
+    let client = place.kube.clients().await?.watches;
+    let namespace = client.default_namespace();
     let connector: KafkaConnector = get(&client, namespace, &place.name).await?;
     if !matches!(command, Offsets::Get(_)) && connector.spec.state != ConnectorState::Stopped {
         return Err(ConnectorError::NotStopped(place.name.clone()));
@@ -168,19 +169,19 @@ async fn worker(client: &kube::Client, namespace: &str, connect: &str) -> Result
     let (host, tls) = (group.host(&pod), identity.client_config()?);
     Ok(ConnectClient::over(
         host.clone(),
-        Arc::new(PortForward { pods, pod, host, tls }),
+        Arc::new(WorkerTunnel { pods, pod, host, tls }),
         LIMIT,
     ))
 }
 
-struct PortForward {
+struct WorkerTunnel {
     pods: Api<Pod>,
     pod: String,
     host: String,
     tls: Arc<rustls::ClientConfig>,
 }
 
-impl Transport for PortForward {
+impl Transport for WorkerTunnel {
     fn send(&self, request: Request<Bytes>) -> BoxFuture<'_, io::Result<Response<Bytes>>> {
         Box::pin(async move {
             let port = u16::try_from(ports::CONNECT).map_err(io::Error::other)?;

@@ -5,13 +5,14 @@ mod summary;
 mod switch_checks;
 
 use self::summary::summary;
+use super::flags::{KubeFlags, OutputFlag};
 use super::{output, yaml};
 use crate::api::{
-    AclOperation, AclPermission, AclResource, AclResourceType, AclRule, ExtraMetadata, KafkaMirror, KafkaUser,
-    KafkaUserSpec, MirrorWrites, Pattern, PatternType, ProductionKafka, UserAuthentication, UserAuthenticationType,
+    AclOperation, AclPermission, AclResource, AclResourceType, AclRule, ConditionStatus, ConditionType, ExtraMetadata,
+    KafkaMirror, KafkaUser, KafkaUserSpec, MirrorWrites, Pattern, PatternType, ProductionKafka, UserAuthentication,
+    UserAuthenticationType,
 };
-use crate::api::{ConditionStatus, ConditionType};
-use crate::k8s::client::{ClientError, of_command};
+use crate::k8s::client::ClientError;
 use crate::mirror::settings::PREFIX;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams, Patch, PatchParams};
@@ -62,9 +63,10 @@ enum Command {
 struct MirrorArgs {
     /// The KafkaMirror resource.
     name: String,
-    /// Namespace of the resource. By default, that of the kubeconfig's context.
-    #[arg(short, long)]
-    namespace: Option<String>,
+    #[command(flatten)]
+    kube: KubeFlags,
+    #[command(flatten)]
+    output: OutputFlag,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -94,19 +96,17 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn carry_out(command: Command) -> Result<(), MirrorError> {
-    // Fails if a provider is already installed, which is harmless: it's the same one.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     match command {
         Command::Status(place) => {
             let mirror = read(&mirrors(None, &place).await?, &place.name).await?;
-            output::print(summary(&mirror));
+            place.output.print(&mirror.status, || summary(&mirror));
             Ok(())
         }
         Command::Promote { place, accept_loss } => {
             let api = mirrors(None, &place).await?;
             let mirror = read(&api, &place.name).await?;
-            output::print(summary(&mirror));
-            promote(&api, &mirror, accept_loss).await
+            place.output.progress(summary(&mirror));
+            promote(&api, &place, accept_loss).await
         }
         Command::Switch {
             place,
@@ -116,18 +116,16 @@ async fn carry_out(command: Command) -> Result<(), MirrorError> {
         Command::Acknowledge(place) => acknowledge(&place).await,
         Command::Permissions(place) => {
             let mirror = read(&mirrors(None, &place).await?, &place.name).await?;
-            output::print(yaml::to_string(&permissions(&mirror))?);
+            let user = permissions(&mirror);
+            let text = yaml::to_string(&user)?;
+            place.output.print(&user, || text);
             Ok(())
         }
     }
 }
 
 async fn mirrors(context: Option<String>, place: &MirrorArgs) -> Result<Api<KafkaMirror>, MirrorError> {
-    let client = of_command(context).await?;
-    Ok(match &place.namespace {
-        Some(namespace) => Api::namespaced(client, namespace),
-        None => Api::default_namespaced(client),
-    })
+    Ok(Api::default_namespaced(place.kube.in_context(context).client().await?))
 }
 
 async fn read(api: &Api<KafkaMirror>, name: &str) -> Result<KafkaMirror, MirrorError> {
@@ -151,25 +149,27 @@ fn new_text() -> String {
 
 async fn acknowledge(place: &MirrorArgs) -> Result<(), MirrorError> {
     let api = mirrors(None, place).await?;
-    output::print(summary::problems(&read(&api, &place.name).await?));
+    let mirror = read(&api, &place.name).await?;
+    place.output.print(&mirror.status, || summary::problems(&mirror));
     edit(&api, &place.name, json!({"acknowledge": new_text()})).await?;
-    output::print("acknowledged: losses leave the status in a moment; what you can fix stays until it's fixed\n");
+    place
+        .output
+        .progress("acknowledged: losses leave the status in a moment; what you can fix stays until it's fixed\n");
     Ok(())
 }
 
-async fn promote(api: &Api<KafkaMirror>, mirror: &KafkaMirror, accept_loss: bool) -> Result<(), MirrorError> {
-    let name = mirror.name_any();
+async fn promote(api: &Api<KafkaMirror>, place: &MirrorArgs, accept_loss: bool) -> Result<(), MirrorError> {
     let loss = if accept_loss { "Accept" } else { "Refuse" };
     let spec = json!({"role": "Primary", "promotion": {"loss": loss, "request": new_text()}});
-    edit(api, &name, spec).await?;
-    follow(api, &name, Instant::now()).await
+    edit(api, &place.name, spec).await?;
+    follow(api, place, Instant::now()).await
 }
 
 /// Prints what the mirror waits for until applications can write here.
-async fn follow(api: &Api<KafkaMirror>, name: &str, begun: Instant) -> Result<(), MirrorError> {
+async fn follow(api: &Api<KafkaMirror>, place: &MirrorArgs, begun: Instant) -> Result<(), MirrorError> {
     let mut said = String::new();
     loop {
-        let mirror = read(api, name).await?;
+        let mirror = read(api, &place.name).await?;
         let generation = mirror.metadata.generation;
         let status = mirror.status.unwrap_or_default();
         // After a drill, writes are allowed until the new pod has started.
@@ -177,12 +177,15 @@ async fn follow(api: &Api<KafkaMirror>, name: &str, begun: Instant) -> Result<()
         let is_ready = conditions.any(|it| it.is(ConditionType::Ready) && it.status == ConditionStatus::True);
         let is_open =
             is_ready && status.writes == Some(MirrorWrites::Allowed) && status.observed_generation == generation;
-        let next = status.next_action.unwrap_or_default();
+        let next = status.next_action.clone().unwrap_or_default();
         if next != said {
-            output::print(format_args!("{:>4} s  {next}\n", begun.elapsed().as_secs()));
+            place
+                .output
+                .progress(format_args!("{:>4} s  {next}\n", begun.elapsed().as_secs()));
             said = next;
         }
         if is_open {
+            place.output.print(&status, String::new);
             return Ok(());
         }
         if begun.elapsed() > PATIENCE {
@@ -196,21 +199,19 @@ async fn follow(api: &Api<KafkaMirror>, name: &str, begun: Instant) -> Result<()
 }
 
 async fn switch(place: &MirrorArgs, from: &str, to: Option<String>) -> Result<(), MirrorError> {
-    let here = mirrors(to.clone(), place).await?;
+    let here = mirrors(to, place).await?;
     let mirror = read(&here, &place.name).await?;
     if let Some(why) = switch_checks::obstacle(&mirror) {
         let (name, why) = (mirror.name_any(), why.to_owned());
         return Err(MirrorError::NotReady { name, why });
     }
-    let clusters: Api<ProductionKafka> = match mirror.namespace() {
-        Some(namespace) => Api::namespaced(of_command(to).await?, &namespace),
-        None => Api::default_namespaced(of_command(to).await?),
-    };
+    let clusters: Api<ProductionKafka> = Api::default_namespaced(here.clone().into_client());
+    let other = place.kube.in_context(Some(from.to_owned())).client().await?;
     let name = &mirror.spec.cluster;
     let cluster = clusters.get(name).await;
     let cluster = cluster.map_err(|source| MirrorError::Read(name.clone(), source))?;
     let own_id = cluster.status.and_then(|status| status.cluster_id);
-    let there: Api<KafkaMirror> = Api::all(of_command(Some(from.to_owned())).await?);
+    let there: Api<KafkaMirror> = Api::all(other.clone());
     let all = there.list(&ListParams::default()).await;
     let all = all.map_err(|source| MirrorError::Read(from.to_owned(), source))?;
     let ways = switch_checks::ways_back(&mirror, own_id.as_deref(), all.items);
@@ -220,9 +221,9 @@ async fn switch(place: &MirrorArgs, from: &str, to: Option<String>) -> Result<()
         several => return Err(MirrorError::SeveralWaysBack(switch_checks::names(several))),
     };
     let namespace = back.namespace().unwrap_or_default();
-    let there: Api<KafkaMirror> = Api::namespaced(of_command(Some(from.to_owned())).await?, &namespace);
+    let there: Api<KafkaMirror> = Api::namespaced(other, &namespace);
     let begun = Instant::now();
-    output::print(format_args!(
+    place.output.progress(format_args!(
         "   0 s  the cluster in context {from} stops accepting writes\n"
     ));
     edit(&there, &back.name_any(), json!({"role": "Standby"})).await?;
@@ -232,7 +233,7 @@ async fn switch(place: &MirrorArgs, from: &str, to: Option<String>) -> Result<()
         json!({"role": "Primary", "promotion": {"loss": "Refuse"}}),
     )
     .await?;
-    follow(&here, &place.name, begun).await
+    follow(&here, place, begun).await
 }
 
 /// The user for the other cluster: it reads topics, their settings, positions of groups, and reports of mirrors.

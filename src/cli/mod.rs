@@ -3,23 +3,32 @@
 use crate::agent::probe::node::Args;
 use crate::agent::{self, acl_sync, mirror_copy, node_init, node_tuning, plugin, probe, worker_probe};
 use clap::{Parser, Subcommand};
+use cluster::edit::{self, EditArgs, request::Request};
 use output::exit;
 use std::process::ExitCode;
 pub(crate) mod backup;
 mod capacity;
 mod client_config;
+mod cluster;
+pub(crate) mod command_reference;
+pub(crate) mod completion;
 mod connector;
 pub(crate) mod crd;
+mod error;
 mod fields;
+pub(crate) mod flags;
 mod import;
 mod mirror;
 mod offline;
 mod output;
 pub(crate) mod plan;
+mod port_forward;
 mod quorum;
 mod render;
 mod resource_file;
 mod run;
+pub(crate) mod status;
+mod terminal;
 mod text;
 mod verify;
 pub mod yaml;
@@ -34,8 +43,36 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run the operator.
-    Run(Box<run::Args>),
+    /// Show the health of clusters, mirrors, Connect and backups, the worst first.
+    Status(status::Args),
+    /// Show the same as a live, read-only web page on this computer.
+    Ui(status::ui::Args),
+    /// List the topics of a cluster.
+    Topics(cluster::topics::Args),
+    /// List the consumer groups of a cluster, the one with the largest lag first.
+    Groups(cluster::groups::Args),
+    /// Print the logs of all Kafka nodes, merged by time.
+    Logs(cluster::logs::Args),
+    /// Restart the nodes, each when Kafka can spare it.
+    Restart(edit::RestartArgs),
+    /// Pause restarts.
+    Pause(EditArgs),
+    /// Resume restarts.
+    Resume(EditArgs),
+    /// Stop all Kafka pods, and keep the data.
+    Hibernate(EditArgs),
+    /// Start a hibernated cluster.
+    Wake(EditArgs),
+    /// Spread the replicas evenly over the brokers.
+    Rebalance(EditArgs),
+    /// Renew the certificates of client listeners, without a restart.
+    Renew(EditArgs),
+    /// Give a node empty volumes, if the other nodes have all its data.
+    Replace(cluster::replace::Args),
+    /// Run Kafka's own tools in a temporary pod, as a temporary user.
+    Shell(cluster::shell::Args),
+    /// Write an archive for support, with resources, events and logs, and without Secrets.
+    Report(cluster::report::Args),
     /// Print the custom resource definitions, or write one file per kind.
     Crd(crd::Args),
     /// Show what applying a ProductionKafka would change, restart and wait for, without changing anything.
@@ -58,15 +95,27 @@ enum Command {
     Quorum(quorum::Args),
     /// Check 50 security controls on a running cluster, and show what was found.
     Verify(verify::Args),
+    /// Print a script for shell completion.
+    Completion(completion::Args),
+    /// Run the operator.
+    Run(Box<run::Args>),
+    /// Print docs/commands.md.
+    #[command(hide = true)]
+    Reference,
     /// Change the ACLs in Kafka to those in the ACL documents (run by ACL Jobs).
+    #[command(hide = true)]
     AclSync(acl_sync::Args),
     /// Copy topics from another cluster (run by the pod of a KafkaMirror).
+    #[command(hide = true)]
     MirrorCopy(mirror_copy::Args),
     /// Prepare a Kafka pod (run by its containers before Kafka starts).
+    #[command(hide = true)]
     NodeInit(node_init::Args),
     /// Set kernel parameters of a Kubernetes node (run by the chart productionkafka-node-tuning).
+    #[command(hide = true)]
     NodeTuning(node_tuning::Args),
     /// Check the health of a Kafka node (run by the kubelet as probe of a Kafka pod).
+    #[command(hide = true)]
     Probe(Args),
     /// Check the health of a Connect worker (run by the kubelet as probe of its pod).
     #[command(hide = true)]
@@ -79,19 +128,57 @@ enum Command {
     BackupPod(agent::backup::Args),
 }
 
-/// The definition of the command line, for tests.
-#[cfg(test)]
+/// The definition of the command line.
 pub(crate) fn command() -> clap::Command {
     <Cli as clap::CommandFactory>::command()
 }
 
 /// Parses the arguments of this process and runs the subcommand.
 pub fn main() -> ExitCode {
-    let cli = match Cli::try_parse() {
-        Ok(cli) => cli,
-        Err(problem) => return unparsed(&problem),
+    let words: Vec<_> = std::env::args_os().collect();
+    let program = words
+        .first()
+        .and_then(|path| std::path::Path::new(path).file_stem()?.to_str());
+    let definition = match program {
+        Some("kubectl_complete-productionkafka") => {
+            let words: Vec<String> = words.iter().skip(1).map(|word| word.display().to_string()).collect();
+            output::print(completion::for_kubectl(&command(), &words));
+            return ExitCode::SUCCESS;
+        }
+        Some("kubectl-productionkafka") => command().bin_name("kubectl productionkafka"),
+        _ => command(),
     };
-    match cli.command {
+    let matches = definition.try_get_matches_from(flags::after_subcommand(words));
+    match matches.and_then(|matches| <Cli as clap::FromArgMatches>::from_arg_matches(&matches)) {
+        Ok(cli) => dispatch(cli.command),
+        Err(problem) => unparsed(&problem),
+    }
+}
+
+fn dispatch(chosen: Command) -> ExitCode {
+    let request = |request, args| finish(edit::run(request, args));
+    let print = |text: String| {
+        output::print(text);
+        ExitCode::SUCCESS
+    };
+    match chosen {
+        Command::Status(args) => finish(status::run(args)),
+        Command::Ui(args) => finish(status::ui::run(args)),
+        Command::Restart(args) => request(args.node.map_or(Request::Restart, Request::RestartNode), args.edit),
+        Command::Pause(args) => request(Request::Pause, args),
+        Command::Resume(args) => request(Request::Resume, args),
+        Command::Hibernate(args) => request(Request::Hibernate, args),
+        Command::Wake(args) => request(Request::Wake, args),
+        Command::Rebalance(args) => request(Request::Rebalance, args),
+        Command::Renew(args) => request(Request::Renew, args),
+        Command::Topics(args) => finish(cluster::topics::run(args)),
+        Command::Groups(args) => finish(cluster::groups::run(args)),
+        Command::Logs(args) => finish(cluster::logs::run(args)),
+        Command::Replace(args) => finish(cluster::replace::run(args)),
+        Command::Shell(args) => finish(cluster::shell::run(args)),
+        Command::Report(args) => finish(cluster::report::run(args)),
+        Command::Completion(args) => print(completion::script(&args, command())),
+        Command::Reference => print(command_reference::markdown(command())),
         Command::Run(args) => block_on(true, run::run(*args)),
         Command::Crd(args) => exit(crd::run(&args)),
         Command::Plan(args) => block_on(false, plan::run(args)),
@@ -113,6 +200,12 @@ pub fn main() -> ExitCode {
         Command::Probe(args) => block_on(false, probe::run(args)),
         Command::WorkerProbe(args) => block_on(false, worker_probe::run(args)),
     }
+}
+
+fn finish(command: impl Future<Output = error::CommandResult>) -> ExitCode {
+    block_on(false, async {
+        Box::pin(command).await.unwrap_or_else(|error| exit(Err(error)))
+    })
 }
 
 /// Prints the requested help or the error in the arguments. Errors exit with 1 instead of clap's 2, because 2 means

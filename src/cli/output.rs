@@ -1,12 +1,41 @@
 //! Writes to standard output. If the reader stops early, as `head` does, the command continues and keeps its own exit code.
 
+use crate::runtime::printable;
 use crate::runtime::telemetry::print_error;
 use std::fmt::Display;
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, IsTerminal as _};
 use std::process::ExitCode;
 
-/// Like `print!`, but a closed pipe isn't an error.
+/// Like `print!`, but control characters are escaped.
 pub fn print(text: impl Display) {
+    styled(printable::text(&text.to_string()));
+}
+
+pub fn json(value: &impl serde::Serialize) {
+    print(format_args!("{:#}\n", serde_json::json!(value)));
+}
+
+/// Prints the content of a file. It's escaped only for a terminal.
+pub fn file(content: &str) {
+    if io::stdout().is_terminal() {
+        print(content)
+    } else {
+        styled(content)
+    }
+}
+
+/// Prints a line to standard error.
+pub fn note(text: impl Display) {
+    eprintln!("{}", printable::text(&text.to_string()));
+}
+
+/// Prints a line of an endless stream. Returns false once nobody reads it.
+pub fn stream(line: &str) -> bool {
+    io::Write::write_all(&mut io::stdout(), format!("{}\n", printable::text(line)).as_bytes()).is_ok()
+}
+
+/// Prints text with colours. The caller has escaped its parts.
+pub fn styled(text: impl Display) {
     if let Err(error) = write(&mut io::stdout().lock(), &text) {
         eprintln!("productionkafka: write to standard output: {error}");
         std::process::exit(1);

@@ -4,9 +4,10 @@
 //! This command only requests the recovery with a single controller, and only with the flag that accepts the data loss.
 //! The operator repeats the checks and does the recovery. This command must not choose the controller by itself.
 
+use super::flags::{KubeFlags, OutputFlag};
 use super::output;
 use crate::api::{ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus};
-use crate::k8s::client::{ClientError, of_command};
+use crate::k8s::client::ClientError;
 use crate::planner::cluster::unsafe_recovery::ANNOTATION;
 use crate::unsafe_recovery::checks::{LogEnd, LostQuorum, objections};
 use kube::ResourceExt;
@@ -21,9 +22,10 @@ use std::process::ExitCode;
 pub struct Args {
     /// The ProductionKafka resource.
     name: String,
-    /// Namespace of the resource. By default, that of the kubeconfig's current context.
-    #[arg(short, long)]
-    namespace: Option<String>,
+    #[command(flatten)]
+    kube: KubeFlags,
+    #[command(flatten)]
+    output: OutputFlag,
     /// Continue with this controller as the only voter, because the majority of controllers is lost for good.
     #[arg(long, value_name = "ID", requires = "accept_metadata_loss")]
     go_on_with: Option<i32>,
@@ -49,33 +51,29 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn explain(args: &Args) -> Result<(), QuorumError> {
-    // Fails if a provider is already installed, which is harmless: it's the same one.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let client = of_command(None).await?;
-    let api: Api<ProductionKafka> = match &args.namespace {
-        Some(namespace) => Api::namespaced(client, namespace),
-        None => Api::default_namespaced(client),
-    };
+    let api: Api<ProductionKafka> = Api::default_namespaced(args.kube.client().await?);
     let name = &args.name;
     let resource = api
         .get(name)
         .await
         .map_err(|source| QuorumError::Read(name.clone(), source))?;
     let status = resource.status.clone().unwrap_or_default();
-    output::print(report(&resource.name_any(), &status));
+    let explanation = report(&resource.name_any(), &status);
+    let document = json!({"quorum": status.quorum, "controllers": controllers(&status).collect::<Vec<_>>(), "explanation": explanation});
+    args.output.print(&document, || explanation);
     let Some(id) = args.go_on_with else { return Ok(()) };
     let chosen = decide(&status, id).map_err(QuorumError::Refused)?;
     let patch = json!({"metadata": {"annotations": {ANNOTATION: chosen.to_string()}}});
     let asked = api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await;
     asked.map_err(|source| QuorumError::Write(name.clone(), source))?;
-    output::print(format_args!(
+    args.output.progress(format_args!(
         "requested: {ANNOTATION}={chosen}; the operator carries it out, see `kubectl get productionkafka {name} -o wide`\n"
     ));
     Ok(())
 }
 
 /// The explanation for the user.
-fn report(name: &str, status: &ProductionKafkaStatus) -> String {
+pub(super) fn report(name: &str, status: &ProductionKafkaStatus) -> String {
     let healthy = status
         .conditions
         .iter()

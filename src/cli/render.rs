@@ -2,15 +2,14 @@
 //! random or assigned by Kubernetes have placeholders: cluster id, directory ids, certificates and addresses. Secrets
 //! aren't printed.
 
+use super::flags::ManifestFlag;
 use super::offline::{self, OfflineError, Source};
-use super::output;
-use super::yaml::{self, YamlError};
+use super::yaml::YamlError;
 use crate::model::next_state::StateInput;
 use crate::model::validate::is_reference;
 use crate::model::{Cluster, ObservedListeners};
-use crate::render::DEFAULT_OPERATOR_IMAGE;
 use crate::render::input::Input;
-use crate::render::{self, DesiredObject};
+use crate::render::{self, DEFAULT_OPERATOR_IMAGE, DesiredObject};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,6 +18,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Args {
     #[command(flatten)]
     source: Source,
+    #[command(flatten)]
+    output: ManifestFlag,
     /// Image of the operator, whose binary prepares each pod.
     #[arg(long, env = "OPERATOR_IMAGE", default_value = DEFAULT_OPERATOR_IMAGE, value_parser = image)]
     operator_image: String,
@@ -42,7 +43,7 @@ pub enum RenderError {
 pub fn run(args: &Args) -> Result<(), RenderError> {
     let cluster = offline::cluster(&args.source)?;
     for child in objects(&cluster, &args.operator_image, &args.source.zones) {
-        output::print(format_args!("---\n{}", yaml::to_string(&document(&child, &cluster))?));
+        args.output.print(&document(&child, &cluster))?;
     }
     Ok(())
 }

@@ -140,7 +140,7 @@ fn parsed(mut resource: Value) -> Result<ProductionKafka, FileError> {
         });
     }
     for warning in warnings(&mut resource) {
-        eprintln!("warning: {warning}");
+        super::output::note(format_args!("warning: {warning}"));
     }
     serde_path_to_error::deserialize(resource).map_err(|error| FileError::Field {
         path: error.path().to_string(),

@@ -12,6 +12,8 @@ use crate::k8s::applied_cache::AppliedCache;
 use crate::k8s::client::{self, ClientError, Clients};
 use crate::k8s::limits::MemoryLimit;
 use crate::model::quantities;
+use crate::overview::server::{Access, StatusServer};
+use crate::overview::{runbook::Manual, snapshot::Overview};
 use crate::render::DEFAULT_OPERATOR_IMAGE;
 use crate::runtime::lease::config::{LeaseConfig, LeaseError};
 use crate::runtime::lease::{LeaderElection, Leadership, Outcome};
@@ -68,6 +70,11 @@ pub struct Args {
     /// Where health and metrics are served. `[::]` stands for all IPv6 and IPv4 addresses.
     #[arg(long, env = "HTTP_ADDRESS", default_value = "[::]:8080")]
     http_address: SocketAddr,
+    /// Where the read-only status page is served, without authentication. By default, nowhere.
+    #[arg(long, env = "STATUS_PAGE_ADDRESS")]
+    status_page_address: Option<SocketAddr>,
+    #[command(flatten)]
+    manual: Manual,
     /// Lead only while holding the Lease. Off is for one process alone.
     #[arg(long, env = "LEADER_ELECT", default_value_t = true, action = clap::ArgAction::Set)]
     leader_elect: bool,
@@ -138,6 +145,20 @@ async fn operate(args: Args) -> Result<(), RunError> {
         () = shutdown.requested() => return Ok(()),
     }
     tracing::info!(version = env!("CARGO_PKG_VERSION"), "watches are complete");
+    if let Some(address) = args.status_page_address {
+        let stores = Arc::clone(&stores);
+        let overview = Box::new(move || Overview::of(&stores.observed(), jiff::Timestamp::now()));
+        let page = StatusServer {
+            overview,
+            access: Access::Open,
+            manual: args.manual.clone(),
+        };
+        tokio::spawn(
+            AdminServer::bind(address)
+                .await?
+                .serve_routes(page.routes(), shutdown.clone()),
+        );
+    }
     let leadership = match lead(&args, &clients, &shutdown, heartbeat.clone()).await {
         Err(LeaseError::ShuttingDown) => return Ok(()),
         outcome => outcome?,

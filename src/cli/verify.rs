@@ -8,13 +8,13 @@ mod readers;
 
 use self::account::{Account, Clients, deployment};
 use self::ask::{AT_ONCE, ask};
+use super::flags::KubeFlags;
 use super::output;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
-use crate::k8s::client::{ClientError, of_command};
-use crate::planner::security_controls::Answer;
+use crate::k8s::client::{ClientError, KubeContext};
 use crate::planner::security_controls::live_objects::LiveObjects;
 use crate::planner::security_controls::verdict::Verdict;
-use crate::planner::security_controls::{Certificates, Outcome, judge, public_part, secrets};
+use crate::planner::security_controls::{Answer, Certificates, Outcome, judge, public_part, secrets};
 use account::value;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicyBinding;
@@ -34,12 +34,12 @@ use std::process::ExitCode;
 
 /// Arguments of `verify`.
 #[derive(Debug, clap::Args)]
+#[command(after_help = "Exit codes: 0 no control failed; 3 a control failed; 1 an error.")]
 pub struct Args {
     /// The ProductionKafka resource.
     name: String,
-    /// Its namespace; without it that of the kubeconfig's context.
-    #[arg(short, long)]
-    namespace: Option<String>,
+    #[command(flatten)]
+    kube: KubeFlags,
     /// The operator's account, as namespace:name.
     #[arg(long, default_value = "productionkafka-system:productionkafka")]
     operator: String,
@@ -66,7 +66,6 @@ enum VerifyError {
     Read(String, #[source] kube::Error),
 }
 
-/// Exit codes: 0 if no control failed, 1 if the cluster can't be read, 3 if a control failed.
 pub async fn run(args: Args) -> ExitCode {
     match verify(&args).await {
         Ok(outcomes) => {
@@ -85,13 +84,8 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn verify(args: &Args) -> Result<Vec<Outcome>, VerifyError> {
-    // Fails if a provider is already installed, which is harmless: it's the same one.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let client = of_command(None).await?;
-    let namespace = args
-        .namespace
-        .clone()
-        .unwrap_or_else(|| client.default_namespace().to_owned());
+    let client = args.kube.client().await?;
+    let namespace = client.default_namespace().to_owned();
     Ok(judge(&look(&client, &namespace, args).await?))
 }
 
@@ -125,15 +119,21 @@ async fn look(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjec
         ..objects
     };
     match account {
-        Some(account) => Ok(operator(client, namespace, &account, seen).await),
+        Some(account) => Ok(operator(client, namespace, &account, &args.kube.cluster, seen).await),
         None => Ok(seen),
     }
 }
 
 /// Adds what concerns the operator and its ServiceAccount.
-async fn operator(client: &Client, namespace: &str, account: &Account, seen: LiveObjects) -> LiveObjects {
+async fn operator(
+    client: &Client,
+    namespace: &str,
+    account: &Account,
+    cluster: &KubeContext,
+    seen: LiveObjects,
+) -> LiveObjects {
     let operator = deployment(client, account).await;
-    let Some(clients) = Clients::of(account).await else {
+    let Some(clients) = Clients::of(account, cluster).await else {
         return LiveObjects { operator, ..seen };
     };
     let what = "ask in the name of the operator's account";

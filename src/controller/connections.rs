@@ -5,7 +5,7 @@ use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::client::{ClientOptions, KafkaClient};
 use crate::kafka::endpoint::Endpoints;
 use crate::kafka::tls::{ClientIdentity, TlsError};
-use crate::kafka::{Observer, Transport, served_certificate};
+use crate::kafka::{Direct, Observer, Transport, served_certificate};
 use crate::pki;
 use crate::runtime::metrics::Metrics;
 use crate::runtime::scrape;
@@ -53,7 +53,7 @@ impl Connections for Network {
 
     fn certificate(&self, address: String, limit: Duration) -> BoxFuture<'_, Option<String>> {
         async move {
-            let der = served_certificate::certificate(&address, limit).await?;
+            let der = served_certificate::certificate(&Direct, &address, limit).await?;
             pki::serial_of(&der).ok()
         }
         .boxed()

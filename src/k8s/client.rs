@@ -49,34 +49,45 @@ pub struct Clients {
     pub watches: kube::Client,
 }
 
-/// Clients from the kubeconfig, or from the pod's service account.
+/// Which Kubernetes cluster to use. By default, the current context of the kubeconfig, or the pod's service account.
+#[derive(Clone, Debug, Default, clap::Args)]
+pub struct KubeContext {
+    /// Context of the kubeconfig. By default, the current one.
+    #[arg(long, value_name = "NAME")]
+    pub context: Option<String>,
+    /// The kubeconfig. By default, that of kubectl.
+    #[arg(long, value_name = "FILE")]
+    pub kubeconfig: Option<std::path::PathBuf>,
+}
+
 pub async fn connect() -> Result<Clients, ClientError> {
-    from_config(config(None).await?)
+    from_config(config(&KubeContext::default()).await?)
 }
 
-/// A client for a command, in a context of the kubeconfig or in its current one.
-pub async fn of_command(context: Option<String>) -> Result<kube::Client, ClientError> {
-    build(config(context).await?)
-}
-
-/// The configuration from the kubeconfig, or from the pod's service account.
-pub async fn config(context: Option<String>) -> Result<Config, ClientError> {
+pub async fn config(chosen: &KubeContext) -> Result<Config, ClientError> {
+    // Fails if a provider is already installed, which is harmless: it's the same one.
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let options = KubeConfigOptions {
-        context,
+        context: chosen.context.clone(),
         ..KubeConfigOptions::default()
     };
-    let mut config = match &options.context {
-        Some(_) => Config::from_kubeconfig(&options)
-            .await
-            .map_err(|source| ClientError::Kubeconfig(Box::new(source)))?,
-        None => Config::infer()
-            .await
-            .map_err(|source| ClientError::Configuration(Box::new(source)))?,
+    let read = || {
+        chosen
+            .kubeconfig
+            .as_ref()
+            .map_or_else(Kubeconfig::read, Kubeconfig::read_from)
     };
-    if let Some(cluster) = Kubeconfig::read()
-        .ok()
-        .and_then(|file| cluster_of(file, options.context))
-    {
+    let unreadable = |source| ClientError::Kubeconfig(Box::new(source));
+    let mut config = if chosen.context.is_some() || chosen.kubeconfig.is_some() {
+        Config::from_custom_kubeconfig(read().map_err(unreadable)?, &options)
+            .await
+            .map_err(unreadable)?
+    } else {
+        Config::infer()
+            .await
+            .map_err(|source| ClientError::Configuration(Box::new(source)))?
+    };
+    if let Some(cluster) = read().ok().and_then(|file| cluster_of(file, options.context)) {
         let own = cluster.proxy_url.filter(|url| !url.is_empty());
         let proxy = own.or_else(|| proxy::of_environment(&config.cluster_url, |name| std::env::var(name).ok()));
         config.proxy_url = proxy.map(|url| url.parse()).transpose().map_err(ClientError::Proxy)?;

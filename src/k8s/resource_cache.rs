@@ -200,6 +200,13 @@ impl<K: Limited> ResourceCache<K> {
         lock(&self.namespaces).get(namespace)?.rows.get(name)?.kept.clone()
     }
 
+    /// The objects of all namespaces.
+    pub fn all(&self) -> impl Iterator<Item = Arc<K>> + use<K> {
+        let all = lock(&self.namespaces);
+        let rows = all.values().flat_map(|one| one.rows.values());
+        rows.filter_map(|row| row.kept.clone()).collect::<Vec<_>>().into_iter()
+    }
+
     /// The objects of a namespace that satisfy `is`, by name.
     pub fn select(&self, namespace: &str, is: impl Fn(&K) -> bool) -> Selection<K> {
         let all = lock(&self.namespaces);

@@ -26,7 +26,7 @@ use tokio::time::Instant;
 const SEND_QUEUE: usize = 32;
 
 /// A byte stream to a node, plain or TLS.
-pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// Settings that all connections of a client share.

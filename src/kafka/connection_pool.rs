@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 
 use super::api_versions::negotiate;
-use super::connection::{Connection, ConnectionSettings};
+use super::connection::{Connection, ConnectionSettings, Stream};
 use super::endpoint::{Endpoint, Endpoints};
 use super::errors::KafkaError;
 use super::sasl::{self, Login};
@@ -25,11 +25,31 @@ use super::sasl::{self, Login};
 #[derive(Clone)]
 pub enum Transport {
     Tls(Arc<ClientConfig>),
+    /// TLS over another way than a direct TCP connection.
+    Tunnel(Arc<ClientConfig>, Arc<dyn Dialer>),
     /// Each new connection gets the current credentials.
     Provided(Arc<dyn Credentials>),
     /// For tests only: the product has no plaintext listener.
     #[cfg(test)]
     Plain,
+}
+
+/// Opens a byte stream to `host:port`.
+pub trait Dialer: Send + Sync {
+    fn dial<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>>;
+}
+
+/// A TCP connection.
+pub struct Direct;
+
+impl Dialer for Direct {
+    fn dial<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
+        Box::pin(async move {
+            let tcp = TcpStream::connect(address).await?;
+            tcp.set_nodelay(true)?;
+            Ok(Box::new(tcp) as Box<dyn Stream>)
+        })
+    }
 }
 
 /// How one connection is encrypted, and how it logs in.
@@ -115,7 +135,7 @@ impl Pool {
 
     async fn dial(&self, endpoint: &Endpoint) -> Result<Connection, KafkaError> {
         let access = match &self.transport {
-            Transport::Tls(config) => Access {
+            Transport::Tls(config) | Transport::Tunnel(config, _) => Access {
                 tls: Some(Arc::clone(config)),
                 login: None,
             },
@@ -123,25 +143,26 @@ impl Pool {
             #[cfg(test)]
             Transport::Plain => Access::default(),
         };
-        let connecting = bounded(self.dial_timeout, TcpStream::connect(&endpoint.address));
+        let dialer: &dyn Dialer = match &self.transport {
+            Transport::Tunnel(_, tunnel) => &**tunnel,
+            _ => &Direct,
+        };
+        let connecting = bounded(self.dial_timeout, dialer.dial(&endpoint.address));
         let connect_error = |source| KafkaError::Connect {
             address: endpoint.address.clone(),
             source,
         };
         let tcp = connecting.await.map_err(|error| connect_error(Arc::new(error)))?;
-        tcp.set_nodelay(true).map_err(|error| connect_error(Arc::new(error)))?;
-        let secured = async |config, tcp| {
-            let tls = bounded(self.dial_timeout, handshake(config, endpoint, tcp)).await;
-            tls.map_err(|error| KafkaError::Tls {
+        let mut stream = tcp;
+        if let Some(config) = &access.tls {
+            let tls = bounded(self.dial_timeout, handshake(config, endpoint, stream)).await;
+            stream = Box::new(tls.map_err(|error| KafkaError::Tls {
                 address: endpoint.address.clone(),
                 server_name: endpoint.server_name.clone(),
                 source: Arc::new(error),
-            })
-        };
-        let mut connection = match &access.tls {
-            Some(config) => self.open(secured(config, tcp).await?, endpoint).await?,
-            None => self.open(tcp, endpoint).await?,
-        };
+            })?);
+        }
+        let mut connection = self.open(stream, endpoint).await?;
         if let Some(login) = &access.login {
             let lifetime = timeout(self.dial_timeout, sasl::log_in(&connection, login)).await;
             if let Some(lifetime) = lifetime.map_err(|_| self.overdue("SaslAuthenticate"))?? {
@@ -151,11 +172,7 @@ impl Pool {
         Ok(connection)
     }
 
-    async fn open<S: super::connection::Stream + 'static>(
-        &self,
-        stream: S,
-        endpoint: &Endpoint,
-    ) -> Result<Connection, KafkaError> {
+    async fn open(&self, stream: Box<dyn Stream>, endpoint: &Endpoint) -> Result<Connection, KafkaError> {
         let mut connection = Connection::open(stream, endpoint.clone(), self.settings.clone());
         let Ok(versions) = timeout(self.dial_timeout, negotiate(&connection)).await else {
             return Err(self.overdue("ApiVersions"));
@@ -176,8 +193,8 @@ impl Pool {
 async fn handshake(
     config: &Arc<ClientConfig>,
     endpoint: &Endpoint,
-    tcp: TcpStream,
-) -> io::Result<tokio_rustls::client::TlsStream<TcpStream>> {
+    tcp: Box<dyn Stream>,
+) -> io::Result<tokio_rustls::client::TlsStream<Box<dyn Stream>>> {
     let name = ServerName::try_from(endpoint.server_name.clone()).map_err(io::Error::other)?;
     TlsConnector::from(Arc::clone(config)).connect(name, tcp).await
 }

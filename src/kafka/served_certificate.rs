@@ -4,31 +4,31 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use super::connection_pool::Dialer;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, aws_lc_rs, verify_tls12_signature, verify_tls13_signature};
 use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
 /// The server's own certificate in DER; `None` if the server did not present one within `limit`.
-pub async fn certificate(address: &str, limit: Duration) -> Option<Vec<u8>> {
+pub async fn certificate(dialer: &dyn Dialer, address: &str, limit: Duration) -> Option<Vec<u8>> {
     let seen = Arc::new(CertificateRecorder::default());
     // A server that requires a client certificate ends the handshake after it has presented its own, so the handshake's
     // result does not matter.
-    let _ = timeout(limit, handshake(address, Arc::clone(&seen))).await;
+    let _ = timeout(limit, handshake(dialer, address, Arc::clone(&seen))).await;
     seen.certificate.lock().unwrap_or_else(PoisonError::into_inner).take()
 }
 
-async fn handshake(address: &str, seen: Arc<CertificateRecorder>) -> Option<()> {
+async fn handshake(dialer: &dyn Dialer, address: &str, seen: Arc<CertificateRecorder>) -> Option<()> {
     let config = ClientConfig::builder_with_provider(Arc::clone(&seen.provider))
         .with_safe_default_protocol_versions()
         .ok()?
         .dangerous()
         .with_custom_certificate_verifier(seen)
         .with_no_client_auth();
-    let tcp = TcpStream::connect(address).await.ok()?;
+    let tcp = dialer.dial(address).await.ok()?;
     let name = ServerName::try_from("kafka").ok()?;
     TlsConnector::from(Arc::new(config)).connect(name, tcp).await.ok()?;
     Some(())

@@ -8,3 +8,7 @@ pub const REPLICATION: i32 = 9091;
 pub const METRICS: i32 = 9404;
 /// Port of the REST API of Connect workers. It's outside of the range that client listeners may use.
 pub const CONNECT: i32 = 9443;
+
+/// In an ambient mesh, all traffic between pods arrives at this port of the pod, whatever its destination port.
+/// Without a mesh, nothing listens there.
+pub const MESH: i32 = 15_008;

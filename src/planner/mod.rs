@@ -8,6 +8,7 @@ pub(crate) mod broker_config_difference;
 pub mod capacity;
 pub mod cluster;
 pub mod credential_rotation;
+pub mod disk_replacement;
 pub mod feature_levels;
 pub mod hibernation;
 pub mod log_levels;

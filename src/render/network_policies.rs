@@ -31,10 +31,6 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// In an ambient mesh, all traffic between pods arrives at this port of the pod, whatever its destination port.
-/// Without a mesh, nothing listens there.
-const MESH: i32 = 15_008;
-
 /// `operator_namespace` is the namespace of the operator, if it's known.
 pub(super) fn network_policies(cluster: &Cluster, operator_namespace: Option<&str>) -> Vec<DesiredObject> {
     if !cluster.security.network_policy {
@@ -295,7 +291,7 @@ fn anywhere(port: i32) -> NetworkPolicyEgressRule {
 
 fn clients(listener: &ClientListener, operator: &NetworkPolicyPeer) -> NetworkPolicyIngressRule {
     let mut given: Vec<NetworkPolicyPeer> = listener.allowed_peers.iter().map(peer).collect();
-    let ports = Some(pod_ports(listener).chain([MESH]).map(tcp).collect());
+    let ports = Some(pod_ports(listener).chain([ports::MESH]).map(tcp).collect());
     if given.is_empty() && listener.with_widest_exposure().is_exposed() {
         // External traffic comes from Kubernetes nodes or addresses that no selector matches.
         return NetworkPolicyIngressRule { from: None, ports };
@@ -391,14 +387,14 @@ fn any_namespace() -> NetworkPolicyPeer {
 fn from(port: i32, peers: Vec<NetworkPolicyPeer>) -> NetworkPolicyIngressRule {
     NetworkPolicyIngressRule {
         from: Some(peers),
-        ports: Some(vec![tcp(port), tcp(MESH)]),
+        ports: Some(vec![tcp(port), tcp(ports::MESH)]),
     }
 }
 
 fn to(numbers: &[i32], peer: NetworkPolicyPeer) -> NetworkPolicyEgressRule {
     NetworkPolicyEgressRule {
         to: Some(vec![peer]),
-        ports: Some(numbers.iter().copied().chain([MESH]).map(tcp).collect()),
+        ports: Some(numbers.iter().copied().chain([ports::MESH]).map(tcp).collect()),
     }
 }
 

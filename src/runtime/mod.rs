@@ -6,6 +6,7 @@ pub mod http;
 pub mod lease;
 pub mod memory_limit;
 pub mod metrics;
+pub mod printable;
 pub mod scrape;
 pub mod server;
 pub mod shutdown;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::http::exchange;
 use bytes::Bytes;
 use http::{Request, StatusCode, header};
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
 /// Maximum size of a response body, in bytes.
@@ -16,7 +17,15 @@ pub async fn text(address: &str, path: &str, limit: Duration) -> Option<String> 
 }
 
 async fn fetch(address: &str, path: &str) -> Option<String> {
-    let stream = TcpStream::connect(address).await.ok()?;
+    over(TcpStream::connect(address).await.ok()?, address, path).await
+}
+
+/// The same over an open connection, without a timeout.
+pub async fn over(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    address: &str,
+    path: &str,
+) -> Option<String> {
     let request = Request::get(path)
         .header(header::HOST, address)
         .body(Bytes::new())

@@ -2,6 +2,7 @@
 //!
 //! Nothing here ends the process: each task that has a clone of the token finishes its current step and returns.
 
+#[cfg(unix)]
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
@@ -29,8 +30,10 @@ impl Shutdown {
 
     /// A token that is set by the first SIGTERM (kubelet) or SIGINT (terminal). Must be called inside a tokio runtime.
     pub fn on_signals() -> std::io::Result<Self> {
-        let mut terminate = signal(SignalKind::terminate())?;
-        let mut interrupt = signal(SignalKind::interrupt())?;
+        #[cfg(unix)]
+        let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+        #[cfg(windows)]
+        let (mut terminate, mut interrupt) = (tokio::signal::windows::ctrl_close()?, tokio::signal::windows::ctrl_c()?);
         let (trigger, token) = Self::manual();
         tokio::spawn(async move {
             let name = tokio::select! {

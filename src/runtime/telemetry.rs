@@ -51,12 +51,24 @@ pub fn install(format: LogFormat, filter: &str) -> Result<(), TelemetryError> {
 
 /// Prints an error with its causes to standard error.
 pub(crate) fn print_error(error: &dyn std::error::Error) {
-    eprintln!("productionkafka: {error}");
+    eprintln!("productionkafka: {}", super::printable::text(&error.to_string()));
     let mut source = error.source();
     while let Some(cause) = source {
-        eprintln!("  because: {cause}");
+        eprintln!("  because: {}", super::printable::text(&cause.to_string()));
         source = cause.source();
     }
+}
+
+/// An error and its causes on one line, without repetitions.
+pub fn with_causes(error: &dyn std::error::Error) -> String {
+    let causes = std::iter::successors(error.source(), |cause| cause.source()).map(ToString::to_string);
+    causes.fold(error.to_string(), |text, cause| {
+        if text.contains(&cause) {
+            text
+        } else {
+            format!("{text}: {cause}")
+        }
+    })
 }
 
 #[cfg(test)]

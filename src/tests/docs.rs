@@ -218,11 +218,10 @@ fn links_between_pages_are_not_broken() {
     for page in pages() {
         let text = std::fs::read_to_string(&page).unwrap();
         for link in text.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
-            let file = link.split('#').next().unwrap();
-            if file.is_empty() || file.contains("://") || file.contains(' ') {
+            if link.contains("://") || link.contains(' ') {
                 continue;
             }
-            assert!(page.parent().unwrap().join(file).exists(), "{}: {link}", page.display());
+            assert!(leads_somewhere(&page, link), "{}: {link}", page.display());
         }
     }
 }
@@ -287,4 +286,90 @@ fn the_table_of_causes_is_generated() {
     } else {
         assert!(page == wanted, "run `INSTA_UPDATE=always cargo test table_of_causes`");
     }
+}
+
+#[test]
+fn documented_commands_parse() {
+    let mut count = 0;
+    for page in pages() {
+        for line in std::fs::read_to_string(&page).unwrap().lines().map(str::trim) {
+            let Some(line) = line
+                .strip_prefix("$ kubectl productionkafka ")
+                .or(line.strip_prefix("$ productionkafka "))
+            else {
+                continue;
+            };
+            let words = line
+                .split_whitespace()
+                .take_while(|word| !word.starts_with(['#', '|', '>', '<', '\\']));
+            let parsed = crate::cli::command().try_get_matches_from(crate::cli::flags::after_subcommand(
+                ["p"].into_iter().chain(words).map(Into::into).collect(),
+            ));
+            assert!(
+                line.ends_with('\\') || parsed.is_ok(),
+                "{}: {line}: {}",
+                page.display(),
+                parsed.unwrap_err()
+            );
+            count += 1;
+        }
+    }
+    assert!(count > 30, "{count}");
+}
+
+#[test]
+fn every_page_is_in_the_table_of_contents() {
+    let contents = std::fs::read_to_string(root().join("docs/SUMMARY.md")).unwrap();
+    for page in pages().iter().flat_map(|page| page.strip_prefix(root().join("docs"))) {
+        assert!(
+            page == "SUMMARY.md" || contents.contains(&format!("]({})", page.display())),
+            "{}",
+            page.display()
+        );
+    }
+}
+
+#[test]
+fn messages_and_charts_name_pages_that_exist() {
+    let sources = super::imports::source_files()
+        .into_iter()
+        .map(|path| root().join("src").join(path));
+    let chart = ["values.yaml", "rules/alerts.yaml"].map(|file| root().join("charts/productionkafka").join(file));
+    for file in sources.chain(chart) {
+        let text = std::fs::read_to_string(&file)
+            .unwrap()
+            .replace("RUNBOOKS", "docs/runbooks");
+        let words = text.split(|sign: char| !sign.is_alphanumeric() && !"/.-#".contains(sign));
+        for link in words.filter(|word| word.starts_with("docs/") && word.contains(".md")) {
+            assert!(
+                leads_somewhere(&root().join("README.md"), link.trim_end_matches('.')),
+                "{}: {link}",
+                file.display()
+            );
+        }
+    }
+}
+
+/// Whether the file of a relative link exists, and has the heading that its anchor names.
+fn leads_somewhere(page: &Path, link: &str) -> bool {
+    let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+    let target = if file.is_empty() {
+        page.to_owned()
+    } else {
+        page.with_file_name(file)
+    };
+    if anchor.is_empty() {
+        return target.exists();
+    }
+    let text = std::fs::read_to_string(target).unwrap_or_default();
+    let mut headings = text
+        .lines()
+        .filter_map(|line| Some(line.strip_prefix('#')?.split_once(' ')?.1));
+    headings.any(|heading| {
+        heading
+            .to_lowercase()
+            .replace(' ', "-")
+            .replace(|sign: char| !sign.is_alphanumeric() && !"-_".contains(sign), "")
+            == anchor
+    })
 }

@@ -40,7 +40,7 @@ const ALLOWED: [(&str, &str, &str); 2] = [
 ];
 
 /// What each module may import besides itself and `secret`. Modules that aren't listed may import all others.
-const MAY_IMPORT: [(&str, &[&str]); 15] = [
+const MAY_IMPORT: [(&str, &[&str]); 16] = [
     ("backup", &["api", "kafka", "mirror"]),
     (
         "agent",
@@ -62,6 +62,7 @@ const MAY_IMPORT: [(&str, &[&str]); 15] = [
     ("k8s", &["api", "error", "model", "render", "runtime"]),
     ("kafka", &[]),
     ("mirror", &["api", "connect", "kafka", "runtime"]),
+    ("overview", &["api", "planner", "render", "runtime"]),
     ("runtime", &[]),
     ("secret", &[]),
     ("unsafe_recovery", &[]),

@@ -11,6 +11,7 @@ use crate::render::{content_hash, is_starting_key};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write as _;
+#[cfg(unix)]
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
@@ -86,7 +87,9 @@ fn starting(text: &str) -> String {
 /// Only this user can read the file, because it may contain the key of delegation tokens.
 fn write(path: &Path, text: &str) -> std::io::Result<()> {
     let mut options = fs::OpenOptions::new();
-    let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(path)?;
+    #[cfg(unix)]
+    options.mode(0o600);
+    let mut file = options.write(true).create(true).truncate(true).open(path)?;
     file.write_all(text.as_bytes())
 }
 

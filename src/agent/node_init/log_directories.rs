@@ -7,6 +7,7 @@
 use std::ffi::OsStr;
 use std::fs;
 use std::io;
+#[cfg(unix)]
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
@@ -71,7 +72,10 @@ fn unreadable(error: &io::Error) -> DirectoryState {
 }
 
 fn inspect(path: &Path) -> io::Result<DirectoryState> {
-    fs::DirBuilder::new().recursive(true).mode(0o750).create(path)?;
+    let mut directory = fs::DirBuilder::new();
+    #[cfg(unix)]
+    directory.mode(0o750);
+    directory.recursive(true).create(path)?;
     match fs::read_to_string(path.join("meta.properties")) {
         Ok(text) => return Ok(identity(&Properties::parse(&text))),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}

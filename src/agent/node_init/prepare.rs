@@ -4,6 +4,7 @@
 
 use super::NodeInitError;
 use super::args::PrepareArgs;
+#[cfg(unix)]
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::{fs, io};
@@ -48,6 +49,9 @@ fn try_copy(from: &Path, to: &Path, mode: u32) -> io::Result<u64> {
         _ => {}
     }
     let bytes = fs::copy(from, &partial)?;
+    #[cfg(not(unix))]
+    let _ = mode;
+    #[cfg(unix)]
     fs::set_permissions(&partial, fs::Permissions::from_mode(mode))?;
     fs::rename(&partial, to)?;
     Ok(bytes)

@@ -2,7 +2,7 @@
 
 mod reference;
 
-use super::output;
+use super::flags::ManifestFlag;
 use super::yaml;
 use crate::api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
@@ -15,11 +15,13 @@ use std::path::PathBuf;
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// Write `<plural>.<group>.yaml` files into this folder instead of printing.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "output")]
     dir: Option<PathBuf>,
     /// Write every field as a page in Markdown instead.
     #[arg(long, value_name = "FILE", conflicts_with = "dir")]
     reference: Option<PathBuf>,
+    #[command(flatten)]
+    output: ManifestFlag,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -70,14 +72,12 @@ pub fn run(args: &Args) -> Result<(), CrdError> {
             source,
         });
     }
+    let Some(dir) = &args.dir else {
+        return Ok(all().iter().try_for_each(|crd| args.output.print(crd))?);
+    };
     for (name, text) in definitions()? {
-        match &args.dir {
-            Some(dir) => {
-                let path = dir.join(name);
-                std::fs::write(&path, text).map_err(|source| CrdError::Write { path, source })?;
-            }
-            None => output::print(format_args!("---\n{text}")),
-        }
+        let path = dir.join(name);
+        std::fs::write(&path, text).map_err(|source| CrdError::Write { path, source })?;
     }
     Ok(())
 }

@@ -4,10 +4,9 @@
 mod resources;
 
 use self::resources::Snapshot;
-use super::output;
-use super::yaml;
-use crate::kafka::bootstrap;
-use crate::kafka::bootstrap::ConnectionError;
+use super::flags::ManifestFlag;
+use super::{output, yaml};
+use crate::kafka::bootstrap::{self, ConnectionError};
 use crate::kafka::configs::{ConfigResource, ConfigSource};
 use crate::kafka::{AclFilter, KafkaAdmin, KafkaError, QuotaFilter, QuotaMatch};
 use crate::runtime::telemetry::print_error;
@@ -29,8 +28,10 @@ pub struct Args {
     #[arg(long, value_name = "NAME")]
     cluster: String,
     /// Namespace of the resources.
-    #[arg(long, value_name = "NAMESPACE")]
+    #[arg(short, long, value_name = "NAMESPACE")]
     namespace: String,
+    #[command(flatten)]
+    output: ManifestFlag,
 }
 
 #[derive(Debug, Error)]
@@ -59,13 +60,13 @@ async fn write(args: &Args) -> Result<(), ImportError> {
     let snapshot = look(&client).await?;
     let made = resources::of(&snapshot, &args.cluster, &args.namespace);
     for topic in &made.topics {
-        output::print(format_args!("---\n{}", yaml::to_string(topic)?));
+        args.output.print(topic)?;
     }
     for user in &made.users {
-        output::print(format_args!("---\n{}", yaml::to_string(user)?));
+        args.output.print(user)?;
     }
     for note in &made.notes {
-        eprintln!("note: {note}");
+        output::note(format_args!("note: {note}"));
     }
     Ok(())
 }

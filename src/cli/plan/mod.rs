@@ -3,15 +3,18 @@
 
 pub(crate) mod report;
 
+use super::flags::KubeFlags;
+use super::port_forward::PortForward;
 use super::{output, resource_file};
 use crate::api::ProductionKafka;
-use crate::controller::connections::{Connections, Network};
+use crate::controller::connections::Connections;
 use crate::controller::dry_run::{self, Preview, Verdict};
 use crate::controller::watch::cache::WatchCache;
 use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::{Kubernetes, MANAGER};
 use crate::k8s::applied_cache::AppliedCache;
 use crate::k8s::client::{self, ClientError};
+use crate::model::names::ClusterKey;
 use crate::render::DEFAULT_OPERATOR_IMAGE;
 use crate::runtime::lease::Fence;
 use crate::runtime::metrics::Metrics;
@@ -24,8 +27,8 @@ use std::sync::Arc;
 const AFTER_HELP: &str = "\
 Exit codes: 0 nothing would change; 2 something would; 3 something would but is blocked, or the resource is invalid; 1 an error.
 
-The command connects to Kafka at the addresses of its pods, with the operator's certificate. If that isn't possible, it uses the
-status instead and says so. It doesn't repeat the checks of the API server: use `kubectl apply --dry-run=server`.";
+The command connects to Kafka with the operator's certificate, through a port-forward or directly. If that isn't possible, it
+uses the status instead and says so. It doesn't repeat the checks of the API server: use `kubectl apply --dry-run=server`.";
 
 /// Arguments of `plan`.
 #[derive(Debug, clap::Args)]
@@ -33,9 +36,8 @@ status instead and says so. It doesn't repeat the checks of the API server: use 
 pub struct Args {
     /// File with the ProductionKafka, YAML or JSON; `-`: standard input. Other resources in it are passed over.
     file: PathBuf,
-    /// Its namespace, if the file names none; without it that of the kubeconfig's context.
-    #[arg(short, long)]
-    namespace: Option<String>,
+    #[command(flatten)]
+    kube: KubeFlags,
     /// For people, or for programs.
     #[arg(short, long, default_value = "text")]
     output: Output,
@@ -85,11 +87,9 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn report_of(args: &Args) -> Result<(String, Verdict), PlanError> {
-    // Fails if a provider is already installed, which is harmless: it's the same one.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let text = resource_file::read(&args.file)?;
-    let client = client::connect().await?.calls;
-    let resource = resource_file::resource(&text, args.namespace.as_deref(), client.default_namespace())?;
+    let client = args.kube.client().await?;
+    let resource = resource_file::resource(&text, args.kube.namespace.as_deref(), client.default_namespace())?;
     let settings = Settings {
         operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
         operator_namespace: None,
@@ -97,12 +97,8 @@ async fn report_of(args: &Args) -> Result<(String, Verdict), PlanError> {
         may_delete_volumes: args.delete_volumes,
         protects: args.deletion_protection,
     };
-    let context = context(
-        client,
-        settings,
-        Arc::new(Network(Metrics::new(env!("CARGO_PKG_VERSION")))),
-        Environment::real(),
-    );
+    let tunnel = PortForward::new(&client, &ClusterKey::of(&resource));
+    let context = context(client, settings, Arc::new(tunnel), Environment::real());
     let plan = draft(&context, &resource, args.operator_image.as_deref()).await?;
     let text = match args.output {
         Output::Text => report::text(&plan),

@@ -1,6 +1,7 @@
 //! Finds out what the operator's ServiceAccount may do, by impersonating it, and reads the Deployment that runs under it.
 
 use super::ask::{AT_ONCE, ask};
+use crate::k8s::client::KubeContext;
 use crate::planner::security_controls::live_objects::Rule;
 use crate::planner::security_controls::{Answer, NamespacePermissions, served};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
@@ -62,10 +63,10 @@ pub(super) struct Clients {
 
 impl Clients {
     /// `None` if the client can't be configured.
-    pub(super) async fn of(account: &Account) -> Option<Self> {
+    pub(super) async fn of(account: &Account, cluster: &KubeContext) -> Option<Self> {
         Some(Self {
-            operator: client_as(account).await?,
-            anybody: client_as(&account.without_rights()).await?,
+            operator: client_as(account, cluster).await?,
+            anybody: client_as(&account.without_rights(), cluster).await?,
         })
     }
 
@@ -105,8 +106,8 @@ impl Clients {
     }
 }
 
-async fn client_as(account: &Account) -> Option<Client> {
-    let mut config = crate::k8s::client::config(None).await.ok()?;
+async fn client_as(account: &Account, cluster: &KubeContext) -> Option<Client> {
+    let mut config = crate::k8s::client::config(cluster).await.ok()?;
     config.auth_info.impersonate = Some(account.user());
     config.auth_info.impersonate_groups = Some(account.groups());
     Client::try_from(config).ok()

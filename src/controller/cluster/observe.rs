@@ -90,6 +90,7 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
     {
         metrics::lags(context, &input.resource, &last.consumer_lag);
     }
+    input.snapshot.consumer_lag.clone_from(&last.consumer_lag.groups);
     last.certificates_until = input.snapshot.certificates.first_expiry;
     input.snapshot.volumes.usage = last.disk_usage.usage().cloned();
     input.snapshot.volumes.days_until_full = last.disk_usage.days;

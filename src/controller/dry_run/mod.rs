@@ -49,6 +49,16 @@ pub async fn draft(
     given: &ProductionKafka,
     operator_image: Option<&str>,
 ) -> Result<Preview, ReconcileError> {
+    draft_with_restart(context, given, operator_image, None).await
+}
+
+/// The same, if a restart of this node were requested, too.
+pub async fn draft_with_restart(
+    context: &Context,
+    given: &ProductionKafka,
+    operator_image: Option<&str>,
+    restart: Option<i32>,
+) -> Result<Preview, ReconcileError> {
     let key = ClusterKey::of(given);
     let (resource, before) = live::as_applied(context, given).await?;
     live::fill(context, &key).await?;
@@ -81,7 +91,7 @@ pub async fn draft(
     };
     let spec = Arc::new(cluster);
     let mut draft = Box::pin(prepare(context, resource, &spec, facts, settings)).await?;
-    Box::pin(fill(&mut draft, &spec, &mut preview)).await?;
+    Box::pin(fill(&mut draft, &spec, restart, &mut preview)).await?;
     Ok(preview)
 }
 
@@ -128,7 +138,12 @@ async fn prepare<'a>(
 }
 
 /// Observes the cluster, asks the planner, and describes the result.
-async fn fill(draft: &mut Draft<'_>, spec: &Arc<Cluster>, preview: &mut Preview) -> Result<(), ReconcileError> {
+async fn fill(
+    draft: &mut Draft<'_>,
+    spec: &Arc<Cluster>,
+    restart: Option<i32>,
+    preview: &mut Preview,
+) -> Result<(), ReconcileError> {
     let (context, input, mut cache) = (draft.context, &mut draft.input, ClusterCache::default());
     let certs = draft.certificates.as_ref().and_then(|stored| stored.certs.as_ref());
     observe::cached(context, input, certs);
@@ -139,6 +154,12 @@ async fn fill(draft: &mut Draft<'_>, spec: &Arc<Cluster>, preview: &mut Preview)
         kafka::add_status(input, &why, preview);
     }
     observe::pods(context, input, &mut cache.observed).await;
+    let asked = input
+        .nodes()
+        .into_iter()
+        .find(|node| Some(node.id) == restart)
+        .map(|node| (node.names.stateful_set, input.now));
+    input.snapshot.restart_requests.extend(asked);
     let rendered = draft.render(&draft.input);
     draft.input.revisions.clone_from(&rendered.revisions);
     let mut reader = LiveReader::new(context, cache.observed.admin(), &rendered.stateful_sets);

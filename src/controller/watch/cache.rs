@@ -14,6 +14,7 @@ use crate::k8s::object_cache::{Table, Tables, WatchNamespace, feed, lock, rows_o
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
 use crate::k8s::resource_cache::{ResourceCache, Selection};
 use crate::model::names::ClusterKey;
+use crate::overview::snapshot::Observed;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
@@ -165,6 +166,30 @@ impl WatchCache {
             .collect();
         found.sort_by(|one, other| one.name.cmp(&other.name));
         found
+    }
+
+    /// The resources of the status page.
+    pub fn observed(&self) -> Vec<Observed> {
+        let mut all: Vec<Observed> = self.clusters.all().map(Observed::Cluster).collect();
+        all.extend(self.mirrors.all().map(Observed::Mirror));
+        all.extend(self.connects.all().map(Observed::Connect));
+        all.extend(self.connectors.all().map(Observed::Connector));
+        all.extend(self.backups.all().map(Observed::Backup));
+        all.extend(self.restores.all().map(Observed::Restore));
+        let missing = [
+            self.clusters.unreadable(),
+            self.mirrors.unreadable(),
+            self.connects.unreadable(),
+            self.connectors.unreadable(),
+            self.backups.unreadable(),
+            self.restores.unreadable(),
+        ];
+        if missing != [0; 6] {
+            all.push(Observed::Note(
+                "some resources are unreadable or over a limit, so they are missing here or out of date".into(),
+            ));
+        }
+        all
     }
 
     /// A pod by its name.

@@ -327,10 +327,7 @@ impl BlockedReason {
                 )
             }
             Self::Unavailable { partitions } => {
-                write!(
-                    out,
-                    "unavailable during the restart, as the policy allows: {partitions}"
-                )
+                write!(out, "unavailable during the restart: {partitions}")
             }
             Self::CertificateFirst { partitions } => write!(
                 out,

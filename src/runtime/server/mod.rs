@@ -29,7 +29,7 @@ pub use health::{Gate, Health, Heartbeat};
 
 #[derive(Debug, thiserror::Error)]
 pub enum ServerError {
-    #[error("listen on {address} for health and metrics")]
+    #[error("listen on {address}")]
     Bind {
         address: SocketAddr,
         #[source]
@@ -78,7 +78,12 @@ impl AdminServer {
 
     /// Serves requests until a shutdown is requested.
     pub async fn serve(self, health: Health, metrics: Metrics, shutdown: Shutdown) {
-        let service = TowerToHyperService::new(routes(health, metrics));
+        self.serve_routes(routes(health, metrics), shutdown).await;
+    }
+
+    /// Serves other routes, with the same limits.
+    pub async fn serve_routes(self, routes: Router, shutdown: Shutdown) {
+        let service = TowerToHyperService::new(routes);
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new())
             .header_read_timeout(HEAD_WITHIN)

@@ -14,8 +14,13 @@ async fn a_backup_of_each_format_opens_whole() {
             &Credentials::default(),
         )
         .unwrap();
-        verify(&bucket).await.unwrap();
-        assert!(list(&bucket).await.unwrap().contains("\nsample "));
+        verify(OutputFlag::default(), &bucket).await.unwrap();
+        assert!(
+            list(OutputFlag::default(), &bucket)
+                .await
+                .unwrap()
+                .contains("\nsample ")
+        );
         let checkpoint = bucket.checkpoint(bucket.checkpoints().await.unwrap()[0]).await.unwrap();
         let topic = &checkpoint.topics["sample"];
         assert_eq!(

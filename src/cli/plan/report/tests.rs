@@ -56,7 +56,7 @@ fn full() -> Preview {
         restart("orders-brokers-101-0", 101, &["configuration"], delay()),
         restart("orders-brokers-104-0", 104, &["configuration"], delay()),
     ]);
-    together.warnings = vec!["unavailable during the restart, as the policy allows: single-0".into()];
+    together.warnings = vec!["unavailable during the restart: single-0".into()];
     Preview {
         objects: vec![
             object_of(
@@ -118,7 +118,7 @@ fn changes_are_told_in_the_order_in_which_they_happen() {
       1. orders-brokers-100-0: configuration: group.initial.rebalance.delay.ms 3000 → 4000
       2. orders-brokers-101-0: configuration: group.initial.rebalance.delay.ms 3000 → 4000
          together with orders-brokers-104-0: configuration: group.initial.rebalance.delay.ms 3000 → 4000
-         unavailable during the restart, as the policy allows: single-0
+         unavailable during the restart: single-0
     feature levels:
       metadata.version from 29 to 30, after the soak
     ");
@@ -143,7 +143,7 @@ fn what_holds_is_told_with_the_pod_that_waits() {
       1. orders-brokers-100-0: configuration: group.initial.rebalance.delay.ms 3000 → 4000
       2. orders-brokers-101-0: configuration: group.initial.rebalance.delay.ms 3000 → 4000
          together with orders-brokers-104-0: configuration: group.initial.rebalance.delay.ms 3000 → 4000
-         unavailable during the restart, as the policy allows: single-0
+         unavailable during the restart: single-0
     what blocks now:
       before orders-brokers-100-0: wait: broker 101 isn't in sync yet: payments-3
     not known:

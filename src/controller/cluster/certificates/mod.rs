@@ -5,7 +5,7 @@
 //! certificate has also read the new CAs. If the signing CA is lost, certificates stay as they are. Keys are generated
 //! outside of the async threads.
 
-mod annotations;
+pub(crate) mod annotations;
 pub(crate) mod bundle;
 pub(crate) mod ca;
 mod ca_rotation;

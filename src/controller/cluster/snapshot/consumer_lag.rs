@@ -1,5 +1,5 @@
 //! Reads the lag of each consumer group: the number of records between its committed offsets and the ends of the logs,
-//! summed over all partitions. It's read twice a minute for the metrics. Nothing is decided from it.
+//! summed over all partitions. It's read twice a minute for the metrics and the status. Nothing is decided from it.
 
 use crate::controller::context::Context;
 use crate::kafka::views::{CommittedOffsets, PartitionsView};

@@ -36,6 +36,8 @@ pub struct Snapshot {
     pub certificates: CertificateSnapshot,
     pub volumes: VolumeSnapshot,
     pub users: UsersReport,
+    /// Lag of consumer groups in records.
+    pub consumer_lag: Vec<(String, u64)>,
     /// Times of `kubectl rollout restart`, by name of the StatefulSet.
     pub restart_requests: BTreeMap<String, Timestamp>,
     /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor.

@@ -4,6 +4,7 @@ mod capacity;
 pub mod causes;
 mod conditions;
 mod hibernation;
+mod lag;
 mod nodes;
 mod quorum;
 mod replication;
@@ -89,6 +90,7 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
         upgrade: report.upgrade.clone(),
         capacity: capacity::status(input, old.and_then(|old| old.capacity.as_ref())),
         rebalance: report.rebalance.clone().or_else(|| old?.rebalance.clone()),
+        lagging_groups: lag::lagging(&input.snapshot.consumer_lag, &input.resource.spec.monitoring.thresholds),
         loggers: loggers.or(old.map(|old| &old.loggers)).cloned().unwrap_or_default(),
         ..ProductionKafkaStatus::default()
     }

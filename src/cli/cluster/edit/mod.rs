@@ -1,0 +1,156 @@
+//! `restart`, `pause`, `resume`, `hibernate`, `wake`, `rebalance` and `renew`. Each sends the edit that a user could write by
+//! hand, and prints what the planner makes of it. The operator does the work.
+
+pub mod request;
+mod wait;
+
+use super::handle::{ClusterArgs, ClusterHandle};
+use crate::api::ProductionKafka;
+use crate::cli::error::{CommandError, CommandResult, exit_code};
+use crate::cli::port_forward::PortForward;
+use crate::cli::terminal::Progress;
+use crate::cli::{offline, output, plan};
+use crate::controller::dry_run::{self, Preview};
+use crate::controller::{Environment, Settings};
+use crate::k8s::request::bounded;
+use crate::render::DEFAULT_OPERATOR_IMAGE;
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::{Patch, PatchParams};
+use request::Request;
+use std::sync::Arc;
+
+const EXIT_CODES: &str =
+    "Exit codes: 0 requested, or with --wait done; 3 requested but blocked, or with --wait not done; 1 an error.";
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = EXIT_CODES)]
+pub struct EditArgs {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// Only show what would happen.
+    #[arg(long)]
+    dry_run: bool,
+    /// Show the progress until it's done. Ending the command doesn't stop the operator.
+    #[arg(long, conflicts_with = "dry_run")]
+    wait: bool,
+    /// How long to wait.
+    #[arg(long, default_value = "1h", requires = "wait", value_name = "DURATION")]
+    timeout: SignedDuration,
+    /// DNS domain of the Kubernetes cluster.
+    #[arg(long, env = "CLUSTER_DOMAIN", default_value = "cluster.local", value_parser = offline::domain)]
+    cluster_domain: String,
+}
+
+#[derive(Debug, clap::Args)]
+pub struct RestartArgs {
+    /// Restart only this node.
+    #[arg(long, value_name = "ID")]
+    pub node: Option<i32>,
+    #[command(flatten)]
+    pub edit: EditArgs,
+}
+
+pub async fn run(request: Request, args: EditArgs) -> CommandResult {
+    let (cluster, format) = (ClusterHandle::open(&args.cluster).await?, args.cluster.output);
+    let now = Timestamp::from_second(Timestamp::now().as_second()).unwrap_or_default();
+    // A pause must not wait for the plan. Other requests are sent afterwards, or the plan would miss the operator's first step.
+    let is_urgent = request == Request::Pause && !args.dry_run;
+    let edited = send(&cluster, request, now, !is_urgent).await?;
+    let preview = Box::pin(preview(&cluster, &edited, request, &args)).await;
+    if !args.dry_run && !is_urgent {
+        send(&cluster, request, now, false).await?;
+    }
+    let document = serde_json::json!({
+        "requested": !args.dry_run, "patch": request.patch(now),
+        "plan": preview.as_ref().ok().map(plan::report::Document::of), "planError": preview.as_ref().err(),
+    });
+    format.print(&document, || {
+        let plan = match &preview {
+            Ok(preview)
+                if preview.verdict() == dry_run::Verdict::Nothing
+                    && preview.holds.is_empty()
+                    && preview.notes.is_empty() =>
+            {
+                String::new()
+            }
+            Ok(preview) => plan::report::text(preview),
+            Err(why) => format!("what will happen is unknown: {why}\n"),
+        };
+        format!(
+            "{}: {request}\n{plan}",
+            if args.dry_run {
+                "not requested (dry run)"
+            } else {
+                "requested"
+            }
+        )
+    });
+    if args.wait {
+        let outcome = wait::until_done(&cluster, request, now, args.timeout.unsigned_abs()).await;
+        output::note(outcome.as_ref().map_or_else(
+            |why| format!("not done, and the request stays: {why}"),
+            |()| "done".into(),
+        ));
+        return Ok(exit_code(outcome.is_err()));
+    }
+    let is_blocked = |plan: Preview| !plan.findings.is_empty() || (request != Request::Pause && !plan.holds.is_empty());
+    Ok(exit_code(preview.is_ok_and(is_blocked)))
+}
+
+/// Returns the resource with the edit.
+async fn send(
+    cluster: &ClusterHandle,
+    request: Request,
+    now: Timestamp,
+    dry_run: bool,
+) -> Result<ProductionKafka, CommandError> {
+    let how = PatchParams {
+        dry_run,
+        field_manager: Some("kubectl-productionkafka".into()),
+        ..PatchParams::default()
+    };
+    let (patch, key) = (Patch::Merge(request.patch(now)), &cluster.key);
+    let Some(node) = request.node() else {
+        return Ok(bounded(
+            "patch",
+            "ProductionKafka",
+            &key.namespace,
+            &key.name,
+            cluster.api().patch(&key.name, &how, &patch),
+        )
+        .await?);
+    };
+    let pod = cluster.pod(node)?.name;
+    bounded(
+        "patch",
+        "Pod",
+        &key.namespace,
+        &pod,
+        cluster.api::<Pod>().patch(&pod, &how, &patch),
+    )
+    .await?;
+    Ok(cluster.resource.clone())
+}
+
+async fn preview(
+    cluster: &ClusterHandle,
+    edited: &ProductionKafka,
+    request: Request,
+    args: &EditArgs,
+) -> Result<Preview, String> {
+    let _progress = Progress::start("planning");
+    // These edits change nothing that depends on the last two settings.
+    let settings = Settings {
+        operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
+        operator_namespace: None,
+        cluster_domain: args.cluster_domain.clone(),
+        may_delete_volumes: true,
+        protects: true,
+    };
+    let tunnel = Arc::new(PortForward::new(&cluster.clients.watches, &cluster.key));
+    let context = plan::context(cluster.clients.calls.clone(), settings, tunnel, Environment::real());
+    dry_run::draft_with_restart(&context, edited, None, request.node())
+        .await
+        .map_err(|error| error.chain())
+}

@@ -1,0 +1,50 @@
+//! The edits that commands send.
+
+use crate::api::REBALANCE;
+use crate::controller::cluster::certificates::annotations::RENEW;
+use crate::planner::cluster::snapshot::pod_phase::RESTART;
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+pub enum Request {
+    #[strum(to_string = "restart all nodes")]
+    Restart,
+    #[strum(to_string = "restart node {0}")]
+    RestartNode(i32),
+    #[strum(to_string = "pause restarts until `resume`; a pod that is being replaced still starts")]
+    Pause,
+    #[strum(to_string = "resume restarts")]
+    Resume,
+    #[strum(to_string = "stop Kafka until `wake`")]
+    Hibernate,
+    #[strum(to_string = "start Kafka")]
+    Wake,
+    #[strum(to_string = "spread the replicas evenly")]
+    Rebalance,
+    #[strum(to_string = "renew the certificates of client listeners, of the operator and of ACL Jobs")]
+    Renew,
+}
+
+impl Request {
+    /// The node whose pod gets the patch instead of the ProductionKafka.
+    pub const fn node(self) -> Option<i32> {
+        if let Self::RestartNode(id) = self {
+            Some(id)
+        } else {
+            None
+        }
+    }
+
+    pub fn patch(self, now: Timestamp) -> Value {
+        let annotation = |name: &str| json!({"metadata": {"annotations": {name: now}}});
+        let maintenance = |field: &str, value: bool| json!({"spec": {"maintenance": {field: value}}});
+        match self {
+            Self::Restart | Self::RestartNode(_) => annotation(RESTART),
+            Self::Rebalance => annotation(REBALANCE),
+            Self::Renew => annotation(RENEW),
+            Self::Pause | Self::Resume => maintenance("paused", self == Self::Pause),
+            Self::Hibernate | Self::Wake => maintenance("hibernated", self == Self::Hibernate),
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Follows a request until the operator has carried it out.
+
+use super::request::Request;
+use crate::api::conditions::is_true;
+use crate::api::{ConditionType, ProductionKafkaStatus, RolloutPhase};
+use crate::cli::cluster::handle::ClusterHandle;
+use crate::cli::error::CommandError;
+use crate::cli::terminal::Progress;
+use crate::k8s::request::bounded;
+use crate::planner::cluster::cause::Cause;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Secret;
+use std::time::{Duration, Instant};
+
+const EVERY: Duration = Duration::from_secs(2);
+
+enum State {
+    Done,
+    Waiting(String),
+    Stalled(String),
+}
+
+/// The error says what is in the way. Failed reads are repeated, because a rolling restart can outlast a connection.
+pub async fn until_done(
+    before: &ClusterHandle,
+    request: Request,
+    at: Timestamp,
+    limit: Duration,
+) -> Result<(), String> {
+    let (progress, begun, mut was_done) = (Progress::start("waiting for the operator"), Instant::now(), false);
+    loop {
+        let state = state(before, request, at)
+            .await
+            .unwrap_or_else(|error| State::Waiting(error.to_string()));
+        match state {
+            // The operator writes the status after the other objects, so one read may be too early.
+            State::Done if was_done => return Ok(()),
+            State::Done => {}
+            State::Waiting(ref why) if begun.elapsed() < limit => progress.show(why),
+            State::Waiting(why) | State::Stalled(why) => return Err(why),
+        }
+        was_done = matches!(state, State::Done);
+        tokio::time::sleep(EVERY).await;
+    }
+}
+
+async fn state(before: &ClusterHandle, request: Request, at: Timestamp) -> Result<State, CommandError> {
+    let now = ClusterHandle::read(before.clients.clone(), &before.key.name).await?;
+    let waiting = || State::Waiting("waiting for the operator".into());
+    let Some(status) = now
+        .resource
+        .status
+        .as_ref()
+        .filter(|status| status.observed_generation == now.resource.metadata.generation)
+    else {
+        return Ok(waiting());
+    };
+    let is_done = match request {
+        Request::Restart | Request::RestartNode(_) => {
+            are_replaced(before, &now, request.node())
+                && is_true(&status.conditions, ConditionType::Ready)
+                && (request.node().is_some() || is_rolled_out(status))
+                && is_between_restarts(status)
+        }
+        Request::Pause => is_between_restarts(status) && Cause::of(status) != Some(Cause::InvalidSpec),
+        Request::Resume => is_rolled_out(status),
+        Request::Hibernate => has_reason(status, ConditionType::Ready, Cause::Hibernated.reason()),
+        Request::Wake => has_reason(status, ConditionType::Ready, "AllNodesRunning"),
+        Request::Rebalance => {
+            status
+                .rebalance
+                .as_ref()
+                .and_then(|moves| moves.answered.as_ref()?.parse().ok())
+                >= Some(at)
+        }
+        Request::Renew => {
+            has_reason(status, ConditionType::CertificatesValid, "Current") && last_renewal(&now).await? >= Some(at)
+        }
+    };
+    Ok(
+        match status
+            .next_action
+            .clone()
+            .filter(|_| Cause::of(status) != Some(Cause::Settled))
+        {
+            _ if is_done => State::Done,
+            Some(why) if is_true(&status.conditions, ConditionType::Stalled) => State::Stalled(why),
+            why => why.map_or_else(waiting, State::Waiting),
+        },
+    )
+}
+
+fn has_reason(status: &ProductionKafkaStatus, kind: ConditionType, reason: &str) -> bool {
+    status.conditions.iter().any(|one| one.is(kind) && one.reason == reason)
+}
+
+fn is_rolled_out(status: &ProductionKafkaStatus) -> bool {
+    status
+        .rollout
+        .iter()
+        .all(|rollout| rollout.phase == RolloutPhase::Settled)
+}
+
+fn is_between_restarts(status: &ProductionKafkaStatus) -> bool {
+    status.rollout.iter().all(|rollout| rollout.current.is_empty())
+}
+
+fn are_replaced(before: &ClusterHandle, now: &ClusterHandle, node: Option<i32>) -> bool {
+    let pods: Vec<KafkaPod> = now.pods.iter().map(KafkaPod::of).collect();
+    let mut old = before
+        .pods
+        .iter()
+        .map(KafkaPod::of)
+        .filter(|pod| node.is_none() || pod.node_id == node);
+    old.all(|old| {
+        pods.iter()
+            .any(|new| new.name == old.name && new.uid != old.uid && new.ready)
+    })
+}
+
+/// When the Secret with the operator's certificate was last written.
+async fn last_renewal(cluster: &ClusterHandle) -> Result<Option<Timestamp>, CommandError> {
+    let name = cluster.names().operator_tls();
+    let secret = bounded(
+        "get",
+        "Secret",
+        &cluster.key.namespace,
+        &name,
+        cluster.api::<Secret>().get_metadata(&name),
+    )
+    .await?;
+    Ok(secret
+        .metadata
+        .managed_fields
+        .into_iter()
+        .flatten()
+        .filter_map(|entry| Some(entry.time?.0))
+        .max())
+}

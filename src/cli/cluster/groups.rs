@@ -1,0 +1,120 @@
+//! `groups`: how far each consumer group is behind.
+
+use super::handle::{ClusterArgs, ClusterHandle};
+use crate::cli::error::{CommandResult, exit_code};
+use crate::cli::output;
+use crate::cli::terminal::{Progress, known, plain, table};
+use crate::kafka::{KafkaAdmin as _, KafkaClient, KafkaError, Positions, TopicPartition};
+use crate::overview::text::number;
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Exit codes: 0 the list is complete; 3 groups may be missing, or a lag is unknown; 1 an error.")]
+pub struct Args {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// Leave out the groups that have read everything.
+    #[arg(long)]
+    lagging: bool,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Group {
+    name: String,
+    /// Records after its committed offsets. `None` if the end of a partition is unknown.
+    lag: Option<i64>,
+    partitions: usize,
+    worst_partition: Option<String>,
+    worst_lag: Option<i64>,
+}
+
+pub async fn run(args: Args) -> CommandResult {
+    let (progress, mut gaps) = (Progress::start("asking Kafka"), Vec::new());
+    let mut all = read(&ClusterHandle::open(&args.cluster).await?.kafka().await?, &mut gaps).await?;
+    drop(progress);
+    all.retain(|group| !args.lagging || group.lag != Some(0));
+    all.sort_by_key(|group| group.lag.map(std::cmp::Reverse));
+    if args.cluster.output.is_json() {
+        output::json(&serde_json::json!({"items": all}));
+    } else {
+        let worst = |one: &Group| {
+            Some(format!(
+                "{} ({})",
+                one.worst_partition.as_ref()?,
+                number(one.worst_lag?)
+            ))
+        };
+        let rows = all.iter().map(|one| {
+            [
+                plain(&one.name),
+                known(one.lag.map(number)),
+                plain(one.partitions),
+                plain(worst(one).as_deref().unwrap_or("-")),
+            ]
+        });
+        output::styled(table(Some(["GROUP", "LAG", "PARTITIONS", "WORST PARTITION"]), rows));
+    }
+    gaps.iter().map(plain).for_each(output::note);
+    Ok(exit_code(
+        !gaps.is_empty() || all.iter().any(|group| group.lag.is_none()),
+    ))
+}
+
+async fn read(kafka: &KafkaClient, gaps: &mut Vec<String>) -> Result<Vec<Group>, KafkaError> {
+    let (mut leaders, mut coordinators) = (BTreeMap::<i32, Vec<TopicPartition>>::new(), BTreeSet::new());
+    for one in kafka.partitions().await?.partitions {
+        coordinators.extend((one.topic == "__consumer_offsets").then_some(one.leader));
+        if let Some(leader) = one.leader {
+            leaders
+                .entry(leader)
+                .or_default()
+                .push(TopicPartition::new(one.topic, one.partition));
+        }
+    }
+    gaps.extend(
+        coordinators
+            .contains(&None)
+            .then(|| "groups may be missing: a partition of __consumer_offsets has no leader".into()),
+    );
+    let lists = coordinators
+        .into_iter()
+        .flatten()
+        .map(async |broker| (broker, kafka.list_groups(broker).await));
+    let mut names = Vec::new();
+    for (broker, listed) in futures::future::join_all(lists).await {
+        match listed {
+            Ok(groups) => names.extend(
+                groups
+                    .into_iter()
+                    .filter(|group| !group.is_share)
+                    .map(|group| group.name),
+            ),
+            Err(error) => gaps.push(format!("the groups of broker {broker} are missing: {error}")),
+        }
+    }
+    let (positions, mut groups) = (kafka.positions_of(&names, false).await, Vec::new());
+    let ends = kafka.end_offsets(leaders).await?;
+    for (name, positions) in positions {
+        match positions {
+            Ok(positions) => groups.push(group(name, &positions, &ends)),
+            Err(error) => gaps.push(format!("group {name} is missing: {error}")),
+        }
+    }
+    Ok(groups)
+}
+
+fn group(name: String, positions: &Positions, ends: &BTreeMap<TopicPartition, i64>) -> Group {
+    let lags = positions
+        .iter()
+        .map(|(id, position)| Some((ends.get(id)?.saturating_sub(position.next.offset).max(0), id)));
+    let worst = lags.clone().flatten().max().filter(|(lag, _)| *lag > 0);
+    Group {
+        name,
+        lag: lags.map(|known| Some(known?.0)).sum(),
+        partitions: positions.len(),
+        worst_partition: worst.map(|(_, id)| id.to_string()),
+        worst_lag: worst.map(|(lag, _)| lag),
+    }
+}

@@ -1,0 +1,131 @@
+//! A cluster as a command has read it, and the way to its pods and to Kafka.
+
+use crate::api::ProductionKafka;
+use crate::cli::error::CommandError;
+use crate::cli::flags::{self, KubeFlags, OutputFlag};
+use crate::cli::port_forward::{PortForward, nodes_of};
+use crate::k8s::client::Clients;
+use crate::k8s::request::bounded;
+use crate::kafka::{ClientIdentity, Endpoint, Endpoints, KafkaClient};
+use crate::model::names::{ClusterKey, ClusterNames};
+use crate::model::ports;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::render::labels::{BROKER, CONTROLLER, POOL};
+use k8s_openapi::api::core::v1::{Pod, Secret};
+use kube::core::NamespaceResourceScope;
+use kube::{Api, Resource, ResourceExt as _};
+
+#[derive(Debug, clap::Args)]
+pub struct ClusterArgs {
+    /// The ProductionKafka resource.
+    #[arg(value_parser = flags::name)]
+    pub name: String,
+    #[command(flatten)]
+    pub kube: KubeFlags,
+    #[command(flatten)]
+    pub output: OutputFlag,
+}
+
+pub struct ClusterHandle {
+    pub clients: Clients,
+    pub key: ClusterKey,
+    pub resource: ProductionKafka,
+    pub pods: Vec<Pod>,
+}
+
+impl ClusterHandle {
+    pub async fn open(args: &ClusterArgs) -> Result<Self, CommandError> {
+        Self::read(args.kube.clients().await?, &args.name).await
+    }
+
+    pub async fn read(clients: Clients, name: &str) -> Result<Self, CommandError> {
+        let (client, namespace) = (&clients.calls, clients.calls.default_namespace());
+        let resource: ProductionKafka = bounded(
+            "get",
+            "ProductionKafka",
+            namespace,
+            name,
+            Api::default_namespaced(client.clone()).get(name),
+        )
+        .await?;
+        let pods = bounded(
+            "list",
+            "the pods of",
+            namespace,
+            name,
+            Api::default_namespaced(client.clone()).list(&nodes_of(name)),
+        )
+        .await?;
+        Ok(Self {
+            key: ClusterKey::of(&resource),
+            resource,
+            pods: pods.items,
+            clients,
+        })
+    }
+
+    pub fn api<K: Resource<DynamicType = (), Scope = NamespaceResourceScope>>(&self) -> Api<K> {
+        Api::default_namespaced(self.clients.calls.clone())
+    }
+
+    /// The domain is only a part of certificates, which commands don't issue.
+    pub fn names(&self) -> ClusterNames {
+        ClusterNames {
+            cluster: self.key.name.clone(),
+            namespace: self.key.namespace.clone(),
+            domain: String::new(),
+        }
+    }
+
+    pub fn pod(&self, node: i32) -> Result<KafkaPod, CommandError> {
+        let pods = self.pods.iter().map(KafkaPod::of);
+        pods.clone().find(|pod| pod.node_id == Some(node)).ok_or_else(|| {
+            let ids: std::collections::BTreeSet<i32> = pods.filter_map(|pod| pod.node_id).collect();
+            CommandError::Failed(format!(
+                "ProductionKafka {} has no pod for node {node}, only for {:?}",
+                self.key.name,
+                Vec::from_iter(ids)
+            ))
+        })
+    }
+
+    /// A client with the operator's certificate.
+    pub async fn kafka(&self) -> Result<KafkaClient, CommandError> {
+        let endpoints = Endpoints {
+            brokers: self.endpoints(BROKER, ports::REPLICATION),
+            controllers: self.endpoints(CONTROLLER, ports::CONTROLLER),
+        };
+        if endpoints.brokers.is_empty() {
+            return Err(CommandError::Failed(format!(
+                "no broker of ProductionKafka {} runs: see its status",
+                self.key.name
+            )));
+        }
+        let name = self.names().operator_tls();
+        let secret: Secret = bounded("get", "Secret", &self.key.namespace, &name, self.api().get(&name)).await?;
+        let mut files = secret.data.unwrap_or_default();
+        let mut file = |name: &str| files.remove(name).unwrap_or_default().0;
+        let identity = ClientIdentity {
+            ca: file("ca.crt"),
+            chain: file("tls.crt"),
+            key: crate::secret::Secret::new(file("tls.key")),
+        };
+        Ok(PortForward::new(&self.clients.watches, &self.key).client(&identity, endpoints)?)
+    }
+
+    fn endpoints(&self, role: &str, port: i32) -> Vec<Endpoint> {
+        let pods = self.pods.iter().filter(|pod| pod.labels().contains_key(role));
+        let endpoints = pods.filter_map(|pod| {
+            let (pool, pod) = (
+                pod.labels().get(POOL)?,
+                Some(KafkaPod::of(pod)).filter(|pod| pod.running)?,
+            );
+            Some(Endpoint {
+                node_id: pod.node_id,
+                address: format!("{}:{port}", pod.host()?),
+                server_name: self.names().node(pool, pod.node_id?).host,
+            })
+        });
+        endpoints.collect()
+    }
+}

@@ -1,0 +1,190 @@
+//! `logs`: the logs of all Kafka nodes, merged by time.
+
+use super::handle::{ClusterArgs, ClusterHandle};
+use crate::cli::error::{CommandError, CommandResult, exit_code};
+use crate::cli::output;
+use crate::k8s::request::bounded;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use futures::future::{join_all, select_all};
+use futures::{AsyncBufRead, AsyncBufReadExt as _};
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::{Api, LogParams};
+use serde::Serialize;
+use std::pin::Pin;
+use std::time::Duration;
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Exit codes: 0 all logs were read; 3 some couldn't be read; 1 an error.")]
+pub struct Args {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// Show only this node.
+    #[arg(long, value_name = "ID")]
+    node: Option<i32>,
+    /// Print new lines as they arrive, also after a restart.
+    #[arg(short, long)]
+    follow: bool,
+    /// Show the run before a container's last crash.
+    #[arg(short, long, conflicts_with = "follow")]
+    previous: bool,
+    /// Show only newer lines, for example 15m or 2h.
+    #[arg(long, value_name = "DURATION")]
+    since: Option<SignedDuration>,
+    /// Lines of each node. By default 100, or all with --since.
+    #[arg(long, value_name = "LINES")]
+    tail: Option<u32>,
+}
+
+#[derive(Serialize)]
+struct Line {
+    time: Timestamp,
+    node: i32,
+    message: String,
+}
+
+/// The log of one node.
+struct Log<'a> {
+    args: &'a Args,
+    api: Api<Pod>,
+    pod: KafkaPod,
+    stream: Option<Pin<Box<dyn AsyncBufRead>>>,
+    next: Option<Line>,
+    /// Time of the last line that was read.
+    last: Option<Timestamp>,
+    problem: Option<String>,
+}
+
+pub async fn run(args: Args) -> CommandResult {
+    let cluster = ClusterHandle::open(&args.cluster).await?;
+    let pods = match args.node {
+        Some(node) => vec![cluster.pod(node)?],
+        None if cluster.pods.is_empty() => {
+            return Err(CommandError::Failed(format!(
+                "ProductionKafka {} has no pods: see its status",
+                cluster.key.name
+            )));
+        }
+        None => cluster.pods.iter().map(KafkaPod::of).collect(),
+    };
+    let api = Api::default_namespaced(cluster.clients.watches);
+    let log = |pod| Log {
+        args: &args,
+        api: api.clone(),
+        pod,
+        stream: None,
+        next: None,
+        last: None,
+        problem: None,
+    };
+    let mut logs: Vec<Log<'_>> = pods.into_iter().map(log).collect();
+    join_all(logs.iter_mut().map(|log| log.open(false))).await;
+    while let Some(oldest) = logs
+        .iter_mut()
+        .filter(|log| log.next.is_some())
+        .min_by_key(|log| log.last)
+    {
+        if !oldest.print() {
+            return Ok(exit_code(false));
+        }
+        oldest.advance().await;
+    }
+    if args.follow {
+        select_all(logs.iter_mut().map(|log| Box::pin(log.follow()))).await;
+    }
+    Ok(exit_code(logs.iter().any(|log| log.problem.is_some())))
+}
+
+impl Log<'_> {
+    async fn open(&mut self, follow: bool) {
+        let mut which = LogParams {
+            container: Some("kafka".into()),
+            timestamps: true,
+            follow,
+            previous: self.args.previous,
+            ..LogParams::default()
+        };
+        // The API takes whole seconds. `follow` skips the lines that come twice.
+        which.since_time = self.last.and_then(|last| Timestamp::from_second(last.as_second()).ok());
+        if self.last.is_none() {
+            which.since_seconds = self.args.since.map(|since| since.as_secs().max(1));
+            which.tail_lines = self
+                .args
+                .tail
+                .or(self.args.since.is_none().then_some(100))
+                .map(i64::from);
+        }
+        match bounded(
+            "read the log of",
+            "Pod",
+            &self.pod.namespace,
+            &self.pod.name,
+            self.api.log_stream(&self.pod.name, &which),
+        )
+        .await
+        {
+            Ok(stream) => self.stream = Some(Box::pin(stream)),
+            Err(error) => return self.report(error.chain()),
+        }
+        self.advance().await;
+    }
+
+    fn report(&mut self, problem: String) {
+        if self.problem.as_ref() != Some(&problem) {
+            output::note(self.problem.insert(problem));
+        }
+    }
+
+    async fn advance(&mut self) {
+        let (Some(stream), mut bytes) = (&mut self.stream, Vec::new()) else {
+            return;
+        };
+        self.next = None;
+        match stream.read_until(b'\n', &mut bytes).await {
+            Err(error) if !self.args.follow => {
+                self.report(format!("the log of pod {} is incomplete: {error}", self.pod.name))
+            }
+            // The stream of a quiet log times out. It's opened again.
+            Err(_) | Ok(0) => {}
+            Ok(_) => {
+                let line = String::from_utf8_lossy(&bytes);
+                let Some((Ok(time), message)) = line.split_once(' ').map(|(time, message)| (time.parse(), message))
+                else {
+                    return self.report(format!("pod {}: {}", self.pod.name, line.trim_end()));
+                };
+                self.last = Some(time);
+                self.next = Some(Line {
+                    time,
+                    node: self.pod.node_id.unwrap_or_default(),
+                    message: message.trim_end().into(),
+                });
+            }
+        }
+    }
+
+    /// Returns false once nobody reads the output.
+    fn print(&self) -> bool {
+        self.next.as_ref().is_none_or(|line| {
+            output::stream(&if self.args.cluster.output.is_json() {
+                serde_json::json!(line).to_string()
+            } else {
+                format!("{:>4} {}", line.node, line.message)
+            })
+        })
+    }
+
+    async fn follow(&mut self) {
+        loop {
+            let printed = self.last;
+            self.open(true).await;
+            while self.next.is_some() {
+                if self.last > printed && !self.print() {
+                    return;
+                }
+                self.advance().await;
+            }
+            self.last = self.last.max(printed);
+            tokio::time::sleep(Duration::from_secs(2)).await;
+        }
+    }
+}

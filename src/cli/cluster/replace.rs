@@ -1,0 +1,189 @@
+//! `replace`: deletes the PVCs and then the pod of a node, so that it starts with empty disks.
+
+use super::handle::{ClusterArgs, ClusterHandle};
+use crate::api::RolloutPhase;
+use crate::cli::error::{CommandError, CommandResult, exit_code};
+use crate::cli::terminal::Progress;
+use crate::k8s::request::bounded;
+use crate::kafka::{KafkaAdmin as _, Target};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::disk_replacement::DiskReplacement;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use kube::ResourceExt as _;
+use kube::api::{DeleteParams, Preconditions};
+use std::collections::BTreeSet;
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Exit codes: 0 deleted, or without --yes safe to delete; 3 it isn't safe, and nothing was deleted; 1 an error."
+)]
+pub struct Args {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// The node whose data is deleted.
+    #[arg(long, value_name = "ID")]
+    node: i32,
+    /// Only this volume, counted from 0 as in the name of its PVC. By default, all.
+    #[arg(long, value_name = "INDEX")]
+    volume: Option<usize>,
+    /// Delete. Without it, the command only checks.
+    #[arg(long)]
+    yes: bool,
+}
+
+pub async fn run(args: Args) -> CommandResult {
+    let progress = Progress::start("checking the replicas and the quorum");
+    let cluster = ClusterHandle::open(&args.cluster).await?;
+    let pod = cluster.pod(args.node)?;
+    let claims = claims(&cluster, &pod, args.volume).await?;
+    // A missing permission or deletion protection must not stop it halfway.
+    delete(&cluster, &claims, &pod, true).await?;
+    let obstacles = obstacles(&cluster, args.node).await?;
+    let is_deleted = args.yes && obstacles.is_empty();
+    if is_deleted {
+        delete(&cluster, &claims, &pod, false).await?;
+    }
+    drop(progress);
+    let names: Vec<String> = claims.iter().map(PersistentVolumeClaim::name_any).collect();
+    let objects = format!("PVC {} and pod {}", names.join(", "), pod.name);
+    let document = serde_json::json!({"deleted": is_deleted, "claims": names, "pod": pod.name, "blockedBy": obstacles});
+    args.cluster
+        .output
+        .print(&document, || match obstacles.split_at(obstacles.len().min(5)) {
+            ([], _) if is_deleted => format!(
+                "deleted {objects}\nThe node copies its data from the others; `status --watch` shows the progress.\n"
+            ),
+            ([], _) => format!(
+                "the other nodes have all data of node {}: add --yes to delete {objects}\n",
+                args.node
+            ),
+            (first, []) => format!("nothing was deleted:\n  {}\n", first.join("\n  ")),
+            (first, more) => format!(
+                "nothing was deleted:\n  {}\n  and {} more (-o json)\n",
+                first.join("\n  "),
+                more.len()
+            ),
+        });
+    Ok(exit_code(!obstacles.is_empty()))
+}
+
+async fn claims(
+    cluster: &ClusterHandle,
+    pod: &KafkaPod,
+    volume: Option<usize>,
+) -> Result<Vec<PersistentVolumeClaim>, CommandError> {
+    let mut claims = Vec::new();
+    for name in pod
+        .claims
+        .iter()
+        .filter(|name| volume.is_none_or(|index| name.starts_with(&format!("data-{index}-"))))
+    {
+        claims.push(
+            bounded(
+                "get",
+                "PersistentVolumeClaim",
+                &pod.namespace,
+                name,
+                cluster.api().get(name),
+            )
+            .await?,
+        );
+    }
+    if claims.is_empty() {
+        return Err(CommandError::Failed(format!(
+            "pod {} has no such volume, only {}",
+            pod.name,
+            pod.claims.join(", ")
+        )));
+    }
+    Ok(claims)
+}
+
+async fn obstacles(cluster: &ClusterHandle, node: i32) -> Result<Vec<String>, CommandError> {
+    let kafka = cluster.kafka().await?;
+    let topics: BTreeSet<String> = kafka
+        .partitions()
+        .await?
+        .partitions
+        .into_iter()
+        .map(|one| one.topic)
+        .collect();
+    let minima = kafka.min_in_sync_replicas(topics.into_iter().collect()).await?;
+    let features = kafka.describe_features(Target::Brokers).await?;
+    // What changes quickly is read last.
+    let (quorum, partitions) = (
+        &kafka.describe_quorum(Target::Brokers).await?,
+        &kafka.partitions().await?,
+    );
+    let live = ClusterHandle::read(cluster.clients.clone(), &cluster.key.name).await?;
+    let ready = live
+        .pods
+        .iter()
+        .map(KafkaPod::of)
+        .filter(|pod| pod.ready && !pod.terminating);
+    let replacement = DiskReplacement {
+        node,
+        quorum,
+        partitions,
+        ready: ready.filter_map(|pod| pod.node_id).collect(),
+        min_in_sync: minima
+            .into_iter()
+            .filter_map(|(topic, minimum)| Some((topic, minimum.ok()?)))
+            .collect(),
+    };
+    let mut obstacles: Vec<String> = replacement.obstacles().iter().map(ToString::to_string).collect();
+    if quorum.voters.iter().any(|voter| voter.id == node) && features.finalized.get("kraft.version") < Some(&1) {
+        obstacles.push(
+            "the quorum is static, so the empty disk would take over the vote of this one (docs/quorum.md)".into(),
+        );
+    }
+    let rollout = live
+        .resource
+        .status
+        .and_then(|status| status.rollout)
+        .unwrap_or_default();
+    let may_restart = rollout.waiting > 0 && rollout.phase != RolloutPhase::Paused && replacement.ready.contains(&node);
+    if may_restart || rollout.current.iter().any(|pod| pod.node != node) {
+        obstacles.push("the operator could restart another node at the same time: run `pause --wait` first".into());
+    }
+    Ok(obstacles)
+}
+
+async fn delete(
+    cluster: &ClusterHandle,
+    claims: &[PersistentVolumeClaim],
+    pod: &KafkaPod,
+    dry_run: bool,
+) -> Result<(), CommandError> {
+    let exactly = |uid| DeleteParams {
+        dry_run,
+        preconditions: Some(Preconditions {
+            uid,
+            resource_version: None,
+        }),
+        ..DeleteParams::default()
+    };
+    for claim in claims
+        .iter()
+        .filter(|claim| claim.metadata.deletion_timestamp.is_none())
+    {
+        let (api, name) = (cluster.api::<PersistentVolumeClaim>(), claim.name_any());
+        bounded(
+            "delete",
+            "PersistentVolumeClaim",
+            &pod.namespace,
+            &name,
+            api.delete(&name, &exactly(claim.uid())),
+        )
+        .await?;
+    }
+    bounded(
+        "delete",
+        "Pod",
+        &pod.namespace,
+        &pod.name,
+        cluster.api::<Pod>().delete(&pod.name, &exactly(Some(pod.uid.clone()))),
+    )
+    .await?;
+    Ok(())
+}

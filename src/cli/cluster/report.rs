@@ -1,0 +1,297 @@
+//! `report`: an archive for support. It must not read Secrets or ConfigMaps.
+
+use super::handle::{ClusterArgs, ClusterHandle};
+use crate::api::{GROUP, VERSION};
+use crate::cli::error::{CommandError, CommandResult, exit_code};
+use crate::cli::terminal::Progress;
+use crate::cli::{output, quorum, yaml};
+use crate::k8s::request::bounded;
+use crate::render::labels::{CLUSTER, operator_selector};
+use flate2::write::GzEncoder;
+use futures::AsyncReadExt as _;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt as _;
+use kube::api::{Api, ListParams, LogParams};
+use kube::core::{ApiResource, DynamicObject, GroupVersionKind};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io;
+use std::path::PathBuf;
+
+const OWN_KINDS: [&str; 7] = [
+    "KafkaTopic",
+    "KafkaUser",
+    "KafkaMirror",
+    "KafkaBackup",
+    "KafkaRestore",
+    "KafkaConnect",
+    "KafkaConnector",
+];
+/// API groups and kinds.
+const CHILDREN: [[&str; 2]; 7] = [
+    ["", "Pod"],
+    ["", "Service"],
+    ["", "PersistentVolumeClaim"],
+    ["apps", "StatefulSet"],
+    ["batch", "Job"],
+    ["policy", "PodDisruptionBudget"],
+    ["networking.k8s.io", "NetworkPolicy"],
+];
+const REDACTED: &str = "(redacted)";
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Exit codes: 0 the archive is complete; 3 parts are missing, which missing.txt in it lists; 1 an error."
+)]
+pub struct Args {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// The archive. It must not exist yet. By default, NAME-TIME.tar.gz.
+    #[arg(short, long)]
+    file: Option<PathBuf>,
+    /// Lines of each log.
+    #[arg(long, default_value_t = 5000, value_name = "LINES")]
+    tail: u32,
+}
+
+struct Report {
+    cluster: ClusterHandle,
+    archive: tar::Builder<GzEncoder<File>>,
+    tail: u32,
+    missing: Vec<String>,
+    progress: Progress,
+}
+
+pub async fn run(args: Args) -> CommandResult {
+    let cluster = ClusterHandle::open(&args.cluster).await?;
+    let path = args.file.unwrap_or_else(|| {
+        format!(
+            "{}-{}.tar.gz",
+            cluster.key.name,
+            jiff::Timestamp::now().strftime("%Y%m%d-%H%M%S")
+        )
+        .into()
+    });
+    let failed = |error| CommandError::Io(format!("write {}", path.display()), error);
+    let archive = tar::Builder::new(GzEncoder::new(
+        File::create_new(&path).map_err(failed)?,
+        flate2::Compression::default(),
+    ));
+    let report = Report {
+        cluster,
+        archive,
+        tail: args.tail,
+        missing: Vec::new(),
+        progress: Progress::start("reading resources"),
+    };
+    let missing = Box::pin(report.write()).await.map_err(failed)?;
+    for part in &missing {
+        output::note(format_args!("missing: {part}"));
+    }
+    let file = path.display().to_string();
+    args.cluster
+        .output
+        .print(&json!({"file": file, "missing": missing}), || {
+            format!(
+                "wrote {file}\nIt has no Secrets. Logs and messages are unchanged, so read them before you share it.\n"
+            )
+        });
+    Ok(exit_code(!missing.is_empty()))
+}
+
+impl Report {
+    /// Returns what is missing.
+    async fn write(mut self) -> io::Result<Vec<String>> {
+        let status = self.cluster.resource.status.clone().unwrap_or_default();
+        self.add("quorum.txt", quorum::report(&self.cluster.key.name, &status).as_bytes())?;
+        self.resources().await?;
+        let (api, operators) = (
+            Api::<Pod>::all(self.cluster.clients.calls.clone()),
+            ListParams::default().labels_from(&operator_selector().into_iter().collect()),
+        );
+        let operators = bounded("list", "the pods of", "*", "productionkafka", api.list(&operators)).await;
+        let operators = operators
+            .map_err(|error| self.missing.push(error.chain()))
+            .into_iter()
+            .flatten();
+        for pod in self.cluster.pods.clone().into_iter().chain(operators) {
+            self.logs(&pod).await?;
+        }
+        self.add("missing.txt", self.missing.join("\n").as_bytes())?;
+        self.archive.into_inner()?.finish()?;
+        Ok(self.missing)
+    }
+
+    async fn resources(&mut self) -> io::Result<()> {
+        let (name, all) = (self.cluster.key.name.clone(), ListParams::default());
+        self.add_objects("ProductionKafka", json!([self.cluster.resource]))?;
+        let (mut names, mut connects) = (BTreeSet::from([name.clone()]), BTreeSet::new());
+        let text = |object: &DynamicObject, path: &str| {
+            object
+                .data
+                .pointer(path)
+                .and_then(Value::as_str)
+                .unwrap_or_default()
+                .to_owned()
+        };
+        for kind in OWN_KINDS {
+            let mut objects = self.list([GROUP, VERSION, kind], &all).await;
+            objects.retain(|one| text(one, "/spec/cluster") == name || connects.contains(&text(one, "/spec/connect")));
+            connects.extend(
+                objects
+                    .iter()
+                    .filter(|_| kind == "KafkaConnect")
+                    .map(DynamicObject::name_any),
+            );
+            names.extend(objects.iter().map(DynamicObject::name_any));
+            self.add_objects(kind, json!(objects))?;
+        }
+        for [group, kind] in CHILDREN {
+            let objects = self
+                .list([group, "v1", kind], &all.clone().labels(&format!("{CLUSTER}={name}")))
+                .await;
+            names.extend(objects.iter().map(DynamicObject::name_any));
+            self.add_objects(kind, json!(objects))?;
+        }
+        let mut events = self.list(["", "v1", "Event"], &all).await;
+        events.retain(|event| names.contains(&text(event, "/involvedObject/name")));
+        self.add_objects("Event", json!(events))
+    }
+
+    async fn list(&mut self, [group, version, kind]: [&'static str; 3], which: &ListParams) -> Vec<DynamicObject> {
+        let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
+        let api = Api::default_namespaced_with(self.cluster.clients.calls.clone(), &resource);
+        let listed = bounded("list", kind, &self.cluster.key.namespace, "*", api.list(which)).await;
+        listed
+            .map(|list| list.items)
+            .map_err(|error| self.missing.push(error.chain()))
+            .unwrap_or_default()
+    }
+
+    async fn logs(&mut self, pod: &Pod) -> io::Result<()> {
+        let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+        self.progress.show(&format!("reading the logs of {name}"));
+        let api = Api::<Pod>::namespaced(self.cluster.clients.calls.clone(), &namespace);
+        for container in pod
+            .status
+            .iter()
+            .flat_map(|status| [&status.init_container_statuses, &status.container_statuses])
+            .flatten()
+            .flatten()
+        {
+            for previous in [false].into_iter().chain((container.restart_count > 0).then_some(true)) {
+                let which = LogParams {
+                    container: Some(container.name.clone()),
+                    previous,
+                    timestamps: true,
+                    tail_lines: Some(self.tail.into()),
+                    ..LogParams::default()
+                };
+                let mut log = Vec::new();
+                let read = async {
+                    Box::pin(api.log_stream(&name, &which).await?)
+                        .read_to_end(&mut log)
+                        .await
+                        .map_err(kube::Error::ReadEvents)
+                };
+                self.missing.extend(
+                    bounded("read the log of", "Pod", &namespace, &name, read)
+                        .await
+                        .err()
+                        .map(|error| error.chain()),
+                );
+                self.add(
+                    &format!(
+                        "logs/{name}/{}{}.log",
+                        container.name,
+                        if previous { "-previous" } else { "" }
+                    ),
+                    &log,
+                )?;
+            }
+        }
+        Ok(())
+    }
+
+    fn add_objects(&mut self, kind: &str, mut objects: Value) -> io::Result<()> {
+        redact(&mut objects, kind.starts_with("KafkaConnect"));
+        self.add(
+            &format!("resources/{kind}.yaml"),
+            yaml::to_string(&objects).map_err(io::Error::other)?.as_bytes(),
+        )
+    }
+
+    fn add(&mut self, path: &str, content: &[u8]) -> io::Result<()> {
+        let mut header = tar::Header::new_gnu();
+        header.set_size(content.len() as u64);
+        header.set_mode(0o644);
+        header.set_mtime(jiff::Timestamp::now().as_second().unsigned_abs());
+        self.archive
+            .append_data(&mut header, format!("{}/{path}", self.cluster.key.name), content)
+    }
+}
+
+/// Removes the values into which people write credentials. Any setting of a connector can be one.
+fn redact(value: &mut Value, is_connect: bool) {
+    let is_credential = |name: &str| {
+        ["password", "secret", "jaas", "token", "credential"]
+            .iter()
+            .any(|word| name.to_lowercase().contains(word))
+    };
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(|item| redact(item, is_connect)),
+        Value::String(option) if option.starts_with('-') && is_credential(option) => *option = REDACTED.into(),
+        Value::Object(fields) => {
+            fields.remove("managedFields");
+            for (name, field) in fields {
+                let hidden: Vec<&mut Value> = match (name.as_str(), &mut *field) {
+                    ("env", Value::Array(all)) => all
+                        .iter_mut()
+                        .filter_map(|variable| variable.get_mut("value"))
+                        .collect(),
+                    ("config", Value::Object(all)) => all
+                        .iter_mut()
+                        .filter(|(key, _)| is_connect || is_credential(key))
+                        .map(|one| one.1)
+                        .collect(),
+                    // Tools keep copies of the whole spec in annotations.
+                    ("annotations", Value::Object(all)) => all
+                        .iter_mut()
+                        .filter(|(key, _)| !key.starts_with(GROUP))
+                        .map(|one| one.1)
+                        .collect(),
+                    ("url", url) if url.as_str().is_some_and(|url| url.contains('?')) => vec![url],
+                    _ => Vec::new(),
+                };
+                for value in hidden {
+                    *value = REDACTED.into();
+                }
+                redact(field, is_connect);
+            }
+        }
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credentials_in_resources_are_removed() {
+        let mut object = json!({
+            "metadata": {"annotations": {"kubectl.kubernetes.io/last-applied-configuration": "hunter2", "productionkafka.dev/restart": "kept"}},
+            "spec": {
+                "config": {"connection.uri": "mongodb://a:hunter2@db"}, "template": {"env": [{"name": "A", "value": "hunter2"}]},
+                "jvm": {"options": ["-Dhttps.proxyPassword=hunter2"]}, "archives": [{"url": "https://a/b?sig=hunter2"}],
+            },
+        });
+        redact(&mut object, true);
+        let text = object.to_string();
+        assert!(
+            !text.contains("hunter2") && text.contains("kept") && text.contains("connection.uri"),
+            "{text}"
+        );
+    }
+}

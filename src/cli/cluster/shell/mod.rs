@@ -1,0 +1,203 @@
+//! `shell`: Kafka's tools in a temporary pod, with a temporary user. A Job owns both, so Kubernetes deletes them even if this
+//! command is killed.
+
+mod objects;
+
+use super::handle::{ClusterArgs, ClusterHandle};
+use crate::api::{ConditionStatus, ConditionType, KafkaUser};
+use crate::cli::error::{CommandError, CommandResult};
+use crate::cli::output;
+use crate::cli::terminal::Progress;
+use crate::k8s::request::bounded;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::runtime::shutdown::Shutdown;
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::api::{DeleteParams, ListParams, PostParams};
+use kube::core::NamespaceResourceScope;
+use kube::{Resource, ResourceExt as _};
+use objects::ShellObjects;
+use serde::{Serialize, de::DeserializeOwned};
+use std::io::IsTerminal as _;
+use std::process::{ExitCode, Stdio};
+use std::time::{Duration, Instant};
+
+const START: Duration = Duration::from_secs(180);
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "In the pod, $BOOTSTRAP is the address of Kafka, and $CONFIG the file for --command-config.
+
+Exit codes: that of the command in the pod; 1 an error."
+)]
+pub struct Args {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// Allow changes of topics, records, groups, transactions, replicas and ACLs. By default, the user can only describe and read.
+    #[arg(long)]
+    admin: bool,
+    /// After this many minutes, Kubernetes deletes the pod and the user.
+    #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=1440))]
+    minutes: u32,
+    /// What to run. By default, bash.
+    #[arg(last = true, required_if_eq("output", "json"))]
+    command: Vec<String>,
+}
+
+pub async fn run(args: Args) -> CommandResult {
+    let cluster = ClusterHandle::open(&args.cluster).await?;
+    let objects = ShellObjects::new(&cluster).map_err(CommandError::Failed)?;
+    let shutdown = Shutdown::on_signals().map_err(|error| CommandError::Io("listen for signals".into(), error))?;
+    let job: Job = create(&cluster, "Job", objects.job(args.minutes)).await?;
+    let result = tokio::select! {
+        result = async { execute(&args, &start(&cluster, &objects, &job, args.admin).await?).await } => result,
+        () = shutdown.requested() => Err(CommandError::Failed("interrupted".into())),
+    };
+    let (name, how) = (&objects.name, DeleteParams::background());
+    if let Err(error) = bounded(
+        "delete",
+        "Job",
+        &cluster.key.namespace,
+        name,
+        cluster.api::<Job>().delete(name, &how),
+    )
+    .await
+    {
+        output::note(format_args!(
+            "{}; Kubernetes deletes it and its user after {} minutes",
+            error.chain(),
+            args.minutes
+        ));
+    }
+    result
+}
+
+async fn create<K>(cluster: &ClusterHandle, kind: &'static str, object: serde_json::Value) -> Result<K, CommandError>
+where
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
+        + Clone
+        + Serialize
+        + DeserializeOwned
+        + std::fmt::Debug,
+{
+    let object: K =
+        serde_json::from_value(object).map_err(|error| CommandError::Io(format!("build the {kind}"), error.into()))?;
+    Ok(bounded(
+        "create",
+        kind,
+        &cluster.key.namespace,
+        &object.name_any(),
+        cluster.api().create(&PostParams::default(), &object),
+    )
+    .await?)
+}
+
+async fn start(
+    cluster: &ClusterHandle,
+    objects: &ShellObjects<'_>,
+    job: &Job,
+    is_admin: bool,
+) -> Result<KafkaPod, CommandError> {
+    let (progress, begun) = (Progress::start("creating a user"), Instant::now());
+    let (namespace, name) = (&cluster.key.namespace, &objects.name);
+    create::<KafkaUser>(cluster, "KafkaUser", objects.user(job, is_admin)).await?;
+    // If no policy selects the brokers yet, a first one would lock all other clients out.
+    let policy = format!("{}-brokers", cluster.key.name);
+    if bounded(
+        "get",
+        "NetworkPolicy",
+        namespace,
+        &policy,
+        cluster.api::<NetworkPolicy>().get_opt(&policy),
+    )
+    .await?
+    .is_some()
+    {
+        for policy in objects.policies(job) {
+            create::<NetworkPolicy>(cluster, "NetworkPolicy", policy).await?;
+        }
+    }
+    let own = ListParams::default().labels(&format!("{}={name}", objects::LABEL));
+    loop {
+        let user: KafkaUser = bounded("get", "KafkaUser", namespace, name, cluster.api().get(name)).await?;
+        let pods = bounded(
+            "list",
+            "the pods of Job",
+            namespace,
+            name,
+            cluster.api::<Pod>().list(&own),
+        )
+        .await?;
+        let ready = user
+            .status
+            .unwrap_or_default()
+            .conditions
+            .into_iter()
+            .find(|one| one.is(ConditionType::Ready));
+        let why = match (ready, pods.iter().map(KafkaPod::of).next()) {
+            (None, _) => format!("KafkaUser {name} waits for the operator"),
+            (Some(ready), _) if ready.status != ConditionStatus::True => format!("KafkaUser {name}: {}", ready.message),
+            (_, None) => format!("Job {name} has no pod; its events say why"),
+            (_, Some(pod)) if pod.ready => return Ok(pod),
+            (_, Some(pod)) => format!("pod {}: {}", pod.name, pod.trouble.as_deref().unwrap_or("starting")),
+        };
+        if begun.elapsed() > START {
+            return Err(CommandError::Failed(format!(
+                "not ready after {} s: {why}",
+                START.as_secs()
+            )));
+        }
+        progress.show(&why);
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+}
+
+/// kubectl handles the terminal.
+async fn execute(args: &Args, pod: &KafkaPod) -> CommandResult {
+    let (chosen, is_json) = (&args.cluster.kube.cluster, args.cluster.output.is_json());
+    let mut kubectl = tokio::process::Command::new("kubectl");
+    kubectl.kill_on_drop(true).args([
+        "exec",
+        "--stdin",
+        "--container=tools",
+        "--namespace",
+        &pod.namespace,
+        &pod.name,
+    ]);
+    kubectl.args(chosen.context.iter().map(|context| format!("--context={context}")));
+    kubectl.args(
+        chosen
+            .kubeconfig
+            .iter()
+            .flat_map(|path| ["--kubeconfig".as_ref(), path.as_os_str()]),
+    );
+    kubectl.args((!is_json && std::io::stdin().is_terminal() && std::io::stdout().is_terminal()).then_some("--tty"));
+    kubectl
+        .args(["--", "sh", "-c", r#"PATH=$PATH:/opt/kafka/bin; exec "$@""#, "sh"])
+        .args(&args.command);
+    if args.command.is_empty() {
+        output::note("try: kafka-topics.sh --bootstrap-server $BOOTSTRAP --command-config $CONFIG --list");
+        kubectl.arg("bash");
+    }
+    if is_json {
+        kubectl.stdout(Stdio::piped());
+    }
+    let failed = |error| CommandError::Io("run kubectl".into(), error);
+    let ended = kubectl
+        .spawn()
+        .map_err(failed)?
+        .wait_with_output()
+        .await
+        .map_err(failed)?;
+    let code = ended
+        .status
+        .code()
+        .and_then(|code| u8::try_from(code).ok())
+        .unwrap_or(1);
+    args.cluster.output.print(
+        &serde_json::json!({"exitCode": code, "output": String::from_utf8_lossy(&ended.stdout)}),
+        String::new,
+    );
+    Ok(ExitCode::from(code))
+}

@@ -1,0 +1,164 @@
+//! `topics`: the topics in Kafka, or the partitions that are missing replicas.
+
+use super::handle::{ClusterArgs, ClusterHandle};
+use crate::cli::error::{CommandResult, exit_code};
+use crate::cli::output;
+use crate::cli::terminal::{Progress, known, plain, table};
+use crate::kafka::{KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, TopicPartition};
+use crate::planner::capacity::units::Bytes;
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Exit codes: 0 the list is complete; 3 Kafka couldn't describe some topics; 1 an error.")]
+pub struct Args {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// List the partitions that have no leader, or a replica that isn't in sync.
+    #[arg(long)]
+    under_replicated: bool,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Topic<'a> {
+    name: &'a str,
+    partitions: usize,
+    /// The lowest of its partitions.
+    replication_factor: usize,
+    under_replicated: usize,
+    offline: usize,
+    /// One replica of each partition.
+    bytes: Option<u64>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Partition<'a> {
+    topic: &'a str,
+    #[serde(rename = "partition")]
+    index: i32,
+    leader: Option<i32>,
+    in_sync: &'a [i32],
+    missing: Vec<i32>,
+}
+
+pub async fn run(args: Args) -> CommandResult {
+    let progress = Progress::start("asking Kafka");
+    let kafka = ClusterHandle::open(&args.cluster).await?.kafka().await?;
+    let mut view = kafka.partitions().await?;
+    view.partitions
+        .sort_by(|one, other| (&one.topic, one.partition).cmp(&(&other.topic, other.partition)));
+    let (items, text) = if args.under_replicated {
+        let all = under_replicated(&view.partitions);
+        (serde_json::json!(all), partition_table(&all))
+    } else {
+        let all = topics(&view.partitions, &sizes(&kafka, &view.partitions).await?);
+        (serde_json::json!(all), topic_table(&all))
+    };
+    drop(progress);
+    if args.cluster.output.is_json() {
+        output::json(&serde_json::json!({"items": items}))
+    } else {
+        output::styled(text)
+    }
+    for (topic, error) in &view.errors {
+        output::note(format_args!("topic {topic} is left out: {error}"));
+    }
+    Ok(exit_code(!view.errors.is_empty()))
+}
+
+/// The size of each partition's largest replica. Brokers that don't answer leave theirs unknown.
+async fn sizes(
+    kafka: &KafkaClient,
+    partitions: &[PartitionState],
+) -> Result<BTreeMap<TopicPartition, u64>, KafkaError> {
+    let leaders: BTreeSet<i32> = partitions.iter().filter_map(|one| one.leader).collect();
+    let directories = kafka.describe_log_dirs(leaders.into_iter().collect()).await?;
+    let mut sizes = BTreeMap::<_, u64>::new();
+    for replica in directories
+        .into_values()
+        .flatten()
+        .flatten()
+        .flat_map(|directory| directory.replicas)
+    {
+        let size = sizes.entry(replica.partition).or_default();
+        *size = replica.size_bytes.unsigned_abs().max(*size);
+    }
+    Ok(sizes)
+}
+
+fn topics<'a>(sorted: &'a [PartitionState], sizes: &BTreeMap<TopicPartition, u64>) -> Vec<Topic<'a>> {
+    let topics = sorted.chunk_by(|one, other| one.topic == other.topic).map(|all| Topic {
+        name: all.first().map_or("", |one| &one.topic),
+        partitions: all.len(),
+        replication_factor: all.iter().map(|one| one.replicas.len()).min().unwrap_or_default(),
+        under_replicated: all.iter().filter(|one| one.isr.len() < one.replicas.len()).count(),
+        offline: all.iter().filter(|one| one.leader.is_none()).count(),
+        bytes: all
+            .iter()
+            .map(|one| sizes.get(&TopicPartition::new(one.topic.clone(), one.partition)))
+            .sum(),
+    });
+    topics.collect()
+}
+
+fn under_replicated(partitions: &[PartitionState]) -> Vec<Partition<'_>> {
+    let all = partitions.iter().map(|one| Partition {
+        topic: &one.topic,
+        index: one.partition,
+        leader: one.leader,
+        in_sync: &one.isr,
+        missing: one
+            .replicas
+            .iter()
+            .copied()
+            .filter(|id| !one.isr.contains(id))
+            .collect(),
+    });
+    let mut all: Vec<_> = all
+        .filter(|one| one.leader.is_none() || !one.missing.is_empty())
+        .collect();
+    all.sort_by_key(|one| (one.leader.is_some(), one.in_sync.len()));
+    all
+}
+
+fn topic_table(all: &[Topic<'_>]) -> String {
+    let rows = all.iter().map(|one| {
+        [
+            plain(one.name),
+            plain(one.partitions),
+            plain(one.replication_factor),
+            plain(one.under_replicated),
+            plain(one.offline),
+            known(one.bytes.map(Bytes)),
+        ]
+    });
+    table(
+        Some(["TOPIC", "PARTITIONS", "REPLICAS", "UNDER-REPLICATED", "OFFLINE", "SIZE"]),
+        rows,
+    )
+}
+
+fn partition_table(all: &[Partition<'_>]) -> String {
+    if all.is_empty() {
+        return "no partition is under-replicated\n".into();
+    }
+    let ids = |ids: &[i32]| {
+        if ids.is_empty() {
+            plain("none")
+        } else {
+            plain(ids.iter().map(i32::to_string).collect::<Vec<_>>().join(","))
+        }
+    };
+    let rows = all.iter().map(|one| {
+        [
+            plain(one.topic),
+            plain(one.index),
+            ids(one.leader.as_slice()),
+            ids(one.in_sync),
+            ids(&one.missing),
+        ]
+    });
+    table(Some(["TOPIC", "PARTITION", "LEADER", "IN-SYNC", "MISSING"]), rows)
+}

@@ -1,0 +1,76 @@
+//! Generates docs/commands.md from the definition of the command line.
+
+use clap::{Arg, Command};
+
+const INTRODUCTION: &str = "# Commands
+
+<!-- `make crds` generates this page from the definition of the command line. -->
+
+`productionkafka` and `kubectl productionkafka` are the same program ([install it](kubectl-plugin.md#install)). Each command that
+connects to Kubernetes also takes `-n`, `--context` and `--kubeconfig`, as kubectl does.
+";
+
+pub fn markdown(mut root: Command) -> String {
+    root = root.disable_help_subcommand(true).disable_help_flag(true);
+    root.build();
+    INTRODUCTION.to_owned() + &sections(&root, "")
+}
+
+fn sections(parent: &Command, path: &str) -> String {
+    let visible = parent.get_subcommands().filter(|command| !command.is_hide_set());
+    let texts = visible.map(|command| {
+        let path = format!("{path} {}", command.get_name());
+        let own = if command.is_subcommand_required_set() {
+            String::new()
+        } else {
+            section(command, parent, &path)
+        };
+        own + &sections(command, &path)
+    });
+    texts.collect()
+}
+
+fn section(command: &Command, parent: &Command, path: &str) -> String {
+    let is_connected = command.get_arguments().any(|one| one.get_id() == "kubeconfig");
+    let own = command
+        .get_arguments()
+        .filter(|one| !is_connected || !matches!(one.get_id().as_str(), "namespace" | "context" | "kubeconfig"));
+    let rows: String = own.map(row).collect();
+    let mut after = command
+        .get_after_help()
+        .or(parent.get_after_help())
+        .map(ToString::to_string)
+        .unwrap_or_default();
+    if !after.contains("Exit codes:") {
+        after += "\n\nExit codes: 0 success; 1 an error.";
+    }
+    format!(
+        "\n##{path}\n\n{}.\n\n| argument | meaning |\n|---|---|\n{rows}\n{}\n",
+        command.get_about().unwrap_or_default(),
+        after.trim()
+    )
+}
+
+fn row(argument: &Arg) -> String {
+    let mut parts = Vec::from_iter(argument.get_help().map(ToString::to_string));
+    if argument.get_action().takes_values() {
+        let values: Vec<String> = argument
+            .get_possible_values()
+            .iter()
+            .map(|value| format!("`{}`", value.get_name()))
+            .collect();
+        parts.extend((!values.is_empty()).then(|| format!("Values: {}", values.join(", "))));
+        parts.extend(
+            argument
+                .get_default_values()
+                .iter()
+                .map(|value| format!("Default: `{}`", value.display())),
+        );
+    }
+    parts.extend(argument.get_env().map(|name| format!("Variable: `{}`", name.display())));
+    let short = argument
+        .get_short()
+        .map(|short| format!("`-{short}`, "))
+        .unwrap_or_default();
+    format!("| {short}`{argument}` | {} |\n", parts.join(". "))
+}

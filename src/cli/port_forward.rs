@@ -1,0 +1,121 @@
+//! Reaches the pods of a cluster through the API server, from a computer that has no route to them.
+
+use crate::controller::connections::Connections;
+use crate::kafka::{
+    ClientIdentity, ClientOptions, Dialer, Direct, Endpoints, KafkaAdmin, KafkaClient, Stream, TlsError, Transport,
+    served_certificate,
+};
+use crate::model::names::ClusterKey;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::render::labels::{CLUSTER, NODE_ID};
+use crate::runtime::scrape;
+use futures::future::BoxFuture;
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::{Api, ListParams};
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::OnceCell;
+use tokio::time::timeout;
+
+const DIRECT: Duration = Duration::from_secs(2);
+const DIAL: Duration = Duration::from_secs(6);
+
+#[derive(Clone)]
+pub struct PortForward {
+    api: Api<Pod>,
+    selector: ListParams,
+    pods: Arc<OnceCell<Vec<KafkaPod>>>,
+}
+
+/// Selects the Kafka pods of a cluster.
+pub fn nodes_of(cluster: &str) -> ListParams {
+    ListParams::default().labels(&format!("{CLUSTER}={cluster},{NODE_ID}"))
+}
+
+impl PortForward {
+    pub fn new(client: &kube::Client, cluster: &ClusterKey) -> Self {
+        Self {
+            api: Api::namespaced(client.clone(), &cluster.namespace),
+            selector: nodes_of(&cluster.name),
+            pods: Arc::default(),
+        }
+    }
+
+    pub fn client(&self, identity: &ClientIdentity, endpoints: Endpoints) -> Result<KafkaClient, TlsError> {
+        let options = ClientOptions {
+            client_id: "kubectl-productionkafka".into(),
+            dial_timeout: DIAL,
+            retries: 2,
+            ..ClientOptions::default()
+        };
+        Ok(KafkaClient::new(
+            Transport::Tunnel(identity.client_config()?, Arc::new(self.clone())),
+            endpoints,
+            options,
+        ))
+    }
+
+    async fn forward(&self, address: &str) -> io::Result<Box<dyn Stream>> {
+        let (host, port) = address.rsplit_once(':').ok_or(io::ErrorKind::InvalidInput)?;
+        let port = port.parse().map_err(io::Error::other)?;
+        let list = || async {
+            self.api
+                .list(&self.selector)
+                .await
+                .map(|pods| pods.iter().map(KafkaPod::of).collect())
+        };
+        let pods = self.pods.get_or_try_init(list).await.map_err(io::Error::other)?;
+        let pod = &pods
+            .iter()
+            .find(|pod| pod.host().as_deref() == Some(host))
+            .ok_or(io::ErrorKind::HostUnreachable)?
+            .name;
+        let forwarder = self.api.portforward(pod, &[port]).await;
+        let mut forwarder = forwarder.map_err(|error| {
+            io::Error::other(format!(
+                "forward a port of pod {pod} (permission pods/portforward): {error}"
+            ))
+        })?;
+        Ok(Box::new(
+            forwarder.take_stream(port).ok_or(io::ErrorKind::NotConnected)?,
+        ))
+    }
+}
+
+impl Dialer for PortForward {
+    /// In a pod, the direct way is tried first.
+    fn dial<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
+        Box::pin(async move {
+            let is_in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
+            if is_in_pod && let Ok(stream) = timeout(DIRECT, Direct.dial(address)).await {
+                return stream;
+            }
+            let forwarded = self.forward(address).await;
+            if forwarded.is_err()
+                && !is_in_pod
+                && let Ok(Ok(stream)) = timeout(DIRECT, Direct.dial(address)).await
+            {
+                return Ok(stream);
+            }
+            forwarded
+        })
+    }
+}
+
+impl Connections for PortForward {
+    fn open(&self, identity: &ClientIdentity, endpoints: Endpoints) -> Result<Arc<dyn KafkaAdmin>, TlsError> {
+        Ok(Arc::new(self.client(identity, endpoints)?))
+    }
+
+    fn certificate(&self, address: String, limit: Duration) -> BoxFuture<'_, Option<String>> {
+        Box::pin(async move {
+            crate::pki::serial_of(&served_certificate::certificate(self, &address, limit.max(DIAL)).await?).ok()
+        })
+    }
+
+    fn metrics(&self, address: String, path: String, limit: Duration) -> BoxFuture<'_, Option<String>> {
+        let fetch = async move { scrape::over(self.dial(&address).await.ok()?, &address, &path).await };
+        Box::pin(async move { timeout(limit, fetch).await.ok()? })
+    }
+}

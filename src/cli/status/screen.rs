@@ -1,0 +1,117 @@
+//! An overview as text. The first line names the worst problem.
+
+use crate::cli::terminal::{bold, coloured, plain, table};
+use crate::overview::entry::{Entry, Node};
+use crate::overview::runbook::Manual;
+use crate::overview::snapshot::Overview;
+use crate::overview::text::{count, shortened};
+
+/// Limits that keep a large cluster on one screen.
+const NODES: usize = 12;
+const DETAILS: usize = 4;
+
+pub fn text(overview: &Overview, manual: &Manual) -> String {
+    let Some(worst) = overview.items.first() else {
+        return String::new();
+    };
+    let mut parts = vec![headline(worst, manual)];
+    let mut listed: Vec<&Entry> = overview.items.iter().collect();
+    if let [only] = *overview.roots() {
+        parts.push(details(only, !std::ptr::eq(only, worst)));
+        parts.extend((!only.nodes.is_empty()).then(|| nodes(&only.nodes)));
+        listed.retain(|entry| !std::ptr::eq(*entry, only));
+    }
+    if !listed.is_empty() {
+        let rows = listed.iter().map(|entry| {
+            let health = entry.diagnosis.health;
+            [
+                plain(entry.title()),
+                coloured(health, health),
+                plain(&entry.diagnosis.reason),
+                plain(&entry.summary),
+            ]
+        });
+        parts.push(table(Some(["RESOURCE", "HEALTH", "REASON", "SUMMARY"]), rows));
+    }
+    parts.extend(overview.notes.iter().map(|note| format!("note: {}\n", plain(note))));
+    parts.join("\n")
+}
+
+fn headline(entry: &Entry, manual: &Manual) -> String {
+    let first = &entry.diagnosis;
+    let state = coloured(first.health, format_args!("{} ({})", first.health, first.reason));
+    let mut lines = vec![format!("{}: {state}: {}\n", bold(entry.title()), plain(&first.message))];
+    lines.extend(
+        first
+            .command
+            .iter()
+            .map(|command| format!("  command: {}\n", plain(command))),
+    );
+    lines.extend(
+        first
+            .runbook
+            .map(|runbook| format!("  runbook: {}\n", runbook.url(manual).unwrap_or_else(|| runbook.path()))),
+    );
+    lines.concat()
+}
+
+fn details(entry: &Entry, needs_diagnosis: bool) -> String {
+    let mut rows = vec![[bold(&entry.name), plain(&entry.summary)]];
+    for one in needs_diagnosis
+        .then_some(&entry.diagnosis)
+        .into_iter()
+        .chain(&entry.also)
+    {
+        rows.push([
+            coloured(one.health, one.health),
+            plain(format_args!("{}: {}", one.reason, one.message)),
+        ]);
+    }
+    for fact in &entry.facts {
+        let mut details = fact.details.iter();
+        let first = details.next().map(|detail| format!("; {detail}")).unwrap_or_default();
+        rows.push([bold(fact.topic), plain(format_args!("{}{first}", fact.value))]);
+        rows.extend(
+            details
+                .by_ref()
+                .take(DETAILS - 1)
+                .map(|detail| [plain(""), plain(detail)]),
+        );
+        rows.extend(
+            (details.len() > 0).then(|| [plain(""), plain(format_args!("and {} more (-o json)", details.len()))]),
+        );
+    }
+    table(None, rows)
+}
+
+fn nodes(all: &[Node]) -> String {
+    let mut shown: Vec<&Node> = all.iter().collect();
+    shown.sort_by_key(|node| node.health);
+    shown.truncate(NODES);
+    shown.sort_by_key(|node| node.status.id);
+    let rows = shown.iter().map(|node| {
+        let disk = node
+            .disk_percent()
+            .map_or_else(|| "-".into(), |percent| format!("{percent} %"));
+        let why = node
+            .status
+            .message
+            .as_ref()
+            .map(|why| format!(": {}", shortened(why, 400)))
+            .unwrap_or_default();
+        [
+            plain(node.status.id),
+            plain(node.role()),
+            plain(node.status.rack.as_deref().unwrap_or("-")),
+            plain(disk),
+            coloured(node.health, node.state() + &why),
+        ]
+    });
+    let more = (all.len() > NODES).then(|| {
+        format!(
+            "and {}, none of them worse (-o json)\n",
+            count(all.len() - NODES, "more node")
+        )
+    });
+    table(Some(["NODE", "ROLE", "ZONE", "DISK", "STATE"]), rows) + &more.unwrap_or_default()
+}

@@ -1,0 +1,201 @@
+//! The entry of a `ProductionKafka`.
+
+use super::cluster_problems::{diagnose, first_step};
+use super::entry::{Entry, Fact, Health, Kind, Node, Topic, command};
+use super::runbook::Runbook;
+use super::text::{age, count, number};
+use crate::api::{
+    ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, RebalancePhase, RolloutPhase,
+};
+use crate::planner::rolling_update::node_list;
+use jiff::Timestamp;
+
+pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
+    let status = &resource.status.clone().unwrap_or_default();
+    let explained = |fact: Fact, runbook| Fact {
+        runbook: Some(runbook),
+        command: first_step(runbook, status).map(|words| command(&words, &resource.metadata)),
+        ..fact
+    };
+    let known = |fact: Option<Fact>, topic, runbook| {
+        Some(explained(
+            fact.unwrap_or_else(|| Fact::new(topic, "unknown", [])),
+            runbook,
+        ))
+    };
+    let facts = [
+        restarts(status, now).map(|fact| explained(fact, Runbook::Upgrade)),
+        rebalance(status, now),
+        known(
+            partitions(status),
+            Topic::Partitions,
+            Runbook::UnderReplicatedPartitions,
+        ),
+        known(quorum(status), Topic::Quorum, Runbook::QuorumLoss),
+        known(disks(status), Topic::Disks, Runbook::DiskFull),
+        known(certificates(status), Topic::Certificates, Runbook::CertificateExpiry),
+        consumers(status).map(|fact| explained(fact, Runbook::ConsumerLag)),
+    ];
+    let version = match &status.kafka_version {
+        Some(runs) if *runs != resource.spec.version => format!("{runs} → {}", resource.spec.version),
+        _ => resource.spec.version.clone(),
+    };
+    Entry {
+        summary: format!("Kafka {version}, {} brokers", status.brokers.as_deref().unwrap_or("?")),
+        facts: facts.into_iter().flatten().collect(),
+        nodes: status.nodes.iter().map(|one| node(one, status)).collect(),
+        replication: status.replication.clone(),
+        conditions: status.conditions.clone(),
+        ..Entry::new(Kind::ProductionKafka, &resource.metadata, diagnose(resource, status))
+    }
+}
+
+fn node(node: &NodeStatus, status: &ProductionKafkaStatus) -> Node {
+    let mut restarting = status.rollout.iter().flat_map(|rollout| &rollout.current);
+    Node {
+        health: match node.phase {
+            NodePhase::Failing => Health::Critical,
+            _ if restarting.any(|pod| pod.node == node.id) => Health::Progressing,
+            NodePhase::Running if node.message.is_none() => Health::Healthy,
+            NodePhase::Hibernated => Health::Paused,
+            NodePhase::Unknown => Health::Unknown,
+            NodePhase::Running | NodePhase::Missing | NodePhase::Pending | NodePhase::Starting | NodePhase::Fenced => {
+                Health::Warning
+            }
+        },
+        active_controller: status
+            .quorum
+            .as_ref()
+            .is_some_and(|quorum| quorum.leader_id == Some(node.id)),
+        restart_pending: !node.pending_reasons.is_empty()
+            || status.rollout.iter().any(|rollout| rollout.queue.contains(&node.id)),
+        status: node.clone(),
+    }
+}
+
+fn restarts(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact> {
+    let rollout = status.rollout.as_ref()?;
+    let phase = match rollout.phase {
+        RolloutPhase::Settled => return None,
+        RolloutPhase::Rolling => "under way",
+        RolloutPhase::Waiting => "blocked",
+        RolloutPhase::Paused => "paused",
+        RolloutPhase::Halted => "halted",
+        RolloutPhase::RestoringLeaders => "restoring leaders",
+    };
+    let since = rollout
+        .since
+        .as_ref()
+        .map(|since| format!(" for {}", age(since, now)))
+        .unwrap_or_default();
+    // The headline has it already.
+    let is_new = |why: &&String| !status.next_action.as_ref().is_some_and(|next| next.contains(*why));
+    let queue = (rollout.waiting > 0).then(|| {
+        format!(
+            "{} to go, next: {}",
+            count(rollout.waiting, "node"),
+            node_list(&rollout.queue)
+        )
+    });
+    Some(Fact::new(
+        Topic::Restarts,
+        format!("{phase}{since}"),
+        queue
+            .into_iter()
+            .chain(rollout.blocked_by.iter().filter(is_new).cloned()),
+    ))
+}
+
+fn rebalance(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact> {
+    let moves = status
+        .rebalance
+        .as_ref()
+        .filter(|moves| moves.phase != RebalancePhase::Finished)?;
+    let left = format!(
+        "{} to go, after {}",
+        count(moves.replicas_left, "replica"),
+        age(&moves.since, now)
+    );
+    Some(Fact::new(
+        Topic::Rebalance,
+        format!("{} % done", moves.percent),
+        [left].into_iter().chain(moves.blocked_by.clone()),
+    ))
+}
+
+fn partitions(status: &ProductionKafkaStatus) -> Option<Fact> {
+    let all = status.replication.as_ref()?;
+    let in_sync = all.partitions.saturating_sub(all.under_replicated.max(all.offline));
+    let counts = format!(
+        "{} under-replicated, {} offline",
+        number(all.under_replicated),
+        number(all.offline)
+    );
+    let worst = all.worst.iter().filter(|one| one.in_sync < one.replicas);
+    let worst = worst.map(|one| {
+        format!(
+            "{}: {} of {} in sync (minimum {})",
+            one.partition, one.in_sync, one.replicas, one.min_in_sync
+        )
+    });
+    Some(Fact::new(
+        Topic::Partitions,
+        format!("{} of {} in sync", number(in_sync), number(all.partitions)),
+        [counts].into_iter().chain(worst),
+    ))
+}
+
+fn quorum(status: &ProductionKafkaStatus) -> Option<Fact> {
+    let quorum = status.quorum.as_ref()?;
+    let Some(leader) = quorum.leader_id else {
+        let logs = quorum.survivors.iter().map(|log| {
+            format!(
+                "controller {}: epoch {}, offset {}",
+                log.id,
+                log.epoch,
+                number(log.log_end_offset)
+            )
+        });
+        return Some(Fact::new(Topic::Quorum, "no active controller", logs));
+    };
+    let leads = format!("controller {leader} leads, epoch {}", quorum.leader_epoch);
+    let behind = quorum
+        .voters
+        .iter()
+        .filter(|voter| !voter.caught_up)
+        .map(|voter| format!("controller {} is behind", voter.id));
+    let value = format!("{}, may lose {}", count(quorum.voters.len(), "voter"), quorum.tolerates);
+    Some(Fact::new(Topic::Quorum, value, [leads].into_iter().chain(behind)))
+}
+
+fn disks(status: &ProductionKafkaStatus) -> Option<Fact> {
+    let capacity = status.capacity.as_ref()?;
+    let full = capacity
+        .days_until_full
+        .map(|days| format!("full in {}", count(days, "day")));
+    let largest = capacity
+        .largest_topics
+        .first()
+        .map(|one| format!("largest topic: {} ({} %)", one.topic, one.percent));
+    Some(Fact::new(
+        Topic::Disks,
+        format!("the fullest at {} %", capacity.fullest_percent?),
+        full.into_iter().chain(largest),
+    ))
+}
+
+fn certificates(status: &ProductionKafkaStatus) -> Option<Fact> {
+    let valid = status
+        .conditions
+        .iter()
+        .find(|one| one.is(ConditionType::CertificatesValid))?;
+    Some(Fact::new(Topic::Certificates, &valid.reason, [valid.message.clone()]))
+}
+
+fn consumers(status: &ProductionKafkaStatus) -> Option<Fact> {
+    let groups = status
+        .lagging_groups
+        .iter()
+        .map(|one| format!("{}: more than {} records", one.group, number(one.more_than)));
+    (groups.len() > 0).then(|| Fact::new(Topic::Consumers, "behind", groups))
+}

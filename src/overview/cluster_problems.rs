@@ -1,0 +1,179 @@
+//! Finds what is wrong with a cluster, and how urgent it is.
+
+use super::entry::{Diagnosis, Health, command};
+use super::runbook::Runbook;
+use super::text::{count, number};
+use crate::api::{ConditionStatus, ConditionType, NodePhase, ProductionKafka, ProductionKafkaStatus};
+use crate::planner::cluster::cause::Cause;
+
+pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Vec<Diagnosis> {
+    let cause = Cause::of(status);
+    let mut all = Vec::from_iter(Diagnosis::of_generation(&resource.metadata, status.observed_generation));
+    let next = next_action(status);
+    if matches!(cause, Some(Cause::Hibernating | Cause::Hibernated | Cause::VolumesLost)) {
+        all.extend(next);
+    } else {
+        let unmet = |kind, runbook| unmet(status, kind).map(|one| one.see(runbook));
+        // Replicas and voters are expected to be behind while the operator restarts their node.
+        let is_restart = matches!(cause, Some(Cause::Restarting | Cause::Rolling));
+        let is_explained = is_restart
+            || matches!(
+                cause,
+                Some(Cause::KafkaNotObserved | Cause::QuorumLost | Cause::NoLeader)
+            );
+        all.extend(unmet(ConditionType::QuorumHealthy, Runbook::QuorumLoss).filter(|_| !is_explained));
+        all.extend(next);
+        all.extend(unavailable_partitions(status));
+        all.extend(unmet(ConditionType::FullyReplicated, Runbook::UnderReplicatedPartitions).filter(|_| !is_explained));
+        all.extend(unmet(ConditionType::CertificatesValid, Runbook::CertificateExpiry));
+        all.extend(unmet(ConditionType::CapacitySufficient, Runbook::DiskFull));
+        all.extend(filling_disk(resource, status));
+        all.extend(lag(status));
+        if !all.iter().any(|one| one.health.needs_attention()) {
+            all.extend(unmet(ConditionType::Ready, Runbook::BrokerFailure));
+        }
+    }
+    let held = status.conditions.iter().find(|one| one.is(ConditionType::DeletionHeld));
+    all.extend(held.map(|held| Diagnosis::new(Health::Warning, &held.kind, &held.message).see(Runbook::Deletion)));
+    for one in &mut all {
+        let words = match cause.filter(|_| one.health == Health::Paused) {
+            Some(Cause::Hibernated) => Some("wake".into()),
+            Some(Cause::Paused) => Some("resume".into()),
+            _ => one.runbook.and_then(|runbook| first_step(runbook, status)),
+        };
+        one.command = words.map(|words| command(&words, &resource.metadata));
+    }
+    all
+}
+
+/// The subcommand that shows more about the subject of a runbook.
+pub fn first_step(runbook: Runbook, status: &ProductionKafkaStatus) -> Option<String> {
+    let down = status.nodes.iter().find(|node| node.phase != NodePhase::Running);
+    Some(match runbook {
+        Runbook::BrokerFailure => format!("logs --node {}", down?.id),
+        Runbook::UnderReplicatedPartitions => "topics --under-replicated".into(),
+        Runbook::QuorumLoss => "quorum".into(),
+        Runbook::ConsumerLag => "groups --lagging".into(),
+        Runbook::DiskFull => "topics".into(),
+        Runbook::CertificateExpiry => "renew --dry-run".into(),
+        Runbook::Upgrade => "status --watch".into(),
+        _ => return None,
+    })
+}
+
+fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let find = |kind| status.conditions.iter().find(|one| one.is(kind));
+    let ready = find(ConditionType::Ready)?;
+    let message = status.next_action.as_ref().unwrap_or(&ready.message);
+    if let Some(cause) = Cause::of(status).filter(|cause| *cause != Cause::Settled) {
+        return Some(of_cause(cause, message));
+    }
+    // Another version of the operator writes no cause, or one that this version doesn't know.
+    let holds = |kind| find(kind).filter(|one| one.status == ConditionStatus::True);
+    Some(
+        match (holds(ConditionType::Stalled), holds(ConditionType::Reconciling)) {
+            _ if ready.status != ConditionStatus::True => Diagnosis::new(Health::Warning, &ready.reason, message),
+            (Some(stalled), _) => Diagnosis::new(Health::Warning, &stalled.reason, message),
+            (None, Some(busy)) => Diagnosis::new(Health::Progressing, &busy.reason, message),
+            (None, None) => Diagnosis::new(Health::Healthy, &ready.reason, &ready.message),
+        },
+    )
+}
+
+fn of_cause(cause: Cause, message: &str) -> Diagnosis {
+    use Cause as C;
+    let is = |health| Diagnosis::new(health, cause.into(), message);
+    match cause {
+        C::QuorumLost | C::NoLeader | C::QuorumRecovering => is(Health::Critical).see(Runbook::QuorumLoss),
+        C::PartitionsOffline => is(Health::Critical).see(Runbook::UnderReplicatedPartitions),
+        C::AuthorityLost => is(Health::Critical).see(Runbook::CertificateExpiry),
+        C::IdentityLost | C::VolumesLost => is(Health::Critical).see(Runbook::Deletion),
+        C::ListenerUnreachable => is(Health::Critical).see(Runbook::BrokerFailure),
+        C::VolumeFull => is(Health::Critical).see(Runbook::DiskFull),
+        C::KafkaNotObserved => is(Health::Unknown).see(Runbook::OperatorDown),
+        C::InvalidSpec | C::Failing | C::RequestUnreadable | C::ConfigRefused | C::AclsFailing => {
+            is(Health::Warning).see(Runbook::OperatorDown)
+        }
+        C::NodesFailing | C::PodRejected | C::NodesStarting => is(Health::Warning).see(Runbook::BrokerFailure),
+        C::RolloutHalted | C::RolloutWaiting | C::EvictionBlocked | C::ImageOfAnotherVersion => {
+            is(Health::Warning).see(Runbook::Upgrade)
+        }
+        C::UnderReplicated => is(Health::Warning).see(Runbook::UnderReplicatedPartitions),
+        C::VolumeDeleted | C::DeletionHeld => is(Health::Warning).see(Runbook::Deletion),
+        C::Waiting | C::BrokersUnknown | C::HibernationBlocked | C::SettingsNotInForce => is(Health::Warning),
+        C::CreatingCertificates
+        | C::Hibernating
+        | C::ChangingVoters
+        | C::Restarting
+        | C::ElectingLeaders
+        | C::AddressPending
+        | C::Rolling
+        | C::RestoringLeaders
+        | C::QuorumChanging
+        | C::DisksWaiting
+        | C::NodesLeaving
+        | C::Rebalancing
+        | C::ListenerChanging => is(Health::Progressing),
+        C::Hibernated | C::Paused | C::MaintenanceWindowClosed => is(Health::Paused),
+        C::Settled => is(Health::Healthy),
+    }
+}
+
+/// A condition that is false. A more urgent cause, such as an invalid spec, can hide it in `nextAction`.
+fn unmet(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<Diagnosis> {
+    let found = status
+        .conditions
+        .iter()
+        .find(|one| one.is(kind) && one.status == ConditionStatus::False)?;
+    let health = found
+        .reason
+        .parse()
+        .map_or(Health::Warning, |cause| of_cause(cause, "").health.min(Health::Warning));
+    Some(Diagnosis::new(health, &found.reason, &found.message))
+}
+
+fn unavailable_partitions(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let all = status
+        .replication
+        .as_ref()
+        .filter(|all| all.offline > 0 || all.under_min_isr > 0)?;
+    let diagnosis = if all.offline > 0 {
+        of_cause(
+            Cause::PartitionsOffline,
+            &format!("there is no leader for {}", count(all.offline, "partition")),
+        )
+    } else {
+        let message = format!(
+            "too few replicas are in sync for writes with acks=all to {}",
+            count(all.under_min_isr, "partition")
+        );
+        Diagnosis::new(Health::Critical, "UnderMinIsr", message)
+    };
+    Some(diagnosis.see(Runbook::UnderReplicatedPartitions))
+}
+
+fn filling_disk(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let (percent, limits) = (
+        status.capacity.as_ref()?.fullest_percent?,
+        &resource.spec.monitoring.thresholds,
+    );
+    let is_filling = (limits.disk_warning_percent..limits.disk_critical_percent).contains(&percent);
+    is_filling.then(|| {
+        Diagnosis::new(
+            Health::Warning,
+            "DiskFilling",
+            format!("the fullest volume is {percent} % full"),
+        )
+        .see(Runbook::DiskFull)
+    })
+}
+
+fn lag(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let worst = status.lagging_groups.first()?;
+    let message = format!(
+        "consumer group {} is more than {} records behind",
+        worst.group,
+        number(worst.more_than)
+    );
+    Some(Diagnosis::new(Health::Warning, "ConsumerLag", message).see(Runbook::ConsumerLag))
+}

@@ -1,0 +1,15 @@
+//! The health of all resources, for `status` in the terminal and for the status page. It comes from their statuses alone, so it
+//! needs no access to Kafka or to Secrets.
+
+mod cluster;
+mod cluster_problems;
+pub mod entry;
+pub mod page;
+pub mod runbook;
+pub mod server;
+pub mod snapshot;
+#[cfg(test)]
+mod tests;
+pub mod text;
+pub mod watch;
+mod workloads;

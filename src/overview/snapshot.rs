@@ -1,0 +1,167 @@
+//! All entries at one moment. The terminal, the page and their JSON show this type.
+
+use super::entry::{Diagnosis, Entry, Health, Kind, RecentEvent};
+use super::runbook::Runbook;
+use super::{cluster, workloads};
+use crate::api::{KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, ProductionKafka};
+use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Event;
+use kube::core::{DynamicObject, ObjectMeta};
+use serde::Serialize;
+use std::sync::Arc;
+
+/// Number of events that are shown for a resource.
+const EVENTS: usize = 10;
+
+/// Something that was read from Kubernetes.
+#[derive(Clone)]
+pub enum Observed {
+    Cluster(Arc<ProductionKafka>),
+    Mirror(Arc<KafkaMirror>),
+    Connect(Arc<KafkaConnect>),
+    Connector(Arc<KafkaConnector>),
+    Backup(Arc<KafkaBackup>),
+    Restore(Arc<KafkaRestore>),
+    Event(Arc<Event>),
+    Unreadable(Box<Entry>),
+    /// No operator has a ready pod.
+    OperatorDown,
+    Note(String),
+}
+
+impl Observed {
+    pub fn parse(kind: Kind, object: DynamicObject) -> Self {
+        let metadata = object.metadata.clone();
+        let parsed = match kind {
+            Kind::ProductionKafka => object.try_parse().map(Arc::new).map(Self::Cluster),
+            Kind::KafkaMirror => object.try_parse().map(Arc::new).map(Self::Mirror),
+            Kind::KafkaConnect => object.try_parse().map(Arc::new).map(Self::Connect),
+            Kind::KafkaConnector => object.try_parse().map(Arc::new).map(Self::Connector),
+            Kind::KafkaBackup => object.try_parse().map(Arc::new).map(Self::Backup),
+            Kind::KafkaRestore => object.try_parse().map(Arc::new).map(Self::Restore),
+        };
+        parsed.unwrap_or_else(|error| {
+            Self::unreadable(
+                kind,
+                &metadata,
+                format!("this version can't read the resource; use that of the operator: {error}"),
+            )
+        })
+    }
+
+    pub fn unreadable(kind: Kind, metadata: &ObjectMeta, why: String) -> Self {
+        Self::Unreadable(Entry::new(kind, metadata, vec![Diagnosis::new(Health::Unknown, "Unreadable", why)]).into())
+    }
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct Overview {
+    pub time: Timestamp,
+    /// The worst first.
+    pub items: Vec<Entry>,
+    /// What couldn't be checked.
+    pub notes: Vec<String>,
+}
+
+impl Overview {
+    pub fn of(observed: &[Observed], now: Timestamp) -> Self {
+        let (mut items, mut notes, mut events, mut is_outdated) = (Vec::new(), Vec::new(), Vec::new(), false);
+        for one in observed {
+            match one {
+                Observed::Cluster(resource) => items.push(cluster::entry(resource, now)),
+                Observed::Mirror(resource) => items.push(workloads::mirror(resource, now)),
+                Observed::Connect(resource) => items.push(workloads::connect(resource)),
+                Observed::Connector(resource) => items.push(workloads::connector(resource)),
+                Observed::Backup(resource) => items.push(workloads::backup(resource, now)),
+                Observed::Restore(resource) => items.push(workloads::restore(resource)),
+                Observed::Unreadable(entry) => items.push((**entry).clone()),
+                Observed::Event(event) => events.push(&**event),
+                Observed::OperatorDown => is_outdated = true,
+                Observed::Note(note) => notes.push(note.clone()),
+            }
+        }
+        let workers: Vec<Entry> = items
+            .iter()
+            .filter(|entry| entry.kind == Kind::KafkaConnect)
+            .cloned()
+            .collect();
+        for entry in &mut items {
+            if let Some(connect) = workers.iter().find(|connect| entry.belongs_to(connect)) {
+                entry.cluster.clone_from(&connect.cluster);
+            }
+            entry.events = events_of(entry, &events);
+            if is_outdated {
+                mark_outdated(entry);
+            }
+        }
+        items.sort_by_cached_key(|entry| (entry.diagnosis.health, entry.kind, entry.title()));
+        Self {
+            time: now,
+            items,
+            notes,
+        }
+    }
+
+    /// Keeps the chosen resources, what belongs to them, and the kinds that can't be listed.
+    pub fn retain(&mut self, is_chosen: impl Fn(&Entry) -> bool) {
+        let chosen: Vec<Entry> = self.items.iter().filter(|entry| is_chosen(entry)).cloned().collect();
+        self.items.retain(|entry| {
+            entry.name.is_empty() || is_chosen(entry) || chosen.iter().any(|parent| entry.belongs_to(parent))
+        });
+    }
+
+    /// The entries that belong to no other one.
+    pub fn roots(&self) -> Vec<&Entry> {
+        let parents: Vec<&Entry> = self
+            .items
+            .iter()
+            .filter(|entry| matches!(entry.kind, Kind::ProductionKafka | Kind::KafkaConnect))
+            .collect();
+        self.items
+            .iter()
+            .filter(|entry| !parents.iter().any(|parent| entry.belongs_to(parent)))
+            .collect()
+    }
+}
+
+fn mark_outdated(entry: &mut Entry) {
+    let message = "no pod of the operator is ready, so nothing is repaired, and the status may be out of date";
+    let last = std::mem::replace(
+        &mut entry.diagnosis,
+        Diagnosis::new(Health::Unknown, "OperatorDown", message).see(Runbook::OperatorDown),
+    );
+    if last.health != Health::Healthy {
+        entry.also.insert(0, last);
+    }
+    for node in &mut entry.nodes {
+        node.health = Health::Unknown;
+    }
+}
+
+fn events_of(entry: &Entry, all: &[&Event]) -> Vec<RecentEvent> {
+    let kind = entry.kind.to_string();
+    let own = all.iter().filter(|event| {
+        let of = &event.involved_object;
+        [&of.name, &of.namespace, &of.kind].map(Option::as_ref) == [&entry.name, &entry.namespace, &kind].map(Some)
+    });
+    let recent = own.map(|event| {
+        let last = event
+            .series
+            .as_ref()
+            .and_then(|series| series.last_observed_time.as_ref());
+        let time = last
+            .or(event.event_time.as_ref())
+            .map(|time| time.0)
+            .or(event.last_timestamp.as_ref().map(|time| time.0));
+        RecentEvent {
+            time: time.map(|time| format!("{time:.3}")).unwrap_or_default(),
+            warning: event.type_.as_deref() == Some("Warning"),
+            reason: event.reason.clone().unwrap_or_default(),
+            message: event.message.clone().unwrap_or_default(),
+        }
+    });
+    let mut recent: Vec<RecentEvent> = recent.collect();
+    recent.sort_by(|one, other| other.time.cmp(&one.time));
+    recent.truncate(EVENTS);
+    recent
+}

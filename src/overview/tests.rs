@@ -1,0 +1,164 @@
+//! The overview as the terminal and the page show it.
+
+#[path = "../../e2e/browser/situations.rs"]
+mod situations;
+
+use super::entry::{Health, Kind};
+use super::page::{self, Page};
+use super::runbook::{Manual, Runbook};
+use super::server::{Access, StatusServer};
+use super::snapshot::{Observed, Overview};
+use crate::cli::status::screen;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use strum::IntoEnumIterator as _;
+use tower::ServiceExt as _;
+
+fn resource(name: &str) -> Value {
+    let mut all = situations::resources("kafka").unwrap().into_iter();
+    all.find(|one| one["metadata"]["name"] == name).unwrap()
+}
+
+fn observed(resource: Value) -> Observed {
+    let kind = Kind::iter().find(|kind| resource["kind"] == kind.to_string()).unwrap();
+    Observed::parse(kind, serde_json::from_value(resource).unwrap())
+}
+
+fn overview(all: &[Observed]) -> Overview {
+    Overview::of(all, "2026-12-01T09:30:00Z".parse().unwrap())
+}
+
+fn text(overview: &Overview) -> String {
+    console::set_colors_enabled(false);
+    screen::text(overview, &Manual::default())
+}
+
+#[test]
+fn the_first_line_tells_the_situations_of_the_runbooks_apart() {
+    let situations = situations::resources("kafka")
+        .unwrap()
+        .into_iter()
+        .map(observed)
+        .chain([Observed::OperatorDown]);
+    let (mut lines, mut told, mut runbooks) = (String::new(), BTreeSet::new(), BTreeSet::new());
+    let healthy = observed(resource("orders"));
+    for situation in situations {
+        let all = overview(&[healthy.clone(), situation]);
+        let worst = &all.items[0];
+        lines += text(&all).split_inclusive('\n').next().unwrap();
+        runbooks.extend(worst.diagnosis.runbook);
+        assert!(
+            told.insert((worst.kind, worst.diagnosis.reason.clone())) || worst.diagnosis.health == Health::Healthy,
+            "{lines}"
+        );
+    }
+    assert_eq!(runbooks, Runbook::iter().collect());
+    assert!(
+        runbooks
+            .iter()
+            .all(|runbook| std::path::Path::new(&runbook.path()).exists())
+    );
+    insta::assert_snapshot!(lines);
+}
+
+#[test]
+fn a_name_selects_the_cluster_with_its_connectors_and_mirrors() {
+    let mut all = overview(
+        &["orders", "blocked", "east", "pipes", "shop"]
+            .map(resource)
+            .map(observed),
+    );
+    all.retain(|entry| entry.name == "orders");
+    assert_eq!(
+        all.items.iter().map(|entry| &entry.name).collect::<Vec<_>>(),
+        ["shop", "east", "orders", "pipes"]
+    );
+    assert_eq!(all.roots().len(), 1);
+}
+
+#[test]
+fn a_resource_that_this_version_cannot_read_is_unknown() {
+    let mut newer = resource("orders");
+    newer["status"]["rollout"] = json!({"phase": "Other"});
+    assert_eq!(overview(&[observed(newer)]).items[0].diagnosis.health, Health::Unknown);
+}
+
+#[test]
+fn markup_and_control_characters_stay_text() {
+    let overview = &overview(&[observed(resource("markup"))]);
+    let page = Page {
+        overview,
+        manual: &Manual::default(),
+    };
+    let pages = [page.render(None), page.render(Some(&page::id(&overview.items[0])))];
+    assert!(
+        pages
+            .iter()
+            .all(|html| html.contains("&lt;img id=injected") && !html.contains("<img id"))
+    );
+    assert!(!text(overview).contains("\nforged"));
+    for shown in pages.into_iter().chain([text(overview)]) {
+        assert!(
+            shown.contains("\\u001b") && !shown.contains(['\x1b', '\x07', '\r', '\u{9b}', '\u{202e}']),
+            "{shown}"
+        );
+    }
+}
+
+#[test]
+fn the_page_of_100_failing_brokers_and_200_connectors_is_below_100_kib() {
+    let (mut cluster, mut connector, message) = (resource("orders"), resource("shop"), "\"quoted\" words ".repeat(70));
+    let mut node = cluster["status"]["nodes"][0].clone();
+    (
+        node["phase"],
+        node["message"],
+        connector["status"]["conditions"][0]["message"],
+    ) = (json!("Failing"), json!(message), json!(message));
+    cluster["status"]["nodes"] = vec![node; 100].into();
+    let all: Vec<Observed> = [cluster, resource("pipes")]
+        .into_iter()
+        .chain(vec![connector; 200])
+        .map(observed)
+        .collect();
+    let html = Page {
+        overview: &overview(&all),
+        manual: &Manual::default(),
+    }
+    .render(Some("ProductionKafka/kafka/orders"));
+    let bytes = [&html, page::STYLE, page::SCRIPT, page::ICON].concat().len();
+    println!("{bytes} bytes");
+    assert!(html.matches("<progress").count() == 100 && bytes <= 100 << 10);
+}
+
+#[tokio::test]
+async fn the_local_page_needs_its_host_name_and_its_token() {
+    let access = Access::Local {
+        port: 7,
+        token: "secret".into(),
+    };
+    let routes = StatusServer {
+        overview: Box::new(|| overview(&[])),
+        access,
+        manual: Manual::default(),
+    }
+    .routes();
+    for (method, host, path, code) in [
+        ("GET", "127.0.0.1:7", "/secret/", 200),
+        ("GET", "localhost:7", "/secret/page.css", 200),
+        ("GET", "localhost:7", "/secret/other", 404),
+        ("GET", "localhost:7", "/", 403),
+        ("GET", "localhost:7", "//?format=json", 403),
+        ("GET", "localhost:7", "/secre/", 403),
+        ("GET", "localhost:8", "/secret/", 403),
+        ("GET", "localhost.example:7", "/secret/", 403),
+        ("POST", "localhost:7", "/secret/", 405),
+    ] {
+        let request = http::Request::builder().method(method).uri(path).header("host", host);
+        let response = routes
+            .clone()
+            .oneshot(request.body(axum::body::Body::empty()).unwrap())
+            .await
+            .unwrap();
+        assert_eq!(response.status(), code, "{method} {host}{path}");
+    }
+}

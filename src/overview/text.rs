@@ -1,0 +1,37 @@
+//! Numbers and times as people read them.
+
+use jiff::Timestamp;
+
+/// `1,240`
+pub fn number(value: impl Into<i64>) -> String {
+    let value = value.into();
+    match value / 1000 {
+        0 => value.to_string(),
+        thousands => format!("{},{:03}", number(thousands), (value % 1000).abs()),
+    }
+}
+
+/// `1 task`, `2 tasks`
+pub fn count(value: impl TryInto<i64>, noun: &str) -> String {
+    let value = value.try_into().unwrap_or(i64::MAX);
+    format!("{} {noun}{}", number(value), if value == 1 { "" } else { "s" })
+}
+
+/// The time since `time` (RFC 3339), such as `12 min`.
+pub fn age(time: &str, now: Timestamp) -> String {
+    let Ok(time) = time.parse() else {
+        return "unknown".into();
+    };
+    match now.duration_since(time).as_secs().max(0) {
+        seconds @ ..120 => format!("{seconds} s"),
+        seconds @ ..7200 => format!("{} min", seconds / 60),
+        seconds @ ..172_800 => format!("{} h", seconds / 3600),
+        seconds => format!("{} days", seconds / 86_400),
+    }
+}
+
+/// At most this many characters.
+pub fn shortened(text: &str, most: usize) -> String {
+    let end = text.chars().nth(most).map(|_| '…');
+    text.chars().take(most).chain(end).collect()
+}

@@ -1,0 +1,180 @@
+//! Keeps the resources of an overview in memory, with one list and one watch for each kind.
+
+use super::entry::Kind;
+use super::snapshot::{Observed, Overview};
+use crate::api::{GROUP, VERSION};
+use crate::render::labels::operator_selector;
+use crate::runtime::telemetry::with_causes;
+use futures::TryStreamExt as _;
+use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::core::v1::Event;
+use kube::core::{ApiResource, DynamicObject, GroupVersionKind, ObjectMeta, Selector};
+use kube::runtime::watcher;
+use kube::{Api, Client, ResourceExt as _};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use strum::IntoEnumIterator as _;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+const FIRST_LIST: Duration = Duration::from_secs(20);
+const RETRY: Duration = Duration::from_secs(3);
+/// Permissions and definitions rarely change.
+const RETRY_REJECTED: Duration = Duration::from_secs(300);
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Source {
+    Resources(Kind),
+    Events,
+    Operators,
+}
+
+/// The objects of a source by uid, or why they aren't known.
+type Listing = Result<BTreeMap<String, DynamicObject>, String>;
+type Listings = watch::Sender<BTreeMap<Source, Listing>>;
+
+pub struct Watches {
+    listings: Listings,
+    _tasks: JoinSet<()>,
+}
+
+fn sources() -> impl Iterator<Item = Source> {
+    Kind::iter()
+        .map(Source::Resources)
+        .chain([Source::Events, Source::Operators])
+}
+
+impl Watches {
+    /// Returns once each list has ended. Fails if clusters can't be listed. Without a namespace, it watches all.
+    pub async fn start(client: &Client, namespace: Option<&str>) -> Result<Self, String> {
+        let (listings, mut tasks) = (Listings::default(), JoinSet::new());
+        for source in sources() {
+            tasks.spawn(keep_watching(source, source.api(client, namespace), listings.clone()));
+        }
+        let mut changes = listings.subscribe();
+        if tokio::time::timeout(FIRST_LIST, changes.wait_for(|all| all.len() == sources().count()))
+            .await
+            .is_err()
+        {
+            return Err(format!(
+                "the Kubernetes API server hasn't answered within {} s",
+                FIRST_LIST.as_secs()
+            ));
+        }
+        if let Some(Err(why)) = listings.borrow().get(&Source::Resources(Kind::ProductionKafka)) {
+            return Err(format!("list ProductionKafkas: {why}"));
+        }
+        Ok(Self {
+            listings,
+            _tasks: tasks,
+        })
+    }
+
+    pub fn overview(&self) -> Overview {
+        let observed: Vec<Observed> = self
+            .listings
+            .borrow()
+            .iter()
+            .flat_map(|(source, listing)| source.observed(listing))
+            .collect();
+        Overview::of(&observed, jiff::Timestamp::now())
+    }
+}
+
+impl Source {
+    fn api(self, client: &Client, namespace: Option<&str>) -> Api<DynamicObject> {
+        let resource = match self {
+            Self::Resources(kind) => ApiResource::from_gvk(&GroupVersionKind::gvk(GROUP, VERSION, &kind.to_string())),
+            Self::Events => ApiResource::erase::<Event>(&()),
+            Self::Operators => ApiResource::erase::<Deployment>(&()),
+        };
+        match namespace.filter(|_| self != Self::Operators) {
+            Some(namespace) => Api::namespaced_with(client.clone(), namespace, &resource),
+            None => Api::all_with(client.clone(), &resource),
+        }
+    }
+
+    fn selection(self) -> watcher::Config {
+        let all = watcher::Config::default();
+        match self {
+            Self::Resources(_) => all,
+            Self::Events => all.fields(&format!("involvedObject.apiVersion={GROUP}/{VERSION},involvedObject.kind!=KafkaTopic,involvedObject.kind!=KafkaUser")),
+            Self::Operators => all.labels_from(&Selector::from_iter(operator_selector())),
+        }
+    }
+
+    fn observed(self, listing: &Listing) -> Vec<Observed> {
+        match (self, listing.as_ref().map(BTreeMap::values)) {
+            (Self::Resources(kind), Ok(all)) => all.map(|object| Observed::parse(kind, object.clone())).collect(),
+            (Self::Resources(kind), Err(why)) => vec![Observed::unreadable(kind, &ObjectMeta::default(), why.clone())],
+            (Self::Events, Ok(all)) => all
+                .flat_map(|event| event.clone().try_parse().map(Arc::new))
+                .map(Observed::Event)
+                .collect(),
+            (Self::Events, Err(why)) => vec![Observed::Note(format!("events aren't shown: {why}"))],
+            (Self::Operators, Ok(all)) => {
+                let is_down = |one: &&DynamicObject| one.data.pointer("/status/readyReplicas").is_none();
+                if all.clone().all(|one| is_down(&one)) {
+                    return vec![Observed::OperatorDown];
+                }
+                let note = |one: &DynamicObject| {
+                    format!(
+                        "operator {}/{} has no ready pod, so the status of its resources may be out of date",
+                        one.namespace().unwrap_or_default(),
+                        one.name_any()
+                    )
+                };
+                all.filter(is_down).map(note).map(Observed::Note).collect()
+            }
+            (Self::Operators, Err(why)) => {
+                vec![Observed::Note(format!("it's unknown whether the operator runs: {why}"))]
+            }
+        }
+    }
+}
+
+/// Lists again after every error: only a list proves that the objects are current.
+async fn keep_watching(source: Source, api: Api<DynamicObject>, listings: Listings) {
+    while let Err(error) = follow(source, api.clone(), &listings).await {
+        let status = match &error {
+            watcher::Error::InitialListFailed(kube::Error::Api(status))
+            | watcher::Error::WatchStartFailed(kube::Error::Api(status))
+            | watcher::Error::WatchFailed(kube::Error::Api(status))
+            | watcher::Error::WatchError(status) => Some(status),
+            _ => None,
+        };
+        let listing = match status {
+            Some(status) if status.code == 410 => None,
+            Some(status) if status.code == 404 && source == Source::Resources(Kind::ProductionKafka) => Some(Err(
+                "Kubernetes doesn't know this kind: check the context, or install the operator".into(),
+            )),
+            // Earlier versions have fewer kinds.
+            Some(status) if status.code == 404 => Some(Ok(BTreeMap::new())),
+            Some(status) => Some(Err(status.message.clone())),
+            None => Some(Err(with_causes(&error))),
+        };
+        listings.send_modify(|all| all.extend(listing.map(|listing| (source, listing))));
+        let is_rejected = status.is_some_and(|status| matches!(status.code, 403 | 404));
+        tokio::time::sleep(if is_rejected { RETRY_REJECTED } else { RETRY }).await;
+    }
+}
+
+async fn follow(source: Source, api: Api<DynamicObject>, listings: &Listings) -> Result<(), watcher::Error> {
+    let mut events = Box::pin(watcher(api, source.selection()));
+    let mut listed = BTreeMap::new();
+    let row = |mut object: DynamicObject| {
+        (object.metadata.managed_fields, object.metadata.annotations) = (None, None);
+        [(object.uid().unwrap_or_default(), object)]
+    };
+    while let Some(event) = events.try_next().await? {
+        listings.send_modify(|all| match (event, all.get_mut(&source)) {
+            (watcher::Event::InitApply(object), _) => listed.extend(row(object)),
+            (watcher::Event::InitDone, _) => drop(all.insert(source, Ok(std::mem::take(&mut listed)))),
+            (watcher::Event::Apply(object), Some(Ok(known))) => known.extend(row(object)),
+            (watcher::Event::Delete(object), Some(Ok(known))) => drop(known.remove(&object.uid().unwrap_or_default())),
+            _ => {}
+        });
+    }
+    Ok(())
+}

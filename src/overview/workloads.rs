@@ -1,0 +1,175 @@
+//! The entries of mirrors, Connect workers, connectors, backups and restores.
+
+use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Topic, command};
+use super::runbook::Runbook;
+use super::text::{age, count, number};
+use crate::api::{
+    Condition, ConditionStatus, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore,
+    MirrorPhase, RestorePhase, TaskState,
+};
+use jiff::Timestamp;
+use kube::core::ObjectMeta;
+
+/// What the statuses of these kinds have in common.
+struct CommonStatus {
+    observed_generation: Option<i64>,
+    conditions: Vec<Condition>,
+    problems: Vec<String>,
+    /// What it means that the resource isn't ready.
+    unready: Health,
+}
+
+fn entry(kind: Kind, metadata: &ObjectMeta, runbook: Runbook, status: CommonStatus) -> Entry {
+    let mut all = Vec::from_iter(Diagnosis::of_generation(metadata, status.observed_generation));
+    let is_ready = crate::api::conditions::is_true(&status.conditions, ConditionType::Ready);
+    for condition in &status.conditions {
+        let is_proof = condition.is_any(&[ConditionType::CaughtUp, ConditionType::Complete]);
+        let health = match condition.status {
+            ConditionStatus::True if condition.is(ConditionType::Ready) => Health::Healthy,
+            ConditionStatus::False if condition.is(ConditionType::Ready) => status.unready,
+            ConditionStatus::Unknown if condition.is(ConditionType::Ready) || (is_proof && is_ready) => Health::Unknown,
+            ConditionStatus::False if is_proof => Health::Warning,
+            ConditionStatus::True if condition.is(ConditionType::Stalled) => Health::Warning,
+            _ => continue,
+        };
+        let diagnosis = Diagnosis::new(health, &condition.reason, &condition.message);
+        all.push(if health.needs_attention() {
+            diagnosis.see(runbook)
+        } else {
+            diagnosis
+        });
+    }
+    let problems = Some(status.problems).filter(|problems| !problems.is_empty());
+    Entry {
+        conditions: status.conditions,
+        facts: Vec::from_iter(
+            problems.map(|problems| Fact::new(Topic::Problems, format!("{} listed", problems.len()), problems)),
+        ),
+        ..Entry::new(kind, metadata, all)
+    }
+}
+
+fn complete_until(time: Option<&String>, now: Timestamp) -> String {
+    time.map_or_else(
+        || "delay unknown".into(),
+        |time| format!("complete until {} ago", age(time, now)),
+    )
+}
+
+pub fn mirror(resource: &KafkaMirror, now: Timestamp) -> Entry {
+    let status = resource.status.clone().unwrap_or_default();
+    let summary = match (status.phase, &status.if_promoted_now) {
+        (Some(MirrorPhase::Primary), _) => "applications write here".into(),
+        (_, Some(effect)) if effect.lost_records > 0 => {
+            format!("at least {} behind", count(effect.lost_records, "record"))
+        }
+        _ => complete_until(status.complete_until.as_ref(), now),
+    };
+    let unready = if status.phase == Some(MirrorPhase::WaitingForSource) {
+        Health::Critical
+    } else {
+        Health::Warning
+    };
+    let common = CommonStatus {
+        observed_generation: status.observed_generation,
+        conditions: status.conditions,
+        problems: status.problems,
+        unready,
+    };
+    let mut entry = entry(Kind::KafkaMirror, &resource.metadata, Runbook::Mirror, common);
+    entry.diagnosis.command = Some(command("mirror status", &resource.metadata));
+    Entry {
+        cluster: Some(resource.spec.cluster.clone()),
+        summary,
+        ..entry
+    }
+}
+
+pub fn connect(resource: &KafkaConnect) -> Entry {
+    let (status, wanted) = (resource.status.clone().unwrap_or_default(), resource.spec.pods.replicas);
+    let unready = match (status.ready_replicas, wanted) {
+        (_, 0) => Health::Paused,
+        (Some(0), _) => Health::Critical,
+        _ => Health::Warning,
+    };
+    let common = CommonStatus {
+        observed_generation: status.observed_generation,
+        conditions: status.conditions,
+        problems: Vec::new(),
+        unready,
+    };
+    Entry {
+        cluster: Some(resource.spec.cluster.clone()),
+        summary: format!(
+            "{}/{wanted} workers",
+            status.ready_replicas.map_or_else(|| "?".into(), number)
+        ),
+        ..entry(Kind::KafkaConnect, &resource.metadata, Runbook::Connector, common)
+    }
+}
+
+pub fn connector(resource: &KafkaConnector) -> Entry {
+    let status = resource.status.clone().unwrap_or_default();
+    let failures = status
+        .tasks
+        .iter()
+        .filter_map(|task| Some(format!("task {} on {}: {}", task.id, task.worker, task.error.as_ref()?)));
+    let unready = if status.state == Some(TaskState::Failed) {
+        Health::Critical
+    } else {
+        Health::Warning
+    };
+    let common = CommonStatus {
+        observed_generation: status.observed_generation,
+        conditions: status.conditions,
+        problems: failures.collect(),
+        unready,
+    };
+    let mut entry = entry(Kind::KafkaConnector, &resource.metadata, Runbook::Connector, common);
+    if matches!(status.state, Some(TaskState::Paused | TaskState::Stopped)) {
+        entry.diagnosis.health = entry.diagnosis.health.min(Health::Paused);
+    }
+    let summary = resource.spec.class.rsplit('.').next().unwrap_or_default().to_owned();
+    Entry {
+        connect: Some(resource.spec.connect.clone()),
+        summary,
+        ..entry
+    }
+}
+
+pub fn backup(resource: &KafkaBackup, now: Timestamp) -> Entry {
+    let status = resource.status.clone().unwrap_or_default();
+    let common = CommonStatus {
+        observed_generation: status.observed_generation,
+        conditions: status.conditions,
+        problems: status.problems,
+        unready: Health::Warning,
+    };
+    Entry {
+        cluster: Some(resource.spec.cluster.clone()),
+        summary: complete_until(status.complete_until.as_ref(), now),
+        ..entry(Kind::KafkaBackup, &resource.metadata, Runbook::Backup, common)
+    }
+}
+
+pub fn restore(resource: &KafkaRestore) -> Entry {
+    let status = resource.status.clone().unwrap_or_default();
+    let unready = match status.phase {
+        Some(RestorePhase::Restoring) => Health::Progressing,
+        Some(RestorePhase::Planned) => Health::Paused,
+        _ => Health::Warning,
+    };
+    let common = CommonStatus {
+        observed_generation: status.observed_generation,
+        conditions: status.conditions,
+        problems: status.problems,
+        unready,
+    };
+    let [done, all] =
+        [status.restored_records, status.records].map(|records| records.map_or_else(|| "?".into(), number));
+    Entry {
+        cluster: Some(resource.spec.cluster.clone()),
+        summary: format!("{done} of {all} records"),
+        ..entry(Kind::KafkaRestore, &resource.metadata, Runbook::Disaster, common)
+    }
+}

@@ -1,0 +1,41 @@
+//! The definition of the command line, and the pages that use it.
+
+use crate::cli::{command, command_reference, completion};
+
+#[test]
+fn the_page_of_commands_is_generated() {
+    command().debug_assert();
+    assert!(
+        std::fs::read_to_string("docs/commands.md").unwrap() == command_reference::markdown(command()),
+        "run `make crds`"
+    );
+}
+
+#[test]
+fn every_command_with_a_result_prints_json() {
+    let page = command_reference::markdown(command());
+    let without = page.split("\n## ").skip(1).filter(|part| {
+        !part
+            .lines()
+            .any(|line| line.contains("--output") && line.contains("`json`"))
+    });
+    assert_eq!(
+        without.filter_map(|part| part.lines().next()).collect::<Vec<_>>(),
+        ["completion", "run"]
+    );
+}
+
+#[test]
+fn kubectl_completes_commands_flags_and_values() {
+    for (typed, offered) in [
+        ("res", "restart\nresume\n:4\n"),
+        ("mirror sw", "switch\n:4\n"),
+        ("topics a --un", "--under-replicated\n:4\n"),
+        ("status -o j", "json\n:4\n"),
+        ("node-", ":4\n"),
+        ("plan ", ":0\n"),
+    ] {
+        let words: Vec<String> = typed.split(' ').map(Into::into).collect();
+        assert_eq!(completion::for_kubectl(&command(), &words), offered);
+    }
+}
