@@ -124,6 +124,15 @@ networkPolicy:
   # NetworkPolicy peers of cluster DNS. Empty: any address, on port 53.
   dnsPeers: []
 
+# The read-only status page, on port 8081 of the operator. It has no authentication, and shows all watched namespaces.
+statusPage:
+  enabled: false
+  # NetworkPolicy peers that may connect, such as a proxy that authenticates. Empty: only `kubectl port-forward`.
+  from: []
+
+# Address of the published manual. Alerts and the status page link to its runbooks. It replaces prometheusRule.runbooks.
+manualUrl: ""
+
 # PodMonitors for the Prometheus operator: one for the operator, one for the pods of all Kafka clusters.
 podMonitor:
   enabled: false

@@ -100,6 +100,13 @@ spec:
         - --deletion-protection
         - --leader-announcement={{ include "productionkafka.fullname" . }}-leader
         {{- end }}
+        {{- if (.Values.statusPage).enabled }}
+        {{- /* Without peers, the page stays closed even if no NetworkPolicy is enforced. */}}
+        - --status-page-address={{ if .Values.statusPage.from }}[::]{{ else }}127.0.0.1{{ end }}:8081
+        {{- with .Values.manualUrl }}
+        - --manual={{ . }}
+        {{- end }}
+        {{- end }}
         {{- with .Values.extraArgs }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

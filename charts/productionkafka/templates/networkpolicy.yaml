@@ -18,6 +18,12 @@ spec:
     {{- with .Values.networkPolicy.metricsFrom }}
     from: {{- toYaml . | nindent 4 }}
     {{- end }}
+  {{- if and (.Values.statusPage).enabled .Values.statusPage.from }}
+  - ports:
+    - {port: 8081, protocol: TCP}
+    - {port: 15008, protocol: TCP}
+    from: {{- toYaml .Values.statusPage.from | nindent 4 }}
+  {{- end }}
   egress:
   # The Kubernetes API. Most network plugins compare the address of the API server, not that of its Service, and the
   # chart doesn't know that address.

@@ -10,5 +10,9 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- .Files.Get "rules/alerts.yaml" | replace "RUNBOOKS" (trimSuffix "/" .Values.prometheusRule.runbooks) | nindent 2 }}
+  {{- $rules := .Files.Get "rules/alerts.yaml" }}
+  {{- with .Values.manualUrl }}
+  {{- $rules = regexReplaceAll "RUNBOOKS/([-a-z]+)[.]md" $rules (printf "%s/runbooks/${1}.html" (trimSuffix "/" .)) }}
+  {{- end }}
+  {{- $rules | replace "RUNBOOKS" (trimSuffix "/" .Values.prometheusRule.runbooks) | nindent 2 }}
 {{- end }}
