@@ -31,26 +31,42 @@ jobs:
           path: built
           if-no-files-found: error
 
-  macos:
+  command-line:
     # The tests run on Linux only. If the command line doesn't compile here, the release goes without it.
     continue-on-error: true
-    runs-on: macos-15
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {runner: macos-15, target: aarch64-apple-darwin, file: darwin-arm64}
+          - {runner: macos-15, target: x86_64-apple-darwin, file: darwin-amd64}
+          - {runner: windows-2025, target: x86_64-pc-windows-msvc, file: windows-amd64.exe}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - name: Build the command line
-        run: cargo install --locked --path . --root built
-      - run: mv built/bin/productionkafka built/productionkafka-darwin-arm64
+        shell: bash
+        run: |
+          rustup target add "$TARGET"
+          cargo install --locked --path . --root built --target "$TARGET"
+          mv built/bin/productionkafka* "built/productionkafka-$FILE"
+        env:
+          TARGET: ${{ matrix.target }}
+          FILE: ${{ matrix.file }}
+          AWS_LC_SYS_PREBUILT_NASM: "1"
+          # The main thread has 1 MiB of stack on Windows, and 8 MiB where the tests run.
+          CARGO_TARGET_X86_64_PC_WINDOWS_MSVC_RUSTFLAGS: -Clink-arg=-STACK:8388608 -Ctarget-feature=+crt-static
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: built-macos
-          path: built/productionkafka-darwin-arm64
+          name: built-${{ matrix.file }}
+          path: built/productionkafka-${{ matrix.file }}
           if-no-files-found: error
 
   publish:
-    needs: [image, macos]
+    needs: [image, command-line]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:
@@ -81,7 +97,8 @@ jobs:
       - name: Build the other files, push the image and the charts, and sign them
         id: release
         run: |
-          cargo e2e release --tag "$GITHUB_REF_NAME" --image-repository "$IMAGE" --built built --to release --push --sign
+          cargo e2e release --tag "$GITHUB_REF_NAME" --image-repository "$IMAGE" --built built --to release --push --sign \
+            --download-url "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
           # The line is NAME:TAG@DIGEST.
           echo "name=$(cut -d: -f1 release/image.txt)" >> "$GITHUB_OUTPUT"
           echo "digest=$(cut -d@ -f2 release/image.txt)" >> "$GITHUB_OUTPUT"

@@ -97,6 +97,9 @@ pub struct ReleaseArgs {
     /// Repository that the charts will be pushed to [default: `charts` beside the image].
     #[arg(long)]
     pub chart_repository: Option<String>,
+    /// Address at which the files will be, for the krew manifest [default: the folder].
+    #[arg(long, value_name = "URL")]
+    pub download_url: Option<String>,
     /// Git tag of the release. The command fails unless it is `v` and the version of this code.
     #[arg(long)]
     pub tag: Option<String>,

@@ -13,6 +13,7 @@ pub mod artifacts;
 mod bill;
 mod charts;
 mod image;
+mod krew;
 mod notes;
 mod push;
 
@@ -47,6 +48,7 @@ pub fn release(arguments: &ReleaseArgs) -> Result<ExitCode> {
     };
     let built = image::combine(&registry.image, &parts, &to)?;
     let charts = charts::write(&registry, &built.digest, work.path(), &to)?;
+    krew::write(&to, arguments.download_url.as_deref())?;
     notes::write(&registry, &to)?;
     bill::write(work.path(), &to)?;
     sums(&to)?;

@@ -59,7 +59,7 @@ helm install productionkafka oci://{charts}/productionkafka --version {VERSION} 
 ```
 
 Without Helm: `kubectl apply --server-side -f install.yaml`. `dev.yaml` is a small cluster to begin with. The files
-`productionkafka-*` are the command line.
+`productionkafka-*` are the command line, and `productionkafka.yaml` is its krew manifest.
 
 The image `{image}:{VERSION}` and the charts are signed with cosign. `image.txt` has the image's digest.
 
