@@ -98,6 +98,15 @@ pub fn kafka(version: &str) -> Option<Kafka> {
     KAFKA.into_iter().find(|kafka| kafka.version == version)
 }
 
+/// npm packages for the status page. These versions run on the Node.js 18 of Debian 12.
+pub const BROWSER_TOOLS: [&str; 5] = [
+    "puppeteer-core@24.22.0",
+    "axe-core@4.10.3",
+    "typescript@5.9.2",
+    "@types/node@22.18.0",
+    "oxlint@1.12.0",
+];
+
 #[cfg(test)]
 mod tests {
     use super::*;

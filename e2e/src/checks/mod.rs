@@ -31,7 +31,7 @@ const VARIANTS: [(&str, &str); 3] = [
     ("default values", ""),
     (
         "listed namespaces, two replicas, monitoring",
-        "watchNamespaces: [team-a, team-b]\nreplicas: 2\npodMonitor: {enabled: true}\nprometheusRule: {enabled: true, runbooks: https://runbooks.example/kafka}\ndashboards: {enabled: true}\nrbac: {readNodes: false, userRoles: false}\nadmissionPolicies: {images: [registry.example/]}\n",
+        "watchNamespaces: [team-a, team-b]\nreplicas: 2\nstatusPage: {enabled: true, from: [{podSelector: {}}]}\nmanualUrl: https://manual.example/\npodMonitor: {enabled: true}\nprometheusRule: {enabled: true, runbooks: https://runbooks.example/kafka}\ndashboards: {enabled: true}\nrbac: {readNodes: false, userRoles: false}\nadmissionPolicies: {images: [registry.example/]}\n",
     ),
     (
         "no cluster-wide objects, other names, own security contexts",
@@ -131,6 +131,7 @@ fn slow(steps: &mut Steps, only_manifests: bool) {
         steps.step("the released operator compiles", || {
             released::operator(versions::LAST_RELEASE, Purpose::Suites).map(drop)
         });
+        steps.step("JavaScript: types and lints", javascript);
         let lints = "clippy --workspace --all-targets --quiet -- --deny warnings";
         steps.cargo("clippy", lints);
         steps.cargo("unit, golden, layering and CRD tests", "test --workspace --quiet");
@@ -139,6 +140,23 @@ fn slow(steps: &mut Steps, only_manifests: bool) {
             dependencies(OF_THE_SOURCE)
         });
     }
+}
+
+fn javascript() -> Result<()> {
+    let folder = local_cluster::build::browser::scripts()?;
+    for (program, flags) in [
+        ("tsc", "--noEmit --checkJs --strict --skipLibCheck --module nodenext"),
+        ("oxlint", "--deny-warnings"),
+    ] {
+        let mut check = Command::new(folder.join("node_modules/.bin").join(program));
+        exec::quietly(
+            check
+                .args(flags.split(' '))
+                .args(["page.js", "visit.mjs"])
+                .current_dir(&folder),
+        )?;
+    }
+    Ok(())
 }
 
 /// Checks the dependencies against `deny.toml`. Published vulnerabilities are checked only by `cargo e2e release`,

@@ -5,6 +5,7 @@
 //! the same one.
 
 pub mod archive;
+pub mod browser;
 mod cache;
 pub mod conda;
 pub mod crates;

@@ -55,6 +55,13 @@ pub fn for_images() -> Result<()> {
     for_maven()
 }
 
+pub fn for_browser() -> Result<()> {
+    ensure(&[
+        package("chromium", "/usr/bin/chromium"),
+        package("fonts-inter", "/usr/share/fonts/opentype/inter"),
+    ])
+}
+
 pub fn for_npm() -> Result<()> {
     ensure(&[package("npm", "npm")])
 }

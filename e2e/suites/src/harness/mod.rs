@@ -11,10 +11,11 @@ pub mod images;
 pub mod install;
 pub mod kafka_tools;
 mod measurements;
+pub mod plugin;
 mod processes;
 mod report;
 pub mod resources;
-mod server;
+pub mod server;
 pub mod server_pod;
 pub mod suite;
 

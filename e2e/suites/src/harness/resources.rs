@@ -4,6 +4,7 @@
 use super::diagnosis::{self, kinds};
 use super::{Context, Report, install};
 use anyhow::{Result, bail};
+pub use json_patch::merge;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -122,19 +123,6 @@ pub fn wait_message(context: &Context, namespace: &str, object: &str, words: &[&
         }
         Ok(Some(resource))
     })
-}
-
-/// Applies a merge patch to a manifest.
-pub fn merge(manifest: &mut Value, patch: &Value) {
-    match (manifest, patch) {
-        (Value::Object(fields), Value::Object(changes)) => {
-            for (name, change) in changes {
-                merge(fields.entry(name).or_insert(Value::Null), change);
-            }
-            fields.retain(|_, value| !value.is_null());
-        }
-        (manifest, patch) => manifest.clone_from(patch),
-    }
 }
 
 /// A resource of a file in `examples`, with a merge patch.

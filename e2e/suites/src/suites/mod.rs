@@ -12,6 +12,7 @@ mod mirror_faults;
 mod networks;
 mod observability;
 mod operator_rbac;
+mod plugin;
 mod quorum;
 pub mod readme;
 mod release;
@@ -63,6 +64,7 @@ pub const ALL: &[Suite] = &[
     observability::SUITE,
     rolling_updates::SUITE,
     quorum::SUITE,
+    plugin::SUITE,
     mirror::SUITE,
     mirror_faults::SUITE,
     networks::SUITE,

@@ -42,6 +42,15 @@ fn run(context: &Context) -> Result<Report> {
         report.test("manifests as people write them take effect without a restart", || {
             manifests::take_effect(context, &application)
         });
+        report.test(
+            "the kubectl plugin shows the status, topics and logs, and writes a report",
+            || {
+                super::plugin::commands::inspect(
+                    &crate::harness::plugin::Plugin::install(context, NAMESPACE)?,
+                    NAMESPACE,
+                )
+            },
+        );
         report.test("kubectl rollout restart restarts one broker", || {
             manifests::rollout_restart(context)
         });

@@ -1,0 +1,168 @@
+//! The status page in Chromium. Screenshots go to target/e2e/screenshots.
+
+use crate::harness::plugin::Plugin;
+use crate::harness::server::Server;
+use crate::harness::{Context, install, resources};
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::build::{browser, packages};
+use local_cluster::{exec, paths};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+pub const NAMESPACE: &str = "shop";
+/// The operator doesn't watch it, so the statuses that the test writes stay.
+const UNWATCHED: &str = "fleet";
+
+pub struct StatusPage<'a> {
+    plugin: &'a Plugin<'a>,
+    url: String,
+    _server: Server,
+}
+
+impl<'a> StatusPage<'a> {
+    pub fn start(plugin: &'a Plugin<'a>, name: &str, flags: &str) -> Result<Self> {
+        let server = Server::start(&mut plugin.shell(&format!(
+            "exec productionkafka ui --manual https://manual.example {flags} > {name}.url"
+        ))?)?;
+        let printed = || {
+            Ok(std::fs::read_to_string(plugin.folder().join(format!("{name}.url")))?
+                .strip_suffix('\n')
+                .map(str::to_owned))
+        };
+        let url = plugin
+            .context
+            .wait_until("ui prints its address", Duration::from_secs(30), printed)?;
+        Ok(Self {
+            plugin,
+            url,
+            _server: server,
+        })
+    }
+
+    fn open(&self, visits: &Value) -> Result<()> {
+        packages::for_browser()?;
+        let screenshots = paths::repository().join("target/e2e/screenshots");
+        std::fs::create_dir_all(&screenshots)?;
+        let mut node = self.plugin.context.command(&["node"])?;
+        exec::output_with_input(
+            node.arg(browser::scripts()?.join("visit.mjs")).arg(screenshots),
+            &visits.to_string(),
+        )
+        .map(drop)
+    }
+
+    pub fn visit(&self, name: &str, shows: &str) -> Result<()> {
+        self.open(&json!([{"name": name, "url": format!("{}?show=ProductionKafka/{NAMESPACE}/orders", self.url), "shows": shows}]))
+    }
+
+    pub fn healthy(&self) -> Result<()> {
+        self.plugin.eventually("status", 0, &["Healthy"])?;
+        self.visit("real-healthy", "all 6 nodes run")?;
+        let code = self.plugin.sh(&format!(
+            "curl -s -o /dev/null -w '%{{http_code}}' -H 'Host: other.example' {}",
+            self.url
+        ))?;
+        ensure!(code == "403", "another host name gets {code}");
+        let forward = [
+            "kubectl",
+            "-n",
+            install::NAMESPACE,
+            "port-forward",
+            "deploy/productionkafka",
+            "8081",
+        ];
+        let _forward = Server::start(&mut self.plugin.context.command(&forward)?)?;
+        self.plugin
+            .context
+            .wait_until("the operator serves the page", Duration::from_secs(30), || {
+                Ok(self
+                    .plugin
+                    .sh("curl -sSf 'http://127.0.0.1:8081/?format=json'")?
+                    .contains("AllNodesRunning")
+                    .then_some(()))
+            })
+    }
+}
+
+pub fn situations(plugin: &Plugin<'_>) -> Result<()> {
+    let context = plugin.context;
+    context.delete_namespace(UNWATCHED)?;
+    context.restricted_namespace(UNWATCHED)?;
+    create_resources(context)?;
+    plugin.sh(&format!(
+        "set -e; kubectl -n {UNWATCHED} create serviceaccount viewer
+        kubectl -n {UNWATCHED} create rolebinding viewer --clusterrole productionkafka-view --serviceaccount {UNWATCHED}:viewer
+        kubectl config view --raw --minify --flatten > viewer
+        kubectl --kubeconfig viewer config set-credentials viewer --token $(kubectl -n {UNWATCHED} create token viewer)
+        kubectl --kubeconfig viewer config set-context --current --user viewer --namespace {UNWATCHED}"
+    ))?;
+    plugin.expect("status --kubeconfig viewer", 1, &["forbidden"])?;
+    plugin.sh("productionkafka status rolling --kubeconfig viewer | grep 'unknown whether the operator runs'")?;
+    let begun = jiff::Timestamp::now();
+    let page = StatusPage::start(plugin, "viewer", "--kubeconfig viewer")?;
+    let visit = |kind: &str, name: &str, shows: &str| json!({"name": name, "url": format!("{}?show={kind}/{UNWATCHED}/{name}", page.url), "shows": shows});
+    let mut live = visit("ProductionKafka", "rolling", "Restarting");
+    let command = format!(
+        r#"kubectl -n {UNWATCHED} patch pk rolling --subresource status --type merge -p '{{"status":{{"cause":"RolloutHalted"}}}}'"#
+    );
+    resources::merge(
+        &mut live,
+        &json!({"change": {"command": command, "shows": "RolloutHalted"}}),
+    );
+    page.open(&json!([
+        {"name": "all", "url": page.url, "shows": "cluster-99"}, live,
+        visit("ProductionKafka", "quorum-lost", "QuorumLost"), visit("ProductionKafka", "orders", "TaskFailed"),
+        visit("ProductionKafka", "markup", "<img id=injected"),
+        visit("KafkaMirror", "east", "12,400 records behind"), visit("KafkaConnector", "shop", "<debezium>"),
+    ]))?;
+    let mut requests = BTreeMap::<String, usize>::new();
+    for entry in context
+        .audit
+        .as_ref()
+        .context("the audit log")?
+        .since(begun, ":viewer")?
+    {
+        *requests
+            .entry(format!("{} {}", entry.verb, entry.resource()))
+            .or_default() += 1;
+    }
+    println!("          {requests:?}");
+    ensure!(
+        requests.contains_key("watch productionkafkas") && requests.values().all(|count| *count == 1),
+        "more than one request of a kind"
+    );
+    context.delete_namespace(UNWATCHED)
+}
+
+/// The situations, and as many healthy clusters as make 100.
+fn create_resources(context: &Context) -> Result<()> {
+    let mut all = super::situations::resources(UNWATCHED)?;
+    let healthy = all
+        .iter()
+        .find(|one| one.pointer("/metadata/name") == Some(&json!("orders")))
+        .context("orders")?
+        .clone();
+    for index in all.iter().filter(|one| one.get("kind") == healthy.get("kind")).count()..100 {
+        let mut copy = healthy.clone();
+        resources::merge(&mut copy, &json!({"metadata": {"name": format!("cluster-{index}")}}));
+        all.push(copy);
+    }
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": all})
+        .to_string()
+        .replace('\u{9b}', "");
+    context.apply(&list)?;
+    exec::output_with_input(
+        &mut context.command(&[
+            "kubectl",
+            "apply",
+            "--server-side",
+            "--force-conflicts",
+            "--subresource=status",
+            "-f",
+            "-",
+        ])?,
+        &list,
+    )
+    .map(drop)
+}
