@@ -49,7 +49,7 @@ struct Resources {
     are_all: bool,
 }
 
-/// Returns `None` if the cluster has neither backups nor restores, nor anything that they have left. `cluster` is `None` while no broker
+/// Returns `None` if there is neither a cluster, nor a backup or restore. `cluster` is `None` while no broker
 /// answers.
 pub async fn reconcile(
     context: &Context,
@@ -87,9 +87,7 @@ pub async fn reconcile(
     };
     cache.cluster_missing.ended();
     let unused = resources.unused_topics(handle);
-    if is_empty && unused.is_empty() && cache.checked.is_none() {
-        return None;
-    }
+    // Also without any resource: one that was deleted before this process started may have left its ACLs.
     let granted = grant(context, handle, &active, cache).await;
     let written = resources
         .reconcile(
