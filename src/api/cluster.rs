@@ -2,7 +2,7 @@
 
 use super::{
     Capacity, ExtraMetadata, HighAvailability, Listener, Logging, Maintenance, Monitoring, NodePool,
-    ProductionKafkaStatus, Quotas, Security, Tuning, Upgrade,
+    ProductionKafkaStatus, Quotas, Security, Team, Tuning, Upgrade,
 };
 use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
@@ -67,6 +67,12 @@ pub struct ProductionKafkaSpec {
     /// Quotas of all users that have none of their own. Left out: the operator neither sets nor removes them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub default_user_quotas: Option<Quotas>,
+    /// Other namespaces that may have topics and users of this cluster. Removing a team revokes the access of its users, and
+    /// deletes no topic.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 500))]
+    #[x_kube(merge_strategy = kube::core::ListMerge::Map(vec!["namespace".into()]))]
+    pub teams: Vec<Team>,
     /// Broker settings, JVM and kernel settings.
     #[serde(default)]
     pub tuning: Tuning,

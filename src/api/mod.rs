@@ -25,6 +25,7 @@ mod restore;
 mod security;
 pub mod settings;
 mod status;
+mod team;
 mod topic;
 mod tuning;
 mod user;
@@ -73,6 +74,7 @@ pub use status::{
     PartitionProblem, ProductionKafkaStatus, QuorumStatus, RebalanceGoal, RebalancePhase, RebalanceStatus,
     ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus,
 };
+pub use team::{Team, TeamResource};
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};
 pub use tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};
 pub use user::{

@@ -1,4 +1,4 @@
-//! `KafkaTopic`: a topic of a cluster in the same namespace.
+//! `KafkaTopic`: a topic of a cluster.
 
 use super::{Condition, settings};
 use kube::{CustomResource, KubeSchema};
@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
     namespaced,
     status = "KafkaTopicStatus",
     derive = "PartialEq",
-    doc = "A topic of a ProductionKafka cluster in the same namespace.",
+    doc = "A topic of a ProductionKafka cluster.",
     printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.cluster"),
     printcolumn(name = "Partitions", type_ = "integer", json_path = ".status.partitions"),
     printcolumn(name = "Replication", type_ = "integer", json_path = ".status.replicationFactor"),
@@ -32,14 +32,19 @@ use std::collections::BTreeMap;
 /// A topic.
 #[x_kube(
     validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaTopic for the other cluster"),
+    validation = ("has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)", "clusterNamespace can't be changed: delete the resource and create it again"),
     validation = ("has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)", "topicName can't be changed: create another KafkaTopic"),
     validation = ("!has(self.partitions) || !has(oldSelf.partitions) || self.partitions >= oldSelf.partitions", "partitions can't be lowered: Kafka can't take partitions away without losing their records")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaTopicSpec {
-    /// Name of the ProductionKafka in the same namespace.
+    /// Name of the ProductionKafka.
     #[schemars(length(min = 1, max = 30), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))]
     pub cluster: String,
+    /// Namespace of the ProductionKafka, whose `spec.teams` must list the namespace of this resource. Left out: the same one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63), regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"))]
+    pub cluster_namespace: Option<String>,
     /// Name of the topic in Kafka. Left out: `metadata.name`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 249), regex(pattern = r"^[a-zA-Z0-9._-]+$"))]

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
     namespaced,
     status = "KafkaUserStatus",
     derive = "PartialEq",
-    doc = "A user of a ProductionKafka cluster in the same namespace, with credentials, ACLs and quotas.",
+    doc = "A user of a ProductionKafka cluster, with credentials, ACLs and quotas.",
     printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.cluster"),
     printcolumn(name = "Authentication", type_ = "string", json_path = ".spec.authentication.type"),
     printcolumn(name = "Secret", type_ = "string", json_path = ".status.secret"),
@@ -29,15 +29,20 @@ use serde::{Deserialize, Serialize};
 /// A user of applications. The operator creates its credentials and grants what is listed here, nothing else.
 #[x_kube(
     validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaUser for the other cluster"),
+    validation = ("has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)", "clusterNamespace can't be changed: delete the resource and create it again"),
     validation = ("!has(self.listener) || self.authentication.type != 'External'", "listener isn't possible with type: External: such a user has no Secret"),
     validation = ("self.authentication.type == oldSelf.authentication.type", "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"),
     validation = ("!has(self.authentication.principalName) && !has(oldSelf.authentication.principalName) || has(self.authentication.principalName) && has(oldSelf.authentication.principalName) && self.authentication.principalName == oldSelf.authentication.principalName", "authentication.principalName can't be changed: delete the KafkaUser and create it again")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaUserSpec {
-    /// Name of the ProductionKafka in the same namespace.
+    /// Name of the ProductionKafka.
     #[schemars(length(min = 1, max = 30), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))]
     pub cluster: String,
+    /// Namespace of the ProductionKafka, whose `spec.teams` must list the namespace of this resource. Left out: the same one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63), regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"))]
+    pub cluster_namespace: Option<String>,
     pub authentication: UserAuthentication,
     /// Name of the listener whose address the Secret has. Left out: the first one with this authentication inside the Kubernetes
     /// cluster, unless the Secrets have an exposed one already. It doesn't restrict where the user may log in.

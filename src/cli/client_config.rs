@@ -3,6 +3,7 @@
 
 use super::flags::{KubeFlags, OutputFlag};
 use super::output;
+use crate::api::TeamResource;
 use crate::api::{AuthenticationType, KafkaUser, ListenerStatus, ProductionKafka, UserAuthenticationType};
 use crate::k8s::client::ClientError;
 use crate::planner::credential_rotation::Rotation;
@@ -86,7 +87,7 @@ async fn text(args: &Args) -> Result<String, ConfigError> {
     let found = found.map_err(|source| ConfigError::Read(read("KafkaUser", &args.user), source))?;
     let user = found.items.into_iter().next();
     let user = user.ok_or_else(|| ConfigError::Unusable(format!("there's no {}", read("KafkaUser", &args.user))))?;
-    let clusters: Api<ProductionKafka> = Api::namespaced(client.clone(), namespace);
+    let clusters: Api<ProductionKafka> = Api::namespaced(client.clone(), user.cluster_namespace().unwrap_or(namespace));
     let cluster = clusters.get(&user.spec.cluster).await;
     let cluster = cluster.map_err(|source| ConfigError::Read(read("ProductionKafka", &user.spec.cluster), source))?;
     let listener = listener(&user, &cluster, args.listener.as_deref()).map_err(ConfigError::Unusable)?;
@@ -96,7 +97,11 @@ async fn text(args: &Args) -> Result<String, ConfigError> {
     })?;
     let secrets: Api<Secret> = Api::namespaced(client.clone(), namespace);
     let mut held = Vec::new();
-    for name in [&secret, &listener.certificate_authority] {
+    // A team can't read the cluster's Secrets. Its own has the CA, too.
+    for name in [&secret]
+        .into_iter()
+        .chain(user.team().is_none().then_some(&listener.certificate_authority))
+    {
         let found = secrets.get(name).await;
         held.push(found.map_err(|source| ConfigError::Read(read("Secret", name), source))?);
     }

@@ -266,6 +266,7 @@ fn permissions(mirror: &KafkaMirror) -> KafkaUser {
     KafkaUser::new(
         &format!("mirror-{}", mirror.spec.cluster),
         KafkaUserSpec {
+            cluster_namespace: None,
             listener: None,
             cluster: mirror.name_any(),
             authentication: UserAuthentication {

@@ -15,6 +15,7 @@ mod internal_acls;
 mod lost_pod;
 pub mod memory;
 pub(crate) mod mirror;
+pub mod not_allowed;
 pub mod queue;
 pub(crate) mod reconcilers;
 pub(crate) mod resource;

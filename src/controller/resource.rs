@@ -58,7 +58,7 @@ impl Absence {
         let (reason, message) = match self {
             Self::NotFound => (
                 "ClusterNotReady",
-                format!("there is no ProductionKafka {name} in this namespace"),
+                format!("there is no ProductionKafka {name} in namespace {}", key.namespace),
             ),
             Self::Unreachable => (
                 "ClusterNotReady",
@@ -84,6 +84,16 @@ impl Absence {
                 ))
                 .with_reason(HIBERNATED),
             ),
+            Self::NotFound => {
+                let state = self.waiting(key);
+                Some(ReadyState::waiting(
+                    state.reason(),
+                    &format!(
+                        "{}; for one in another namespace, set spec.clusterNamespace",
+                        state.message()
+                    ),
+                ))
+            }
             _ => Some(self.waiting(key)),
         }
     }

@@ -200,6 +200,10 @@ impl<K: Limited> ResourceCache<K> {
         lock(&self.namespaces).get(namespace)?.rows.get(name)?.kept.clone()
     }
 
+    pub fn namespaces(&self) -> std::collections::BTreeSet<String> {
+        lock(&self.namespaces).keys().cloned().collect()
+    }
+
     /// The objects of all namespaces.
     pub fn all(&self) -> impl Iterator<Item = Arc<K>> + use<K> {
         let all = lock(&self.namespaces);

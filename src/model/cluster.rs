@@ -5,7 +5,7 @@ use super::workload::{BrokerLimits, Workload};
 use super::{ClientListener, ClusterNames, ClusterState, KafkaVersion, NodeNames, NodeVolume, dynamic_config};
 use crate::api::{
     Audit, ExtraMetadata, Finalize, KeyAlgorithm, LogLevel, MaintenanceWindow, NetworkPeer, Profile, Quotas,
-    SingleReplicaPartitions, Thresholds, TlsVersion,
+    SingleReplicaPartitions, Team, Thresholds, TlsVersion,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -30,6 +30,7 @@ pub struct Cluster {
     pub service_metadata: ExtraMetadata,
     /// Quotas of users without quotas of their own. `None`: the operator leaves Kafka's default quotas alone.
     pub default_user_quotas: Option<Quotas>,
+    pub teams: Vec<Team>,
     pub profile: Profile,
     /// Broker settings of the profile merged with the user's own. All of them are allowed.
     pub config: BTreeMap<String, String>,

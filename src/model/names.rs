@@ -232,6 +232,14 @@ pub struct ClusterKey {
 }
 
 impl ClusterKey {
+    /// The cluster that a topic or user names.
+    pub fn named_by(resource: &impl crate::api::TeamResource) -> Self {
+        Self {
+            namespace: resource.cluster_namespace().unwrap_or_default().to_owned(),
+            name: resource.cluster_name().to_owned(),
+        }
+    }
+
     pub fn of(resource: &impl kube::ResourceExt) -> Self {
         Self {
             namespace: resource.namespace().unwrap_or_default(),

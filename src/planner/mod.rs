@@ -20,5 +20,6 @@ pub mod revoked_certificates;
 pub mod rolling_update;
 pub mod scram_password;
 pub mod security_controls;
+pub mod teams;
 pub mod topic;
 pub mod topic_config;

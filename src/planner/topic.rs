@@ -3,6 +3,7 @@
 
 use super::ready_state::{self, ReadyState};
 use super::topic_config;
+use crate::api::TeamResource;
 use crate::api::settings::LONGEST_VALUE;
 use crate::api::{ConditionType, DeletionPolicy, KafkaTopic, conditions};
 use crate::kafka::TopicId;
@@ -67,7 +68,7 @@ pub fn factor(topic: &KafkaTopic, cluster: &Cluster) -> i32 {
 /// The oldest resource that asks for a topic manages it. Resources that are being deleted don't count.
 pub fn owners(topics: &[Arc<KafkaTopic>]) -> Owners {
     let mut owners = Owners::new();
-    let age = |topic: &KafkaTopic| (topic.creation_timestamp(), topic.name_any());
+    let age = |topic: &KafkaTopic| (topic.creation_timestamp(), topic.full_name());
     for topic in topics.iter().filter(|topic| !is_deleted(topic)) {
         let owner = owners.entry(name_of(topic)).or_insert_with(|| Arc::clone(topic));
         if age(topic) < age(owner) {
@@ -85,11 +86,11 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
         let message = format!("spec.topicName: {name} is a topic of Kafka itself: choose another name");
         return Some(ReadyState::refused("InternalTopic", &message));
     }
-    let other = owners.get(&name).filter(|owner| owner.name_any() != topic.name_any());
+    let other = owners.get(&name).filter(|owner| owner.full_name() != topic.full_name());
     if let Some(other) = other {
         let message = format!(
             "KafkaTopic {0} manages topic {name}; this resource takes the topic over, with its records, once KafkaTopic {0} is deleted",
-            other.name_any()
+            other.full_name()
         );
         return Some(ReadyState::refused("NameTaken", &message));
     }
@@ -334,7 +335,7 @@ mod tests {
         leaving.metadata.deletion_timestamp = Some(k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(time));
         let all = [aged("b", 2), aged("a", 3), aged("c", 1), Arc::new(leaving)];
         let owners = owners(&all);
-        assert_eq!(owners["shared"].name_any(), "c");
+        assert_eq!(owners["shared"].full_name(), "c");
         let refused = rejection(&all[0], &valid_cluster(), &owners).unwrap();
         assert!(format!("{refused:?}").contains("KafkaTopic c manages topic shared;"));
         assert_eq!(rejection(&all[2], &valid_cluster(), &owners), None);

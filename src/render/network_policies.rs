@@ -11,7 +11,7 @@
 //!
 //! Client ports are open to the `allowedPeers` of the listener and to the operator, which checks the certificate that
 //! brokers present. Without `allowedPeers`, an internal listener is open to every pod of the namespace, and an exposed
-//! one to everybody.
+//! one to everybody. The namespaces of teams are added.
 //!
 //! Traffic of the operator is allowed only from its own namespace, if that is known, because any pod could have the
 //! operator's labels.
@@ -90,7 +90,7 @@ fn brokers(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
     ];
     let mut ingress = vec![from(ports::REPLICATION, peers)];
     let of_clients = by_name(cluster).into_iter();
-    ingress.extend(of_clients.map(|listener| clients(listener, operator)));
+    ingress.extend(of_clients.map(|listener| clients(cluster, listener, operator)));
     let asked: Vec<&OAuth> = by_name(cluster).into_iter().filter_map(oauth).collect();
     let mut egress: Vec<NetworkPolicyEgressRule> = asked.iter().flat_map(|oauth| authorities(oauth)).collect();
     if !asked.is_empty() {
@@ -289,7 +289,7 @@ fn anywhere(port: i32) -> NetworkPolicyEgressRule {
     }
 }
 
-fn clients(listener: &ClientListener, operator: &NetworkPolicyPeer) -> NetworkPolicyIngressRule {
+fn clients(cluster: &Cluster, listener: &ClientListener, operator: &NetworkPolicyPeer) -> NetworkPolicyIngressRule {
     let mut given: Vec<NetworkPolicyPeer> = listener.allowed_peers.iter().map(peer).collect();
     let ports = Some(pod_ports(listener).chain([ports::MESH]).map(tcp).collect());
     if given.is_empty() && listener.with_widest_exposure().is_exposed() {
@@ -303,6 +303,14 @@ fn clients(listener: &ClientListener, operator: &NetworkPolicyPeer) -> NetworkPo
         };
         given.push(whole_namespace);
     }
+    let teams = cluster
+        .teams
+        .iter()
+        .filter(|team| team.listeners.is_empty() || team.listeners.contains(&listener.name));
+    given.extend(teams.map(|team| NetworkPolicyPeer {
+        namespace_selector: Some(labels::matching(labels::namespace(&team.namespace))),
+        ..NetworkPolicyPeer::default()
+    }));
     given.push(operator.clone());
     NetworkPolicyIngressRule {
         from: Some(given),

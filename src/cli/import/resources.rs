@@ -60,6 +60,7 @@ fn topics(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Import
             made.notes.push(format!("topic {name}: its partitions have different numbers of replicas; the resource names the least, {least}, and would take the others down to it"));
         }
         let spec = KafkaTopicSpec {
+            cluster_namespace: None,
             cluster: cluster.to_owned(),
             topic_name: (resource != *name).then(|| name.clone()),
             partitions: i32::try_from(topic.replicas.len()).ok(),
@@ -100,6 +101,7 @@ fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Importe
         let has_password = snapshot.passwords.contains(name);
         let authentication = authentication(name, &resource, has_password, made);
         let spec = KafkaUserSpec {
+            cluster_namespace: None,
             listener: None,
             cluster: cluster.to_owned(),
             authentication,

@@ -95,6 +95,8 @@ fn mark(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates, ad
         .signer()
         .map(CertificateAuthority::cert_pem)
         .hash(&mut hasher);
+    // What teams may grant. A change has all users checked again.
+    format!("{:?} {:?}", cluster.teams, cluster.default_user_quotas).hash(&mut hasher);
     let security = &cluster.security;
     format!(
         "{:?} {:?} {:?} {:?}",

@@ -1,6 +1,6 @@
 //! Reads what the operator would have in its watch caches, and builds the resource as it would be after it's applied.
 
-use crate::api::ProductionKafka;
+use crate::api::{ProductionKafka, Team};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::request::{allowed, bounded};
@@ -48,7 +48,7 @@ pub async fn as_applied(
 }
 
 /// Fills the watch caches from lists.
-pub async fn fill(context: &Context, key: &ClusterKey) -> Result<(), ReconcileError> {
+pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result<(), ReconcileError> {
     children::<ConfigMap>(context, key, ObjectKind::ConfigMap).await?;
     children::<Service>(context, key, ObjectKind::Service).await?;
     children::<NetworkPolicy>(context, key, ObjectKind::NetworkPolicy).await?;
@@ -59,26 +59,28 @@ pub async fn fill(context: &Context, key: &ClusterKey) -> Result<(), ReconcileEr
     let pods: Api<Pod> = Api::namespaced(context.client.clone(), &key.namespace);
     let listed = bounded("list", "Pod", &key.namespace, "", pods.list(&ours(key))).await?;
     feed(listed.items, |event| drop(context.stores.pod_event(&None, event)));
-    let (stores, users, topics) = (
-        &context.stores,
-        resources(context, key).await?,
-        resources(context, key).await?,
-    );
-    feed(users, |event| _ = stores.users.event(&None, event));
-    feed(topics, |event| _ = stores.topics.event(&None, event));
+    for namespace in teams.iter().map(|team| &team.namespace).chain([&key.namespace]) {
+        let (stores, share) = (&context.stores, Some(namespace.clone()));
+        feed(resources(context, namespace).await?, |event| {
+            _ = stores.users.event(&share, event)
+        });
+        feed(resources(context, namespace).await?, |event| {
+            _ = stores.topics.event(&share, event)
+        });
+    }
     Ok(())
 }
 
 /// Without permission to list them, the preview has no ACLs or replication factors.
-async fn resources<K>(context: &Context, key: &ClusterKey) -> Result<Vec<DeserializeGuard<K>>, ReconcileError>
+async fn resources<K>(context: &Context, namespace: &str) -> Result<Vec<DeserializeGuard<K>>, ReconcileError>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + Debug,
 {
     let (api, all) = (
-        Api::<DeserializeGuard<K>>::namespaced(context.client.clone(), &key.namespace),
+        Api::<DeserializeGuard<K>>::namespaced(context.client.clone(), namespace),
         ListParams::default(),
     );
-    let listed = bounded("list", "users and topics", &key.namespace, "", api.list(&all)).await;
+    let listed = bounded("list", "users and topics", namespace, "", api.list(&all)).await;
     Ok(allowed(listed)?.map(|list| list.items).unwrap_or_default())
 }
 

@@ -61,7 +61,7 @@ pub async fn draft_with_restart(
 ) -> Result<Preview, ReconcileError> {
     let key = ClusterKey::of(given);
     let (resource, before) = live::as_applied(context, given).await?;
-    live::fill(context, &key).await?;
+    live::fill(context, &key, &resource.spec.teams).await?;
     let facts =
         validation_facts::gather(context, &resource, CachedFacts::default(), &mut StateCache::default()).await?;
     let mut preview = Preview::of(&key.namespace, &key.name);
@@ -81,6 +81,16 @@ pub async fn draft_with_restart(
         }
     };
     preview.notes.extend(validate::empty_zones(&resource.spec, &facts));
+    let former = before
+        .iter()
+        .flat_map(|before| &before.spec.teams)
+        .filter(|team| !cluster.teams.contains(team));
+    preview.notes.extend(former.map(|team| {
+        format!(
+            "team {} changes or is removed: its users lose the access that it no longer has, and its topics stay",
+            team.namespace
+        )
+    }));
     let before = before.and_then(|before| validate(&before, &facts).ok());
     preview.capacity = capacity::change(before.as_ref(), &cluster);
     let mut settings = context.settings.clone();

@@ -156,7 +156,7 @@ impl Draft<'_> {
         {
             return;
         }
-        let users = self.context.stores.users_of(&cluster_key(names));
+        let users = self.context.stores.users_of(&self.input.cluster);
         for (kind, name) in acls::first(names, &users) {
             preview
                 .objects

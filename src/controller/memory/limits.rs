@@ -67,6 +67,7 @@ impl Limited for ProductionKafka {
             node_pools: Vec::new(),
             listeners: Vec::new(),
             default_user_quotas: None,
+            teams: Vec::new(),
             security: api::Security::default(),
             services: api::ExtraMetadata::default(),
             tuning: api::Tuning::default(),

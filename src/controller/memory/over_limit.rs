@@ -24,8 +24,17 @@ pub async fn report(context: &Context, item: &WorkItem) {
     let (stores, namespace) = (&context.stores, &item.cluster().namespace);
     match item {
         WorkItem::Cluster(_) => report_each(context, &stores.clusters, namespace).await,
-        WorkItem::Users(_) => report_each(context, &stores.users, namespace).await,
-        WorkItem::Topics(_) => report_each(context, &stores.topics, namespace).await,
+        // These may be in the namespaces of teams.
+        WorkItem::Users(_) => {
+            for namespace in stores.users.namespaces() {
+                report_each(context, &stores.users, &namespace).await;
+            }
+        }
+        WorkItem::Topics(_) => {
+            for namespace in stores.topics.namespaces() {
+                report_each(context, &stores.topics, &namespace).await;
+            }
+        }
         WorkItem::Mirrors(_) => report_each(context, &stores.mirrors, namespace).await,
         WorkItem::Backups(_) => {
             report_each(context, &stores.backups, namespace).await;

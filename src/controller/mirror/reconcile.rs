@@ -131,7 +131,7 @@ async fn grant(
     mirrors: &[Ownership],
     cache: &mut MirrorsCache,
 ) -> Result<(), ReconcileError> {
-    let topics = context.stores.select_topics(&handle.key);
+    let topics = context.stores.select_topics(&handle.cluster);
     let mut managed: Vec<String> = topics.objects.iter().map(|topic| name_of(topic)).collect();
     if topics.completeness == Completeness::Unknown {
         // A `KafkaTopic` that can't be read may manage any of the topics that are protected now.

@@ -56,7 +56,7 @@ struct UsersByName(HashMap<String, Arc<KafkaUser>>);
 
 impl UsersByName {
     fn of(context: &Context, handle: &ClusterHandle) -> Self {
-        let users = context.stores.users_of(&handle.key).into_iter();
+        let users = context.stores.users_of(&handle.cluster).into_iter();
         Self(users.map(|user| (name_of(&user), user)).collect())
     }
 

@@ -2,11 +2,10 @@
 
 use super::applied::AppliedConfig;
 use super::snapshot::TopicsSnapshot;
-use crate::api::KafkaTopic;
+use crate::api::{KafkaTopic, TeamResource};
 use crate::controller::resource::ClusterMissing;
 use crate::kafka::TopicId;
 use crate::planner::topic::name_of;
-use kube::ResourceExt;
 use std::collections::{HashMap, HashSet};
 
 #[derive(Default)]
@@ -23,14 +22,14 @@ pub struct TopicsCache {
 
 impl TopicsCache {
     pub(crate) fn of(&mut self, topic: &KafkaTopic) -> &mut CachedTopic {
-        self.resources.entry(topic.name_any()).or_default()
+        self.resources.entry(topic.full_name()).or_default()
     }
 
     /// What the resource has applied to the existing topic.
     pub(crate) fn applied(&self, topic: &KafkaTopic) -> AppliedConfig {
         let found = self.snapshot.topics.get(&name_of(topic));
         let is_other = |applied: &AppliedConfig| applied.topic.zip(found).is_some_and(|(id, found)| id != found.id);
-        let known = self.resources.get(&topic.name_any());
+        let known = self.resources.get(&topic.full_name());
         match known.and_then(|known| known.applied.clone()) {
             Some(applied) if is_other(&applied) => AppliedConfig::default(),
             Some(applied) => applied,

@@ -3,7 +3,7 @@
 //! once, and their topics stay.
 
 use super::{AT_MOST, HELD, Reconciliation};
-use crate::api::KafkaTopic;
+use crate::api::{KafkaTopic, ProductionKafka, Team, TeamResource};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -11,12 +11,13 @@ use crate::controller::queue::requeue::{PENDING, SOON};
 use crate::controller::resource;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::finalizers::{self, Finalizer};
-use crate::k8s::request::bounded;
+use crate::k8s::request::{allowed, bounded};
 use crate::kafka::TopicId;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::internal_topics::is_internal;
 use crate::model::names::ClusterKey;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::teams;
 use crate::planner::topic::{self, FINALIZER, has_finalizer, name_of};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
@@ -82,7 +83,32 @@ impl Reconciliation<'_> {
         if asked.is_empty() {
             return Ok(());
         }
-        let live = Live::read(self.context, self.key).await?;
+        let mut live = Live::default();
+        live.read(self.context, self.key, &self.key.namespace).await?;
+        let is_owner = |team: &&Team| {
+            asked
+                .values()
+                .any(|topic| teams::is_within(&name_of(topic), &team.topic_prefixes))
+        };
+        for team in handle.cluster.teams.iter().filter(is_owner).collect::<Vec<_>>() {
+            let mut own = Live::default();
+            allowed(own.read(self.context, self.key, &team.namespace).await)?;
+            live.claimed.extend(
+                own.claimed
+                    .into_iter()
+                    .filter(|name| teams::is_within(name, &team.topic_prefixes)),
+            );
+            live.doomed.extend(own.doomed);
+        }
+        // One commit may remove a team together with its namespace.
+        if asked.values().any(|topic| topic.team().is_some()) {
+            let (key, api) = (
+                self.key,
+                Api::<ProductionKafka>::namespaced(self.context.client.clone(), &self.key.namespace),
+            );
+            let cluster = bounded("get", "ProductionKafka", &key.namespace, &key.name, api.get(&key.name)).await?;
+            asked.retain(|_, topic| teams::topic_rejection(topic, &cluster.spec.teams).is_none());
+        }
         asked.retain(|_, topic| live.allows(topic));
         self.known.pending = true;
         self.requeue.wait(PENDING);
@@ -94,7 +120,7 @@ impl Reconciliation<'_> {
         if !topic::is_deleted_with_resource(topic) || claimed.contains(&name) || is_internal(&name) {
             return End::Stays;
         }
-        let created = self.known.resources.get(&topic.name_any());
+        let created = self.known.resources.get(&topic.full_name());
         let created = created.and_then(|known| known.created);
         match self.known.snapshot.topics.get(&name) {
             // Kafka has just created the topic, and brokers may not know it yet.
@@ -149,6 +175,7 @@ impl Reconciliation<'_> {
 
 /// The cluster's `KafkaTopic`s, read from the API server instead of the cache. This includes resources that this
 /// version can't parse.
+#[derive(Default)]
 struct Live {
     /// Names of the topics that a resource asks for.
     claimed: HashSet<String>,
@@ -157,27 +184,24 @@ struct Live {
 }
 
 impl Live {
-    async fn read(context: &Context, cluster: &ClusterKey) -> Result<Self, ReconcileError> {
+    async fn read(&mut self, context: &Context, cluster: &ClusterKey, namespace: &str) -> Result<(), ReconcileError> {
         let resource = ApiResource::erase::<KafkaTopic>(&());
-        let api: Api<DynamicObject> = Api::namespaced_with(context.client.clone(), &cluster.namespace, &resource);
-        let mut live = Self {
-            claimed: HashSet::new(),
-            doomed: HashSet::new(),
-        };
+        let api: Api<DynamicObject> = Api::namespaced_with(context.client.clone(), namespace, &resource);
         let mut page = ListParams::default().limit(PAGE);
         loop {
-            let listed = bounded("list", "KafkaTopic", &cluster.namespace, "", api.list(&page)).await?;
-            listed.items.iter().for_each(|topic| live.note(topic, cluster));
+            let listed = bounded("list", "KafkaTopic", namespace, "", api.list(&page)).await?;
+            listed.items.iter().for_each(|topic| self.note(topic, cluster));
             match listed.metadata.continue_.filter(|next| !next.is_empty()) {
                 Some(next) => page.continue_token = Some(next),
-                None => return Ok(live),
+                None => return Ok(()),
             }
         }
     }
 
     fn note(&mut self, topic: &DynamicObject, cluster: &ClusterKey) {
         let text = |field: &str| topic.data.pointer(field).and_then(serde_json::Value::as_str);
-        if text("/spec/cluster") != Some(cluster.name.as_str()) {
+        let namespace = text("/spec/clusterNamespace").or(topic.metadata.namespace.as_deref());
+        if text("/spec/cluster") != Some(cluster.name.as_str()) || namespace != Some(&cluster.namespace) {
             return;
         }
         if topic.metadata.deletion_timestamp.is_none() {

@@ -4,7 +4,7 @@
 use super::applied::AppliedConfig;
 use super::cache::RejectedChange;
 use super::{AT_MOST, Reconciliation};
-use crate::api::KafkaTopic;
+use crate::api::{KafkaTopic, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::queue::requeue::PENDING;
 use crate::controller::resource;
@@ -17,7 +17,6 @@ use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::model::backoff::{backoff, is_waiting};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::topic::{self, Owners, Step};
-use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -122,7 +121,7 @@ impl Reconciliation<'_> {
         let has_created = self
             .known
             .resources
-            .get(&topic.name_any())
+            .get(&topic.full_name())
             .is_some_and(|known| known.created.is_some() || known.applied.is_some());
         self.completeness == Completeness::Unknown
             && !topic::was_applied(topic)
@@ -142,7 +141,7 @@ impl Reconciliation<'_> {
         let mut steps = Steps::default();
         for topic in self.staying.clone() {
             if self.may_belong_to_another(&topic) {
-                ready_states.insert(topic.name_any(), resource::owner_unknown());
+                ready_states.insert(topic.full_name(), resource::owner_unknown());
                 continue;
             }
             match self.next(&topic, handle, owners, learnt) {
@@ -154,11 +153,11 @@ impl Reconciliation<'_> {
                     let applied = found.map(|found| AppliedConfig::all(&topic, found));
                     let known = self.known.of(&topic);
                     (known.applied, known.created) = (applied, None);
-                    ready_states.insert(topic.name_any(), ready_state);
+                    ready_states.insert(topic.full_name(), ready_state);
                     continue;
                 }
                 Some(Step::Report(ready_state)) => {
-                    ready_states.insert(topic.name_any(), ready_state);
+                    ready_states.insert(topic.full_name(), ready_state);
                     continue;
                 }
                 Some(_) if steps.of.len() >= AT_MOST => {
@@ -226,7 +225,7 @@ impl Reconciliation<'_> {
             if let Some(topic) = taken.of.get(&outcome.name)
                 && let Some(ready_state) = self.note(topic, outcome)
             {
-                ready_states.insert(topic.name_any(), ready_state);
+                ready_states.insert(topic.full_name(), ready_state);
             }
         }
         taken.problem.map_or(Ok(ready_states), Err)

@@ -7,6 +7,7 @@ pub(crate) mod execute;
 pub mod reconcile;
 pub mod snapshot;
 pub(crate) mod status;
+mod teams;
 
 use super::cluster::handle::ClusterHandle;
 use super::context::Context;

@@ -8,6 +8,7 @@ use super::cache::TopicsCache;
 use super::snapshot::Interest;
 use super::{CHUNK, HELD, Reconciliation, status};
 use crate::api::KafkaTopic;
+use crate::api::TeamResource;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::Requeue;
@@ -33,13 +34,18 @@ pub async fn reconcile(
     cluster: Option<&ClusterHandle>,
     known: &mut TopicsCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
+    let teams = cluster.map_or_else(
+        || context.stores.requested_teams(key),
+        |handle| handle.cluster.teams.clone(),
+    );
     let Selection {
-        objects: topics,
+        objects: mut topics,
         completeness,
-    } = context.stores.select_topics(key);
+    } = context.stores.naming(&context.stores.topics, key, &teams);
     if topics.is_empty() {
         return None;
     }
+    let rejected = super::teams::RejectedTopics::extract(&mut topics, &teams, context.now());
     let (leaving, staying): (Vec<_>, Vec<_>) = topics.into_iter().partition(|topic| is_deleted(topic));
     let mut reconciliation = Reconciliation {
         context,
@@ -52,7 +58,8 @@ pub async fn reconcile(
         requeue: Requeue::after(CALM),
     };
     let result = reconciliation.run().await;
-    Some(result.map(|()| reconciliation.requeue))
+    let reported = rejected.report(context, &mut reconciliation.requeue).await;
+    Some(result.and(reported).map(|()| reconciliation.requeue))
 }
 
 impl Reconciliation<'_> {
@@ -104,7 +111,7 @@ impl Reconciliation<'_> {
     /// changes that the watch has delivered.
     fn forget(&mut self) {
         let all = self.staying.iter().chain(&self.leaving);
-        let uids = all.map(|topic| (topic.name_any(), topic.uid()));
+        let uids = all.map(|topic| (topic.full_name(), topic.uid()));
         let uids: HashMap<String, String> = uids.map(|(name, uid)| (name, uid.unwrap_or_default())).collect();
         let known = &mut self.known.resources;
         known.retain(|name, known| uids.get(name) == Some(&known.uid));
@@ -124,7 +131,7 @@ impl Reconciliation<'_> {
     /// if its topic is deleted with it: the resource must not disappear first.
     fn missing_finalizers(&self) -> Vec<(Arc<KafkaTopic>, Finalizer)> {
         let wrong = self.staying.iter().filter(|topic| !self.is_held(topic));
-        let failed = |topic: &KafkaTopic| self.known.resources.get(&topic.name_any())?.finalizer_failed_at;
+        let failed = |topic: &KafkaTopic| self.known.resources.get(&topic.full_name())?.finalizer_failed_at;
         let some = finalizers::next(wrong.map(|topic| (failed(topic), Arc::clone(topic))), CHUNK);
         let with = |topic: Arc<KafkaTopic>| {
             let change = if is_deleted_with_resource(&topic) {
@@ -139,7 +146,7 @@ impl Reconciliation<'_> {
 
     /// Whether the finalizer is as it should be, according to the watch or because it was just written.
     pub(super) fn is_held(&self, topic: &KafkaTopic) -> bool {
-        let known = self.known.resources.get(&topic.name_any());
+        let known = self.known.resources.get(&topic.full_name());
         is_deleted_with_resource(topic) == has_finalizer(topic) || known.is_some_and(|known| known.finalizer.is_some())
     }
 
@@ -156,7 +163,7 @@ impl Reconciliation<'_> {
                 self.known.of(topic).finalizer = Some((is_deleted_with_resource(topic), now));
             }
             ready_states
-                .extend(resource::after_finalizer(result, &mut self.requeue).map(|state| (topic.name_any(), state)));
+                .extend(resource::after_finalizer(result, &mut self.requeue).map(|state| (topic.full_name(), state)));
         }
         ready_states
     }
@@ -173,7 +180,7 @@ impl Reconciliation<'_> {
         };
         let topics = self.staying.iter().filter(|topic| self.is_held(topic));
         let all = topics
-            .filter_map(|topic| Some((topic.name_any(), absence.stored(self.key, status::is_ready(topic))?)))
+            .filter_map(|topic| Some((topic.full_name(), absence.stored(self.key, status::is_ready(topic))?)))
             .collect();
         let written = self.write_statuses(all).await;
         for known in self.known.resources.values_mut() {

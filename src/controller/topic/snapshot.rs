@@ -10,7 +10,7 @@ use crate::k8s::resource_cache::Completeness;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::configs::{ConfigEntry, ConfigResource, ConfigSource};
 use crate::kafka::views::PartitionState;
-use crate::model::{Cluster, names};
+use crate::model::Cluster;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::planner::topic::{self, ExistingTopic};
 use jiff::Timestamp;
@@ -131,8 +131,7 @@ pub fn changed_replication_factors(
     cluster: &Cluster,
     kafka: &KafkaSnapshot,
 ) -> BTreeMap<String, usize> {
-    let key = names::cluster_key(&cluster.names);
-    let selection = context.stores.select_topics(&key);
+    let selection = context.stores.select_topics(cluster);
     let topics = selection.objects;
     let named = |topic: &Arc<KafkaTopic>| {
         topic.spec.replication_factor.is_some()

@@ -2,7 +2,7 @@
 
 use super::applied::AppliedConfig;
 use super::{CHUNK, Reconciliation};
-use crate::api::{KafkaTopic, KafkaTopicStatus};
+use crate::api::{KafkaTopic, KafkaTopicStatus, TeamResource};
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::SOON;
 use crate::controller::resource;
@@ -11,7 +11,6 @@ use crate::k8s::{bulk, resource_status};
 use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::topic::{ExistingTopic, name_of};
 use crate::planner::topic_config;
-use kube::ResourceExt;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -56,7 +55,7 @@ impl Reconciliation<'_> {
     pub(crate) fn changed_statuses(&mut self, mut ready_states: BTreeMap<String, ReadyState>) -> Vec<StatusUpdate> {
         let mut statuses = Vec::new();
         for topic in self.staying.clone() {
-            let Some(ready_state) = ready_states.remove(&topic.name_any()) else {
+            let Some(ready_state) = ready_states.remove(&topic.full_name()) else {
                 continue;
             };
             let ready_state = ready_state::of_stub(topic.as_ref()).unwrap_or(ready_state);

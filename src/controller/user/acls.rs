@@ -10,6 +10,7 @@ use super::foreign_access::Others;
 use super::principals::{bindings_of, has_finalizer, name_of, principal};
 use super::snapshot::UsersSnapshot;
 use super::{Reconciliation, acl_job_permissions, acl_job_state, deletion, validation};
+use crate::api::TeamResource;
 use crate::api::{KafkaUser, Pattern, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -83,7 +84,7 @@ impl Reconciliation<'_> {
     /// Determines the ACLs of each user, under each of its names in Kafka.
     pub(super) fn compute_grants(&mut self, refused: &HashMap<String, ReadyState>) {
         for user in &self.staying {
-            let name = user.name_any();
+            let name = user.full_name();
             let Some(cached) = self.cache.users.get_mut(&name) else {
                 continue;
             };
@@ -134,7 +135,7 @@ impl Reconciliation<'_> {
     fn can_wait_for_more_users(&self, missing: &OutdatedPrincipals, snapshot: &UsersSnapshot) -> bool {
         let is_new = |grant: &PrincipalAcls| !snapshot.principals.contains(&grant.principal);
         let follows = |user: &Arc<KafkaUser>| {
-            let cached = self.cache.users.get(&user.name_any());
+            let cached = self.cache.users.get(&user.full_name());
             !has_finalizer(user) && cached.is_some_and(|cached| cached.finalizer_failed_at.is_none())
         };
         !missing.principals.is_empty() && missing.principals.iter().all(is_new) && self.staying.iter().any(follows)
@@ -149,7 +150,7 @@ impl Reconciliation<'_> {
             closed: self.cache.closed.clone(),
         };
         for user in &self.staying {
-            let name = user.name_any();
+            let name = user.full_name();
             let Some(cached) = self.cache.users.get(&name).filter(|cached| cached.mark.is_some()) else {
                 continue;
             };
@@ -193,7 +194,7 @@ impl Reconciliation<'_> {
     /// ACLs that stay in Kafka when their resource is deleted, by principal.
     fn kept(&self) -> AclsByPrincipal {
         let others = |user: &Arc<KafkaUser>| {
-            let others = self.cache.users.get(&user.name_any())?.others.as_ref()?;
+            let others = self.cache.users.get(&user.full_name())?.others.as_ref()?;
             let name = name_of(user);
             let kept = deletion::kept(user, others, &name);
             (!kept.is_empty()).then(|| (format!("User:{name}"), kept))

@@ -4,14 +4,13 @@ use super::cache::UserCache;
 use super::principals::name_of;
 use super::snapshot::UsersSnapshot;
 use super::{Reconciliation, quotas, scram};
-use crate::api::KafkaUser;
+use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::error::ReconcileError;
 use crate::kafka::QuotaChange;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::quotas as quota;
 use crate::planner::ready_state::ReadyState;
-use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
@@ -47,7 +46,7 @@ impl Reconciliation<'_> {
         let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
         // After a failure it's unknown what was written, so Kafka is observed again.
         self.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
-        let resources = self.staying.iter().map(|user| (name_of(user), user.name_any()));
+        let resources = self.staying.iter().map(|user| (name_of(user), user.full_name()));
         let resources: HashMap<String, String> = resources.collect();
         for (name, problem) in scram?.into_iter().chain(limits?) {
             let base = name.split('~').next().unwrap_or(&name);
@@ -68,7 +67,7 @@ impl Reconciliation<'_> {
     ) -> Change {
         let mut change = Change::default();
         for user in &self.staying {
-            let name = user.name_any();
+            let name = user.full_name();
             let cached = self.cache.users.get(&name).filter(|cached| cached.mark.is_some());
             let Some(cached) = cached.filter(|cached| (is_full || !cached.settled) && !refused.contains_key(&name))
             else {

@@ -15,7 +15,7 @@ use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::secrets::{self, SecretData};
 use crate::kafka::{ScramCredential, ScramMechanism};
-use crate::model::{ClientAuth, quantities};
+use crate::model::{ClientAuth, ClusterNames, quantities};
 use crate::planner::credential_rotation::{Facts, Phase, Rotation, principal_name};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::scram_password;
@@ -218,8 +218,12 @@ pub async fn keep(
     texts: &BTreeMap<String, String>,
 ) -> Result<(), ReconcileError> {
     let (name, uid) = (user.name_any(), user.uid().unwrap_or_default());
+    let place = ClusterNames {
+        namespace: user.namespace().unwrap_or_default(),
+        ..handle.cluster.names.clone()
+    };
     let owner = UserOwner {
-        namespace: &handle.key.namespace,
+        namespace: &place.namespace,
         name: &name,
         uid: &uid,
         cluster: &handle.key.name,
@@ -228,9 +232,9 @@ pub async fn keep(
     let secret = render::credentials_secret(&owner, texts).into();
     // Used for one attempt only: after that the Secret may exist, even if the attempt failed.
     if std::mem::take(&mut cached.is_absent) {
-        return secrets::make(context, &handle.cluster.names, &secret).await;
+        return secrets::make(context, &place, &secret).await;
     }
-    secrets::keep(context, &handle.cluster.names, &secret).await
+    secrets::keep(context, &place, &secret).await
 }
 
 /// Reads the credentials in the user's Secret. The outer `None` means that the Secret doesn't exist, the inner one that

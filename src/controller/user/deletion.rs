@@ -10,7 +10,7 @@ use super::principals::{FINALIZER, has_finalizer, mtls_names, name_of};
 use super::revoked_certificates::{self, is_recorded};
 use super::scram;
 use super::snapshot::UsersSnapshot;
-use crate::api::{KafkaUser, UserAuthenticationType};
+use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
@@ -19,7 +19,6 @@ use crate::kafka::AclBinding;
 use crate::model::names::ClusterKey;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::quotas;
-use kube::ResourceExt;
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
@@ -86,7 +85,7 @@ pub fn change(user: &KafkaUser, others: &Others, snapshot: &UsersSnapshot) -> Ch
 
 /// Whether nothing that belongs to the resource is left in Kafka.
 pub fn is_gone(user: &KafkaUser, cache: &UsersCache) -> bool {
-    let cached = cache.users.get(&user.name_any());
+    let cached = cache.users.get(&user.full_name());
     let Some(others) = cached.and_then(|cached| cached.others.as_ref()) else {
         return true;
     };
@@ -131,7 +130,7 @@ pub async fn remove_finalizers(
         .collect();
     let ended = finalizers::of_each(context, FINALIZER, free).await?;
     for (user, _) in ended.iter().filter(|(_, ended)| ended.is_ok()) {
-        cache.users.remove(&user.name_any());
+        cache.users.remove(&user.full_name());
     }
     first_problem(ended).map(|()| kept.is_empty())
 }

@@ -21,6 +21,7 @@ pub(crate) mod secret_updates;
 pub(crate) mod snapshot;
 pub(crate) mod status;
 pub(crate) mod succession;
+mod teams;
 mod validation;
 
 use super::cluster::handle::ClusterHandle;
@@ -46,7 +47,7 @@ pub(crate) struct Reconciliation<'a> {
     pub(crate) cache: &'a mut UsersCache,
     /// Users that aren't being deleted.
     pub(crate) staying: Vec<Arc<KafkaUser>>,
-    /// Users that are being deleted.
+    /// Users that are being deleted, or whose team was removed.
     pub(crate) leaving: Vec<Arc<KafkaUser>>,
     /// Whether these are all users, as far as that was known when they were taken from the cache.
     pub(crate) completeness: Completeness,

@@ -7,13 +7,12 @@ use super::foreign_access::{Others, principal};
 use super::principals::{has_finalizer, name_of};
 use super::snapshot::UsersSnapshot;
 use super::{Reconciliation, password_from};
-use crate::api::KafkaUser;
+use crate::api::{KafkaUser, TeamResource};
 use crate::controller::resource;
 use crate::k8s::resource_cache::Completeness;
 use crate::planner::quotas;
 use crate::planner::ready_state::ReadyState;
 use jiff::Timestamp;
-use kube::ResourceExt;
 use std::collections::{BTreeSet, HashMap};
 
 /// What Kafka has of a user before a resource is applied to it.
@@ -57,7 +56,7 @@ impl Reconciliation<'_> {
     pub(crate) fn note_applied(&mut self) {
         let now = self.context.now();
         for user in self.staying.iter().chain(&self.leaving) {
-            let cached = self.cache.users.entry(user.name_any()).or_default();
+            let cached = self.cache.users.entry(user.full_name()).or_default();
             if cached.others.is_some() {
                 continue;
             }
@@ -73,7 +72,7 @@ impl Reconciliation<'_> {
     /// When the newest resource that was never applied was first seen. Kafka must be observed after that.
     pub(crate) fn newest(&self) -> Option<Timestamp> {
         let ours = self.staying.iter().filter(|user| has_finalizer(user));
-        let new = ours.filter_map(|user| self.cache.users.get(&user.name_any()));
+        let new = ours.filter_map(|user| self.cache.users.get(&user.full_name()));
         let new = new.filter(|cached| cached.others.is_none());
         new.filter_map(|cached| cached.seen.map(|(_, at)| at)).max()
     }
@@ -82,8 +81,12 @@ impl Reconciliation<'_> {
     pub(crate) fn endangered(&self) -> BTreeSet<String> {
         let all = self.staying.iter().chain(&self.leaving);
         let is_endangered = |user: &KafkaUser| {
-            let cached = self.cache.users.get(&user.name_any());
-            cached.is_none_or(|cached| cached.others.as_ref().is_none_or(|others| !others.acls.is_empty()))
+            let cached = self.cache.users.get(&user.full_name());
+            // A team's user whose spec isn't applied may have ACLs that the team has lost.
+            cached.is_none_or(|cached| {
+                (user.team().is_some() && !cached.settled)
+                    || cached.others.as_ref().is_none_or(|others| !others.acls.is_empty())
+            })
         };
         all.filter(|user| is_endangered(user))
             .map(|user| principal(user))
@@ -95,7 +98,7 @@ impl Reconciliation<'_> {
     pub(crate) fn note_foreign_access(&mut self, is_full: bool, prunes: bool) {
         let snapshot = self.cache.snapshot.as_ref().filter(|_| is_full);
         for user in self.staying.iter().chain(&self.leaving) {
-            let cached = self.cache.users.get_mut(&user.name_any());
+            let cached = self.cache.users.get_mut(&user.full_name());
             let Some((cached, others)) = cached.and_then(|cached| {
                 let others = cached.others.clone().filter(|others| !others.is_empty())?;
                 Some((cached, others))
@@ -133,11 +136,11 @@ impl Reconciliation<'_> {
             let is_new = self
                 .cache
                 .users
-                .get(&user.name_any())
+                .get(&user.full_name())
                 .is_none_or(|cached| cached.others.is_none());
             if is_new && (snapshot.scram.contains_key(&name_of(user)) || snapshot.principals.contains(&principal(user)))
             {
-                refused.entry(user.name_any()).or_insert_with(resource::owner_unknown);
+                refused.entry(user.full_name()).or_insert_with(resource::owner_unknown);
             }
         }
     }

@@ -39,7 +39,17 @@ pub async fn read(context: &Context, user: &KafkaUser, cached: &mut UserCache) -
         return Ok(Source::Generated);
     };
     let key = secret_key(&user.namespace().unwrap_or_default(), &from.secret_name);
-    let secret = request::get(context, &key).await?;
+    // The name becomes a part of the request's path.
+    let is_name = !from.secret_name.starts_with('.')
+        && from
+            .secret_name
+            .bytes()
+            .all(|sign| sign.is_ascii_alphanumeric() || b"-.".contains(&sign));
+    let secret = if is_name {
+        request::get(context, &key).await?
+    } else {
+        None
+    };
     let name = user.name_any();
     if secret.as_ref().is_some_and(|secret| is_for(secret, &name)) {
         cached.unnamed = None;

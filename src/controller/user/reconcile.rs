@@ -5,10 +5,13 @@
 
 use super::cache::UsersCache;
 use super::principals::{FINALIZER, has_finalizer};
+use super::teams;
 use super::{CHUNK, Reconciliation, acl_job_state, deletion, refresh, validation};
 use crate::api::KafkaUser;
+use crate::api::TeamResource;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
+use crate::controller::not_allowed;
 use crate::controller::queue::requeue::{Requeue, SOON};
 use crate::controller::resource;
 use crate::error::ReconcileError;
@@ -33,18 +36,24 @@ pub async fn reconcile(
     cluster: Option<&ClusterHandle>,
     cache: &mut UsersCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
+    let teams = cluster.map_or_else(
+        || context.stores.requested_teams(key),
+        |handle| handle.cluster.teams.clone(),
+    );
     let Selection {
         objects: users,
         completeness,
-    } = context.stores.select_users(key);
+    } = context.stores.naming(&context.stores.users, key, &teams);
     let is_there = context.stores.clusters.get(&key.namespace, &key.name).is_some();
     if users.is_empty() && !is_there {
         cache.report.trouble = None;
         return None;
     }
-    let (leaving, staying): (Vec<_>, Vec<_>) = users
-        .into_iter()
-        .partition(|user| user.metadata.deletion_timestamp.is_some());
+    let teams::SortedUsers {
+        staying,
+        leaving,
+        unreported,
+    } = teams::sort(users, &teams, cluster.is_some(), context.now());
     let mut reconciliation = Reconciliation {
         context,
         cluster,
@@ -55,6 +64,7 @@ pub async fn reconcile(
         requeue: Requeue::after(CALM),
     };
     let result = reconciliation.run(key).await;
+    not_allowed::report(context, unreported, &mut reconciliation.requeue).await;
     Some(result.map(|()| reconciliation.requeue))
 }
 
@@ -95,6 +105,7 @@ impl Reconciliation<'_> {
             mut refused,
             mut tolerated,
         } = validation::of(&self.staying, handle, &self.cache.users);
+        teams::reject(&self.staying, handle, self.cache, &mut refused);
         self.postpone_adoptions(&mut refused);
         for (name, cached) in &mut self.cache.users {
             cached.tolerated = tolerated.remove(name);
@@ -106,6 +117,7 @@ impl Reconciliation<'_> {
         self.compute_grants(&refused);
         self.change_kafka(handle, &refused, is_full, &mut ready_states).await?;
         self.write_acls(handle, &refused, is_full).await?;
+        teams::revoke_excess(&self.staying, handle, self.cache).await?;
         let in_use = self.names_in_use();
         if !deletion::remove_finalizers(self.context, self.cache, &self.leaving, &in_use).await? {
             self.requeue.sooner(SOON);
@@ -119,7 +131,7 @@ impl Reconciliation<'_> {
             .staying
             .iter()
             .chain(&self.leaving)
-            .map(|user| (user.name_any(), user.uid().unwrap_or_default()))
+            .map(|user| (user.full_name(), user.uid().unwrap_or_default()))
             .collect();
         self.cache
             .users
@@ -134,7 +146,7 @@ impl Reconciliation<'_> {
     /// any time, and what was created for it would stay in Kafka.
     fn missing_finalizers(&self) -> Vec<(Arc<KafkaUser>, Finalizer)> {
         let loose = self.staying.iter().filter(|user| !has_finalizer(user));
-        let failed = |user: &KafkaUser| self.cache.users.get(&user.name_any())?.finalizer_failed_at;
+        let failed = |user: &KafkaUser| self.cache.users.get(&user.full_name())?.finalizer_failed_at;
         let some = finalizers::next(loose.map(|user| (failed(user), user)), CHUNK);
         some.into_iter()
             .map(|user| (Arc::clone(user), Finalizer::Add))
@@ -150,7 +162,7 @@ impl Reconciliation<'_> {
         let now = self.context.now();
         let mut ready_states = BTreeMap::new();
         for (user, result) in ended {
-            let name = user.name_any();
+            let name = user.full_name();
             self.cache.users.entry(name.clone()).or_default().finalizer_failed_at = result.is_err().then_some(now);
             ready_states.extend(resource::after_finalizer(result, &mut self.requeue).map(|state| (name, state)));
         }
@@ -168,7 +180,7 @@ impl Reconciliation<'_> {
         };
         let users = self.staying.iter();
         let all = users
-            .filter_map(|user| Some((user.name_any(), absence.stored(key, is_ready(user))?)))
+            .filter_map(|user| Some((user.full_name(), absence.stored(key, is_ready(user))?)))
             .collect();
         for cached in self.cache.users.values_mut() {
             cached.settled = false;

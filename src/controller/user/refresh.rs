@@ -40,7 +40,13 @@ pub async fn refresh(
     let acls = admin.describe_acls(AclFilter::any()).await;
     let acls = acls.map_err(in_kafka("read ACLs"))?;
     let mut single = BTreeMap::<String, BTreeSet<AclBinding>>::new();
-    for acl in acls.iter().filter(|acl| endangered.contains(&acl.principal)) {
+    let is_endangered = |name: &str| {
+        endangered.contains(name)
+            || name
+                .split_once('~')
+                .is_some_and(|(first, _)| endangered.contains(first))
+    };
+    for acl in acls.iter().filter(|acl| is_endangered(&acl.principal)) {
         single.entry(acl.principal.clone()).or_default().insert(acl.clone());
     }
     let entries = scram.len() + quotas.len() + acls.len();

@@ -11,12 +11,11 @@ use super::foreign_access::Others;
 use super::principals::{has_finalizer, name_of};
 use super::snapshot::UsersSnapshot;
 use super::{Reconciliation, acls, quotas, scram};
-use crate::api::KafkaUser;
+use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::error::ReconcileError;
 use crate::kafka::{AclBinding, KafkaAdmin, Outcomes};
 use crate::planner::acl::batches::{AclState, PrincipalAcls};
-use kube::ResourceExt;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -55,7 +54,7 @@ impl Reconciliation<'_> {
                 self.requeue.sooner(Duration::ZERO);
                 break;
             }
-            let cached = self.cache.users.get(&user.name_any());
+            let cached = self.cache.users.get(&user.full_name());
             let Some(others) = cached.and_then(|cached| cached.others.as_ref()) else {
                 continue;
             };

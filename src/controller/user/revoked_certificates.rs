@@ -7,6 +7,7 @@ use super::cache::{Record, UserCache, UsersCache};
 use super::foreign_access::was_applied;
 use super::principals::name_of;
 use super::{Reconciliation, credentials};
+use crate::api::TeamResource;
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -38,14 +39,14 @@ impl Reconciliation<'_> {
         load(context, &handle.cluster.names, &mut self.cache.former).await?;
         let mut wanted = self.cache.former.known();
         for user in &self.leaving {
-            let cached = self.cache.users.get(&user.name_any());
-            if let Some(certificates) = cached.and_then(|cached| certificates(user, cached, handle)) {
+            let cached = self.cache.users.get(&user.full_name());
+            if let Some(certificates) = cached.and_then(|cached| certificates(user, cached, handle, now)) {
                 wanted.add(&user.name_any(), certificates);
             }
         }
         wanted.expire(now);
         for user in &self.staying {
-            let Some(cached) = self.cache.users.get_mut(&user.name_any()) else {
+            let Some(cached) = self.cache.users.get_mut(&user.full_name()) else {
                 continue;
             };
             let is_mtls = user.spec.authentication.kind == UserAuthenticationType::Mtls;
@@ -67,9 +68,21 @@ impl Reconciliation<'_> {
 }
 
 /// The certificates of a user that is being deleted, if it has had any.
-fn certificates(user: &KafkaUser, cached: &UserCache, handle: &ClusterHandle) -> Option<Certificates> {
+fn certificates(
+    user: &KafkaUser,
+    cached: &UserCache,
+    handle: &ClusterHandle,
+    now: jiff::Timestamp,
+) -> Option<Certificates> {
     let is_holder = user.spec.authentication.kind == UserAuthenticationType::Mtls && cached.others.is_some();
-    let deleted = user.metadata.deletion_timestamp.as_ref().filter(|_| is_holder)?.0;
+    // The user of a removed team has no time of deletion. The nearest hour keeps the record the same meanwhile.
+    let deleted = user
+        .metadata
+        .deletion_timestamp
+        .as_ref()
+        .map(|time| time.0)
+        .or(now.round(jiff::Unit::Hour).ok())
+        .filter(|_| is_holder)?;
     let lifetime = handle.cluster.security.leaf_lifetime.saturating_add(LATE);
     let own = cached.own.as_ref().map(|own| own.rotation.generation);
     Some(Certificates {

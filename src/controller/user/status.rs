@@ -5,6 +5,7 @@ use super::credentials::{self, PASSWORD_UNKNOWN};
 use super::foreign_access::was_applied;
 use super::principals::{bindings_of, name_of, principal};
 use super::{CHUNK, Reconciliation, password_from};
+use crate::api::TeamResource;
 use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::SOON;
@@ -79,7 +80,7 @@ impl Reconciliation<'_> {
         let context = self.context;
         let taken: Vec<_> = work
             .into_iter()
-            .filter_map(|(user, ready_state)| Some((self.cache.users.remove(&user.name_any())?, user, ready_state)))
+            .filter_map(|(user, ready_state)| Some((self.cache.users.remove(&user.full_name())?, user, ready_state)))
             .collect();
         let tasks = taken.into_iter().map(|(mut cached, user, ready_state)| async move {
             let said = report(context, &user, &mut cached, &ready_state).await;
@@ -98,7 +99,7 @@ impl Reconciliation<'_> {
                     .wait(credentials::overlap(&user), cached.in_place_since, context.now());
                 self.requeue.sooner(waits.max(Duration::from_secs(1)));
             }
-            self.cache.users.insert(user.name_any(), cached);
+            self.cache.users.insert(user.full_name(), cached);
             problem = problem.or(said.err());
         }
         problem.map_or(Ok(()), Err)
@@ -108,7 +109,7 @@ impl Reconciliation<'_> {
     fn changed_statuses(&mut self, ready_states: &mut BTreeMap<String, ReadyState>, is_full: bool) -> Vec<UserState> {
         let mut work = Vec::new();
         for user in &self.staying {
-            let name = user.name_any();
+            let name = user.full_name();
             let Some(cached) = self.cache.users.get(&name) else {
                 continue;
             };

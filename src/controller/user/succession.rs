@@ -7,6 +7,7 @@
 use super::Reconciliation;
 use super::cache::UserCache;
 use super::principals::{has_finalizer, name_of};
+use crate::api::TeamResource;
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::planner::ready_state::ReadyState;
 use kube::ResourceExt;
@@ -28,11 +29,11 @@ impl Reconciliation<'_> {
         let deleted: HashMap<String, &KafkaUser> = deleted.map(|user| (name_of(user), user.as_ref())).collect();
         let mut heirs: Vec<_> = self.staying.iter().collect();
         heirs.retain(|user| deleted.contains_key(&name_of(user)) && !self.is_applied(user));
-        heirs.sort_by_cached_key(|user| (user.creation_timestamp(), user.name_any()));
+        heirs.sort_by_cached_key(|user| (user.creation_timestamp(), user.full_name()));
         // The oldest resource gets a name, so it decides for all that ask for that name.
         let mut must_wait = HashMap::new();
         for user in heirs {
-            let (name, cached) = (name_of(user), self.cache.users.get(&user.name_any()));
+            let (name, cached) = (name_of(user), self.cache.users.get(&user.full_name()));
             if let (Some(former), Some(cached)) = (deleted.get(&name), cached.filter(|cached| cached.barred.is_none()))
             {
                 must_wait
@@ -41,10 +42,10 @@ impl Reconciliation<'_> {
             }
         }
         for user in &self.staying {
-            if let Some(cached) = self.cache.users.get_mut(&user.name_any()) {
+            if let Some(cached) = self.cache.users.get_mut(&user.full_name()) {
                 let name = name_of(user);
                 let waits = cached.others.is_none() && must_wait.get(&name) == Some(&true);
-                cached.waits_for = deleted.get(&name).filter(|_| waits).map(|former| former.name_any());
+                cached.waits_for = deleted.get(&name).filter(|_| waits).map(|former| former.full_name());
             }
         }
     }
@@ -66,7 +67,7 @@ impl Reconciliation<'_> {
     fn is_applied(&self, user: &KafkaUser) -> bool {
         self.cache
             .users
-            .get(&user.name_any())
+            .get(&user.full_name())
             .is_some_and(|cached| cached.others.is_some())
     }
 }

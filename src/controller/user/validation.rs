@@ -6,6 +6,7 @@ use super::cache::UserCache;
 use super::principals::{has_finalizer, mtls_names, name_of};
 use super::snapshot::UsersSnapshot;
 use super::{credentials, scram};
+use crate::api::TeamResource;
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::model::Findings;
@@ -55,12 +56,12 @@ pub struct UserFindings {
 
 /// If a deleted user's certificate has the name that this user asks for in Kafka: until when nobody may have that name.
 fn blocked_until(user: &KafkaUser, users: &HashMap<String, UserCache>) -> Option<Timestamp> {
-    users.get(&user.name_any())?.barred
+    users.get(&user.full_name())?.barred
 }
 
 /// The deleted user whose access has to be revoked before this one gets its name.
 fn predecessor<'a>(user: &KafkaUser, users: &'a HashMap<String, UserCache>) -> Option<&'a str> {
-    users.get(&user.name_any())?.waits_for.as_deref()
+    users.get(&user.full_name())?.waits_for.as_deref()
 }
 
 /// Names in Kafka of all users that may have them.
@@ -74,7 +75,7 @@ pub fn names(staying: &[Arc<KafkaUser>], users: &HashMap<String, UserCache>) -> 
 /// Checks all users of a cluster.
 pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<String, UserCache>) -> UserFindings {
     let mut oldest: HashMap<String, &Arc<KafkaUser>> = HashMap::new();
-    let age = |user: &KafkaUser| (user.creation_timestamp(), user.name_any());
+    let age = |user: &KafkaUser| (user.creation_timestamp(), user.full_name());
     for user in staying.iter().filter(|user| blocked_until(user, users).is_none()) {
         let first = oldest.entry(name_of(user)).or_insert(user);
         if age(user) < age(first) {
@@ -83,8 +84,8 @@ pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<St
     }
     let mut judged = UserFindings::default();
     for user in staying {
-        let name = user.name_any();
-        let other = oldest.get(&name_of(user)).filter(|first| first.name_any() != name);
+        let name = user.full_name();
+        let other = oldest.get(&name_of(user)).filter(|first| first.full_name() != name);
         let finding = match (blocked_until(user, users), other) {
             (Some(until), _) => Some(Finding::Refused(of_certificate(user, until, handle))),
             (None, Some(other)) => Some(Finding::Refused(taken(user, other))),
@@ -133,7 +134,7 @@ fn invalid(problem: &str) -> Finding {
 fn taken(user: &KafkaUser, other: &KafkaUser) -> ReadyState {
     let message = format!(
         "KafkaUser {0} manages {1}; this resource manages it once KafkaUser {0} is deleted",
-        other.name_any(),
+        other.full_name(),
         name_of(user)
     );
     ReadyState::refused("NameTaken", &message)
@@ -157,7 +158,7 @@ fn of_certificate(user: &KafkaUser, until: Timestamp, handle: &ClusterHandle) ->
 /// its name before.
 fn newer(user: &KafkaUser, staying: &[Arc<KafkaUser>], users: &HashMap<String, UserCache>) -> Option<Finding> {
     let is_applied = users
-        .get(&user.name_any())
+        .get(&user.full_name())
         .is_some_and(|cached| cached.others.is_some());
     let name = name_of(user);
     if let Some(problem) = reserved(&name, staying) {
@@ -219,7 +220,7 @@ fn reserved(name: &str, staying: &[Arc<KafkaUser>]) -> Option<String> {
             "spec.authentication.principalName: {name} is a name of the operator or of Kafka: choose another one"
         ));
     }
-    let holder = holder(name, staying)?.name_any();
+    let holder = holder(name, staying)?.full_name();
     Some(format!(
         "spec.authentication.principalName: {name} is a name of KafkaUser {holder}: choose another one"
     ))
@@ -247,7 +248,7 @@ pub fn orphaned_acls(
     // Only its Secret says which of its names a user has now.
     let is_read = |user: &KafkaUser| {
         users
-            .get(&user.name_any())
+            .get(&user.full_name())
             .is_some_and(|cached| cached.mark.is_some() && cached.own.is_some())
     };
     let unread = staying
@@ -259,7 +260,7 @@ pub fn orphaned_acls(
         .filter(|user| {
             has_finalizer(user)
                 && users
-                    .get(&user.name_any())
+                    .get(&user.full_name())
                     .is_some_and(|cached| cached.others.is_some())
         })
         .map(|user| name_of(user))

@@ -7,15 +7,18 @@
 
 use super::endpoints::Slice;
 use crate::api::{
-    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka, Team,
+    TeamResource,
 };
 use crate::k8s::limits::MemoryLimit;
 use crate::k8s::object_cache::{Table, Tables, WatchNamespace, feed, lock, rows_of};
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
-use crate::k8s::resource_cache::{ResourceCache, Selection};
-use crate::model::names::ClusterKey;
+use crate::k8s::resource_cache::{Completeness, Limited, ResourceCache, Selection};
+use crate::model::Cluster;
+use crate::model::names::{ClusterKey, cluster_key};
 use crate::overview::snapshot::Observed;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::teams;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::ResourceExt;
@@ -206,15 +209,49 @@ impl WatchCache {
         resource.is_some_and(|resource| resource.spec.maintenance.hibernated)
     }
 
-    /// The users of a cluster, sorted by name.
-    pub fn users_of(&self, cluster: &ClusterKey) -> Vec<Arc<KafkaUser>> {
-        self.select_users(cluster).objects
+    /// The resources that name a cluster, from all namespaces, whether it allows them or not.
+    pub fn naming<K: Limited + TeamResource>(
+        &self,
+        all: &ResourceCache<K>,
+        cluster: &ClusterKey,
+        teams: &[Team],
+    ) -> Selection<K> {
+        let names_it =
+            |one: &K| one.cluster_namespace() == Some(&cluster.namespace) && one.cluster_name() == cluster.name;
+        let mut selection = all.select(&cluster.namespace, names_it);
+        let mut is_partial = teams.iter().any(|team| !self.covers(&team.namespace));
+        for namespace in all
+            .namespaces()
+            .into_iter()
+            .filter(|namespace| *namespace != cluster.namespace)
+        {
+            let more = all.select(&namespace, names_it);
+            is_partial |=
+                more.completeness != Completeness::Complete && teams.iter().any(|team| team.namespace == namespace);
+            selection.objects.extend(more.objects);
+        }
+        // Never `Unknown`: a team's unreadable resource must not keep others from adopting their topics.
+        if is_partial {
+            selection.completeness = selection.completeness.max(Completeness::Partial);
+        }
+        selection
     }
 
-    /// The same, and whether these are all.
-    pub fn select_users(&self, cluster: &ClusterKey) -> Selection<KafkaUser> {
-        self.users
-            .select(&cluster.namespace, |user| user.spec.cluster == cluster.name)
+    /// The teams in the cluster's current spec, which may be invalid.
+    pub fn requested_teams(&self, cluster: &ClusterKey) -> Vec<Team> {
+        self.clusters
+            .get(&cluster.namespace, &cluster.name)
+            .map(|resource| resource.spec.teams.clone())
+            .unwrap_or_default()
+    }
+
+    /// The users that a cluster allows.
+    pub fn users_of(&self, cluster: &Cluster) -> Vec<Arc<KafkaUser>> {
+        let mut all = self
+            .naming(&self.users, &cluster_key(&cluster.names), &cluster.teams)
+            .objects;
+        all.retain(|user| teams::user_rejection(user, &cluster.teams).is_none());
+        all
     }
 
     /// The mirrors that copy to a cluster, sorted by name.
@@ -224,9 +261,11 @@ impl WatchCache {
             .objects
     }
 
-    /// The topics of a cluster, sorted by name.
-    pub fn select_topics(&self, cluster: &ClusterKey) -> Selection<KafkaTopic> {
-        self.topics
-            .select(&cluster.namespace, |topic| topic.spec.cluster == cluster.name)
+    /// The topics that a cluster allows.
+    pub fn select_topics(&self, cluster: &Cluster) -> Selection<KafkaTopic> {
+        let mut all = self.naming(&self.topics, &cluster_key(&cluster.names), &cluster.teams);
+        all.objects
+            .retain(|topic| teams::topic_rejection(topic, &cluster.teams).is_none());
+        all
     }
 }

@@ -116,11 +116,11 @@ pub fn start(
         );
         watching.resources::<KafkaUser>(
             |stores| &stores.users,
-            |user| vec![WorkItem::Users(key_of(user, user.spec.cluster.clone()))],
+            |user| vec![WorkItem::Users(ClusterKey::named_by(user))],
         );
         watching.resources::<KafkaTopic>(
             |stores| &stores.topics,
-            |topic| vec![WorkItem::Topics(key_of(topic, topic.spec.cluster.clone()))],
+            |topic| vec![WorkItem::Topics(ClusterKey::named_by(topic))],
         );
     }
 }

@@ -30,6 +30,7 @@ mod restored;
 mod security;
 mod sizes;
 mod sysctls;
+mod teams;
 mod unsupported_fields;
 mod upgrade;
 mod volumes;
@@ -71,6 +72,7 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
     sysctls::check(&spec.tuning.os, facts, &mut findings);
     let config = broker_config::check(spec, &pools, &mut findings);
     buffers::check(&pools, &config, &mut findings);
+    teams::check(resource, &mut findings);
     logging::check(&spec.logging, &mut findings);
     let (workload, broker_limits) = capacity::check(&spec.capacity, &spec.monitoring.thresholds, &mut findings);
     let jvm_options = jvm::check(&spec.tuning.jvm.options, &mut findings);
@@ -141,6 +143,7 @@ fn build(resource: &ProductionKafka, facts: &ValidationFacts, parts: Parts) -> C
         listeners: parts.listeners,
         service_metadata: spec.services.clone(),
         default_user_quotas: spec.default_user_quotas.clone(),
+        teams: spec.teams.clone(),
         profile: spec.tuning.profile,
         config: parts.config,
         jvm_options: parts.jvm_options,

@@ -130,9 +130,9 @@ pub const CONTROLS: [Control; 50] = [
     ),
     control(
         19,
-        "resources name nothing in other namespaces",
+        "resources name no other namespace without consent",
         resources::nothing_in_other_namespaces,
-        "the definitions have no field for a namespace: kubectl get crd productionkafkas.productionkafka.dev -o yaml",
+        "the definitions have no field for a namespace, except for teams: kubectl get crd productionkafkas.productionkafka.dev -o yaml",
     ),
     control(
         20,

@@ -10,7 +10,7 @@ fn namespace_fields(schema: &Value, path: &str, found: &mut Vec<String>) {
     let properties = schema.get("properties").and_then(Value::as_object);
     for (field, inner) in properties.into_iter().flatten() {
         let path = format!("{path}.{field}");
-        if field.to_lowercase().ends_with("namespace") {
+        if field.to_lowercase().ends_with("namespace") && !WITH_CONSENT.contains(&path.as_str()) {
             found.push(path.clone());
         }
         namespace_fields(inner, &path, found);
@@ -34,7 +34,10 @@ pub fn nothing_in_other_namespaces(seen: &LiveObjects) -> ControlResult {
         }
         unless(
             &against,
-            format!("{} definitions without a field for a namespace", definitions.len()),
+            format!(
+                "{} definitions, whose only fields for a namespace are those of teams",
+                definitions.len()
+            ),
         )
     })
 }
@@ -118,3 +121,10 @@ pub fn sources_of_mirrors(seen: &LiveObjects) -> ControlResult {
         )
     })
 }
+
+/// These fields have an effect only if both namespaces name each other.
+const WITH_CONSENT: [&str; 3] = [
+    "ProductionKafka.spec.teams.namespace",
+    "KafkaTopic.spec.clusterNamespace",
+    "KafkaUser.spec.clusterNamespace",
+];

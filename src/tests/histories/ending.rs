@@ -39,6 +39,11 @@ impl World {
                 break;
             }
         }
+        self.until("teams never settle", |world| {
+            super::teams::check(&world.simulation).is_ok()
+        })
+        .await
+        .or_else(|_| super::teams::check(&self.simulation))?;
         self.until("backups never settle", |world| {
             super::backup::check(&world.simulation).is_ok()
         })
@@ -144,8 +149,8 @@ impl World {
         all.find_map(|(key, resource)| {
             let mut conditions = resource["status"]["conditions"].as_array().into_iter().flatten();
             let ready = conditions.find(|one| one["type"] == "Ready").unwrap_or(&Value::Null);
-            let is_ready =
-                ready["status"] == "True" && ready["observedGeneration"] == resource["metadata"]["generation"];
+            let is_ready = (ready["status"] == "True" || ready["reason"] == "NotAllowed")
+                && ready["observedGeneration"] == resource["metadata"]["generation"];
             (!is_ready || !resource["status"]["rotation"].is_null())
                 .then(|| format!("{key}: {} {}", ready["reason"], ready["message"]))
         })

@@ -36,7 +36,13 @@ type Events = BoxedStrategy<Event>;
 /// The theme follows from the number of the history.
 pub fn history(number: u64) -> History {
     let mostly = |theme: Events| prop_oneof![8 => theme, 1 => troubles(), 1 => settings()].boxed();
-    let theme = if number % 13 == 12 { 12 } else { number % 12 };
+    let theme = if number % 13 == 12 {
+        12
+    } else if number % 17 == 16 {
+        13
+    } else {
+        number % 12
+    };
     let events = match theme {
         0 => prop_oneof![
             settings(),
@@ -64,6 +70,7 @@ pub fn history(number: u64) -> History {
             1 => hibernation(),
         ]
         .boxed(),
+        13 => prop_oneof![2 => super::teams::events().prop_map(Event::Team), 2 => edits("teams", super::teams::consents()), 1 => troubles()].boxed(),
         _ => everything(),
     };
     let wait = prop_oneof![

@@ -198,6 +198,7 @@ impl World {
             Event::Resource(event) => self.resource(event),
             Event::Connect(event) => super::connect::happen(&self.simulation, event),
             Event::Backup(event) => super::backup::happen(&self.simulation, event),
+            Event::Team(event) => super::teams::happen(&self.simulation, *event),
             Event::Trouble(trouble) => self.trouble(trouble).await?,
             Event::Recreate(restore) => self.recreate(*restore).await?,
             Event::LoseVolume(number) => {

@@ -3,6 +3,7 @@
 use crate::backup::Credentials;
 use crate::backup::bucket::{Bucket, FORMAT};
 use crate::cli::backup::{dump, list, verify};
+use crate::cli::flags::OutputFlag;
 use serde_json::{Value, json};
 
 #[tokio::test]

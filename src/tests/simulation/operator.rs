@@ -218,14 +218,14 @@ fn resource_event(stores: &WatchCache, plural: &str, event: Event<Value>) -> Vec
         }
         "kafkausers" => {
             let keys = named(&event, |user: KafkaUser| {
-                vec![WorkItem::Users(place(&user, &user.spec.cluster))]
+                vec![WorkItem::Users(ClusterKey::named_by(&user))]
             });
             stores.users.event(&None, typed(event));
             keys
         }
         "kafkatopics" => {
             let keys = named(&event, |topic: KafkaTopic| {
-                vec![WorkItem::Topics(place(&topic, &topic.spec.cluster))]
+                vec![WorkItem::Topics(ClusterKey::named_by(&topic))]
             });
             stores.topics.event(&None, typed(event));
             keys

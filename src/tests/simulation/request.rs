@@ -24,12 +24,14 @@ impl Key {
                 .any(|start| self.name.starts_with(start))
     }
 
+    /// `name` may begin with another namespace and a slash.
     pub fn new(plural: &str, name: &str) -> Self {
         let namespace = if matches!(plural, "namespaces" | "nodes" | "persistentvolumes" | "storageclasses") {
             ""
         } else {
             super::driver::NAMESPACE
         };
+        let (namespace, name) = name.split_once('/').unwrap_or((namespace, name));
         Self {
             plural: plural.into(),
             namespace: namespace.into(),

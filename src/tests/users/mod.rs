@@ -11,6 +11,7 @@ mod many_users;
 mod ownership;
 mod password_from;
 mod revoked_certificates;
+pub(super) mod teams;
 
 use super::simulation::{Simulation, secrets};
 use serde_json::{Value, json};

@@ -1,0 +1,52 @@
+//! Sets aside the resources of other namespaces that the cluster doesn't allow. Their topics stay as they are.
+
+use crate::api::{KafkaTopic, KafkaTopicStatus, Team};
+use crate::controller::context::Context;
+use crate::controller::not_allowed;
+use crate::controller::queue::requeue::Requeue;
+use crate::error::ReconcileError;
+use crate::k8s::finalizers::{self, Finalizer};
+use crate::planner::teams::topic_rejection;
+use crate::planner::topic::{FINALIZER, has_finalizer, is_deleted};
+use std::sync::Arc;
+
+#[derive(Default)]
+pub struct RejectedTopics {
+    unreported: Vec<(Arc<KafkaTopic>, KafkaTopicStatus)>,
+    released: Vec<(Arc<KafkaTopic>, Finalizer)>,
+}
+
+impl RejectedTopics {
+    /// Takes them out of `topics`.
+    pub fn extract(topics: &mut Vec<Arc<KafkaTopic>>, teams: &[Team], now: jiff::Timestamp) -> Self {
+        let mut rejected = Self::default();
+        topics.retain(|topic| {
+            let Some(state) = topic_rejection(topic, teams) else {
+                return true;
+            };
+            let (old, generation) = (topic.status.clone().unwrap_or_default(), topic.metadata.generation);
+            // What it has applied stays recorded, in case it's allowed again.
+            let status = KafkaTopicStatus {
+                observed_generation: generation,
+                conditions: state.conditions(&old.conditions, generation, now),
+                under_replicated: None,
+                ..old.clone()
+            };
+            if is_deleted(topic) {
+                rejected
+                    .released
+                    .extend(has_finalizer(topic).then(|| (Arc::clone(topic), Finalizer::Remove)));
+            } else if status != old {
+                rejected.unreported.push((Arc::clone(topic), status));
+            }
+            false
+        });
+        rejected
+    }
+
+    pub async fn report(mut self, context: &Context, requeue: &mut Requeue) -> Result<(), ReconcileError> {
+        not_allowed::report(context, self.unreported, requeue).await;
+        self.released.truncate(super::CHUNK);
+        finalizers::of_each(context, FINALIZER, self.released).await.map(drop)
+    }
+}
