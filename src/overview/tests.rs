@@ -1,6 +1,6 @@
 //! The overview as the terminal and the page show it.
 
-#[path = "../../e2e/browser/situations.rs"]
+#[path = "../../e2e/suites/src/suites/plugin/situations.rs"]
 mod situations;
 
 use super::entry::{Health, Kind};

@@ -2,7 +2,6 @@
 
 pub(super) mod commands;
 mod page;
-#[path = "../../../../browser/situations.rs"]
 mod situations;
 
 use super::rolling_updates::fixture::{READY, resource_to_apply};
