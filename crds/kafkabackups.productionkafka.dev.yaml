@@ -66,7 +66,7 @@ spec:
                       minItems: 1
                       type: array
                     to:
-                      description: "Pods or networks. Left out: any address."
+                      description: "Pods or networks. Default: any address."
                       items:
                         description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                         properties:
@@ -91,7 +91,7 @@ spec:
                             - cidr
                             type: object
                           namespaceSelector:
-                            description: "Labels of their namespaces. Left out: the same namespace."
+                            description: "Labels of their namespaces. Default: the same namespace."
                             nullable: true
                             properties:
                               matchExpressions:
@@ -228,7 +228,7 @@ spec:
                 minimum: 1.0
                 type: integer
               resources:
-                description: "CPU and memory of each pod. Left out: 2 CPUs and 512Mi at most."
+                description: "CPU and memory of each pod. Default: 2 CPUs and 512Mi at most."
                 nullable: true
                 properties:
                   limits:
@@ -280,7 +280,7 @@ spec:
                     pattern: ^https?://([-.a-zA-Z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?(/[-._/a-zA-Z0-9]*)?$
                     type: string
                   region:
-                    description: "Region of the S3 bucket. Left out: `us-east-1`, or that of the workload identity."
+                    description: "Region of the S3 bucket. Default: `us-east-1`, or that of the workload identity."
                     maxLength: 63
                     minLength: 1
                     nullable: true
@@ -320,7 +320,7 @@ spec:
                 - message: account is required for az://, and not allowed otherwise
                   rule: has(self.account) == self.url.startsWith('az:')
               template:
-                description: "Scheduling, metadata, environment and volumes of the pods. Left out: the scheduling and metadata of the brokers."
+                description: "Scheduling, metadata, environment and volumes of the pods. Default: the scheduling and metadata of the brokers."
                 nullable: true
                 properties:
                   affinity:
@@ -1274,7 +1274,7 @@ spec:
                     nullable: true
                     type: string
                   schedulerName:
-                    description: "Scheduler of the pods. Left out: the default scheduler of Kubernetes."
+                    description: "Scheduler of the pods. Default: the default scheduler of Kubernetes."
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -1480,7 +1480,7 @@ spec:
                           nullable: true
                           properties:
                             items:
-                              description: "Keys to mount. Left out: all."
+                              description: "Keys to mount. Default: all."
                               items:
                                 description: Maps a string key to a path within a volume.
                                 properties:
@@ -1540,7 +1540,7 @@ spec:
                               anyOf:
                               - {}
                               - {}
-                              description: "Kubernetes evicts the pod if the directory has more than this. Left out: only the limit of the container applies."
+                              description: "Kubernetes evicts the pod if the directory has more than this. Default: only the limit of the container applies."
                               maxLength: 32
                               nullable: true
                               x-kubernetes-int-or-string: true
@@ -1556,7 +1556,7 @@ spec:
                           nullable: true
                           properties:
                             items:
-                              description: "Keys to mount. Left out: all."
+                              description: "Keys to mount. Default: all."
                               items:
                                 description: Maps a string key to a path within a volume.
                                 properties:

@@ -83,12 +83,12 @@ spec:
                 type: array
               mirrorMaker:
                 description: |-
-                  Lets Kafka's MirrorMaker 2 copy the records on several workers. Left out: the mirror's own pod copies them. You can add
+                  Lets Kafka's MirrorMaker 2 copy the records on several workers. Default: the mirror's own pod copies them. You can add
                   and remove it while the mirror runs.
                 nullable: true
                 properties:
                   image:
-                    description: "Kafka image with the layout of `apache/kafka`. Left out: `docker.io/apache/kafka:<version>`."
+                    description: "Kafka image with the layout of `apache/kafka`. Default: `docker.io/apache/kafka:<version>`."
                     maxLength: 512
                     minLength: 1
                     nullable: true
@@ -99,7 +99,7 @@ spec:
                       `tuning.jvm` of the cluster doesn't apply.
                     properties:
                       heap:
-                        description: "`auto`, or a size such as `4g`. Left out: `tuning.jvm.heap`."
+                        description: "`auto`, or a size such as `4g`. Default: `tuning.jvm.heap`."
                         maxLength: 12
                         minLength: 1
                         nullable: true
@@ -124,7 +124,7 @@ spec:
                     minimum: 0.0
                     type: integer
                   resources:
-                    description: "CPU and memory of each worker. Left out: a quarter of a CPU, and 2Gi."
+                    description: "CPU and memory of each worker. Default: a quarter of a CPU, and 2Gi."
                     nullable: true
                     properties:
                       limits:
@@ -149,7 +149,7 @@ spec:
                         type: object
                     type: object
                   template:
-                    description: "Scheduling, metadata, environment and volumes of the pods. Left out: the scheduling and metadata of the brokers."
+                    description: "Scheduling, metadata, environment and volumes of the pods. Default: the scheduling and metadata of the brokers."
                     nullable: true
                     properties:
                       affinity:
@@ -1103,7 +1103,7 @@ spec:
                         nullable: true
                         type: string
                       schedulerName:
-                        description: "Scheduler of the pods. Left out: the default scheduler of Kubernetes."
+                        description: "Scheduler of the pods. Default: the default scheduler of Kubernetes."
                         maxLength: 253
                         minLength: 1
                         nullable: true
@@ -1309,7 +1309,7 @@ spec:
                               nullable: true
                               properties:
                                 items:
-                                  description: "Keys to mount. Left out: all."
+                                  description: "Keys to mount. Default: all."
                                   items:
                                     description: Maps a string key to a path within a volume.
                                     properties:
@@ -1369,7 +1369,7 @@ spec:
                                   anyOf:
                                   - {}
                                   - {}
-                                  description: "Kubernetes evicts the pod if the directory has more than this. Left out: only the limit of the container applies."
+                                  description: "Kubernetes evicts the pod if the directory has more than this. Default: only the limit of the container applies."
                                   maxLength: 32
                                   nullable: true
                                   x-kubernetes-int-or-string: true
@@ -1385,7 +1385,7 @@ spec:
                               nullable: true
                               properties:
                                 items:
-                                  description: "Keys to mount. Left out: all."
+                                  description: "Keys to mount. Default: all."
                                   items:
                                     description: Maps a string key to a path within a volume.
                                     properties:
@@ -1458,7 +1458,7 @@ spec:
                 type: object
               resources:
                 description: |-
-                  CPU and memory of the pod that copies. Left out: 1 CPU and 256Mi at most. The largest record batch that it copies is an
+                  CPU and memory of the pod that copies. Default: 1 CPU and 256Mi at most. The largest record batch that it copies is an
                   eighth of its memory limit.
                 nullable: true
                 properties:
@@ -1604,7 +1604,7 @@ spec:
                     maxItems: 100
                     type: array
                   tls:
-                    description: "Whether connections use TLS, and whom they trust. Left out: `SecretCa`."
+                    description: "Whether connections use TLS, and whom they trust. Default: `SecretCa`."
                     enum:
                     - SecretCa
                     - PublicCa
@@ -1624,7 +1624,7 @@ spec:
                   rule: self.authentication.type != 'Mtls' || !has(self.tls) || self.tls != 'Disabled'
               startAt:
                 description: |-
-                  Where a new mirror begins in the partitions that the other cluster has already. Left out: `Oldest`. Later partitions
+                  Where a new mirror begins in the partitions that the other cluster has already. Default: `Oldest`. Later partitions
                   are copied whole.
                 enum:
                 - Oldest
@@ -1641,7 +1641,7 @@ spec:
                 type: string
               topicPrefix:
                 description: |-
-                  Text before the name of each copy, for example `east.`. Left out, copies keep their names. A mirror with a prefix has
+                  Text before the name of each copy, for example `east.`. By default, copies keep their names. A mirror with a prefix has
                   no way back to the other cluster.
                 maxLength: 40
                 minLength: 1

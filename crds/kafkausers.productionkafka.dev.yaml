@@ -33,9 +33,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: >-
-          A user of a ProductionKafka cluster in the same namespace, with credentials,
-          ACLs and quotas.
+        description: A user of a ProductionKafka cluster, with credentials, ACLs and quotas.
         properties:
           spec:
             description: |-
@@ -122,7 +120,7 @@ spec:
                 properties:
                   passwordFrom:
                     description: |-
-                      A password of your own. Its Secret needs the annotation `productionkafka.dev/password-of: <metadata.name>`. Left out:
+                      A password of your own. Its Secret needs the annotation `productionkafka.dev/password-of: <metadata.name>`. Default:
                       the operator generates one.
                     nullable: true
                     properties:
@@ -143,7 +141,7 @@ spec:
                     - secretName
                     type: object
                   principalName:
-                    description: "Name of the user in Kafka. Left out: `metadata.name`."
+                    description: "Name of the user in Kafka. Default: `metadata.name`."
                     maxLength: 256
                     minLength: 1
                     nullable: true
@@ -191,14 +189,21 @@ spec:
                 - message: "rotation isn't possible with type: External: the credentials aren't the operator's"
                   rule: "!has(self.rotation) || self.type != 'External'"
               cluster:
-                description: Name of the ProductionKafka in the same namespace.
+                description: Name of the ProductionKafka.
                 maxLength: 30
                 minLength: 1
                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 type: string
+              clusterNamespace:
+                description: "Namespace of the ProductionKafka, whose `spec.teams` must list the namespace of this resource. Default: the same one."
+                maxLength: 63
+                minLength: 1
+                nullable: true
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                type: string
               listener:
                 description: |-
-                  Name of the listener whose address the Secret has. Left out: the first one with this authentication inside the Kubernetes
+                  Name of the listener whose address the Secret has. Default: the first one with this authentication inside the Kubernetes
                   cluster, unless the Secrets have an exposed one already. It doesn't restrict where the user may log in.
                 maxLength: 15
                 minLength: 1
@@ -206,7 +211,7 @@ spec:
                 pattern: ^[a-z][a-z0-9]*$
                 type: string
               quotas:
-                description: "Quotas of the user. Left out: `defaultUserQuotas` of the cluster."
+                description: "Quotas of the user. Default: `defaultUserQuotas` of the cluster."
                 nullable: true
                 properties:
                   consumerByteRate:
@@ -365,6 +370,10 @@ spec:
             x-kubernetes-validations:
             - message: "cluster can't be changed: create a KafkaUser for the other cluster"
               rule: self.cluster == oldSelf.cluster
+            - message: "clusterNamespace can't be changed: delete the resource and create it again"
+              rule: >-
+                has(self.clusterNamespace) == has(oldSelf.clusterNamespace) &&
+                (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
             - message: "listener isn't possible with type: External: such a user has no Secret"
               rule: "!has(self.listener) || self.authentication.type != 'External'"
             - message: "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"

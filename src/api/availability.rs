@@ -50,7 +50,7 @@ pub struct Rack {
     /// Label of Kubernetes nodes that names the failure domain, for example `topology.kubernetes.io/zone`.
     #[schemars(length(min = 1, max = 253))]
     pub topology_key: String,
-    /// Failure domains to use, in this order. Left out: those of the Kubernetes nodes that exist when the cluster is created.
+    /// Failure domains to use, in this order. Default: those of the Kubernetes nodes that exist when the cluster is created.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16), inner(length(min = 1, max = 63)))]
     pub zones: Vec<String>,

@@ -98,7 +98,7 @@ pub struct ObjectStorage {
         regex(pattern = r"^https?://([-.a-zA-Z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?(/[-._/a-zA-Z0-9]*)?$")
     )]
     pub endpoint: Option<String>,
-    /// Region of the S3 bucket. Left out: `us-east-1`, or that of the workload identity.
+    /// Region of the S3 bucket. Default: `us-east-1`, or that of the workload identity.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63), regex(pattern = r"^[-a-zA-Z0-9]+$"))]
     pub region: Option<String>,
@@ -119,10 +119,10 @@ pub struct ObjectStorage {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct BackupPods {
-    /// CPU and memory of each pod. Left out: 2 CPUs and 512Mi at most.
+    /// CPU and memory of each pod. Default: 2 CPUs and 512Mi at most.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
-    /// Scheduling, metadata, environment and volumes of the pods. Left out: the scheduling and metadata of the brokers.
+    /// Scheduling, metadata, environment and volumes of the pods. Default: the scheduling and metadata of the brokers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub template: Option<PodTemplate>,
     /// Where the pods may connect to, besides Kafka, DNS and the port of the storage: a proxy, or the pods behind a Service.

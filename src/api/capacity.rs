@@ -28,11 +28,11 @@ pub struct Workload {
     pub message_bytes: Quantity,
     /// How long records are kept, for example `7d`.
     pub retention: DurationText,
-    /// How many consumer groups read each record. Left out: one.
+    /// How many consumer groups read each record. Default: one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 10000))]
     pub consumer_groups: Option<i32>,
-    /// Partitions of all topics, without replicas. Left out: as many as the throughput needs.
+    /// Partitions of all topics, without replicas. Default: as many as the throughput needs.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000_000))]
     pub partitions: Option<i32>,
@@ -42,7 +42,7 @@ pub struct Workload {
     /// Bytes per second that one consumer reads from one partition.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub consumer_partition_throughput: Option<Quantity>,
-    /// Part of each disk that stays free, in percent. Left out: `20%`.
+    /// Part of each disk that stays free, in percent. Default: `20%`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 4), regex(pattern = r"^[0-9]{1,3}%$"))]
     pub headroom: Option<String>,

@@ -38,12 +38,12 @@ use serde::{Deserialize, Serialize};
 )]
 #[serde(rename_all = "camelCase")]
 pub struct ProductionKafkaSpec {
-    /// Version of Kafka, for example 4.4.0. Left out: a new cluster gets the newest version without known vulnerabilities and
+    /// Version of Kafka, for example 4.4.0. Default: a new cluster gets the newest version without known vulnerabilities and
     /// keeps it. A newer patch release than the operator knows needs `image`.
     #[serde(default = "default_version")]
     #[schemars(length(min = 5, max = 12), regex(pattern = r"^4\.[0-9]{1,3}\.[0-9]{1,3}$"))]
     pub version: String,
-    /// Kafka image, best by digest. It must have the layout of `apache/kafka` and contain the Kafka of `version`. Left out:
+    /// Kafka image, best by digest. It must have the layout of `apache/kafka` and contain the Kafka of `version`. Default:
     /// `docker.io/apache/kafka:<version>`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
@@ -64,7 +64,7 @@ pub struct ProductionKafkaSpec {
     /// More labels and annotations of all Services. A change needs no restart.
     #[serde(default, skip_serializing_if = "ExtraMetadata::is_empty")]
     pub services: ExtraMetadata,
-    /// Quotas of all users that have none of their own. Left out: the operator neither sets nor removes them.
+    /// Quotas of all users that have none of their own. Default: the operator neither sets nor removes them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub default_user_quotas: Option<Quotas>,
     /// Other namespaces that may have topics and users of this cluster. Removing a team revokes the access of its users, and

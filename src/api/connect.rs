@@ -91,17 +91,17 @@ pub struct WorkerPods {
     #[serde(default = "two")]
     #[schemars(range(min = 0, max = MOST_WORKERS))]
     pub replicas: i32,
-    /// Kafka image with the layout of `apache/kafka`. Left out: `docker.io/apache/kafka:<version>`.
+    /// Kafka image with the layout of `apache/kafka`. Default: `docker.io/apache/kafka:<version>`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
     pub image: Option<String>,
-    /// CPU and memory of each worker. Left out: a quarter of a CPU, and 2Gi.
+    /// CPU and memory of each worker. Default: a quarter of a CPU, and 2Gi.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
     /// JVM of the workers. The heap is half of the memory limit unless you set it. `tuning.jvm` of the cluster doesn't apply.
     #[serde(default, skip_serializing_if = "PoolJvm::is_empty")]
     pub jvm: PoolJvm,
-    /// Scheduling, metadata, environment and volumes of the pods. Left out: the scheduling and metadata of the brokers.
+    /// Scheduling, metadata, environment and volumes of the pods. Default: the scheduling and metadata of the brokers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub template: Option<PodTemplate>,
 }
@@ -150,7 +150,7 @@ pub struct Archive {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EgressRule {
-    /// Pods or networks. Left out: any address.
+    /// Pods or networks. Default: any address.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 1, max = 32))]
     pub to: Vec<NetworkPeer>,

@@ -27,7 +27,7 @@ pub struct Listener {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
     pub allowed_peers: Vec<NetworkPeer>,
-    /// A server certificate of your own. Left out: the operator issues one with the cluster CA.
+    /// A server certificate of your own. Default: the operator issues one with the cluster CA.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate: Option<ListenerCertificate>,
 }
@@ -77,7 +77,7 @@ pub struct LoadBalancer {
     #[schemars(length(min = 1, max = 253))]
     pub class: Option<String>,
     /// Gives broker 100 the name `broker-100.<domain>`, and bootstrap `bootstrap.<domain>`. external-dns creates the DNS
-    /// records; without it you do. Left out: clients use the addresses of the load balancers.
+    /// records; without it you do. Default: clients use the addresses of the load balancers.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 200))]
     pub domain: Option<String>,
@@ -210,7 +210,7 @@ pub struct Gateway {
     /// Name of the Gateway.
     #[schemars(length(min = 1, max = 63))]
     pub name: String,
-    /// Name of the Gateway's listener. Left out: any that accepts the host names.
+    /// Name of the Gateway's listener. Default: any that accepts the host names.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     pub section_name: Option<String>,
@@ -301,7 +301,7 @@ pub struct OAuth {
     #[serde(default = "sub")]
     #[schemars(length(min = 1, max = 64), regex(pattern = r"^[A-Za-z0-9_.:-]+$"))]
     pub principal_claim: String,
-    /// Secret in the same namespace whose key `ca.crt` has the CA of the JWKS endpoint. Left out: the CAs of the image.
+    /// Secret in the same namespace whose key `ca.crt` has the CA of the JWKS endpoint. Default: the CAs of the image.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub ca_secret_name: Option<String>,
@@ -354,7 +354,7 @@ pub struct NetworkPeer {
     /// Labels of the pods.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pod_selector: Option<LabelSelector>,
-    /// Labels of their namespaces. Left out: the same namespace.
+    /// Labels of their namespaces. Default: the same namespace.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub namespace_selector: Option<LabelSelector>,
     /// Network of clients outside of this Kubernetes cluster.

@@ -46,12 +46,12 @@ pub struct KafkaMirrorSpec {
     /// Topics to copy, by their names on the other cluster. `{name: "*"}` means all except those whose names begin with `__`.
     #[schemars(length(min = 1, max = 50))]
     pub topics: Vec<Pattern>,
-    /// Text before the name of each copy, for example `east.`. Left out, copies keep their names. A mirror with a prefix has
+    /// Text before the name of each copy, for example `east.`. By default, copies keep their names. A mirror with a prefix has
     /// no way back to the other cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 40), regex(pattern = r"^[a-zA-Z0-9][a-zA-Z0-9._-]*$"))]
     pub topic_prefix: Option<String>,
-    /// Where a new mirror begins in the partitions that the other cluster has already. Left out: `Oldest`. Later partitions
+    /// Where a new mirror begins in the partitions that the other cluster has already. Default: `Oldest`. Later partitions
     /// are copied whole.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_at: Option<MirrorStart>,
@@ -74,11 +74,11 @@ pub struct KafkaMirrorSpec {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(length(max = 63))]
     pub acknowledge: String,
-    /// CPU and memory of the pod that copies. Left out: 1 CPU and 256Mi at most. The largest record batch that it copies is an
+    /// CPU and memory of the pod that copies. Default: 1 CPU and 256Mi at most. The largest record batch that it copies is an
     /// eighth of its memory limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
-    /// Lets Kafka's MirrorMaker 2 copy the records on several workers. Left out: the mirror's own pod copies them. You can add
+    /// Lets Kafka's MirrorMaker 2 copy the records on several workers. Default: the mirror's own pod copies them. You can add
     /// and remove it while the mirror runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mirror_maker: Option<MirrorMaker>,
@@ -193,7 +193,7 @@ pub struct MirrorSource {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(range(min = 1, max = 65_535)))]
     pub more_ports: Vec<i32>,
-    /// Whether connections use TLS, and whom they trust. Left out: `SecretCa`.
+    /// Whether connections use TLS, and whom they trust. Default: `SecretCa`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tls: Option<MirrorTls>,
     pub authentication: MirrorAuthentication,
@@ -395,3 +395,7 @@ pub struct CopiedCounts {
     /// Consumer groups with a position in these partitions.
     pub groups: i64,
 }
+
+/// Annotation of the Secret with the credentials for the other cluster: the names of the mirrors that may use it, with
+/// commas between them.
+pub const CREDENTIALS_OF: &str = "productionkafka.dev/credentials-of";

@@ -53,9 +53,9 @@ pub use maintenance::{
 };
 pub use metadata::ExtraMetadata;
 pub use mirror::{
-    CopiedCounts, KafkaMirror, KafkaMirrorSpec, KafkaMirrorStatus, MirrorAuthentication, MirrorAuthenticationType,
-    MirrorMaker, MirrorPhase, MirrorRole, MirrorSource, MirrorStart, MirrorTls, MirrorWrites, Promotion,
-    PromotionEffect, PromotionLoss, SkippedRecords, TopicBehind,
+    CREDENTIALS_OF, CopiedCounts, KafkaMirror, KafkaMirrorSpec, KafkaMirrorStatus, MirrorAuthentication,
+    MirrorAuthenticationType, MirrorMaker, MirrorPhase, MirrorRole, MirrorSource, MirrorStart, MirrorTls, MirrorWrites,
+    Promotion, PromotionEffect, PromotionLoss, SkippedRecords, TopicBehind,
 };
 pub use node_status::{NodePhase, NodeStatus, VolumeStatus};
 pub use pod_template::{
@@ -78,9 +78,9 @@ pub use team::{Team, TeamResource};
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};
 pub use tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};
 pub use user::{
-    AclOperation, AclPermission, AclResource, AclResourceType, AclRule, KafkaUser, KafkaUserSpec, KafkaUserStatus,
-    PasswordFrom, Pattern, PatternType, Quotas, RoleType, Rotation, RotationPhase, RotationStatus, UserAuthentication,
-    UserAuthenticationType, UserRole,
+    AclOperation, AclPermission, AclResource, AclResourceType, AclRule, IMPORTED_PASSWORD, KafkaUser, KafkaUserSpec,
+    KafkaUserStatus, PASSWORD_OF, PasswordFrom, Pattern, PatternType, Quotas, RoleType, Rotation, RotationPhase,
+    RotationStatus, UserAuthentication, UserAuthenticationType, UserRole,
 };
 
 /// API group of every kind.

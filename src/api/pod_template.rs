@@ -41,7 +41,7 @@ pub struct PodTemplate {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub priority_class_name: Option<String>,
-    /// Scheduler of the pods. Left out: the default scheduler of Kubernetes.
+    /// Scheduler of the pods. Default: the default scheduler of Kubernetes.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub scheduler_name: Option<String>,
@@ -122,7 +122,7 @@ pub struct SecretFiles {
     /// Name of the Secret.
     #[schemars(length(min = 1, max = 253))]
     pub secret_name: String,
-    /// Keys to mount. Left out: all.
+    /// Keys to mount. Default: all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 64))]
     pub items: Vec<KeyToPath>,
@@ -135,7 +135,7 @@ pub struct ConfigMapFiles {
     /// Name of the ConfigMap.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
-    /// Keys to mount. Left out: all.
+    /// Keys to mount. Default: all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 64))]
     pub items: Vec<KeyToPath>,
@@ -144,7 +144,7 @@ pub struct ConfigMapFiles {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EmptyDirectory {
-    /// Kubernetes evicts the pod if the directory has more than this. Left out: only the limit of the container applies.
+    /// Kubernetes evicts the pod if the directory has more than this. Default: only the limit of the container applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size_limit: Option<Quantity>,
 }

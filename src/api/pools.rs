@@ -32,7 +32,7 @@ pub struct NodePool {
     /// controllers from the quorum. With 0 the pool is empty afterwards, and you can remove it.
     #[schemars(range(min = 0, max = 100))]
     pub replicas: i32,
-    /// First node id of the pool. Left out: the operator chooses a block of 100 ids; controllers start at 0, other pools at
+    /// First node id of the pool. Default: the operator chooses a block of 100 ids; controllers start at 0, other pools at
     /// 100.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 9900))]
@@ -79,7 +79,7 @@ pub struct Storage {
 pub struct Volume {
     /// Size of the volume. You can raise it if the StorageClass allows expansion.
     pub size: Quantity,
-    /// StorageClass. Left out: the default class of the Kubernetes cluster.
+    /// StorageClass. Default: the default class of the Kubernetes cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub storage_class_name: Option<String>,

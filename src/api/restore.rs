@@ -46,11 +46,11 @@ pub struct KafkaRestoreSpec {
     #[serde(default = "everything")]
     #[schemars(length(max = 100))]
     pub groups: Vec<Pattern>,
-    /// The moment to return to, for example `2026-12-01T09:30:00Z`. Left out: the last checkpoint.
+    /// The moment to return to, for example `2026-12-01T09:30:00Z`. Default: the last checkpoint.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 40), extend("format" = "date-time"))]
     pub until: Option<String>,
-    /// Text before the name of each topic and group, for example `restored.`. Left out, they keep their names.
+    /// Text before the name of each topic and group, for example `restored.`. By default, they keep their names.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 40), regex(pattern = r"^[a-zA-Z0-9][a-zA-Z0-9._-]*$"))]
     pub prefix: Option<String>,

@@ -20,12 +20,12 @@ pub struct Security {
     /// Encryption of volumes.
     #[serde(default)]
     pub encryption_at_rest: EncryptionAtRest,
-    /// User and group id of the processes and files. Left out: 1000, as in Kafka's image. OpenShift needs one of the
+    /// User and group id of the processes and files. Default: 1000, as in Kafka's image. OpenShift needs one of the
     /// namespace's range.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1_000, max = 4_294_967_294_i64))]
     pub run_as_user: Option<i64>,
-    /// Delegation tokens (KIP-48) for SCRAM listeners. Left out: Kafka issues none.
+    /// Delegation tokens (KIP-48) for SCRAM listeners. Default: Kafka issues none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub delegation_tokens: Option<DelegationTokens>,
 }
@@ -57,10 +57,10 @@ pub struct Tls {
     /// Algorithm of private keys.
     #[serde(default)]
     pub key_algorithm: KeyAlgorithm,
-    /// CA for certificates of nodes and listeners. Left out: the operator creates and renews one.
+    /// CA for certificates of nodes and listeners. Default: the operator creates and renews one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster_authority: Option<GivenAuthority>,
-    /// CA for certificates of users with type `Mtls`. Left out: the operator creates and renews one.
+    /// CA for certificates of users with type `Mtls`. Default: the operator creates and renews one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clients_authority: Option<GivenAuthority>,
     /// How long certificates of users, and those that brokers show to clients, are valid.

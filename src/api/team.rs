@@ -33,7 +33,7 @@ pub struct Team {
         inner(length(min = 1, max = 60), regex(pattern = r"^[a-zA-Z0-9][-._a-zA-Z0-9]*$"))
     )]
     pub user_prefixes: Vec<String>,
-    /// Listeners that the NetworkPolicy opens to its pods, besides their `allowedPeers`. Left out: all.
+    /// Listeners that the NetworkPolicy opens to its pods, besides their `allowedPeers`. Default: all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = 32),

@@ -41,20 +41,20 @@ pub struct KafkaTopicSpec {
     /// Name of the ProductionKafka.
     #[schemars(length(min = 1, max = 30), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))]
     pub cluster: String,
-    /// Namespace of the ProductionKafka, whose `spec.teams` must list the namespace of this resource. Left out: the same one.
+    /// Namespace of the ProductionKafka, whose `spec.teams` must list the namespace of this resource. Default: the same one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63), regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"))]
     pub cluster_namespace: Option<String>,
-    /// Name of the topic in Kafka. Left out: `metadata.name`.
+    /// Name of the topic in Kafka. Default: `metadata.name`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 249), regex(pattern = r"^[a-zA-Z0-9._-]+$"))]
     pub topic_name: Option<String>,
-    /// Number of partitions. You can raise it, but not lower it. Left out: an existing topic keeps its partitions, and a new one
+    /// Number of partitions. You can raise it, but not lower it. Default: an existing topic keeps its partitions, and a new one
     /// gets one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 100_000))]
     pub partitions: Option<i32>,
-    /// Number of replicas. Left out: that of the cluster when the topic is created; it then stays. If you change it, the
+    /// Number of replicas. Default: that of the cluster when the topic is created; it then stays. If you change it, the
     /// operator moves replicas; see `status.rebalance` of the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 7))]

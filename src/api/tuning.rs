@@ -74,7 +74,7 @@ impl Default for Jvm {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PoolJvm {
-    /// `auto`, or a size such as `4g`. Left out: `tuning.jvm.heap`.
+    /// `auto`, or a size such as `4g`. Default: `tuning.jvm.heap`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 12), regex(pattern = r"^(auto|[1-9][0-9]*[mg])$"))]
     pub heap: Option<String>,

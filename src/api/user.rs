@@ -39,12 +39,12 @@ pub struct KafkaUserSpec {
     /// Name of the ProductionKafka.
     #[schemars(length(min = 1, max = 30), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))]
     pub cluster: String,
-    /// Namespace of the ProductionKafka, whose `spec.teams` must list the namespace of this resource. Left out: the same one.
+    /// Namespace of the ProductionKafka, whose `spec.teams` must list the namespace of this resource. Default: the same one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63), regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"))]
     pub cluster_namespace: Option<String>,
     pub authentication: UserAuthentication,
-    /// Name of the listener whose address the Secret has. Left out: the first one with this authentication inside the Kubernetes
+    /// Name of the listener whose address the Secret has. Default: the first one with this authentication inside the Kubernetes
     /// cluster, unless the Secrets have an exposed one already. It doesn't restrict where the user may log in.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 15), regex(pattern = r"^[a-z][a-z0-9]*$"))]
@@ -57,7 +57,7 @@ pub struct KafkaUserSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
     pub roles: Vec<UserRole>,
-    /// Quotas of the user. Left out: `defaultUserQuotas` of the cluster.
+    /// Quotas of the user. Default: `defaultUserQuotas` of the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quotas: Option<Quotas>,
     /// More labels and annotations of the Secret with the credentials, for example for tools that copy it to other namespaces.
@@ -77,11 +77,11 @@ pub struct UserAuthentication {
     /// Type of the credentials.
     #[serde(rename = "type")]
     pub kind: UserAuthenticationType,
-    /// A password of your own. Its Secret needs the annotation `productionkafka.dev/password-of: <metadata.name>`. Left out:
+    /// A password of your own. Its Secret needs the annotation `productionkafka.dev/password-of: <metadata.name>`. Default:
     /// the operator generates one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password_from: Option<PasswordFrom>,
-    /// Name of the user in Kafka. Left out: `metadata.name`.
+    /// Name of the user in Kafka. Default: `metadata.name`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 256), regex(pattern = r#"^[^\s:;"\\*][^;"\\\n\r*]*$"#))]
     pub principal_name: Option<String>,
@@ -374,3 +374,9 @@ pub enum RotationPhase {
     /// Kafka removes the old credentials.
     Ending,
 }
+
+/// Annotation of a Secret: the `KafkaUser`s that may have its password, separated by commas.
+pub const PASSWORD_OF: &str = "productionkafka.dev/password-of";
+
+/// Annotation of such a Secret: with `"true"`, its password is in use on another cluster, and may be shorter than a new one.
+pub const IMPORTED_PASSWORD: &str = "productionkafka.dev/imported-password";

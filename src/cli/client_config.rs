@@ -87,6 +87,17 @@ async fn text(args: &Args) -> Result<String, ConfigError> {
     let found = found.map_err(|source| ConfigError::Read(read("KafkaUser", &args.user), source))?;
     let user = found.items.into_iter().next();
     let user = user.ok_or_else(|| ConfigError::Unusable(format!("there's no {}", read("KafkaUser", &args.user))))?;
+    // A team may have no permission in the cluster's namespace.
+    if user.team().is_some() && args.listener.is_none() {
+        let name = crate::model::names::credentials(&args.user);
+        let secret = Api::default_namespaced(client.clone())
+            .get(&name)
+            .await
+            .map_err(|source| ConfigError::Read(read("Secret", &name), source))?;
+        return texts(secret)
+            .remove(args.format.file())
+            .ok_or_else(|| ConfigError::Unusable(format!("Secret {name} has no {}", args.format.file())));
+    }
     let clusters: Api<ProductionKafka> = Api::namespaced(client.clone(), user.cluster_namespace().unwrap_or(namespace));
     let cluster = clusters.get(&user.spec.cluster).await;
     let cluster = cluster.map_err(|source| ConfigError::Read(read("ProductionKafka", &user.spec.cluster), source))?;

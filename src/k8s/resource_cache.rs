@@ -200,6 +200,25 @@ impl<K: Limited> ResourceCache<K> {
         lock(&self.namespaces).get(namespace)?.rows.get(name)?.kept.clone()
     }
 
+    /// The resources that name a cluster, whether it allows them or not. The completeness is that of its own namespace, so
+    /// that a team affects nobody else.
+    pub fn naming(&self, cluster: &crate::model::names::ClusterKey) -> Selection<K>
+    where
+        K: crate::api::TeamResource,
+    {
+        let names_it =
+            |one: &K| one.cluster_namespace() == Some(&cluster.namespace) && one.cluster_name() == cluster.name;
+        let mut selection = self.select(&cluster.namespace, names_it);
+        for namespace in self
+            .namespaces()
+            .iter()
+            .filter(|namespace| **namespace != cluster.namespace)
+        {
+            selection.objects.extend(self.select(namespace, names_it).objects);
+        }
+        selection
+    }
+
     pub fn namespaces(&self) -> std::collections::BTreeSet<String> {
         lock(&self.namespaces).keys().cloned().collect()
     }

@@ -155,7 +155,7 @@ spec:
                       minItems: 1
                       type: array
                     to:
-                      description: "Pods or networks. Left out: any address."
+                      description: "Pods or networks. Default: any address."
                       items:
                         description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                         properties:
@@ -180,7 +180,7 @@ spec:
                             - cidr
                             type: object
                           namespaceSelector:
-                            description: "Labels of their namespaces. Left out: the same namespace."
+                            description: "Labels of their namespaces. Default: the same namespace."
                             nullable: true
                             properties:
                               matchExpressions:
@@ -277,7 +277,7 @@ spec:
                 maxItems: 64
                 type: array
               image:
-                description: "Kafka image with the layout of `apache/kafka`. Left out: `docker.io/apache/kafka:<version>`."
+                description: "Kafka image with the layout of `apache/kafka`. Default: `docker.io/apache/kafka:<version>`."
                 maxLength: 512
                 minLength: 1
                 nullable: true
@@ -288,7 +288,7 @@ spec:
                   `tuning.jvm` of the cluster doesn't apply.
                 properties:
                   heap:
-                    description: "`auto`, or a size such as `4g`. Left out: `tuning.jvm.heap`."
+                    description: "`auto`, or a size such as `4g`. Default: `tuning.jvm.heap`."
                     maxLength: 12
                     minLength: 1
                     nullable: true
@@ -374,7 +374,7 @@ spec:
                 minimum: 0.0
                 type: integer
               resources:
-                description: "CPU and memory of each worker. Left out: a quarter of a CPU, and 2Gi."
+                description: "CPU and memory of each worker. Default: a quarter of a CPU, and 2Gi."
                 nullable: true
                 properties:
                   limits:
@@ -517,7 +517,7 @@ spec:
                 nullable: true
                 type: string
               template:
-                description: "Scheduling, metadata, environment and volumes of the pods. Left out: the scheduling and metadata of the brokers."
+                description: "Scheduling, metadata, environment and volumes of the pods. Default: the scheduling and metadata of the brokers."
                 nullable: true
                 properties:
                   affinity:
@@ -1471,7 +1471,7 @@ spec:
                     nullable: true
                     type: string
                   schedulerName:
-                    description: "Scheduler of the pods. Left out: the default scheduler of Kubernetes."
+                    description: "Scheduler of the pods. Default: the default scheduler of Kubernetes."
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -1677,7 +1677,7 @@ spec:
                           nullable: true
                           properties:
                             items:
-                              description: "Keys to mount. Left out: all."
+                              description: "Keys to mount. Default: all."
                               items:
                                 description: Maps a string key to a path within a volume.
                                 properties:
@@ -1737,7 +1737,7 @@ spec:
                               anyOf:
                               - {}
                               - {}
-                              description: "Kubernetes evicts the pod if the directory has more than this. Left out: only the limit of the container applies."
+                              description: "Kubernetes evicts the pod if the directory has more than this. Default: only the limit of the container applies."
                               maxLength: 32
                               nullable: true
                               x-kubernetes-int-or-string: true
@@ -1753,7 +1753,7 @@ spec:
                           nullable: true
                           properties:
                             items:
-                              description: "Keys to mount. Left out: all."
+                              description: "Keys to mount. Default: all."
                               items:
                                 description: Maps a string key to a path within a volume.
                                 properties:

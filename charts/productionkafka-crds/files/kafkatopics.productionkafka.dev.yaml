@@ -33,7 +33,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: A topic of a ProductionKafka cluster in the same namespace.
+        description: A topic of a ProductionKafka cluster.
         properties:
           spec:
             description: |-
@@ -41,10 +41,17 @@ spec:
               A topic.
             properties:
               cluster:
-                description: Name of the ProductionKafka in the same namespace.
+                description: Name of the ProductionKafka.
                 maxLength: 30
                 minLength: 1
                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                type: string
+              clusterNamespace:
+                description: "Namespace of the ProductionKafka, whose `spec.teams` must list the namespace of this resource. Default: the same one."
+                maxLength: 63
+                minLength: 1
+                nullable: true
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 type: string
               config:
                 additionalProperties:
@@ -66,7 +73,7 @@ spec:
                 type: string
               partitions:
                 description: |-
-                  Number of partitions. You can raise it, but not lower it. Left out: an existing topic keeps its partitions, and a new one
+                  Number of partitions. You can raise it, but not lower it. Default: an existing topic keeps its partitions, and a new one
                   gets one.
                 format: int32
                 maximum: 100000.0
@@ -75,7 +82,7 @@ spec:
                 type: integer
               replicationFactor:
                 description: |-
-                  Number of replicas. Left out: that of the cluster when the topic is created; it then stays. If you change it, the
+                  Number of replicas. Default: that of the cluster when the topic is created; it then stays. If you change it, the
                   operator moves replicas; see `status.rebalance` of the cluster.
                 format: int32
                 maximum: 7.0
@@ -83,7 +90,7 @@ spec:
                 nullable: true
                 type: integer
               topicName:
-                description: "Name of the topic in Kafka. Left out: `metadata.name`."
+                description: "Name of the topic in Kafka. Default: `metadata.name`."
                 maxLength: 249
                 minLength: 1
                 nullable: true
@@ -95,6 +102,10 @@ spec:
             x-kubernetes-validations:
             - message: "cluster can't be changed: create a KafkaTopic for the other cluster"
               rule: self.cluster == oldSelf.cluster
+            - message: "clusterNamespace can't be changed: delete the resource and create it again"
+              rule: >-
+                has(self.clusterNamespace) == has(oldSelf.clusterNamespace) &&
+                (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
             - message: "topicName can't be changed: create another KafkaTopic"
               rule: >-
                 has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) ||

@@ -83,7 +83,7 @@ spec:
                     nullable: true
                     properties:
                       consumerGroups:
-                        description: "How many consumer groups read each record. Left out: one."
+                        description: "How many consumer groups read each record. Default: one."
                         format: int32
                         maximum: 10000.0
                         minimum: 0.0
@@ -98,7 +98,7 @@ spec:
                         nullable: true
                         x-kubernetes-int-or-string: true
                       headroom:
-                        description: "Part of each disk that stays free, in percent. Left out: `20%`."
+                        description: "Part of each disk that stays free, in percent. Default: `20%`."
                         maxLength: 4
                         nullable: true
                         pattern: ^[0-9]{1,3}%$
@@ -117,7 +117,7 @@ spec:
                         minimum: 1.0
                         type: integer
                       partitions:
-                        description: "Partitions of all topics, without replicas. Left out: as many as the throughput needs."
+                        description: "Partitions of all topics, without replicas. Default: as many as the throughput needs."
                         format: int32
                         maximum: 10000000.0
                         minimum: 1.0
@@ -143,7 +143,7 @@ spec:
                     type: object
                 type: object
               defaultUserQuotas:
-                description: "Quotas of all users that have none of their own. Left out: the operator neither sets nor removes them."
+                description: "Quotas of all users that have none of their own. Default: the operator neither sets nor removes them."
                 nullable: true
                 properties:
                   consumerByteRate:
@@ -213,7 +213,7 @@ spec:
                         minLength: 1
                         type: string
                       zones:
-                        description: "Failure domains to use, in this order. Left out: those of the Kubernetes nodes that exist when the cluster is created."
+                        description: "Failure domains to use, in this order. Default: those of the Kubernetes nodes that exist when the cluster is created."
                         items:
                           maxLength: 63
                           minLength: 1
@@ -240,7 +240,7 @@ spec:
                   rule: self.minInSyncReplicas <= self.replicationFactor
               image:
                 description: |-
-                  Kafka image, best by digest. It must have the layout of `apache/kafka` and contain the Kafka of `version`. Left out:
+                  Kafka image, best by digest. It must have the layout of `apache/kafka` and contain the Kafka of `version`. Default:
                   `docker.io/apache/kafka:<version>`.
                 maxLength: 512
                 minLength: 1
@@ -279,7 +279,7 @@ spec:
                             - cidr
                             type: object
                           namespaceSelector:
-                            description: "Labels of their namespaces. Left out: the same namespace."
+                            description: "Labels of their namespaces. Default: the same namespace."
                             nullable: true
                             properties:
                               matchExpressions:
@@ -414,7 +414,7 @@ spec:
                               minItems: 1
                               type: array
                             caSecretName:
-                              description: "Secret in the same namespace whose key `ca.crt` has the CA of the JWKS endpoint. Left out: the CAs of the image."
+                              description: "Secret in the same namespace whose key `ca.crt` has the CA of the JWKS endpoint. Default: the CAs of the image."
                               maxLength: 253
                               minLength: 1
                               nullable: true
@@ -487,7 +487,7 @@ spec:
                       - message: "kerberos is required for type: Kerberos and not allowed for other types"
                         rule: has(self.kerberos) == (self.type == 'Kerberos')
                     certificate:
-                      description: "A server certificate of your own. Left out: the operator issues one with the cluster CA."
+                      description: "A server certificate of your own. Default: the operator issues one with the cluster CA."
                       nullable: true
                       properties:
                         secretName:
@@ -529,7 +529,7 @@ spec:
                               minimum: 1.0
                               type: integer
                             sectionName:
-                              description: "Name of the Gateway's listener. Left out: any that accepts the host names."
+                              description: "Name of the Gateway's listener. Default: any that accepts the host names."
                               maxLength: 63
                               minLength: 1
                               nullable: true
@@ -589,7 +589,7 @@ spec:
                             domain:
                               description: |-
                                 Gives broker 100 the name `broker-100.<domain>`, and bootstrap `bootstrap.<domain>`. external-dns creates the DNS
-                                records; without it you do. Left out: clients use the addresses of the load balancers.
+                                records; without it you do. Default: clients use the addresses of the load balancers.
                               maxLength: 200
                               minLength: 1
                               nullable: true
@@ -818,7 +818,7 @@ spec:
                           - cidr
                           type: object
                         namespaceSelector:
-                          description: "Labels of their namespaces. Left out: the same namespace."
+                          description: "Labels of their namespaces. Default: the same namespace."
                           nullable: true
                           properties:
                             matchExpressions:
@@ -983,7 +983,7 @@ spec:
                       x-kubernetes-list-type: set
                     firstNodeId:
                       description: |-
-                        First node id of the pool. Left out: the operator chooses a block of 100 ids; controllers start at 0, other pools at
+                        First node id of the pool. Default: the operator chooses a block of 100 ids; controllers start at 0, other pools at
                         100.
                       format: int32
                       maximum: 9900.0
@@ -994,7 +994,7 @@ spec:
                       description: JVM of the nodes, beside `tuning.jvm`.
                       properties:
                         heap:
-                          description: "`auto`, or a size such as `4g`. Left out: `tuning.jvm.heap`."
+                          description: "`auto`, or a size such as `4g`. Default: `tuning.jvm.heap`."
                           maxLength: 12
                           minLength: 1
                           nullable: true
@@ -1113,7 +1113,7 @@ spec:
                                 maxLength: 32
                                 x-kubernetes-int-or-string: true
                               storageClassName:
-                                description: "StorageClass. Left out: the default class of the Kubernetes cluster."
+                                description: "StorageClass. Default: the default class of the Kubernetes cluster."
                                 maxLength: 253
                                 minLength: 1
                                 nullable: true
@@ -2083,7 +2083,7 @@ spec:
                           nullable: true
                           type: string
                         schedulerName:
-                          description: "Scheduler of the pods. Left out: the default scheduler of Kubernetes."
+                          description: "Scheduler of the pods. Default: the default scheduler of Kubernetes."
                           maxLength: 253
                           minLength: 1
                           nullable: true
@@ -2289,7 +2289,7 @@ spec:
                                 nullable: true
                                 properties:
                                   items:
-                                    description: "Keys to mount. Left out: all."
+                                    description: "Keys to mount. Default: all."
                                     items:
                                       description: Maps a string key to a path within a volume.
                                       properties:
@@ -2349,7 +2349,7 @@ spec:
                                     anyOf:
                                     - {}
                                     - {}
-                                    description: "Kubernetes evicts the pod if the directory has more than this. Left out: only the limit of the container applies."
+                                    description: "Kubernetes evicts the pod if the directory has more than this. Default: only the limit of the container applies."
                                     maxLength: 32
                                     nullable: true
                                     x-kubernetes-int-or-string: true
@@ -2365,7 +2365,7 @@ spec:
                                 nullable: true
                                 properties:
                                   items:
-                                    description: "Keys to mount. Left out: all."
+                                    description: "Keys to mount. Default: all."
                                     items:
                                       description: Maps a string key to a path within a volume.
                                       properties:
@@ -2472,7 +2472,7 @@ spec:
                           rule: "!self.exists(k, !k.startsWith('User:') || k in ['User:*', 'User:ANONYMOUS'])"
                     type: object
                   delegationTokens:
-                    description: "Delegation tokens (KIP-48) for SCRAM listeners. Left out: Kafka issues none."
+                    description: "Delegation tokens (KIP-48) for SCRAM listeners. Default: Kafka issues none."
                     nullable: true
                     properties:
                       expiry:
@@ -2515,7 +2515,7 @@ spec:
                     type: object
                   runAsUser:
                     description: |-
-                      User and group id of the processes and files. Left out: 1000, as in Kafka's image. OpenShift needs one of the
+                      User and group id of the processes and files. Default: 1000, as in Kafka's image. OpenShift needs one of the
                       namespace's range.
                     format: int64
                     maximum: 4294967294.0
@@ -2540,7 +2540,7 @@ spec:
                         pattern: ^[1-9][0-9]{0,9}(s|m|h|d|y)$
                         type: string
                       clientsAuthority:
-                        description: "CA for certificates of users with type `Mtls`. Left out: the operator creates and renews one."
+                        description: "CA for certificates of users with type `Mtls`. Default: the operator creates and renews one."
                         nullable: true
                         properties:
                           secretName:
@@ -2554,7 +2554,7 @@ spec:
                         - secretName
                         type: object
                       clusterAuthority:
-                        description: "CA for certificates of nodes and listeners. Left out: the operator creates and renews one."
+                        description: "CA for certificates of nodes and listeners. Default: the operator creates and renews one."
                         nullable: true
                         properties:
                           secretName:
@@ -2639,6 +2639,91 @@ spec:
                     - message: the name of a label can have at most 317 characters
                       rule: self.all(name, size(name) <= 317)
                 type: object
+              teams:
+                description: |-
+                  Other namespaces that may have topics and users of this cluster. Removing a team revokes the access of its users, and
+                  deletes no topic.
+                items:
+                  description: >-
+                    A namespace, and the names in Kafka that it owns. The prefixes of two teams
+                    must not overlap.
+                  properties:
+                    groupPrefixes:
+                      description: >-
+                        It may grant the consumer groups and transactional ids that begin with one of
+                        these.
+                      items:
+                        maxLength: 200
+                        minLength: 1
+                        pattern: ^[a-zA-Z0-9][-._a-zA-Z0-9]*$
+                        type: string
+                      maxItems: 32
+                      type: array
+                    listeners:
+                      description: "Listeners that the NetworkPolicy opens to its pods, besides their `allowedPeers`. Default: all."
+                      items:
+                        maxLength: 15
+                        minLength: 1
+                        pattern: ^[a-z][a-z0-9]*$
+                        type: string
+                      maxItems: 32
+                      type: array
+                    namespace:
+                      description: Name of the namespace. The operator must watch it.
+                      maxLength: 63
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    readableTopics:
+                      description: Topics of others for which it may grant Read, Describe and DescribeConfigs.
+                      items:
+                        description: One name, or all names with a prefix.
+                        properties:
+                          name:
+                            description: The name or prefix.
+                            maxLength: 249
+                            minLength: 1
+                            type: string
+                          patternType:
+                            default: Literal
+                            description: "`Literal` for one name, `Prefixed` for all names that start with it."
+                            enum:
+                            - Literal
+                            - Prefixed
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      maxItems: 100
+                      type: array
+                    topicPrefixes:
+                      description: >-
+                        The team may create, change, delete and grant the topics that begin with one of
+                        these, also existing ones.
+                      items:
+                        maxLength: 200
+                        minLength: 1
+                        pattern: ^[a-zA-Z0-9][-._a-zA-Z0-9]*$
+                        type: string
+                      maxItems: 32
+                      type: array
+                    userPrefixes:
+                      description: The names of its users in Kafka must begin with one of these.
+                      items:
+                        maxLength: 60
+                        minLength: 1
+                        pattern: ^[a-zA-Z0-9][-._a-zA-Z0-9]*$
+                        type: string
+                      maxItems: 32
+                      type: array
+                  required:
+                  - namespace
+                  type: object
+                maxItems: 500
+                type: array
+                x-kubernetes-list-map-keys:
+                - namespace
+                x-kubernetes-list-type: map
               tuning:
                 default:
                   flush:
@@ -2775,7 +2860,7 @@ spec:
               version:
                 default: "4.4.0"
                 description: |-
-                  Version of Kafka, for example 4.4.0. Left out: a new cluster gets the newest version without known vulnerabilities and
+                  Version of Kafka, for example 4.4.0. Default: a new cluster gets the newest version without known vulnerabilities and
                   keeps it. A newer patch release than the operator knows needs `image`.
                 maxLength: 12
                 minLength: 5

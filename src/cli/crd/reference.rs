@@ -10,7 +10,16 @@ const HEAD: &str = "\
 
 Made from the types by `productionkafka crd --reference docs/reference.md`; `kubectl explain productionkafka.spec` says the same.
 `[]` is an entry of a list, `{}` a value of a map. Fields without a default can be left out unless they are required.
+Affinity, tolerations, spread constraints and selectors are [those of Kubernetes](https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/#scheduling).
 ";
+
+const OF_KUBERNETES: [&str; 5] = [
+    "affinity",
+    "tolerations",
+    "topologySpreadConstraints",
+    "podSelector",
+    "namespaceSelector",
+];
 
 /// The whole page.
 pub fn markdown<'a>(definitions: impl IntoIterator<Item = &'a CustomResourceDefinition>) -> String {
@@ -59,7 +68,9 @@ fn fields(schema: &Value, path: &str, text: &mut String) {
         };
         let (kind, about) = (kind(property), about(property));
         let _ = writeln!(text, "| `{path}` | {kind} | {default} | {about} |");
-        below(property, &path, text);
+        if !OF_KUBERNETES.contains(&name.as_str()) {
+            below(property, &path, text);
+        }
     }
 }
 

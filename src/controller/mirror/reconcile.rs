@@ -5,6 +5,7 @@ use super::ownership::{self, Ownership};
 use super::snapshot::MirrorSnapshot;
 use super::write_access::{still_denied, writers};
 use super::{certificate, gauges, mirror_maker, permissions, pod_settings, read_only_topics, reports, status};
+use crate::api::CREDENTIALS_OF;
 use crate::api::{KafkaMirror, MirrorRole, MirrorWrites};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -34,10 +35,6 @@ use std::time::Duration;
 /// Time between two checks of the reports, and while a role changes.
 const CALM: Duration = Duration::from_secs(10);
 const SOON: Duration = Duration::from_secs(1);
-
-/// Annotation of the Secret with the credentials for the other cluster: the names of the mirrors that may use it, with
-/// commas between them.
-pub const CREDENTIALS_OF: &str = "productionkafka.dev/credentials-of";
 
 /// Runs one reconciliation. Returns `None` if the cluster has no mirrors and never had any. `cluster` is `None` while no broker
 /// answers.

@@ -41,7 +41,7 @@ pub async fn reconcile(
     let Selection {
         objects: mut topics,
         completeness,
-    } = context.stores.naming(&context.stores.topics, key, &teams);
+    } = context.stores.topics.naming(key);
     if topics.is_empty() {
         return None;
     }

@@ -181,7 +181,13 @@ impl Reconciliation<'_> {
             leaving: &self.leaving,
             cached: &self.cache.users,
         };
-        let orphaned = validation::orphaned_acls(users, snapshot, self.prunes(handle), handle.state.principals);
+        let prunes = |principal: &str| {
+            let mut owners = handle.cluster.teams.iter().filter(|team| {
+                crate::planner::teams::is_within(principal.trim_start_matches("User:"), &team.user_prefixes)
+            });
+            self.prunes(handle) && owners.all(|team| self.context.stores.knows_all_users(&team.namespace))
+        };
+        let orphaned = validation::orphaned_acls(users, snapshot, prunes, handle.state.principals);
         let nothing = BTreeSet::new();
         let left = |principal: &String| PrincipalAcls::of(principal, kept.get(principal).unwrap_or(&nothing));
         orphaned

@@ -116,6 +116,8 @@ pub struct UserCache {
     pub waits_for: Option<String>,
     /// Why the last reconciliation has rejected the resource.
     pub rejection: Option<&'static str>,
+    /// When its Secret last couldn't be written.
+    pub stuck_at: Option<Timestamp>,
     /// When the finalizer last couldn't be set.
     pub finalizer_failed_at: Option<Timestamp>,
     /// Failures in a row that concern only this user, and when the next attempt is due.
@@ -134,6 +136,8 @@ pub struct UsersCache {
     pub snapshot: Option<UsersSnapshot>,
     pub known: AclState,
     pub former: Record,
+    /// Uids of teams' users whose access is revoked, until their status says so.
+    pub revoked: std::collections::HashSet<String>,
     /// The operator has looked for Jobs that an earlier process started.
     pub is_alone: bool,
     /// ACL Jobs that Kubernetes hasn't marked as complete. No two change the same principal.

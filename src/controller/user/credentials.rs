@@ -143,10 +143,10 @@ pub async fn decide(
     let is_in_use = seen.has_password(user);
     let source = match gathered.source {
         Source::Generated => None,
-        Source::Text { text, of } => {
+        Source::Text { text, of, is_imported } => {
             let own = gathered.own.as_ref();
             let is_old = (is_in_use && own.is_none()) || seen.is_adopted(user) || own.is_some_and(|own| own.has(&text));
-            if let Some(problem) = scram_password::problem(&text, is_old) {
+            if let Some(problem) = scram_password::problem(&text, is_old || is_imported) {
                 let problem = format!("{of} {problem}");
                 return Ok(Err(ReadyState::refused("PasswordUnusable", &problem)));
             }
@@ -243,7 +243,14 @@ pub async fn stored(context: &Context, user: &KafkaUser) -> Result<Option<Option
     let Some(SecretData(mut data)) = secrets::of_user(context, user).await? else {
         return Ok(None);
     };
-    let state = data.get(ROTATION).and_then(|text| serde_json::from_str(text).ok());
+    let mut state: Option<Rotation> = data.get(ROTATION).and_then(|text| serde_json::from_str(text).ok());
+    // Others can edit the Secret. A count that Kafka doesn't take would fail the request for all users.
+    for count in state
+        .iter_mut()
+        .flat_map(|state| [&mut state.iterations, &mut state.next_iterations])
+    {
+        count.take_if(|count| !crate::kafka::scram::ITERATIONS.contains(count));
+    }
     data.retain(|_, text| (1..=LONGEST_TEXT).contains(&text.len()));
     let is_usable = data.contains_key(PASSWORD) || (data.contains_key(CERTIFICATE) && data.contains_key(KEY));
     Ok(Some(is_usable.then(|| StoredCredentials {

@@ -19,6 +19,7 @@ use crate::kafka::AclBinding;
 use crate::model::names::ClusterKey;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::quotas;
+use kube::ResourceExt;
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
@@ -130,6 +131,7 @@ pub async fn remove_finalizers(
         .collect();
     let ended = finalizers::of_each(context, FINALIZER, free).await?;
     for (user, _) in ended.iter().filter(|(_, ended)| ended.is_ok()) {
+        cache.revoked.extend(user.team().and(user.uid()));
         cache.users.remove(&user.full_name());
     }
     first_problem(ended).map(|()| kept.is_empty())

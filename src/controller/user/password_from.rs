@@ -6,6 +6,7 @@
 use super::cache::UserCache;
 use crate::api::conditions::is_true;
 use crate::api::{ConditionType, KafkaUser, PasswordFrom};
+use crate::api::{IMPORTED_PASSWORD, PASSWORD_OF};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::request;
@@ -14,9 +15,6 @@ use crate::render::labels::{MANAGED_BY, OPERATOR};
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use serde_json::Value;
-
-/// Annotation of a Secret: the `KafkaUser`s that may have its password, separated by commas.
-const PASSWORD_OF: &str = "productionkafka.dev/password-of";
 
 /// Types of Secrets that people fill with passwords.
 const TYPES: [&str; 2] = ["Opaque", "kubernetes.io/basic-auth"];
@@ -27,6 +25,7 @@ pub enum Source {
     Text {
         text: String,
         of: String,
+        is_imported: bool,
     },
     Missing(String),
 }
@@ -67,7 +66,14 @@ pub async fn read(context: &Context, user: &KafkaUser, cached: &mut UserCache) -
     );
     let SecretData(mut data) = secrets::texts(&secret);
     Ok(match data.remove(&from.key) {
-        Some(text) => Source::Text { text, of },
+        Some(text) => Source::Text {
+            text,
+            of,
+            is_imported: secret
+                .annotations()
+                .get(IMPORTED_PASSWORD)
+                .is_some_and(|value| value == "true"),
+        },
         None => Source::Missing(format!("{of} doesn't exist: create it")),
     })
 }

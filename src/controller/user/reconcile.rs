@@ -43,7 +43,7 @@ pub async fn reconcile(
     let Selection {
         objects: users,
         completeness,
-    } = context.stores.naming(&context.stores.users, key, &teams);
+    } = context.stores.users.naming(key);
     let is_there = context.stores.clusters.get(&key.namespace, &key.name).is_some();
     if users.is_empty() && !is_there {
         cache.report.trouble = None;
@@ -53,7 +53,7 @@ pub async fn reconcile(
         staying,
         leaving,
         unreported,
-    } = teams::sort(users, &teams, cluster.is_some(), context.now());
+    } = teams::sort(users, &teams, cluster.is_some(), cache, context.now());
     let mut reconciliation = Reconciliation {
         context,
         cluster,
@@ -117,7 +117,22 @@ impl Reconciliation<'_> {
         self.compute_grants(&refused);
         self.change_kafka(handle, &refused, is_full, &mut ready_states).await?;
         self.write_acls(handle, &refused, is_full).await?;
-        teams::revoke_excess(&self.staying, handle, self.cache).await?;
+        let mirrored: Vec<_> = self
+            .context
+            .stores
+            .mirrors_of(key)
+            .iter()
+            .flat_map(|mirror| mirror.spec.copies())
+            .collect();
+        teams::Corrections::of(
+            &self.staying,
+            &handle.cluster.teams,
+            self.cache,
+            &mirrored,
+            self.prunes(handle),
+        )
+        .carry_out(handle, self.cache)
+        .await?;
         let in_use = self.names_in_use();
         if !deletion::remove_finalizers(self.context, self.cache, &self.leaving, &in_use).await? {
             self.requeue.sooner(SOON);

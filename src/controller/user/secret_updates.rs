@@ -167,17 +167,18 @@ impl Reconciliation<'_> {
             {
                 continue;
             }
-            if due.len() == CHUNK {
-                self.requeue.sooner(Duration::ZERO);
-                break;
-            }
-            due.push(Arc::clone(user));
+            due.push((cached.stuck_at, user));
+        }
+        // Users that are stuck come last and take turns, so that they keep nobody else waiting.
+        due.sort_by_key(|(stuck_at, _)| *stuck_at);
+        if matches!(due.get(CHUNK), Some((None, _))) {
+            self.requeue.sooner(Duration::ZERO);
         }
         if unseen {
             self.requeue
                 .wait(self.cache.snapshot.as_ref().map_or(SOON, UsersSnapshot::pause));
         }
-        due
+        due.into_iter().take(CHUNK).map(|(_, user)| Arc::clone(user)).collect()
     }
 
     /// Notes for each rotation since when Kafka has everything that its current phase needs.
@@ -218,7 +219,10 @@ impl Reconciliation<'_> {
             let cached = self.cache.users.get(&user.full_name());
             has_listener
                 && cached.is_some_and(|cached| {
-                    cached.others.is_some()
+                    // A team must not hold up the owner.
+                    let is_awaited = user.team().is_none() || (cached.stuck_at.is_none() && cached.rejection.is_none());
+                    is_awaited
+                        && cached.others.is_some()
                         && !cached.is_absent
                         && (is_left_behind || cached.mark != Some(mark(user, handle)))
                 })
@@ -287,6 +291,7 @@ impl Reconciliation<'_> {
                 ready_states.insert(name.clone(), ReadyState::waiting("CredentialsFailed", &text));
             }
         }
+        cached.stuck_at = cached.mark.is_none().then(|| self.context.now());
         cached.settled = false;
         self.cache.users.insert(name, cached);
         Ok(())

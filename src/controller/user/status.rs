@@ -125,6 +125,15 @@ impl Reconciliation<'_> {
                 self.requeue.wait(Duration::ZERO);
                 continue;
             }
+            // Rejections can stay for ever, and must not use up the limit.
+            if ready_state.is_refused()
+                && user.status.as_ref().is_some_and(|old| {
+                    cached.said.is_none_or(|said| said == resource_status::hash_of(old))
+                        && *old == status(self.context, user, cached, old, &ready_state)
+                })
+            {
+                continue;
+            }
             if work.len() == CHUNK * 2 {
                 self.requeue.sooner(Duration::ZERO);
                 break;

@@ -55,6 +55,7 @@ impl Reconciliation<'_> {
         for (name, cached) in &mut self.cache.users {
             let is_blocked = |state: &&ReadyState| state.is_refused() || LONG_WAITS.contains(&state.reason());
             cached.rejection = ready_states.get(name).filter(is_blocked).map(ReadyState::reason);
+            cached.settled &= cached.rejection.is_none();
         }
     }
 

@@ -2,14 +2,21 @@
 
 use super::cache::UsersCache;
 use super::foreign_access::principal;
+use super::foreign_access::was_applied;
+use super::principals::FINALIZER;
 use super::principals::has_finalizer;
+use crate::api::Pattern;
 use crate::api::{KafkaUser, KafkaUserStatus, Team, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::AclBinding;
+use crate::planner::acl::{bindings, fence};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
 use jiff::Timestamp;
+use kube::ResourceExt as _;
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -26,10 +33,25 @@ pub struct SortedUsers {
 }
 
 /// `are_in_force`: the teams are those of a valid cluster that answers. Otherwise nobody loses anything.
-pub fn sort(users: Vec<Arc<KafkaUser>>, all: &[Team], are_in_force: bool, now: Timestamp) -> SortedUsers {
+pub fn sort(
+    users: Vec<Arc<KafkaUser>>,
+    all: &[Team],
+    are_in_force: bool,
+    cache: &mut UsersCache,
+    now: Timestamp,
+) -> SortedUsers {
     let mut sorted = SortedUsers::default();
-    for user in users {
+    let revoked = std::mem::take(&mut cache.revoked);
+    for mut user in users {
         let rejection = teams::user_rejection(&user, all);
+        if rejection.is_some() && was_applied(&user) {
+            if let Some(uid) = user.uid().filter(|uid| revoked.contains(uid)) {
+                cache.revoked.insert(uid);
+            } else if are_in_force && !has_finalizer(&user) {
+                // Its access is revoked even if the team has removed the finalizer.
+                Arc::make_mut(&mut user).finalizers_mut().push(FINALIZER.into());
+            }
+        }
         if let Some(state) = rejection.as_ref().filter(|_| !has_finalizer(&user)) {
             let (old, generation) = (user.status.clone().unwrap_or_default(), user.metadata.generation);
             let kept = if are_in_force {
@@ -52,23 +74,16 @@ pub fn sort(users: Vec<Arc<KafkaUser>>, all: &[Team], are_in_force: bool, now: T
     sorted
 }
 
-/// The ACLs that Kafka has for any name of the user, and that its team may not have.
-fn excess(user: &KafkaUser, team: &Team, cache: &UsersCache) -> Vec<AclBinding> {
+/// The ACLs that Kafka has for each name of the user.
+fn observed<'a>(user: &KafkaUser, cache: &'a UsersCache) -> Vec<(&'a String, &'a BTreeSet<AclBinding>)> {
     let (own, Some(snapshot)) = (principal(user), &cache.snapshot) else {
         return Vec::new();
     };
-    let later = snapshot
-        .acls
-        .range(format!("{own}~0")..format!("{own}~:"))
-        .map(|(_, acls)| acls);
     snapshot
         .acls
-        .get(&own)
+        .get_key_value(&own)
         .into_iter()
-        .chain(later)
-        .flatten()
-        .filter(|acl| !teams::allows(team, acl))
-        .cloned()
+        .chain(snapshot.acls.range(format!("{own}~0")..format!("{own}~:")))
         .collect()
 }
 
@@ -83,7 +98,10 @@ pub fn reject(
         let Some(team) = teams::team_of(&**user, &handle.cluster.teams) else {
             continue;
         };
-        let has_excess = !excess(user, team, cache).is_empty();
+        let has_excess = observed(user, cache)
+            .into_iter()
+            .flat_map(|(_, acls)| acls)
+            .any(|acl| !teams::allows(team, acl));
         let cached = cache.users.entry(user.full_name()).or_default();
         if let Some(others) = &mut cached.others {
             others.acls.retain(|acl| teams::allows(team, acl));
@@ -98,42 +116,76 @@ pub fn reject(
     }
 }
 
-/// Deletes the ACLs that a team may no longer have. A rejected user otherwise keeps all that it had.
-pub async fn revoke_excess(
-    users: &[Arc<KafkaUser>],
-    handle: &ClusterHandle,
-    cache: &mut UsersCache,
-) -> Result<(), ReconcileError> {
-    let of_teams = users
-        .iter()
-        .filter_map(|user| Some((user, teams::team_of(&**user, &handle.cluster.teams)?)));
-    let applied = of_teams.filter(|(user, _)| {
-        cache
-            .users
-            .get(&user.full_name())
-            .is_some_and(|cached| cached.others.is_some())
-    });
-    let acls: Vec<AclBinding> = applied
-        .flat_map(|(user, team)| excess(user, team, cache))
-        .take(AT_ONCE)
-        .collect();
-    if acls.is_empty() {
-        return Ok(());
+/// Changes of ACLs that the owner's decisions need, even if the spec of a team's user isn't applied. Such a user otherwise keeps
+/// all that it had.
+#[derive(Default)]
+pub struct Corrections {
+    deleted: Vec<AclBinding>,
+    created: Vec<AclBinding>,
+}
+
+impl Corrections {
+    /// `mirrored`: the topics of all mirrors, whether users may write to them or not.
+    pub fn of(
+        users: &[Arc<KafkaUser>],
+        teams: &[Team],
+        cache: &UsersCache,
+        mirrored: &[Pattern],
+        prunes: bool,
+    ) -> Self {
+        let mut all = Self::default();
+        let of_owner = LazyCell::new(|| {
+            users
+                .iter()
+                .filter(|user| user.team().is_none())
+                .map(|user| principal(user))
+                .collect::<BTreeSet<_>>()
+        });
+        for (user, team) in users
+            .iter()
+            .filter_map(|user| Some((user, teams::team_of(&**user, teams)?)))
+        {
+            let cached = cache.users.get(&user.full_name());
+            let Some(cached) =
+                cached.filter(|cached| cached.others.is_some() || (prunes && !of_owner.contains(&principal(user))))
+            else {
+                continue;
+            };
+            for (name, acls) in observed(user, cache) {
+                all.deleted
+                    .extend(acls.iter().filter(|acl| !teams::allows(team, acl)).cloned());
+                if cached.rejection.is_some() || cached.stuck_at.is_some() {
+                    let own = bindings::bindings(&user.spec, name);
+                    let lifted = acls
+                        .difference(&own)
+                        .filter(|acl| fence::is_denial(acl, mirrored) && !fence::is_denial(acl, &cache.closed));
+                    all.deleted.extend(lifted.cloned());
+                    all.created
+                        .extend(fence::denials(name, acls, &cache.closed).difference(acls).cloned());
+                }
+            }
+        }
+        all.deleted.truncate(AT_ONCE);
+        all.created.truncate(AT_ONCE);
+        all
     }
-    tracing::info!(count = acls.len(), "deleting ACLs that teams may no longer have");
-    cache.snapshot = None;
-    for (acl, outcome) in handle
-        .admin
-        .delete_acls(acls)
-        .await
-        .map_err(in_kafka("delete ACLs of teams"))?
-    {
-        outcome.map_err(|error| ReconcileError::Content {
-            kind: "ACL",
-            namespace: String::new(),
-            name: acl.principal,
-            problem: error.to_string(),
-        })?;
+
+    pub async fn carry_out(self, handle: &ClusterHandle, cache: &mut UsersCache) -> Result<(), ReconcileError> {
+        let request = match (self.deleted.len(), self.created.len()) {
+            (0, 0) => return Ok(()),
+            (0, _) => handle.admin.create_acls(self.created),
+            _ => handle.admin.delete_acls(self.deleted),
+        };
+        // The next reconciliation observes Kafka again, and does the rest.
+        cache.snapshot = None;
+        for (acl, outcome) in request.await.map_err(in_kafka("correct ACLs of teams"))? {
+            outcome.map_err(|error| ReconcileError::Content {
+                kind: "ACL",
+                namespace: String::new(),
+                name: acl.principal,
+                problem: error.to_string(),
+            })?;
+        }
+        Ok(())
     }
-    Ok(())
 }

@@ -75,7 +75,14 @@ pub fn names(staying: &[Arc<KafkaUser>], users: &HashMap<String, UserCache>) -> 
 /// Checks all users of a cluster.
 pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<String, UserCache>) -> UserFindings {
     let mut oldest: HashMap<String, &Arc<KafkaUser>> = HashMap::new();
-    let age = |user: &KafkaUser| (user.creation_timestamp(), user.full_name());
+    // A team's resource may be old, and allowed only now.
+    let is_newcomer = |user: &KafkaUser| {
+        user.team().is_some()
+            && users
+                .get(&user.full_name())
+                .is_none_or(|cached| cached.others.is_none())
+    };
+    let age = |user: &KafkaUser| (is_newcomer(user), user.creation_timestamp(), user.full_name());
     for user in staying.iter().filter(|user| blocked_until(user, users).is_none()) {
         let first = oldest.entry(name_of(user)).or_insert(user);
         if age(user) < age(first) {
@@ -235,7 +242,7 @@ pub fn orphaned_acls(
         cached: users,
     }: Users<'_>,
     snapshot: &UsersSnapshot,
-    prunes: bool,
+    prunes: impl Fn(&str) -> bool,
     own: Principals,
 ) -> Vec<String> {
     let jobs = own.of(ACL_JOB);
@@ -267,7 +274,7 @@ pub fn orphaned_acls(
         .collect();
     let is_orphaned = |principal: &&String| {
         let Some(name) = principal.strip_prefix("User:") else {
-            return prunes;
+            return prunes(principal);
         };
         let base = name
             .split_once('~')
@@ -290,7 +297,7 @@ pub fn orphaned_acls(
         if let Some(base) = base.filter(|base| stays.contains(*base)) {
             return !unread.contains(base) && !wanted.contains(principal.as_str());
         }
-        is_known(&leaves) || prunes
+        is_known(&leaves) || prunes(principal)
     };
     snapshot.principals.iter().filter(is_orphaned).cloned().collect()
 }

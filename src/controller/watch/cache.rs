@@ -8,12 +8,11 @@
 use super::endpoints::Slice;
 use crate::api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka, Team,
-    TeamResource,
 };
 use crate::k8s::limits::MemoryLimit;
 use crate::k8s::object_cache::{Table, Tables, WatchNamespace, feed, lock, rows_of};
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
-use crate::k8s::resource_cache::{Completeness, Limited, ResourceCache, Selection};
+use crate::k8s::resource_cache::{Completeness, ResourceCache, Selection};
 use crate::model::Cluster;
 use crate::model::names::{ClusterKey, cluster_key};
 use crate::overview::snapshot::Observed;
@@ -42,6 +41,8 @@ pub struct WatchCache {
     pub connects: ResourceCache<KafkaConnect>,
     pub connectors: ResourceCache<KafkaConnector>,
     pub memory: MemoryLimit,
+    /// The watched namespaces; none if all are watched.
+    namespaces: Mutex<BTreeSet<String>>,
     /// Watches whose first list isn't complete.
     pending: Mutex<BTreeSet<String>>,
     /// Watches for which the operator has no permission. Nothing waits for their first list.
@@ -67,6 +68,12 @@ impl WatchCache {
 
     /// Registers a watch, so that the operator waits for its first list.
     pub fn expect(&self, watch: &str) {
+        lock(&self.namespaces).extend(
+            watch
+                .rsplit_once('/')
+                .map(|(_, share)| share.to_owned())
+                .filter(|share| share != "*"),
+        );
         lock(&self.pending).insert(watch.to_owned());
     }
 
@@ -209,32 +216,12 @@ impl WatchCache {
         resource.is_some_and(|resource| resource.spec.maintenance.hibernated)
     }
 
-    /// The resources that name a cluster, from all namespaces, whether it allows them or not.
-    pub fn naming<K: Limited + TeamResource>(
-        &self,
-        all: &ResourceCache<K>,
-        cluster: &ClusterKey,
-        teams: &[Team],
-    ) -> Selection<K> {
-        let names_it =
-            |one: &K| one.cluster_namespace() == Some(&cluster.namespace) && one.cluster_name() == cluster.name;
-        let mut selection = all.select(&cluster.namespace, names_it);
-        let mut is_partial = teams.iter().any(|team| !self.covers(&team.namespace));
-        for namespace in all
-            .namespaces()
-            .into_iter()
-            .filter(|namespace| *namespace != cluster.namespace)
-        {
-            let more = all.select(&namespace, names_it);
-            is_partial |=
-                more.completeness != Completeness::Complete && teams.iter().any(|team| team.namespace == namespace);
-            selection.objects.extend(more.objects);
-        }
-        // Never `Unknown`: a team's unreadable resource must not keep others from adopting their topics.
-        if is_partial {
-            selection.completeness = selection.completeness.max(Completeness::Partial);
-        }
-        selection
+    /// Whether the namespace is watched, and the current version of each of its KafkaUsers is known.
+    pub fn knows_all_users(&self, namespace: &str) -> bool {
+        let watched = lock(&self.namespaces);
+        (watched.is_empty() || watched.contains(namespace))
+            && self.covers(namespace)
+            && self.users.select(namespace, |_| false).completeness == Completeness::Complete
     }
 
     /// The teams in the cluster's current spec, which may be invalid.
@@ -247,9 +234,7 @@ impl WatchCache {
 
     /// The users that a cluster allows.
     pub fn users_of(&self, cluster: &Cluster) -> Vec<Arc<KafkaUser>> {
-        let mut all = self
-            .naming(&self.users, &cluster_key(&cluster.names), &cluster.teams)
-            .objects;
+        let mut all = self.users.naming(&cluster_key(&cluster.names)).objects;
         all.retain(|user| teams::user_rejection(user, &cluster.teams).is_none());
         all
     }
@@ -263,7 +248,7 @@ impl WatchCache {
 
     /// The topics that a cluster allows.
     pub fn select_topics(&self, cluster: &Cluster) -> Selection<KafkaTopic> {
-        let mut all = self.naming(&self.topics, &cluster_key(&cluster.names), &cluster.teams);
+        let mut all = self.topics.naming(&cluster_key(&cluster.names));
         all.objects
             .retain(|topic| teams::topic_rejection(topic, &cluster.teams).is_none());
         all

@@ -1,7 +1,7 @@
 //! Two teams share a cluster from their own namespaces.
 
 use super::{rights_of, told, topic, until_ready, until_rejected};
-use crate::tests::simulation::{Simulation, on_one_thread};
+use crate::tests::simulation::{Simulation, on_one_thread, secrets};
 use serde_json::{Value, json};
 
 pub fn table() -> Value {
@@ -224,5 +224,65 @@ fn invalid_teams_are_rejected_and_the_former_ones_stay() {
         );
         assert_eq!(rights_of(&simulation, "User:shop-app").len(), 2);
         until_ready(&mut simulation, "shop/app").await;
+    });
+}
+
+#[test]
+fn stalled_users_and_an_edited_secret_keep_no_other_team_waiting() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        simulation.edit("secrets", "bank/app-kafka-credentials", |secret| {
+            let mut state: Value = serde_json::from_str(&secrets::texts(secret)["rotation.json"]).unwrap();
+            state["iterations"] = json!(1);
+            secret["data"]["rotation.json"] = secrets::encoded(&state.to_string());
+        });
+        for index in 0..420 {
+            put(
+                &simulation,
+                "KafkaUser",
+                &format!("bank/bank-{index}"),
+                &if index < 210 {
+                    json!({"listener": "none"})
+                } else {
+                    json!({"roles": [{"type": "Admin"}]})
+                },
+            );
+        }
+        simulation.kill();
+        put(&simulation, "KafkaUser", "shop/shop-new", &json!({}));
+        until_ready(&mut simulation, "shop/shop-new").await;
+    });
+}
+
+#[test]
+fn removing_the_finalizer_does_not_keep_the_access() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        simulation.kill();
+        edit(&simulation, |spec| spec["teams"] = json!([]));
+        simulation.edit("kafkausers", "shop/app", |user| {
+            user["metadata"]["finalizers"] = json!([])
+        });
+        minutes(&mut simulation).await;
+        assert!(rights_of(&simulation, "User:shop-app").is_empty());
+        simulation.stay_quiet().await.unwrap();
+    });
+}
+
+#[test]
+fn a_stalled_user_cannot_write_to_a_mirrored_topic() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        simulation.edit("kafkausers", "shop/app", |user| {
+            user["spec"]["roles"] = json!([{"type": "Admin"}])
+        });
+        let source = json!({"bootstrapServers": ["east:9092"], "tls": "Disabled", "authentication": {"type": "None"}});
+        simulation.put_spec(
+            "KafkaMirror",
+            "east",
+            &json!({"cluster": "orders", "source": source, "topics": [{"name": "shop.carts"}]}),
+        );
+        minutes(&mut simulation).await;
+        assert!(rights_of(&simulation, "User:shop-app").contains(&"Deny Write shop.carts *".to_owned()));
     });
 }
