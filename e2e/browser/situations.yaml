@@ -130,3 +130,4 @@ situations:
     failing: {conditions: {Ready: ["False", BackupFailed, the bucket denies access]}}
   KafkaRestore:
     stuck: {phase: Blocked, conditions: {Ready: ["False", Blocked, topic payments has records]}}
+    restoring: {phase: Restoring, conditions: {Ready: ["False", Restoring, records are written], Complete: ["False", NotRestored, records are written]}}

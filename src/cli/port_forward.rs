@@ -88,8 +88,8 @@ impl Dialer for PortForward {
     fn dial<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         Box::pin(async move {
             let is_in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
-            if is_in_pod && let Ok(stream) = timeout(DIRECT, Direct.dial(address)).await {
-                return stream;
+            if is_in_pod && let Ok(Ok(stream)) = timeout(DIRECT, Direct.dial(address)).await {
+                return Ok(stream);
             }
             let forwarded = self.forward(address).await;
             if forwarded.is_err()

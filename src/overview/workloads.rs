@@ -25,6 +25,7 @@ fn entry(kind: Kind, metadata: &ObjectMeta, runbook: Runbook, status: CommonStat
     for condition in &status.conditions {
         let is_proof = condition.is_any(&[ConditionType::CaughtUp, ConditionType::Complete]);
         let health = match condition.status {
+            ConditionStatus::False if condition.reason == "NotRestored" => status.unready,
             ConditionStatus::True if condition.is(ConditionType::Ready) => Health::Healthy,
             ConditionStatus::False if condition.is(ConditionType::Ready) => status.unready,
             ConditionStatus::Unknown if condition.is(ConditionType::Ready) || (is_proof && is_ready) => Health::Unknown,

@@ -6,6 +6,7 @@ use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::terminal::Progress;
 use crate::k8s::request::bounded;
 use crate::kafka::{KafkaAdmin as _, Target};
+use crate::planner::cluster::cause::Cause;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::disk_replacement::DiskReplacement;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
@@ -137,12 +138,12 @@ async fn obstacles(cluster: &ClusterHandle, node: i32) -> Result<Vec<String>, Co
             "the quorum is static, so the empty disk would take over the vote of this one (docs/quorum.md)".into(),
         );
     }
-    let rollout = live
-        .resource
-        .status
-        .and_then(|status| status.rollout)
-        .unwrap_or_default();
-    let may_restart = rollout.waiting > 0 && rollout.phase != RolloutPhase::Paused && replacement.ready.contains(&node);
+    let status = live.resource.status.unwrap_or_default();
+    let is_applied = status.observed_generation == live.resource.metadata.generation
+        && Cause::of(&status) == Some(Cause::RolloutHalted);
+    let rollout = status.rollout.unwrap_or_default();
+    let is_paused = rollout.phase == RolloutPhase::Paused || (live.resource.spec.maintenance.paused && is_applied);
+    let may_restart = rollout.waiting > 0 && !is_paused && replacement.ready.contains(&node);
     if may_restart || rollout.current.iter().any(|pod| pod.node != node) {
         obstacles.push("the operator could restart another node at the same time: run `pause --wait` first".into());
     }

@@ -13,6 +13,8 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Secret;
 use std::time::{Duration, Instant};
 
+/// The request may end an earlier stall, once the operator has seen it.
+const GRACE: Duration = Duration::from_secs(20);
 const EVERY: Duration = Duration::from_secs(2);
 
 enum State {
@@ -38,6 +40,7 @@ pub async fn until_done(
             State::Done if was_done => return Ok(()),
             State::Done => {}
             State::Waiting(ref why) if begun.elapsed() < limit => progress.show(why),
+            State::Stalled(ref why) if begun.elapsed() < GRACE.min(limit) => progress.show(why),
             State::Waiting(why) | State::Stalled(why) => return Err(why),
         }
         was_done = matches!(state, State::Done);
