@@ -21,6 +21,7 @@ pub mod planner;
 pub mod render;
 pub mod runtime;
 pub mod secret;
+pub mod strimzi;
 pub mod unsafe_recovery;
 
 #[cfg(test)]

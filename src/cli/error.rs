@@ -16,6 +16,8 @@ pub enum CommandError {
     Tls(#[from] TlsError),
     #[error(transparent)]
     Server(#[from] ServerError),
+    #[error(transparent)]
+    Yaml(#[from] super::yaml::YamlError),
     #[error("{0}")]
     Io(String, #[source] std::io::Error),
     #[error("{0}")]

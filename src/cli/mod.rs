@@ -88,7 +88,7 @@ enum Command {
     /// Show or change the offsets of a KafkaConnector.
     Connector(connector::Args),
     /// Write KafkaTopic and KafkaUser resources for the existing topics and users of a Kafka cluster.
-    Import(import::Args),
+    Import(import::Sources),
     /// Show a KafkaMirror, or let its cluster take over from the other one.
     Mirror(mirror::Args),
     /// Explain the state of the controller quorum, and what to do if there is no active controller.
@@ -189,7 +189,11 @@ fn dispatch(chosen: Command) -> ExitCode {
         Command::InstallPlugin(args) => exit(plugin::run(&args)),
         Command::Backup(args) => block_on(false, async { exit(backup::run(args).await) }),
         Command::BackupPod(args) => block_on(true, agent::backup::run(args)),
-        Command::Import(args) => block_on(false, import::run(args)),
+        Command::Import(args) => match (args.operator, args.kafka) {
+            (Some(import::Operator::Strimzi(args)), _) => finish(import::strimzi::run(args)),
+            (None, Some(kafka)) => block_on(false, import::run(kafka, args.output)),
+            (None, None) => unparsed(&clap::Error::new(clap::error::ErrorKind::MissingRequiredArgument)),
+        },
         Command::Mirror(args) => block_on(false, mirror::run(args)),
         Command::Quorum(args) => block_on(false, quorum::run(args)),
         Command::Verify(args) => block_on(false, verify::run(args)),

@@ -80,12 +80,8 @@ pub fn resource(text: &str, given: Option<&str>, otherwise: &str) -> Result<Prod
 
 /// The single `ProductionKafka`, also inside a `List`.
 fn the_one(text: &str) -> Result<Value, FileError> {
-    let documents: Vec<Value> = yaml::documents(text).map_err(|error| match text::odd_space(text) {
-        Some(space) => FileError::Space(error, space),
-        None => FileError::Yaml(error),
-    })?;
     let (mut found, mut others) = (Vec::new(), Vec::new());
-    for resource in documents.into_iter().flat_map(items) {
+    for resource in documents(text)? {
         match kind_of(&resource) {
             Some("ProductionKafka") => found.push(resource),
             other => others.push(other.unwrap_or("a resource without kind").to_owned()),
@@ -97,6 +93,15 @@ fn the_one(text: &str) -> Result<Value, FileError> {
         (None, _) => Err(FileError::None(held(&others))),
         _ => Err(FileError::Several(count)),
     }
+}
+
+/// All resources, also those inside a `List`.
+pub fn documents(text: &str) -> Result<Vec<Value>, FileError> {
+    let documents: Vec<Value> = yaml::documents(text).map_err(|error| match text::odd_space(text) {
+        Some(space) => FileError::Space(error, space),
+        None => FileError::Yaml(error),
+    })?;
+    Ok(documents.into_iter().flat_map(items).collect())
 }
 
 fn kind_of(resource: &Value) -> Option<&str> {

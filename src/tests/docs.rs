@@ -270,21 +270,28 @@ fn the_table_of_causes_is_generated() {
         effects.extend((cause.reason() != name).then(|| format!("reason `{}`", cause.reason())));
         format!("| `{name}` | {} | {meaning} | {remedy} |\n", effects.join(", "))
     };
-    let (path, head) = (
-        root().join("docs/status.md"),
+    check_table(
+        "docs/status.md",
         "| cause | conditions | what it means | what to do |\n|---|---|---|---|\n",
+        &Cause::iter().map(row).collect::<String>(),
     );
-    let page = std::fs::read_to_string(&path).unwrap();
+}
+
+#[test]
+fn the_table_of_controls_is_generated() {
+    let rows =
+        crate::planner::security_controls::CONTROLS.map(|control| format!("| {} | {} |\n", control.id, control.title));
+    check_table("docs/verify.md", "| control | passes if |\n|---|---|\n", &rows.concat());
+}
+
+fn check_table(path: &str, head: &str, rows: &str) {
+    let page = std::fs::read_to_string(root().join(path)).unwrap();
     let (before, rest) = page.split_once(head).unwrap();
-    let wanted = format!(
-        "{before}{head}{}\n{}",
-        Cause::iter().map(row).collect::<String>(),
-        rest.split_once("\n\n").unwrap().1
-    );
+    let wanted = format!("{before}{head}{rows}\n{}", rest.split_once("\n\n").unwrap().1);
     if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
-        std::fs::write(path, wanted).unwrap();
+        std::fs::write(root().join(path), wanted).unwrap();
     } else {
-        assert!(page == wanted, "run `INSTA_UPDATE=always cargo test table_of_causes`");
+        assert!(page == wanted, "run `INSTA_UPDATE=always cargo test table_of`");
     }
 }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// Modules in which the same input always gives the same output.
-const PURE: [&str; 5] = ["api", "model", "pki", "planner", "render"];
+const PURE: [&str; 6] = ["api", "model", "pki", "planner", "render", "strimzi"];
 
 /// Names that pure modules must not use, because the output would depend on more than the input.
 const IMPURE: [&str; 15] = [
@@ -40,7 +40,7 @@ const ALLOWED: [(&str, &str, &str); 2] = [
 ];
 
 /// What each module may import besides itself and `secret`. Modules that aren't listed may import all others.
-const MAY_IMPORT: [(&str, &[&str]); 16] = [
+const MAY_IMPORT: [(&str, &[&str]); 17] = [
     ("backup", &["api", "kafka", "mirror"]),
     (
         "agent",
@@ -65,6 +65,7 @@ const MAY_IMPORT: [(&str, &[&str]); 16] = [
     ("overview", &["api", "planner", "render", "runtime"]),
     ("runtime", &[]),
     ("secret", &[]),
+    ("strimzi", &["api", "model", "planner"]),
     ("unsafe_recovery", &[]),
     ("model", &["api"]),
     ("pki", &["api", "model"]),

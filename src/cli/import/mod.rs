@@ -2,6 +2,7 @@
 //! reads. Anything that a resource can't express is reported separately.
 
 mod resources;
+pub mod strimzi;
 
 use self::resources::Snapshot;
 use super::flags::ManifestFlag;
@@ -14,6 +15,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use thiserror::Error;
+
+#[derive(Debug, clap::Args)]
+#[command(args_conflicts_with_subcommands = true, arg_required_else_help = true)]
+pub struct Sources {
+    #[command(subcommand)]
+    pub operator: Option<Operator>,
+    #[command(flatten)]
+    pub kafka: Option<Args>,
+    #[command(flatten)]
+    pub output: ManifestFlag,
+}
+
+#[derive(Debug, clap::Subcommand)]
+pub enum Operator {
+    /// Convert the resources of Strimzi, from files or from a namespace. It changes nothing.
+    Strimzi(strimzi::Args),
+}
 
 /// Write resources for what exists in a Kafka cluster.
 #[derive(Debug, Clone, clap::Args)]
@@ -30,8 +48,6 @@ pub struct Args {
     /// Namespace of the resources.
     #[arg(short, long, value_name = "NAMESPACE")]
     namespace: String,
-    #[command(flatten)]
-    output: ManifestFlag,
 }
 
 #[derive(Debug, Error)]
@@ -45,8 +61,8 @@ enum ImportError {
 }
 
 /// Prints the resources to standard output, and notes about them to standard error.
-pub async fn run(args: Args) -> ExitCode {
-    match write(&args).await {
+pub async fn run(args: Args, format: ManifestFlag) -> ExitCode {
+    match write(&args, format).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             print_error(&error);
@@ -55,15 +71,15 @@ pub async fn run(args: Args) -> ExitCode {
     }
 }
 
-async fn write(args: &Args) -> Result<(), ImportError> {
+async fn write(args: &Args, format: ManifestFlag) -> Result<(), ImportError> {
     let client = bootstrap::open(&args.bootstrap, &args.tls, "productionkafka-import").await?;
     let snapshot = look(&client).await?;
     let made = resources::of(&snapshot, &args.cluster, &args.namespace);
     for topic in &made.topics {
-        args.output.print(topic)?;
+        format.print(topic)?;
     }
     for user in &made.users {
-        args.output.print(user)?;
+        format.print(user)?;
     }
     for note in &made.notes {
         output::note(format_args!("note: {note}"));

@@ -94,13 +94,13 @@ pub const CONTROLS: [Control; 50] = [
     ),
     control(
         13,
-        "no wildcard among the operator's rights",
+        "no wildcard among the operator's permissions",
         environment::no_wildcards,
         "find the Role that grants it: the chart has none like this",
     ),
     control(
         14,
-        "the operator can't change anybody's rights",
+        "the operator can't change anybody's permissions",
         environment::no_roles,
         "find the Role that grants it: the chart has none like this",
     ),
@@ -118,7 +118,7 @@ pub const CONTROLS: [Control; 50] = [
     ),
     control(
         17,
-        "the operator has no rights elsewhere",
+        "the operator has no permissions elsewhere",
         operator::nothing_elsewhere,
         "kubectl auth can-i --list --as=system:serviceaccount:OPERATOR-NS:productionkafka -n kube-system; limit it with watchNamespaces",
     ),
@@ -136,7 +136,7 @@ pub const CONTROLS: [Control; 50] = [
     ),
     control(
         20,
-        "dangerous configuration is refused",
+        "dangerous configuration is rejected",
         resources::dangerous_settings_are_rejected,
         "kubectl apply --dry-run=server with such a key; broker keys need the chart value admissionPolicies.enabled, or only the status rejects them",
     ),
@@ -198,7 +198,7 @@ pub const CONTROLS: [Control; 50] = [
         30,
         "only the operator can read the keys of the CAs",
         keys::readers_of_keys,
-        "kubectl auth can-i get secret/CLUSTER-cluster-ca --as=… for whoever has rights in the namespace",
+        "kubectl auth can-i get secret/CLUSTER-cluster-ca --as=… for whoever has permissions in the namespace",
     ),
     control(
         31,
@@ -228,7 +228,7 @@ pub const CONTROLS: [Control; 50] = [
         35,
         "super users are the nodes and the operator",
         kafka_configuration::super_users,
-        "take security.authorization.superUsers out, and give rights by KafkaUser",
+        "take security.authorization.superUsers out, and give ACLs by KafkaUser",
     ),
     control(
         36,

@@ -19,6 +19,8 @@ mod release;
 mod rolling_updates;
 mod scale;
 mod smoke;
+mod strimzi;
+mod teams;
 mod tour;
 
 use crate::harness::suite::Suite;
@@ -68,6 +70,8 @@ pub const ALL: &[Suite] = &[
     mirror::SUITE,
     mirror_faults::SUITE,
     networks::SUITE,
+    teams::SUITE,
+    strimzi::SUITE,
     connect::SUITE,
     backup::SUITE,
     disaster::SUITE,

@@ -1,0 +1,204 @@
+//! `import strimzi`: reads the resources, and prints what `crate::strimzi` makes of them. Secrets are read only if they are printed.
+
+use crate::cli::error::{CommandError, CommandResult, exit_code};
+use crate::cli::flags::{self, KubeFlags, ManifestFlag};
+use crate::cli::terminal::plain;
+use crate::cli::{output, resource_file};
+use crate::k8s::request::bounded;
+use crate::runtime::telemetry::with_causes;
+use crate::strimzi::convert::{STRIMZI, convert};
+use crate::strimzi::output::{Origin, Part, SecretCopy};
+use k8s_openapi::ByteString;
+use k8s_openapi::api::core::v1::Secret;
+use kube::api::{Api, ListParams};
+use kube::core::DynamicObject;
+use kube::{Client, ResourceExt as _};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Resources go to standard output. Standard error has a note for each field without an equivalent.
+
+Exit codes: 0 every resource was converted; 3 some weren't, or a Secret is missing; 1 an error."
+)]
+pub struct Args {
+    /// Files with Strimzi's resources and their Secrets, or `-` for standard input. By default, the namespace is read.
+    #[arg(short, long, num_args = 1..)]
+    file: Vec<PathBuf>,
+    /// What to print. By default: cluster, mirror and workloads.
+    #[arg(long, value_delimiter = ',')]
+    part: Vec<Part>,
+    /// Name of the new cluster for a Kafka. By default, OLD-pk.
+    #[arg(long, value_name = "OLD=NEW", value_parser = rename)]
+    rename: Vec<(String, String)>,
+    #[command(flatten)]
+    kube: KubeFlags,
+    #[command(flatten)]
+    output: ManifestFlag,
+}
+
+fn rename(text: &str) -> Result<(String, String), &'static str> {
+    let (old, new) = text
+        .split_once('=')
+        .filter(|(old, new)| old != new)
+        .ok_or("write OLD=NEW with two different names, because both clusters are in one namespace")?;
+    Ok((flags::name(old)?, flags::name(new)?))
+}
+
+pub async fn run(args: Args) -> CommandResult {
+    let client = if args.file.is_empty() {
+        Some(args.kube.client().await?)
+    } else {
+        None
+    };
+    let mut objects = match &client {
+        Some(client) => live(client).await?,
+        None => args
+            .file
+            .iter()
+            .map(|path| file(path))
+            .collect::<Result<Vec<_>, _>>()?
+            .concat(),
+    };
+    let is = |object: &DynamicObject, start: &str| {
+        object
+            .types
+            .as_ref()
+            .is_some_and(|of| format!("{}/{}/", of.api_version, of.kind).starts_with(start))
+    };
+    if !objects.iter().any(|object| is(object, STRIMZI)) {
+        return Err(CommandError::Failed(format!(
+            "found no resource of {STRIMZI}: check the namespace or the files"
+        )));
+    }
+    let used = objects
+        .iter()
+        .filter(|object| is(object, STRIMZI) || is(object, "v1/Secret/"));
+    let namespaces: BTreeSet<String> = used
+        .filter_map(DynamicObject::namespace)
+        .chain(args.kube.namespace)
+        .collect();
+    let (Some(namespace), 1) = (namespaces.first(), namespaces.len()) else {
+        return Err(CommandError::Failed(format!(
+            "the input and -n must name exactly one namespace, and name {:?}",
+            Vec::from_iter(&namespaces)
+        )));
+    };
+    let secrets: Vec<DynamicObject> = objects.extract_if(.., |object| is(object, "v1/Secret/")).collect();
+    let import = convert(objects, namespace, &args.rename.into_iter().collect());
+    let parts = if args.part.is_empty() {
+        vec![Part::Cluster, Part::Mirror, Part::Workloads]
+    } else {
+        args.part
+    };
+    let mut is_incomplete = import
+        .notes
+        .keys()
+        .any(|note| note.is_failure && parts.contains(&note.part));
+    for copy in import.secrets.iter().filter(|_| parts.contains(&Part::Secrets)) {
+        match secret(copy, namespace, client.as_ref(), &secrets).await {
+            Ok(secret) => args.output.print(&secret)?,
+            Err(why) => {
+                output::note(plain(format_args!("not converted: Secret {}: {why}", copy.name)));
+                is_incomplete = true;
+            }
+        }
+    }
+    for resource in parts.iter().filter_map(|part| import.resources.get(part)).flatten() {
+        args.output.print(resource)?;
+    }
+    import.report(&parts).iter().map(plain).for_each(output::note);
+    Ok(exit_code(is_incomplete))
+}
+
+fn file(path: &Path) -> Result<Vec<DynamicObject>, CommandError> {
+    // The later lines of a YAML error quote the file, which may have Secrets.
+    let failed = |error: &dyn std::error::Error| {
+        CommandError::Failed(format!(
+            "{}: {}",
+            path.display(),
+            with_causes(error).lines().next().unwrap_or_default()
+        ))
+    };
+    let documents = resource_file::read(path)
+        .and_then(|text| resource_file::documents(&text))
+        .map_err(|error| failed(&error))?;
+    documents
+        .into_iter()
+        .map(|one| serde_path_to_error::deserialize(one).map_err(|error| failed(&error)))
+        .collect()
+}
+
+async fn live(client: &Client) -> Result<Vec<DynamicObject>, CommandError> {
+    let (namespace, mut all) = (client.default_namespace(), Vec::new());
+    let group = bounded(
+        "find",
+        "the API group",
+        STRIMZI,
+        "*",
+        kube::discovery::group(client, STRIMZI),
+    )
+    .await?;
+    for (resource, _) in group.resources_by_stability() {
+        let api = Api::<DynamicObject>::default_namespaced_with(client.clone(), &resource);
+        all.extend(
+            bounded(
+                "list",
+                "Strimzi's resources",
+                namespace,
+                &resource.plural,
+                api.list(&ListParams::default()),
+            )
+            .await?,
+        );
+    }
+    Ok(all)
+}
+
+async fn secret(
+    copy: &SecretCopy,
+    namespace: &str,
+    client: Option<&Client>,
+    of_files: &[DynamicObject],
+) -> Result<Value, String> {
+    let mut data = BTreeMap::<&str, ByteString>::new();
+    for copied in &copy.keys {
+        let value = match &copied.from {
+            Origin::Text(text) => text.clone().into_bytes(),
+            Origin::Secret { name, key } => {
+                let found: Option<Secret> = match client {
+                    Some(client) => bounded(
+                        "get",
+                        "Secret",
+                        namespace,
+                        name,
+                        Api::default_namespaced(client.clone()).get_opt(&flags::name(name)?),
+                    )
+                    .await
+                    .map_err(|error| error.chain())?,
+                    None => of_files
+                        .iter()
+                        .find(|one| one.name_any() == *name)
+                        .and_then(|one| one.clone().try_parse().ok()),
+                };
+                let Secret { data, string_data, .. } = found.unwrap_or_default();
+                let value = string_data
+                    .and_then(|mut all| all.remove(key))
+                    .map(String::into_bytes)
+                    .or_else(|| Some(data?.remove(key)?.0));
+                value.ok_or_else(|| format!("found no Secret {name} with a readable key {key}: wait until Strimzi has created it, or add it to the files"))?
+            }
+        };
+        // Several CAs go into one file.
+        data.entry(copied.to)
+            .and_modify(|all| all.0.push(b'\n'))
+            .or_default()
+            .0
+            .extend(value);
+    }
+    Ok(
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": copy.name, "namespace": namespace, "annotations": copy.annotations}, "data": data}),
+    )
+}

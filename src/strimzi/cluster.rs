@@ -1,0 +1,169 @@
+//! Converts a `Kafka` with its `KafkaNodePool`s.
+
+use super::fields::{Source, merged};
+use super::output::{CopiedKey, Draft, SecretCopy};
+use super::topics_and_users::QUOTAS;
+use super::{listeners, pods};
+use serde_json::{Value, json};
+
+const CONFIG: &str = "/spec/kafka/config";
+
+/// `topics`: the names of those that have a KafkaTopic.
+pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, topics: &[String]) -> Draft {
+    let pools = node_pools(kafka, pools);
+    let brokers = pools.iter().filter(|pool| {
+        pool.get("roles")
+            .and_then(Value::as_array)
+            .is_some_and(|roles| roles.contains(&json!("Broker")))
+    });
+    let availability = availability(
+        kafka,
+        brokers
+            .filter_map(|pool| pool.get("replicas")?.as_i64())
+            .fold(0, i64::saturating_add),
+    );
+    let creation = format!("{CONFIG}/auto.create.topics.enable");
+    if kafka.text(&creation).as_deref() != Some("false") {
+        kafka.note(&creation, format!(
+            "applications can't create a topic by writing to it any more: write a KafkaTopic for each new one. The mirror copies all existing topics, \
+             and `topics {name}` then lists them. These have a KafkaTopic: [{}]", topics.join(", ")
+        ));
+    }
+    let listeners = listeners::convert(kafka);
+    let has_certificates = listeners
+        .iter()
+        .any(|one| one.pointer("/authentication/type") == Some(&json!("Mtls")));
+    let ca = has_certificates.then(|| clients_ca(kafka, name));
+    let spec = json!({
+        "version": pods::version(kafka, "/spec/kafka/version"), "nodePools": pools, "highAvailability": availability, "listeners": listeners,
+        "security": {"authorization": authorization(kafka), "tls": {"clientsAuthority": {"secretName": ca.as_ref().map(|ca| &ca.name)}}},
+        "defaultUserQuotas": kafka.is("/spec/kafka/quotas/type", "kafka").then(|| kafka.same("/spec/kafka/quotas", &QUOTAS)),
+        "tuning": {"config": kafka.settings(CONFIG)},
+    });
+    Draft {
+        secrets: Vec::from_iter(ca),
+        ..Draft::new("ProductionKafka", name, spec)
+    }
+}
+
+fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
+    if pools.is_empty() && kafka.has("/spec/zookeeper") {
+        let both = [
+            ["/spec/zookeeper", "controllers", "Controller"],
+            ["/spec/kafka", "brokers", "Broker"],
+        ];
+        return both
+            .map(|[path, name, role]| merged(json!({"name": name, "roles": [role]}), pool(kafka, path)))
+            .into();
+    }
+    if pools.is_empty() {
+        kafka.note("/spec", "the input has no KafkaNodePool of this cluster: add them");
+    }
+    let inherited = pods::settings(kafka, "/spec/kafka", "kafkaContainer");
+    let converted = pools.iter_mut().map(|source| {
+        let roles: Vec<_> = source
+            .items("/spec/roles")
+            .iter()
+            .filter_map(|role| source.choice(role, &[["controller", "Controller"], ["broker", "Broker"]]))
+            .collect();
+        let name = source
+            .name
+            .strip_prefix(&format!("{}-", kafka.name))
+            .filter(|_| source.name.len() > 20)
+            .unwrap_or(&source.name);
+        merged(
+            merged(json!({"name": name, "roles": roles}), inherited.clone()),
+            pool(source, "/spec"),
+        )
+    });
+    let converted: Vec<Value> = converted.collect();
+    if converted.iter().any(|pool| pool.get("resources").is_none()) {
+        kafka.note("/spec", "a pool without resources gets this operator's default memory limit: set resources to what the old pods use (docs/cluster.md)");
+    }
+    converted
+}
+
+fn pool(source: &mut Source, path: &str) -> Value {
+    let storage = format!("{path}/storage");
+    let volumes = if source.is(&format!("{storage}/type"), "jbod") {
+        source.items(&format!("{storage}/volumes"))
+    } else {
+        vec![storage]
+    };
+    if let Some(first) = volumes.first() {
+        source.is(&format!("{first}/kraftMetadata"), "shared");
+    }
+    let volumes: Vec<Value> = volumes.iter().map(|path| volume(source, path)).collect();
+    let claims = source.same(
+        &format!("{path}/template/persistentVolumeClaim/metadata"),
+        &["labels", "annotations"],
+    );
+    let own = json!({"replicas": source.take(&format!("{path}/replicas")), "storage": {"volumes": volumes, "persistentVolumeClaims": claims}});
+    merged(own, pods::settings(source, path, "kafkaContainer"))
+}
+
+fn volume(source: &mut Source, path: &str) -> Value {
+    let at = |field: &str| format!("{path}/{field}");
+    // The position in the list takes the place of the id.
+    source.take(&at("id"));
+    source.is(&at("deleteClaim"), "false");
+    if source.is(&at("type"), "ephemeral") {
+        let size = source.text(&at("sizeLimit")).unwrap_or_else(|| "10Gi".into());
+        source.note(
+            path,
+            format!("there is no ephemeral storage, so each node gets a PVC of {size}: check that size"),
+        );
+        return json!({"size": size});
+    }
+    source.is(&at("type"), "persistent-claim");
+    json!({"size": source.take(&at("size")), "storageClassName": source.take(&at("class"))})
+}
+
+fn availability(kafka: &mut Source, brokers: i64) -> Value {
+    let mut number = |key: &str, default: i64| {
+        let path = format!("{CONFIG}/{key}");
+        kafka.text(&path).and_then(|text| text.parse().ok()).unwrap_or_else(|| {
+            kafka.note(&path, format!("has no number, so it becomes {default} instead of Kafka's 1: change highAvailability if that is too many"));
+            default
+        })
+    };
+    let factor = number("default.replication.factor", brokers.clamp(1, 3));
+    let minimum = number("min.insync.replicas", factor.saturating_sub(1).max(1));
+    kafka.is("/spec/kafka/rack/type", "topology-label");
+    json!({"replicationFactor": factor, "minInSyncReplicas": minimum, "rack": kafka.same("/spec/kafka/rack", &["topologyKey"])})
+}
+
+fn authorization(kafka: &mut Source) -> Value {
+    let path = "/spec/kafka/authorization";
+    if !kafka.has(path) {
+        kafka.note(path, "the old cluster allows everything, and the new one nothing without an ACL: give each KafkaUser the roles that its application needs (docs/users.md)");
+    }
+    kafka.is(&format!("{path}/type"), "simple");
+    // Here, the name of a certificate's user is its common name alone.
+    let principal = |name: &Value| {
+        let name = name.as_str().filter(|name| *name != "ANONYMOUS")?;
+        Some(format!(
+            "User:{}",
+            name.strip_prefix("CN=")
+                .and_then(|rest| rest.split(',').next())
+                .unwrap_or(name)
+        ))
+    };
+    json!({"superUsers": kafka.items(&format!("{path}/superUsers")).iter().filter_map(|item| kafka.convert(item, principal)).collect::<Vec<_>>()})
+}
+
+fn clients_ca(kafka: &mut Source, name: &str) -> SecretCopy {
+    let (old, name) = (
+        format!("{}-clients-ca", kafka.name),
+        format!("{name}-imported-clients-ca"),
+    );
+    kafka.note("/spec/clientsCa", format!("users' certificates stay valid, but nobody renews the CA in Secret {name}: replace it before it expires (docs/certificates.md)"));
+    SecretCopy {
+        name,
+        annotations: json!({}),
+        keys: vec![
+            CopiedKey::new("tls.crt", format!("{old}-cert"), "ca.crt"),
+            CopiedKey::new("tls.key", old, "ca.key"),
+        ],
+    }
+}

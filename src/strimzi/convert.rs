@@ -1,0 +1,182 @@
+//! Finds which resources belong together, and converts them.
+
+use super::fields::{CLUSTER_LABEL, Source};
+use super::output::{Draft, Import, Part};
+use super::{cluster, connect, mirrors, topics_and_users};
+use kube::core::DynamicObject;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+pub const STRIMZI: &str = "kafka.strimzi.io";
+
+struct Converter<'a> {
+    rest: Vec<Source>,
+    import: Import,
+    new_names: &'a BTreeMap<String, String>,
+}
+
+/// Converts the resources of one namespace. `new_names`: names of clusters, by their names in Strimzi.
+pub fn convert(objects: Vec<DynamicObject>, namespace: &str, new_names: &BTreeMap<String, String>) -> Import {
+    let import = Import {
+        namespace: namespace.to_owned(),
+        ..Import::default()
+    };
+    let (rest, others): (Vec<Source>, _) = objects
+        .into_iter()
+        .map(Source::new)
+        .partition(|one| one.api_version.starts_with(STRIMZI));
+    let mut converter = Converter {
+        rest,
+        import,
+        new_names,
+    };
+    for kafka in converter.take("Kafka", None) {
+        converter.cluster(kafka);
+    }
+    // Workers get the ACLs of their user, so users come first.
+    for kind in [
+        "KafkaTopic",
+        "KafkaUser",
+        "KafkaConnect",
+        "KafkaConnector",
+        "KafkaMirrorMaker2",
+    ] {
+        for source in converter.take(kind, None) {
+            converter.other(source);
+        }
+    }
+    for source in std::mem::take(&mut converter.rest) {
+        converter.other(source);
+    }
+    for mut source in others {
+        (_, source.metadata) = (source.take("/spec"), kube::core::ObjectMeta::default());
+        source.note("/apiVersion", "isn't a resource of Strimzi, and is skipped");
+        converter.import.finish(Part::Cluster, source);
+    }
+    converter.import
+}
+
+impl Converter<'_> {
+    fn take(&mut self, kind: &str, parent: Option<&String>) -> Vec<Source> {
+        self.rest
+            .extract_if(.., |one| {
+                one.kind == kind && (parent.is_none() || one.parent.as_ref() == parent)
+            })
+            .collect()
+    }
+
+    /// Both operators call the Secrets of a cluster's CAs NAME-cluster-ca and NAME-clients-ca, so the name must change.
+    fn new_name(&self, old: &str) -> String {
+        self.new_names.get(old).cloned().unwrap_or_else(|| format!("{old}-pk"))
+    }
+
+    fn cluster(&mut self, mut kafka: Source) {
+        let (name, user) = (self.new_name(&kafka.name), mirrors::user_name(&kafka.name));
+        let existing = self
+            .rest
+            .extract_if(.., |one| one.kind == "KafkaUser" && one.name == user)
+            .last();
+        let source_user = mirrors::source_user(&kafka, &self.import.namespace);
+        self.import
+            .resources
+            .entry(Part::SourceUser)
+            .or_default()
+            .extend(source_user);
+        let mirror = mirrors::for_move(
+            &mut kafka,
+            &name,
+            &self.import.namespace,
+            existing.as_ref().map_or(&user, topics_and_users::secret_of),
+        );
+        self.import.add(Part::Mirror, &mut kafka, mirror);
+        let mut pools = self.take("KafkaNodePool", Some(&kafka.name));
+        let topics = self
+            .rest
+            .iter()
+            .filter(|one| one.kind == "KafkaTopic" && one.parent.as_ref() == Some(&kafka.name));
+        let topics: Vec<String> = topics
+            .map(topics_and_users::topic_name)
+            .filter(|name| !name.starts_with("__"))
+            .collect();
+        let draft = cluster::convert(&mut kafka, &mut pools, &name, &topics);
+        self.import.add(Part::Cluster, &mut kafka, Ok(draft));
+        for source in pools.into_iter().chain([kafka]) {
+            self.import.finish(Part::Cluster, source);
+        }
+    }
+
+    fn other(&mut self, mut source: Source) {
+        let part = if matches!(source.kind.as_str(), "KafkaTopic" | "KafkaUser" | "KafkaNodePool") {
+            Part::Cluster
+        } else {
+            Part::Workloads
+        };
+        match self.drafts(&mut source) {
+            Ok(drafts) => {
+                for draft in drafts {
+                    self.import.add(part, &mut source, draft);
+                }
+                self.import.finish(part, source);
+            }
+            Err(why) => self.import.add(part, &mut source, Err(why)),
+        }
+    }
+
+    fn drafts(&mut self, source: &mut Source) -> Result<Vec<Result<Draft, String>>, String> {
+        let parent = source
+            .parent
+            .clone()
+            .ok_or_else(|| format!("it has no label {CLUSTER_LABEL}, so Strimzi ignores it, too: add the label"));
+        let draft = match source.kind.as_str() {
+            "KafkaTopic" => return Ok(Vec::from_iter(topics_and_users::topic(source, &self.new_name(&parent?)).map(Ok))),
+            "KafkaUser" => topics_and_users::user(source, &self.new_name(&parent?)),
+            "KafkaConnect" => self.workers(source)?,
+            "KafkaConnector" => connect::connector(source, &parent?, &self.import.namespace),
+            "KafkaMirrorMaker2" => {
+                let cluster = self.cluster_at(source, &mirrors::cluster_path(source, "/spec/target", "/spec/connectCluster"))?;
+                return Ok(mirrors::of_mirror_maker(source, &cluster));
+            }
+            "KafkaNodePool" => return Err(format!("its Kafka {} isn't in the input: add it", parent?)),
+            "KafkaBridge" => return Err("there is no HTTP bridge: keep running it, with the address and a KafkaUser of the new cluster".into()),
+            "KafkaRebalance" => return Err("there is no Cruise Control: run `rebalance`. Removed brokers lose their replicas without it (docs/scaling.md)".into()),
+            _ => return Err("this kind has no equivalent: keep running it with Strimzi".into()),
+        };
+        Ok(vec![Ok(draft)])
+    }
+
+    fn workers(&mut self, source: &mut Source) -> Result<Draft, String> {
+        let cluster = self.cluster_at(source, "/spec")?;
+        let mut connectors = self.take("KafkaConnector", Some(&source.name));
+        let drafts: Vec<Draft> = connectors
+            .iter_mut()
+            .map(|one| connect::connector(one, &source.name, &self.import.namespace))
+            .collect();
+        let names = ["username", "certificateAndKey/secretName"]
+            .map(|field| Some(source.get(&format!("/spec/authentication/{field}"))));
+        let converted = self.import.resources.values().flatten();
+        let acls: Option<&Value> = converted
+            .filter(|one| names.contains(&one.pointer("/metadata/name")))
+            .find_map(|user| user.pointer("/spec/acls"));
+        let workers = connect::workers(source, &cluster, &drafts, acls);
+        for (mut connector, draft) in connectors.into_iter().zip(drafts) {
+            self.import.add(Part::Workloads, &mut connector, Ok(draft));
+            self.import.finish(Part::Workloads, connector);
+        }
+        Ok(workers)
+    }
+
+    /// The new name of the cluster that `bootstrapServers` below this path leads to.
+    fn cluster_at(&self, source: &Source, path: &str) -> Result<String, String> {
+        let servers = source
+            .get(&format!("{path}/bootstrapServers"))
+            .as_str()
+            .unwrap_or_default();
+        let mut labels = servers.split(':').next().unwrap_or_default().split('.');
+        let name = labels.next().and_then(|host| {
+            host.strip_suffix("-kafka-bootstrap")
+                .or(host.strip_suffix("-kafka-brokers"))
+        });
+        let name = name.filter(|_| labels.next().is_none_or(|namespace| namespace == self.import.namespace));
+        name.map(|name| self.new_name(name)).ok_or_else(|| format!("{servers:?} isn't a Strimzi cluster of this namespace, and the new resource must be beside its cluster: import it together with that Kafka"))
+    }
+}

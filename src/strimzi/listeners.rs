@@ -1,0 +1,90 @@
+//! Converts the listeners of a `Kafka`. Here, each has TLS and a login.
+
+use super::fields::Source;
+use serde_json::{Value, json};
+use std::ops::RangeInclusive;
+
+pub const LISTENERS: &str = "/spec/kafka/listeners";
+const PORTS: RangeInclusive<i64> = 9092..=9399;
+
+pub fn convert(kafka: &mut Source) -> Vec<Value> {
+    let paths = kafka.items(LISTENERS);
+    let taken: Vec<i64> = paths
+        .iter()
+        .filter_map(|path| kafka.get(&format!("{path}/port")).as_i64())
+        .collect();
+    let mut free = PORTS.filter(|port| !taken.contains(port));
+    kafka.note(LISTENERS, "the new cluster has other addresses and another CA: give applications bootstrap.servers and ca.crt of their new Secret USER-kafka-credentials");
+    paths.iter().map(|path| listener(kafka, path, &mut free)).collect()
+}
+
+fn listener(kafka: &mut Source, path: &str, free: &mut impl Iterator<Item = i64>) -> Value {
+    let at = |field: &str| format!("{path}/{field}");
+    let name = kafka.text(&at("name")).unwrap_or_default();
+    let port = kafka
+        .convert(&at("port"), |port| port.as_i64().filter(|port| PORTS.contains(port)))
+        .or_else(|| free.next());
+    kafka.leave_out(
+        &at("port"),
+        format!(
+            "becomes {}, because listeners use the ports 9092 to 9399: change your firewalls",
+            json!(port)
+        ),
+    );
+    if kafka.take(&at("tls")) != true {
+        kafka.note(&at("tls"), format!("listener {name} gets TLS, so its applications can't connect as they are: set security.protocol=SASL_SSL, and trust ca.crt"));
+    }
+    let login = kafka.choice(
+        &at("authentication/type"),
+        &[["tls", "Mtls"], ["scram-sha-512", "ScramSha512"]],
+    );
+    if login.is_none() {
+        let remedy = if kafka.take(&at("authentication")).is_null() {
+            "create a KafkaUser for each"
+        } else {
+            "configure OAuth, Kerberos or Plain instead (docs/authentication.md)"
+        };
+        kafka.note(
+            &at("authentication"),
+            format!("listener {name} gets ScramSha512, so its applications can't connect as they are: {remedy}"),
+        );
+    }
+    let exposure = match kafka.choice(
+        &at("type"),
+        &[
+            ["internal", "Internal"],
+            ["loadbalancer", "LoadBalancer"],
+            ["nodeport", "NodePort"],
+        ],
+    ) {
+        Some("LoadBalancer") => {
+            json!({"type": "LoadBalancer", "loadBalancer": load_balancer(kafka, &at("configuration"))})
+        }
+        Some("NodePort") => json!({"type": "NodePort", "nodePort": {
+            "addressType": kafka.take(&at("configuration/preferredNodePortAddressType")),
+            "externalTrafficPolicy": kafka.take(&at("configuration/externalTrafficPolicy")),
+        }}),
+        _ => Value::Null,
+    };
+    kafka.leave_out(&at("type"), format!("listener {name} can only be reached inside Kubernetes: set its exposure to LoadBalancer, NodePort or Gateway (docs/expose.md)"));
+    if exposure.is_null() && kafka.items(&at("networkPolicyPeers")).is_empty() {
+        kafka.note(
+            &at("networkPolicyPeers"),
+            format!("only pods of this namespace can reach listener {name}: list other namespaces in its allowedPeers"),
+        );
+    }
+    json!({"name": name, "port": port, "authentication": {"type": login.unwrap_or("ScramSha512")}, "exposure": exposure, "allowedPeers": kafka.take(&at("networkPolicyPeers"))})
+}
+
+/// Annotations often make a load balancer private, so they are kept. Those for DNS would take the names of the old cluster.
+fn load_balancer(kafka: &mut Source, path: &str) -> Value {
+    let from = format!("{path}/bootstrap/annotations");
+    let mut annotations = kafka.settings(&from);
+    annotations.retain(|name, _| !name.contains("dns"));
+    kafka.note(&from, "all new load balancers get these annotations, except those for DNS: check that they stay private, and claim no name or address of the old ones");
+    json!({
+        "annotations": annotations, "class": kafka.take(&format!("{path}/class")),
+        "sourceRanges": kafka.take(&format!("{path}/loadBalancerSourceRanges")),
+        "externalTrafficPolicy": kafka.take(&format!("{path}/externalTrafficPolicy")),
+    })
+}

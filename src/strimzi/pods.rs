@@ -1,0 +1,119 @@
+//! What brokers and Connect workers have in common: version, resources, JVM and pod template.
+
+use super::fields::{Source, merged};
+use crate::api::default_version;
+use crate::model::KafkaVersion;
+use serde_json::{Value, json};
+
+const SAME: [&str; 7] = [
+    "tolerations",
+    "priorityClassName",
+    "schedulerName",
+    "imagePullSecrets",
+    "hostAliases",
+    "dnsConfig",
+    "terminationGracePeriodSeconds",
+];
+
+pub fn version(source: &mut Source, path: &str) -> String {
+    if let Some(known) = source.convert(path, |text| KafkaVersion::parse(text.as_str()?)) {
+        return known.to_string();
+    }
+    source.leave_out(
+        path,
+        format!(
+            "becomes {}, because this operator doesn't run that version: clients must be of Kafka 2.1 or later",
+            default_version()
+        ),
+    );
+    default_version()
+}
+
+/// The fields `resources`, `jvm` and `template`.
+pub fn settings(source: &mut Source, path: &str, container: &str) -> Value {
+    let mut resources = source.same(&format!("{path}/resources"), &["requests", "limits"]);
+    if let (Some(memory), None) = (
+        resources.pointer("/requests/memory"),
+        resources.pointer("/limits/memory"),
+    ) {
+        let limits = merged(
+            json!({"memory": memory}),
+            resources.get("limits").cloned().unwrap_or_default(),
+        );
+        resources = merged(resources, json!({"limits": limits}));
+        source.note(
+            &format!("{path}/resources"),
+            "the memory request is the limit, too, from which the heap follows: raise it if the pods use more",
+        );
+    }
+    json!({"resources": resources, "jvm": jvm(source, &format!("{path}/jvmOptions")), "template": template(source, &format!("{path}/template"), container)})
+}
+
+fn jvm(source: &mut Source, path: &str) -> Value {
+    let heap = source.convert(&format!("{path}/-Xmx"), |size| {
+        Some(size.as_str()?.to_lowercase()).filter(|size| size.ends_with(['m', 'g']))
+    });
+    source.convert(&format!("{path}/-Xms"), |size| {
+        (size.as_str().map(str::to_lowercase) == heap).then_some(())
+    });
+    let flags = source
+        .settings(&format!("{path}/-XX"))
+        .into_iter()
+        .map(|(name, value)| match value.as_str().unwrap_or_default() {
+            "true" => format!("-XX:+{name}"),
+            "false" => format!("-XX:-{name}"),
+            value => format!("-XX:{name}={value}"),
+        });
+    let properties = source.items(&format!("{path}/javaSystemProperties")).into_iter();
+    let properties = properties.filter_map(|item| {
+        source.convert(&item, |one| {
+            Some(format!(
+                "-D{}={}",
+                one.get("name")?.as_str()?,
+                one.get("value")?.as_str()?
+            ))
+        })
+    });
+    json!({"heap": heap, "options": flags.chain(properties).collect::<Vec<_>>()})
+}
+
+fn template(source: &mut Source, path: &str, container: &str) -> Value {
+    let pod = format!("{path}/pod");
+    for rule in [
+        "affinity/podAffinity",
+        "affinity/podAntiAffinity",
+        "topologySpreadConstraints",
+    ]
+    .map(|rule| format!("{pod}/{rule}"))
+    {
+        if source.get(&rule).to_string().contains("strimzi.io/") {
+            source.leave_out(&rule, "is left out, because it selects Strimzi's pods: write it again with the label productionkafka.dev/cluster");
+        }
+    }
+    let mut those = |list: String, is_known: &dyn Fn(&Value) -> bool| -> Vec<Value> {
+        source
+            .items(&list)
+            .iter()
+            .filter_map(|item| source.convert(item, |one| is_known(one).then(|| one.clone())))
+            .collect()
+    };
+    let env = those(format!("{path}/{container}/env"), &|variable| {
+        variable.get("value").is_some()
+    });
+    let volumes = those(format!("{pod}/volumes"), &|volume| {
+        ["secret", "configMap", "emptyDir", "csi"]
+            .iter()
+            .any(|kind| volume.get(kind).is_some())
+    });
+    let mounts = those(format!("{path}/{container}/volumeMounts"), &|mount| {
+        volumes.iter().any(|volume| volume.get("name") == mount.get("name"))
+    });
+    let parts = [
+        source.same(&pod, &SAME),
+        source.same(&pod, &["affinity", "topologySpreadConstraints"]),
+        source.same(&format!("{pod}/metadata"), &["labels", "annotations"]),
+    ];
+    parts
+        .into_iter()
+        .fold(json!({"env": env, "volumes": volumes, "volumeMounts": mounts}), merged)
+}

@@ -1,0 +1,95 @@
+//! Conversions of the manifests in e2e/strimzi.
+
+use super::convert::convert;
+use super::output::{Origin, Part};
+use crate::cli::yaml;
+use clap::ValueEnum as _;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+const RUNNING: &str = include_str!("../../e2e/strimzi/running.yaml");
+const LEGACY: &str = include_str!("../../e2e/strimzi/legacy.yaml");
+
+fn documents(text: &str) -> Value {
+    yaml::documents::<Value>(text).unwrap().into()
+}
+
+fn printed(documents: Value) -> String {
+    let import = convert(serde_json::from_value(documents).unwrap(), "kafka", &BTreeMap::new());
+    let mut lines: Vec<String> = import
+        .resources
+        .values()
+        .flatten()
+        .map(|one| yaml::to_string(one).unwrap())
+        .collect();
+    for copy in &import.secrets {
+        lines.extend(copy.keys.iter().map(|copied| match &copied.from {
+            Origin::Text(text) => format!("Secret {}[{}] = {text}", copy.name, copied.to),
+            Origin::Secret { name, key } => format!("Secret {}[{}] = {name}[{key}]", copy.name, copied.to),
+        }));
+    }
+    [lines, import.report(Part::value_variants())].concat().join("\n")
+}
+
+#[test]
+fn a_cluster_with_node_pools() {
+    insta::assert_snapshot!(printed(documents(RUNNING)));
+}
+
+#[test]
+fn an_older_installation() {
+    insta::assert_snapshot!(printed(documents(LEGACY)));
+}
+
+fn pointers(value: &Value, path: &str) -> Vec<String> {
+    let fields = value
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(name, field)| (name.replace('/', "~1"), field));
+    let items = value
+        .as_array()
+        .into_iter()
+        .flatten()
+        .enumerate()
+        .map(|(index, item)| (index.to_string(), item));
+    fields
+        .chain(items)
+        .flat_map(|(name, inner)| pointers(inner, &format!("{path}/{name}")))
+        .chain([path.to_owned()])
+        .collect()
+}
+
+#[test]
+fn every_changed_value_and_every_unknown_field_shows_in_the_output() {
+    let (original, mut silent) = (documents(RUNNING), Vec::new());
+    let before = printed(original.clone());
+    for path in pointers(&original, "")
+        .into_iter()
+        .filter(|path| path.contains("/spec") && !path.contains("entityOperator"))
+    {
+        let mut changed = original.clone();
+        match changed.pointer_mut(&path).unwrap() {
+            Value::Object(fields) => drop(fields.insert("added".into(), json!("x"))),
+            value => *value = json!("other"),
+        }
+        silent.extend((printed(changed) == before).then_some(path));
+    }
+    // The first has the same note for any version that doesn't run here. The second is only a position.
+    assert_eq!(silent, ["/0/spec/kafka/version", "/1/spec/storage/volumes/0/id"]);
+}
+
+#[test]
+fn a_value_of_any_type_in_any_place_affects_only_its_resource() {
+    let original = documents(LEGACY);
+    for path in pointers(&original, "")
+        .into_iter()
+        .filter(|path| path.contains("/spec") && !path.starts_with("/2/"))
+    {
+        for value in [json!(null), json!(i64::MAX), json!([[]])] {
+            let mut changed = original.clone();
+            *changed.pointer_mut(&path).unwrap() = value;
+            assert!(printed(changed).contains("topicName: Web_Clicks"), "{path}");
+        }
+    }
+}

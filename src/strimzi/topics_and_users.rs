@@ -1,0 +1,143 @@
+//! Converts a `KafkaTopic` or a `KafkaUser`.
+
+use super::fields::Source;
+use super::output::{CopiedKey, Draft, SecretCopy};
+use crate::api::{IMPORTED_PASSWORD, PASSWORD_OF};
+use serde_json::{Value, json};
+
+pub const QUOTAS: [&str; 4] = [
+    "producerByteRate",
+    "consumerByteRate",
+    "requestPercentage",
+    "controllerMutationRate",
+];
+
+pub fn topic_name(source: &Source) -> String {
+    source
+        .get("/spec/topicName")
+        .as_str()
+        .unwrap_or(&source.name)
+        .to_owned()
+}
+
+/// `None` if the topic needs no resource.
+pub fn topic(source: &mut Source, cluster: &str) -> Option<Draft> {
+    let is_unmanaged = source
+        .metadata
+        .annotations
+        .iter()
+        .flatten()
+        .any(|(name, value)| name == "strimzi.io/managed" && value == "false");
+    if is_unmanaged || topic_name(source).starts_with("__") {
+        source.take("/spec");
+        source.note("/spec", "gets no KafkaTopic, because Strimzi doesn't manage it or its name begins with __. The mirror copies such a name only if you add it to its topics");
+        return None;
+    }
+    for (keys, remedy) in [
+        (
+            "message.format.version message.downconversion.enable message.timestamp.difference.max.ms",
+            "Kafka 4 doesn't have this setting: clients must be of Kafka 2.1 or later",
+        ),
+        (
+            "remote.storage.enable local.retention.ms local.retention.bytes",
+            "there is no tiered storage: size the volumes for all records",
+        ),
+    ] {
+        keys.split(' ')
+            .for_each(|key| source.leave_out(&format!("/spec/config/{key}"), remedy));
+    }
+    if source.is("/spec/config/message.timestamp.type", "LogAppendTime") {
+        source.note(
+            "/spec/config/message.timestamp.type",
+            "is left out, because copied records would lose their times: add it again right after `mirror promote`",
+        );
+    }
+    source.note(
+        "/spec",
+        "deleting the new resource keeps the topic: for Strimzi's behaviour, set deletionPolicy: Delete",
+    );
+    let spec = json!({
+        "cluster": cluster, "topicName": source.take("/spec/topicName"), "partitions": source.take("/spec/partitions"),
+        "replicationFactor": source.take("/spec/replicas"), "config": source.settings("/spec/config"),
+    });
+    Some(Draft::new("KafkaTopic", &source.name, spec))
+}
+
+/// The Secret in which Strimzi keeps the user's credentials.
+pub fn secret_of(user: &Source) -> &str {
+    user.get("/status/secret").as_str().unwrap_or(&user.name)
+}
+
+pub fn user(source: &mut Source, cluster: &str) -> Draft {
+    let kind = source.choice(
+        "/spec/authentication/type",
+        &[
+            ["scram-sha-512", "ScramSha512"],
+            ["tls", "Mtls"],
+            ["tls-external", "External"],
+        ],
+    );
+    let password = (kind == Some("ScramSha512")).then(|| password(source));
+    if matches!(kind, Some("ScramSha512" | "Mtls")) {
+        source.note("/spec/authentication", "the new Secret USER-kafka-credentials has no user.p12, user.password or sasl.jaas.config: let applications read its client.properties before you delete Strimzi's Secret");
+    }
+    source.is("/spec/authorization/type", "simple");
+    let acls: Vec<Value> = source
+        .items("/spec/authorization/acls")
+        .iter()
+        .map(|path| acl(source, path))
+        .collect();
+    if acls.is_empty() {
+        source.note(
+            "/spec/authorization",
+            "has no ACLs, so it can do nothing unless it's a super user: add roles (docs/users.md)",
+        );
+    }
+    let spec = json!({
+        "cluster": cluster, "acls": acls, "quotas": source.same("/spec/quotas", &QUOTAS),
+        "authentication": {"type": kind.unwrap_or("External"), "passwordFrom": {"secretName": password.as_ref().map(|copy| &copy.name)}},
+        "secret": source.same("/spec/template/secret/metadata", &["labels", "annotations"]),
+    });
+    Draft {
+        secrets: Vec::from_iter(password),
+        ..Draft::new("KafkaUser", &source.name, spec)
+    }
+}
+
+/// It's copied, because Kubernetes deletes Strimzi's Secret together with Strimzi's resource.
+fn password(source: &mut Source) -> SecretCopy {
+    source.leave_out(
+        "/spec/authentication/password",
+        "the current password is copied once: to follow your own Secret, name it in passwordFrom (docs/users.md)",
+    );
+    SecretCopy {
+        name: format!("{}-imported-password", source.name),
+        annotations: json!({PASSWORD_OF: source.name, IMPORTED_PASSWORD: "true"}),
+        keys: vec![CopiedKey::new("password", secret_of(source), "password")],
+    }
+}
+
+/// A value that isn't understood stays as it is, so that the user is rejected instead of getting another ACL.
+fn acl(source: &mut Source, path: &str) -> Value {
+    let mut take = |field: &str, pairs| {
+        let path = format!("{path}/{field}");
+        source
+            .choice(&path, pairs)
+            .map_or_else(|| source.take(&path), Value::from)
+    };
+    let kind = take(
+        "resource/type",
+        &[
+            ["topic", "Topic"],
+            ["group", "Group"],
+            ["cluster", "Cluster"],
+            ["transactionalId", "TransactionalId"],
+        ],
+    );
+    let resource = json!({"type": kind, "name": take("resource/name", &[]), "patternType": take("resource/patternType", &[["literal", "Literal"], ["prefix", "Prefixed"]])});
+    let operations = Some(take("operations", &[]))
+        .filter(|all| !all.is_null())
+        .unwrap_or_else(|| json!([take("operation", &[])]));
+    let hosts = Vec::from_iter(Some(take("host", &[])).filter(|host| !host.is_null() && host != "*"));
+    json!({"resource": resource, "operations": operations, "hosts": hosts, "permission": take("type", &[["allow", "Allow"], ["deny", "Deny"]])})
+}

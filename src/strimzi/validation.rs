@@ -1,0 +1,128 @@
+//! Checks a converted resource with the operator's own rules. A single setting that they reject is left out with a note.
+
+use super::fields::Source;
+use super::schema::SchemaCheck;
+use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::model::validate::workers;
+use crate::model::{Finding, ValidationFacts, validate};
+use crate::planner::acl::bindings;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+/// The resource works without an entry of these.
+const OPTIONAL: [&str; 7] = [
+    "config",
+    "loggers",
+    "options",
+    "env",
+    "labels",
+    "annotations",
+    "topologySpreadConstraints",
+];
+
+/// Returns why the resource can't be used.
+pub fn repair(kind: &str, resource: &mut Value, source: &mut Source) -> Vec<String> {
+    let mut check = resource
+        .get_mut("spec")
+        .map(|spec| SchemaCheck::of(kind, spec))
+        .unwrap_or_default();
+    for field in check.removed {
+        source.note(
+            "/spec",
+            format!("{field} doesn't exist in a {kind}, and is left out: look for an equivalent in docs/reference.md"),
+        );
+    }
+    loop {
+        let found = findings(kind, resource).unwrap_or_else(|why| {
+            check.violations.push(why);
+            Vec::new()
+        });
+        let Some(removed) = found.iter().find(|finding| remove(resource, &finding.path).is_some()) else {
+            let all = check
+                .violations
+                .into_iter()
+                .chain(found.iter().map(ToString::to_string));
+            return all
+                .map(|why| format!("the {kind} would be invalid: {why}; change that in a copy of the input"))
+                .collect();
+        };
+        source.note("/spec", format!("left out of the {kind}: {removed}"));
+    }
+}
+
+fn parsed<K: DeserializeOwned>(resource: &Value, longest_name: usize) -> Result<K, String> {
+    let name = resource
+        .pointer("/metadata/name")
+        .and_then(Value::as_str)
+        .unwrap_or_default();
+    if name.len() > longest_name
+        || !name.split('.').all(|part| {
+            !part.is_empty()
+                && part
+                    .bytes()
+                    .all(|sign| matches!(sign, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+        })
+    {
+        return Err(format!(
+            "its name {name:?} needs 1 to {longest_name} lower-case letters, digits or dashes"
+        ));
+    }
+    serde_path_to_error::deserialize(resource).map_err(|error| error.to_string())
+}
+
+fn findings(kind: &str, resource: &Value) -> Result<Vec<Finding>, String> {
+    let zones = Some(["a", "b", "c"].map(str::to_owned).into());
+    let facts = ValidationFacts {
+        cluster_domain: "cluster.local".into(),
+        zones,
+        protects: true,
+        ..ValidationFacts::default()
+    };
+    match kind {
+        "ProductionKafka" => {
+            return Ok(validate(&parsed::<ProductionKafka>(resource, 30)?, &facts)
+                .err()
+                .unwrap_or_default()
+                .0);
+        }
+        "KafkaConnect" => {
+            return Ok(workers::connect(&parsed::<KafkaConnect>(resource, 40)?.spec, &facts)
+                .0
+                .into_iter()
+                .filter(|one| !one.awaited)
+                .collect());
+        }
+        "KafkaUser" => bindings::finding(&parsed::<KafkaUser>(resource, 60)?.spec, None).map_or(Ok(()), Err)?,
+        "KafkaConnector" => drop(parsed::<KafkaConnector>(resource, 120)?),
+        "KafkaMirror" => drop(parsed::<KafkaMirror>(resource, 20)?),
+        _ => drop(parsed::<KafkaTopic>(resource, 253)?),
+    }
+    Ok(Vec::new())
+}
+
+/// Removes the optional entry in a path such as `spec.nodePools[brokers].jvm.options[-Dx]`.
+fn remove(value: &mut Value, path: &str) -> Option<Value> {
+    let (fields, rest) = path.trim_start_matches('.').split_once('[')?;
+    let (key, rest) = rest.split_once(']')?;
+    let is_optional = OPTIONAL.contains(&fields.rsplit('.').next()?);
+    match value.pointer_mut(&format!("/{}", fields.replace('.', "/")))? {
+        Value::Object(entries) if is_optional => entries.remove(key),
+        Value::Array(items) => {
+            let is_meant = |item: &Value| {
+                item.get("name").is_some_and(|name| name == key)
+                    || item.as_str().is_some_and(|text| text.starts_with(key))
+            };
+            let index = items
+                .iter()
+                .position(is_meant)
+                .or(key.parse().ok())
+                .filter(|index| *index < items.len())?;
+            if is_optional {
+                Some(items.remove(index))
+            } else {
+                remove(items.get_mut(index)?, rest)
+            }
+        }
+        _ => None,
+    }
+}
