@@ -228,7 +228,8 @@ pub struct Pattern {
     pub pattern_type: PatternType,
 }
 
-/// Client quotas (KIP-13, KIP-124, KIP-599). Each applies to every broker separately. Quotas that are left out don't limit.
+/// Client quotas (KIP-13, KIP-124, KIP-599). Each applies to every broker separately. An omitted one is
+/// the cluster's default, if there is one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Quotas {
