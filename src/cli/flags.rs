@@ -70,18 +70,18 @@ impl OutputFlag {
 
     pub fn print(self, value: &impl Serialize, text: impl FnOnce() -> String) {
         if self.is_json() {
-            output::json(value)
+            output::json(value);
         } else {
-            output::print(text())
+            output::print(text());
         }
     }
 
     /// Prints what happens meanwhile. It must not mix with JSON.
     pub fn progress(self, text: impl std::fmt::Display) {
         if self.is_json() {
-            output::note(text.to_string().trim_end())
+            output::note(text.to_string().trim_end());
         } else {
-            output::print(text)
+            output::print(text);
         }
     }
 }

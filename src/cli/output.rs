@@ -18,9 +18,9 @@ pub fn json(value: &impl serde::Serialize) {
 /// Prints the content of a file. It's escaped only for a terminal.
 pub fn file(content: &str) {
     if io::stdout().is_terminal() {
-        print(content)
+        print(content);
     } else {
-        styled(content)
+        styled(content);
     }
 }
 

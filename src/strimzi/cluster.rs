@@ -2,14 +2,20 @@
 
 use super::fields::{Source, merged};
 use super::output::{CopiedKey, Draft, SecretCopy};
-use super::topics_and_users::QUOTAS;
+use super::topics_and_users::{QUOTAS, keep_record_times, topic_name};
 use super::{listeners, pods};
 use serde_json::{Value, json};
 
 const CONFIG: &str = "/spec/kafka/config";
 
-/// `topics`: the names of those that have a KafkaTopic.
-pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, topics: &[String]) -> Draft {
+/// `members`: its topics and users.
+pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[&Source]) -> Draft {
+    let topics = members
+        .iter()
+        .filter(|one| one.kind == "KafkaTopic")
+        .map(|one| topic_name(one));
+    let topics: Vec<String> = topics.filter(|name| !name.starts_with("__")).collect();
+    keep_record_times(kafka, &format!("{CONFIG}/log.message.timestamp.type"));
     let pools = node_pools(kafka, pools);
     let brokers = pools.iter().filter(|pool| {
         pool.get("roles")
@@ -36,7 +42,7 @@ pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, topics: &[S
     let ca = has_certificates.then(|| clients_ca(kafka, name));
     let spec = json!({
         "version": pods::version(kafka, "/spec/kafka/version"), "nodePools": pools, "highAvailability": availability, "listeners": listeners,
-        "security": {"authorization": authorization(kafka), "tls": {"clientsAuthority": {"secretName": ca.as_ref().map(|ca| &ca.name)}}},
+        "security": {"authorization": authorization(kafka, members), "tls": {"clientsAuthority": {"secretName": ca.as_ref().map(|ca| &ca.name)}}},
         "defaultUserQuotas": kafka.is("/spec/kafka/quotas/type", "kafka").then(|| kafka.same("/spec/kafka/quotas", &QUOTAS)),
         "tuning": {"config": kafka.settings(CONFIG)},
     });
@@ -59,28 +65,52 @@ fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
     if pools.is_empty() {
         kafka.note("/spec", "the input has no KafkaNodePool of this cluster: add them");
     }
-    let inherited = pods::settings(kafka, "/spec/kafka", "kafkaContainer");
+    for field in [
+        "resources",
+        "jvmOptions",
+        "template/pod",
+        "template/kafkaContainer",
+        "template/persistentVolumeClaim",
+    ] {
+        let value = kafka.take(&format!("/spec/kafka/{field}"));
+        for pool in pools.iter_mut() {
+            pool.inherit(&format!("/spec/{field}"), &value);
+        }
+    }
     let converted = pools.iter_mut().map(|source| {
         let roles: Vec<_> = source
             .items("/spec/roles")
             .iter()
             .filter_map(|role| source.choice(role, &[["controller", "Controller"], ["broker", "Broker"]]))
             .collect();
-        let name = source
-            .name
-            .strip_prefix(&format!("{}-", kafka.name))
-            .filter(|_| source.name.len() > 20)
-            .unwrap_or(&source.name);
-        merged(
-            merged(json!({"name": name, "roles": roles}), inherited.clone()),
-            pool(source, "/spec"),
-        )
+        let name = pool_name(source);
+        merged(json!({"name": name, "roles": roles}), pool(source, "/spec"))
     });
     let converted: Vec<Value> = converted.collect();
     if converted.iter().any(|pool| pool.get("resources").is_none()) {
         kafka.note("/spec", "a pool without resources gets this operator's default memory limit: set resources to what the old pods use (docs/cluster.md)");
     }
     converted
+}
+
+/// Pools usually differ at the end of their names.
+fn pool_name(source: &mut Source) -> String {
+    if source.name.len() <= 20 {
+        return source.name.clone();
+    }
+    let mut ends = source
+        .name
+        .match_indices('-')
+        .filter_map(|(index, _)| source.name.get(index + 1..));
+    let name = ends
+        .find(|end| end.len() <= 20 && end.starts_with(char::is_alphabetic))
+        .unwrap_or(&source.name)
+        .to_owned();
+    source.note(
+        "/metadata/name",
+        format!("can have 20 characters, so the pool is called {name}"),
+    );
+    name
 }
 
 fn pool(source: &mut Source, path: &str) -> Value {
@@ -133,23 +163,35 @@ fn availability(kafka: &mut Source, brokers: i64) -> Value {
     json!({"replicationFactor": factor, "minInSyncReplicas": minimum, "rack": kafka.same("/spec/kafka/rack", &["topologyKey"])})
 }
 
-fn authorization(kafka: &mut Source) -> Value {
+fn authorization(kafka: &mut Source, members: &[&Source]) -> Value {
     let path = "/spec/kafka/authorization";
     if !kafka.has(path) {
         kafka.note(path, "the old cluster allows everything, and the new one nothing without an ACL: give each KafkaUser the roles that its application needs (docs/users.md)");
     }
     kafka.is(&format!("{path}/type"), "simple");
-    // Here, the name of a certificate's user is its common name alone.
-    let principal = |name: &Value| {
-        let name = name.as_str().filter(|name| *name != "ANONYMOUS")?;
-        Some(format!(
-            "User:{}",
-            name.strip_prefix("CN=")
-                .and_then(|rest| rest.split(',').next())
-                .unwrap_or(name)
-        ))
+    // Here, the name of a certificate's user is its common name alone. That must not make another user a super user.
+    let principal = |old: &Value| {
+        let old = old
+            .as_str()
+            .filter(|name| *name != "ANONYMOUS" && !name.contains(','))?;
+        let name = old.strip_prefix("CN=").unwrap_or(old);
+        let user = members.iter().find(|one| one.kind == "KafkaUser" && one.name == name);
+        let has_certificate = user.map(|user| {
+            matches!(
+                user.get("/spec/authentication/type").as_str(),
+                Some("tls" | "tls-external")
+            )
+        });
+        has_certificate
+            .is_none_or(|has| has == (name != old))
+            .then(|| format!("User:{name}"))
     };
-    json!({"superUsers": kafka.items(&format!("{path}/superUsers")).iter().filter_map(|item| kafka.convert(item, principal)).collect::<Vec<_>>()})
+    let mut all = Vec::new();
+    for item in kafka.items(&format!("{path}/superUsers")) {
+        all.extend(kafka.convert(&item, principal));
+        kafka.leave_out(&item, "is no super user any more, because others could have its name here: give it ACLs, or add User:COMMON-NAME to security.authorization.superUsers");
+    }
+    json!({"superUsers": all})
 }
 
 fn clients_ca(kafka: &mut Source, name: &str) -> SecretCopy {

@@ -103,6 +103,18 @@ pub fn connector(source: &mut Source, connect: &str, namespace: &str) -> Draft {
         {
             source.note(&format!("/spec/config/{key}"), "the workers don't have this config provider, so the connector can't run: write ${secret:NAME:KEY}, and list the Secret in the KafkaConnect");
         }
+        if text.contains("-kafka-bootstrap")
+            || [
+                ".override.bootstrap.",
+                ".override.sasl.",
+                ".override.security.",
+                ".override.ssl.",
+            ]
+            .iter()
+            .any(|part| key.contains(part))
+        {
+            source.note(&format!("/spec/config/{key}"), "is an address or a login for the old cluster: change it, or remove it if it overrides that of the workers (docs/connect.md)");
+        }
         *value = text.into();
     }
     let spec = json!({"connect": connect.replace('.', "-"), "class": source.take("/spec/class"), "tasks": tasks, "state": "Stopped", "config": config});

@@ -76,7 +76,7 @@ impl Converter<'_> {
             .rest
             .extract_if(.., |one| one.kind == "KafkaUser" && one.name == user)
             .last();
-        let source_user = mirrors::source_user(&kafka, &self.import.namespace);
+        let source_user = mirrors::source_user(&mut kafka, &self.import.namespace);
         self.import
             .resources
             .entry(Part::SourceUser)
@@ -90,15 +90,12 @@ impl Converter<'_> {
         );
         self.import.add(Part::Mirror, &mut kafka, mirror);
         let mut pools = self.take("KafkaNodePool", Some(&kafka.name));
-        let topics = self
+        let members: Vec<&Source> = self
             .rest
             .iter()
-            .filter(|one| one.kind == "KafkaTopic" && one.parent.as_ref() == Some(&kafka.name));
-        let topics: Vec<String> = topics
-            .map(topics_and_users::topic_name)
-            .filter(|name| !name.starts_with("__"))
+            .filter(|one| one.parent.as_ref() == Some(&kafka.name))
             .collect();
-        let draft = cluster::convert(&mut kafka, &mut pools, &name, &topics);
+        let draft = cluster::convert(&mut kafka, &mut pools, &name, &members);
         self.import.add(Part::Cluster, &mut kafka, Ok(draft));
         for source in pools.into_iter().chain([kafka]) {
             self.import.finish(Part::Cluster, source);
@@ -138,7 +135,7 @@ impl Converter<'_> {
             }
             "KafkaNodePool" => return Err(format!("its Kafka {} isn't in the input: add it", parent?)),
             "KafkaBridge" => return Err("there is no HTTP bridge: keep running it, with the address and a KafkaUser of the new cluster".into()),
-            "KafkaRebalance" => return Err("there is no Cruise Control: run `rebalance`. Removed brokers lose their replicas without it (docs/scaling.md)".into()),
+            "KafkaRebalance" => return Err("there is no Cruise Control: run `rebalance`. The operator itself moves the replicas of removed brokers (docs/scaling.md)".into()),
             _ => return Err("this kind has no equivalent: keep running it with Strimzi".into()),
         };
         Ok(vec![Ok(draft)])
@@ -158,6 +155,13 @@ impl Converter<'_> {
             .filter(|one| names.contains(&one.pointer("/metadata/name")))
             .find_map(|user| user.pointer("/spec/acls"));
         let workers = connect::workers(source, &cluster, &drafts, acls);
+        let user = format!("connect-{}", workers.name);
+        if self.import.resources.values().flatten().any(|one| {
+            one.get("kind").is_some_and(|kind| kind == "KafkaUser")
+                && one.pointer("/metadata/name").is_some_and(|name| *name == user)
+        }) {
+            source.note("/metadata/name", format!("the workers can't start while the imported KafkaUser {user} has the name of their own user: delete that first"));
+        }
         for (mut connector, draft) in connectors.into_iter().zip(drafts) {
             self.import.add(Part::Workloads, &mut connector, Ok(draft));
             self.import.finish(Part::Workloads, connector);
@@ -171,12 +175,18 @@ impl Converter<'_> {
             .get(&format!("{path}/bootstrapServers"))
             .as_str()
             .unwrap_or_default();
-        let mut labels = servers.split(':').next().unwrap_or_default().split('.');
+        let mut labels = servers
+            .split_once("://")
+            .map_or(servers, |(_, rest)| rest)
+            .split(':')
+            .next()
+            .unwrap_or_default()
+            .split('.');
         let name = labels.next().and_then(|host| {
             host.strip_suffix("-kafka-bootstrap")
                 .or(host.strip_suffix("-kafka-brokers"))
         });
         let name = name.filter(|_| labels.next().is_none_or(|namespace| namespace == self.import.namespace));
-        name.map(|name| self.new_name(name)).ok_or_else(|| format!("{servers:?} isn't a Strimzi cluster of this namespace, and the new resource must be beside its cluster: import it together with that Kafka"))
+        name.map(|name| self.new_name(name)).ok_or_else(|| format!("{servers:?} isn't a Strimzi cluster of this namespace, and the new resource must be beside its cluster: give a copy of it the cluster's namespace, import that with -f, and copy its Secrets"))
     }
 }

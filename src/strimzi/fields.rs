@@ -43,6 +43,24 @@ impl Source {
         self.body.pointer_mut(path).map(Value::take).unwrap_or_default()
     }
 
+    /// Sets a field unless it has a value.
+    pub fn inherit(&mut self, path: &str, value: &Value) {
+        if value.is_null() || self.has(path) {
+            return;
+        }
+        let place = path.split('/').skip(1).try_fold(&mut self.body, |parent, name| {
+            Some(
+                parent
+                    .as_object_mut()?
+                    .entry(name)
+                    .or_insert_with(|| serde_json::json!({})),
+            )
+        });
+        if let Some(place) = place {
+            place.clone_from(value);
+        }
+    }
+
     /// Takes a field if `convert` understands its value.
     pub fn convert<T>(&mut self, path: &str, convert: impl FnOnce(&Value) -> Option<T>) -> Option<T> {
         convert(self.get(path)).inspect(|_| drop(self.take(path)))
@@ -125,6 +143,7 @@ fn as_text(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(_) | Value::Bool(_) => Some(value.to_string()),
+        Value::Array(items) => Some(items.iter().map(as_text).collect::<Option<Vec<_>>>()?.join(",")),
         _ => None,
     }
 }

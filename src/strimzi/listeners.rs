@@ -20,7 +20,11 @@ pub fn convert(kafka: &mut Source) -> Vec<Value> {
 
 fn listener(kafka: &mut Source, path: &str, free: &mut impl Iterator<Item = i64>) -> Value {
     let at = |field: &str| format!("{path}/{field}");
-    let name = kafka.text(&at("name")).unwrap_or_default();
+    let mut name = kafka.text(&at("name")).unwrap_or_default();
+    if crate::model::validate::listeners::TAKEN.contains(&name.as_str()) {
+        name.push('2');
+        kafka.note(&at("name"), format!("is reserved, so the listener is called {name}"));
+    }
     let port = kafka
         .convert(&at("port"), |port| port.as_i64().filter(|port| PORTS.contains(port)))
         .or_else(|| free.next());
@@ -78,10 +82,31 @@ fn listener(kafka: &mut Source, path: &str, free: &mut impl Iterator<Item = i64>
 
 /// Annotations often make a load balancer private, so they are kept. Those for DNS would take the names of the old cluster.
 fn load_balancer(kafka: &mut Source, path: &str) -> Value {
-    let from = format!("{path}/bootstrap/annotations");
-    let mut annotations = kafka.settings(&from);
-    annotations.retain(|name, _| !name.contains("dns"));
-    kafka.note(&from, "all new load balancers get these annotations, except those for DNS: check that they stay private, and claim no name or address of the old ones");
+    let mut annotations = serde_json::Map::new();
+    // All listeners share these, so they aren't taken.
+    for service in ["externalBootstrapService", "perPodService"] {
+        annotations.extend(
+            kafka
+                .get(&format!("/spec/kafka/template/{service}/metadata/annotations"))
+                .as_object()
+                .cloned()
+                .unwrap_or_default(),
+        );
+    }
+    annotations.extend(kafka.settings(&format!("{path}/perBrokerAnnotationsTemplate")));
+    for service in kafka
+        .items(&format!("{path}/brokers"))
+        .into_iter()
+        .chain([format!("{path}/bootstrap")])
+    {
+        annotations.extend(kafka.settings(&format!("{service}/annotations")));
+    }
+    annotations.retain(|name, value| !name.contains("dns") && !value.to_string().contains("{node"));
+    kafka.note(path, format!(
+        "each new load balancer gets only the annotations {:?}, and is public unless one prevents that: check them, \
+         also for names and addresses of the old ones",
+        annotations.keys().collect::<Vec<_>>()
+    ));
     json!({
         "annotations": annotations, "class": kafka.take(&format!("{path}/class")),
         "sourceRanges": kafka.take(&format!("{path}/loadBalancerSourceRanges")),

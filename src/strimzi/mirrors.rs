@@ -68,10 +68,22 @@ fn best_listener(kafka: &Source) -> Option<String> {
 }
 
 /// The mirror's user on the old cluster. Strimzi rejects ACLs for a cluster without its authorizer.
-pub fn source_user(kafka: &Source, namespace: &str) -> Option<Value> {
+pub fn source_user(kafka: &mut Source, namespace: &str) -> Option<Value> {
     let login = kafka
         .get(&format!("{}/authentication/type", best_listener(kafka)?))
-        .as_str()?;
+        .as_str()
+        .map(str::to_owned);
+    let authorization = |field: &str| kafka.get(&format!("/spec/kafka/authorization/{field}"));
+    let has_acls = authorization("type") == "simple"
+        || authorization("supportsAdminApi") == true
+        || authorization("delegateToKafkaAcls") == true;
+    if kafka.has("/spec/kafka/authorization") && (!has_acls || login.is_none()) {
+        kafka.note("/spec/kafka/authorization", "the mirror gets no ACLs on the old cluster: let it read all topics and their settings, and describe all groups");
+    }
+    let login = login?;
+    if !kafka.has("/spec/entityOperator/userOperator") {
+        kafka.note("/spec/entityOperator", "has no userOperator, so Strimzi doesn't create the mirror's user: enable it, or create that user and its Secret by hand");
+    }
     let rule =
         |kind: &str, operations: &[&str]| json!({"resource": {"type": kind, "name": "*"}, "operations": operations});
     let acls =
@@ -79,7 +91,7 @@ pub fn source_user(kafka: &Source, namespace: &str) -> Option<Value> {
     Some(super::fields::without_empty(json!({
         "apiVersion": kafka.api_version, "kind": "KafkaUser",
         "metadata": {"name": user_name(&kafka.name), "namespace": namespace, "labels": {CLUSTER_LABEL: kafka.name}},
-        "spec": {"authentication": {"type": login}, "authorization": (kafka.get("/spec/kafka/authorization/type") == "simple").then_some(acls)},
+        "spec": {"authentication": {"type": login}, "authorization": has_acls.then_some(acls)},
     })))
 }
 
@@ -164,23 +176,30 @@ fn mirror(source: &mut Source, path: &str, cluster: &str) -> Result<Draft, Strin
         }
         _ => Some(format!("{alias}{separator}")),
     };
-    let [topics, groups] = ["topics", "groups"].map(|of| {
-        if ["Exclude", "Blacklist"]
+    let [topics, groups] = [["topics", "sourceConnector"], ["groups", "checkpointConnector"]].map(|[of, connector]| {
+        let setting = at(&format!("{connector}/config/{of}"));
+        if ["exclude", "blacklist"]
             .iter()
-            .any(|word| source.has(&at(&format!("{of}{word}Pattern"))))
+            .any(|word| source.has(&format!("{setting}.{word}")))
+            || ["Exclude", "Blacklist"]
+                .iter()
+                .any(|word| source.has(&at(&format!("{of}{word}Pattern"))))
         {
             return Err(format!(
                 "a KafkaMirror can't exclude {of}: list the names or prefixes to copy in {of}Pattern"
             ));
         }
-        let text = source.text(&at(&format!("{of}Pattern"))).unwrap_or_else(|| ".*".into());
+        let text = source
+            .text(&setting)
+            .or(source.text(&at(&format!("{of}Pattern"))))
+            .unwrap_or_else(|| ".*".into());
         let patterns: Option<Vec<Value>> = text.split(['|', ',']).map(pattern).collect();
         patterns.ok_or_else(|| {
             format!("{of}Pattern {text} isn't a list of names and prefixes: write it as `orders|payments-.*`")
         })
     });
     Ok(connection.draft(
-        &alias,
+        &format!("mm2-{alias}"),
         json!({"cluster": cluster, "topicPrefix": prefix, "topics": topics?, "groups": groups?}),
     ))
 }

@@ -111,8 +111,9 @@ impl Import {
         }
         if reasons.is_empty() {
             self.resources.entry(part).or_default().push(without_empty(resource));
-            self.secrets.extend(draft.secrets);
         }
+        // The user may correct the resource, and needs its Secrets then.
+        self.secrets.extend(draft.secrets);
         for why in reasons {
             self.note(part, source, [String::new(), why], true);
         }

@@ -79,6 +79,13 @@ fn jvm(source: &mut Source, path: &str) -> Value {
 
 fn template(source: &mut Source, path: &str, container: &str) -> Value {
     let pod = format!("{path}/pod");
+    let grace = format!("{pod}/terminationGracePeriodSeconds");
+    if source.get(&grace).as_i64().is_some_and(|seconds| seconds < 300) {
+        source.leave_out(
+            &grace,
+            "is below 300, so the default applies. Applications aren't affected",
+        );
+    }
     for rule in [
         "affinity/podAffinity",
         "affinity/podAntiAffinity",

@@ -63,7 +63,7 @@ impl SchemaCheck {
             }),
             // Strimzi takes `cpu: 0.5`.
             Value::Number(number) if number.is_f64() && path.contains(".resources.") => {
-                *value = number.to_string().into()
+                *value = number.to_string().into();
             }
             _ => {}
         }

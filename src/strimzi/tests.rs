@@ -93,3 +93,37 @@ fn a_value_of_any_type_in_any_place_affects_only_its_resource() {
         }
     }
 }
+
+#[test]
+fn what_protects_data_and_access_is_kept() {
+    let private = json!({"externalBootstrapService": {"metadata": {"annotations": {"lb.example/internal": "true"}}}, "pod": {"priorityClassName": "high"}});
+    let mut all = documents(RUNNING);
+    let kafka = &mut all[0]["spec"]["kafka"];
+    (kafka["template"], kafka["listeners"][1]["type"]) = (private, json!("loadbalancer"));
+    kafka["authorization"]["superUsers"] = json!(["audit", "CN=billing", "CN=root"]);
+    kafka["config"]["log.message.timestamp.type"] = json!("LogAppendTime");
+    all[1]["spec"]["template"] = json!({"kafkaContainer": {"env": [{"name": "TZ", "value": "UTC"}]}});
+    (all[1]["metadata"]["name"], all[1]["spec"]["jvmOptions"]) =
+        (json!("brokers-eu-central-1a"), json!({"-Xmx": "7g"}));
+    all[2]["spec"]["config"]["cleanup.policy"] = json!(["compact"]);
+    let text = printed(all);
+    for wanted in [
+        "lb.example/internal: ",
+        "priorityClassName: high",
+        "User:root",
+        "cleanup.policy: compact",
+        "name: eu-central-1a",
+    ] {
+        assert!(text.contains(wanted), "{wanted}: {text}");
+    }
+    assert!(
+        ["User:audit", "User:billing", "LogAppendTime", "not converted"]
+            .iter()
+            .all(|unwanted| !text.contains(unwanted)),
+        "{text}"
+    );
+
+    let mut all = documents(LEGACY);
+    all[7]["spec"]["mirrors"][0]["sourceConnector"]["config"] = json!({"topics.exclude": "private.*"});
+    assert!(printed(all).contains("can't exclude topics"));
+}

@@ -46,12 +46,7 @@ pub fn topic(source: &mut Source, cluster: &str) -> Option<Draft> {
         keys.split(' ')
             .for_each(|key| source.leave_out(&format!("/spec/config/{key}"), remedy));
     }
-    if source.is("/spec/config/message.timestamp.type", "LogAppendTime") {
-        source.note(
-            "/spec/config/message.timestamp.type",
-            "is left out, because copied records would lose their times: add it again right after `mirror promote`",
-        );
-    }
+    keep_record_times(source, "/spec/config/message.timestamp.type");
     source.note(
         "/spec",
         "deleting the new resource keeps the topic: for Strimzi's behaviour, set deletionPolicy: Delete",
@@ -140,4 +135,13 @@ fn acl(source: &mut Source, path: &str) -> Value {
         .unwrap_or_else(|| json!([take("operation", &[])]));
     let hosts = Vec::from_iter(Some(take("host", &[])).filter(|host| !host.is_null() && host != "*"));
     json!({"resource": resource, "operations": operations, "hosts": hosts, "permission": take("type", &[["allow", "Allow"], ["deny", "Deny"]])})
+}
+
+pub fn keep_record_times(source: &mut Source, path: &str) {
+    if source.is(path, "LogAppendTime") {
+        source.note(
+            path,
+            "is left out, because copied records would lose their times: add it again right after `mirror promote`",
+        );
+    }
 }

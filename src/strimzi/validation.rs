@@ -10,7 +10,9 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// The resource works without an entry of these.
-const OPTIONAL: [&str; 7] = [
+const OPTIONAL: [&str; 9] = [
+    "volumes",
+    "volumeMounts",
     "config",
     "loggers",
     "options",
@@ -102,14 +104,19 @@ fn findings(kind: &str, resource: &Value) -> Result<Vec<Finding>, String> {
 
 /// Removes the optional entry in a path such as `spec.nodePools[brokers].jvm.options[-Dx]`.
 fn remove(value: &mut Value, path: &str) -> Option<Value> {
+    if path == ".jvm.heap" {
+        return value.get_mut("jvm")?.as_object_mut()?.remove("heap");
+    }
     let (fields, rest) = path.trim_start_matches('.').split_once('[')?;
     let (key, rest) = rest.split_once(']')?;
-    let is_optional = OPTIONAL.contains(&fields.rsplit('.').next()?);
+    let is_optional = OPTIONAL.contains(&fields.rsplit('.').next()?) && fields != "storage.volumes";
     match value.pointer_mut(&format!("/{}", fields.replace('.', "/")))? {
         Value::Object(entries) if is_optional => entries.remove(key),
         Value::Array(items) => {
             let is_meant = |item: &Value| {
-                item.get("name").is_some_and(|name| name == key)
+                ["name", "mountPath"]
+                    .iter()
+                    .any(|field| item.get(field).is_some_and(|name| name == key))
                     || item.as_str().is_some_and(|text| text.starts_with(key))
             };
             let index = items

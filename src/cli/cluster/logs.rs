@@ -142,7 +142,7 @@ impl Log<'_> {
         self.next = None;
         match stream.read_until(b'\n', &mut bytes).await {
             Err(error) if !self.args.follow => {
-                self.report(format!("the log of pod {} is incomplete: {error}", self.pod.name))
+                self.report(format!("the log of pod {} is incomplete: {error}", self.pod.name));
             }
             // The stream of a quiet log times out. It's opened again.
             Err(_) | Ok(0) => {}

@@ -58,9 +58,9 @@ pub async fn run(args: Args) -> CommandResult {
     };
     drop(progress);
     if args.cluster.output.is_json() {
-        output::json(&serde_json::json!({"items": items}))
+        output::json(&serde_json::json!({"items": items}));
     } else {
-        output::styled(text)
+        output::styled(text);
     }
     for (topic, error) in &view.errors {
         output::note(format_args!("topic {topic} is left out: {error}"));

@@ -60,9 +60,9 @@ pub async fn run(args: Args) -> CommandResult {
         output::note(format_args!("there is no ProductionKafka in {place}"));
     }
     if args.output.is_json() {
-        output::json(&overview)
+        output::json(&overview);
     } else {
-        output::styled(screen::text(&overview, &args.manual))
+        output::styled(screen::text(&overview, &args.manual));
     }
     Ok(exit_code(
         overview

@@ -62,10 +62,10 @@ pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result
     for namespace in teams.iter().map(|team| &team.namespace).chain([&key.namespace]) {
         let (stores, share) = (&context.stores, Some(namespace.clone()));
         feed(resources(context, namespace).await?, |event| {
-            _ = stores.users.event(&share, event)
+            _ = stores.users.event(&share, event);
         });
         feed(resources(context, namespace).await?, |event| {
-            _ = stores.topics.event(&share, event)
+            _ = stores.topics.event(&share, event);
         });
     }
     Ok(())

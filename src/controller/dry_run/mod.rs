@@ -49,7 +49,7 @@ pub async fn draft(
     given: &ProductionKafka,
     operator_image: Option<&str>,
 ) -> Result<Preview, ReconcileError> {
-    draft_with_restart(context, given, operator_image, None).await
+    Box::pin(draft_with_restart(context, given, operator_image, None)).await
 }
 
 /// The same, if a restart of this node were requested, too.

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 /// Names that listeners can't have: they're used for the operator's own listeners and ports, and as suffixes of its
 /// Services.
-const TAKEN: [&str; 4] = ["controller", "metrics", "nodes", "replication"];
+pub const TAKEN: [&str; 4] = ["controller", "metrics", "nodes", "replication"];
 
 pub fn check(listeners: &[Listener], facts: &ValidationFacts, findings: &mut Findings) -> Vec<ClientListener> {
     let (mut names, mut taken) = (BTreeSet::new(), BTreeSet::new());

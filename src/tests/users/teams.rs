@@ -32,7 +32,7 @@ async fn minutes(simulation: &mut Simulation) {
 async fn shared() -> Simulation {
     let mut simulation = Simulation::ready().await;
     edit(&simulation, |spec| {
-        (spec["teams"], spec["defaultUserQuotas"]) = (table()["teams"].take(), json!({"producerByteRate": 1_000_000}))
+        (spec["teams"], spec["defaultUserQuotas"]) = (table()["teams"].take(), json!({"producerByteRate": 1_000_000}));
     });
     for (team, name) in [("shop", "shop.carts"), ("bank", "bank.accounts")] {
         put(
@@ -105,7 +105,8 @@ fn no_attempt_to_reach_the_other_team_changes_kafka() {
             );
             // A team can give its resource the operator's finalizer.
             simulation.edit(&plural, &name(attempt), |one| {
-                one["metadata"]["finalizers"] = json!([format!("productionkafka.dev/{}", &plural[5..plural.len() - 1])])
+                one["metadata"]["finalizers"] =
+                    json!([format!("productionkafka.dev/{}", &plural[5..plural.len() - 1])]);
             });
             simulation.delete(&plural, &name(attempt));
         }
@@ -170,7 +171,7 @@ fn an_invalid_spec_does_not_keep_what_the_owner_takes_away() {
     on_one_thread(async {
         let mut simulation = shared().await;
         simulation.edit("kafkausers", "shop/app", |user| {
-            user["spec"]["acls"][0]["hosts"] = json!(["a name"])
+            user["spec"]["acls"][0]["hosts"] = json!(["a name"]);
         });
         until_rejected(&mut simulation, "shop/app", "Invalid").await;
         edit(&simulation, |spec| spec["teams"][0]["readableTopics"] = json!([]));
@@ -261,7 +262,7 @@ fn removing_the_finalizer_does_not_keep_the_access() {
         simulation.kill();
         edit(&simulation, |spec| spec["teams"] = json!([]));
         simulation.edit("kafkausers", "shop/app", |user| {
-            user["metadata"]["finalizers"] = json!([])
+            user["metadata"]["finalizers"] = json!([]);
         });
         minutes(&mut simulation).await;
         assert!(rights_of(&simulation, "User:shop-app").is_empty());
@@ -274,7 +275,7 @@ fn a_stalled_user_cannot_write_to_a_mirrored_topic() {
     on_one_thread(async {
         let mut simulation = shared().await;
         simulation.edit("kafkausers", "shop/app", |user| {
-            user["spec"]["roles"] = json!([{"type": "Admin"}])
+            user["spec"]["roles"] = json!([{"type": "Admin"}]);
         });
         let source = json!({"bootstrapServers": ["east:9092"], "tls": "Disabled", "authentication": {"type": "None"}});
         simulation.put_spec(

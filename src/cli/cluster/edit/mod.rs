@@ -150,7 +150,7 @@ async fn preview(
     };
     let tunnel = Arc::new(PortForward::new(&cluster.clients.watches, &cluster.key));
     let context = plan::context(cluster.clients.calls.clone(), settings, tunnel, Environment::real());
-    dry_run::draft_with_restart(&context, edited, None, request.node())
+    Box::pin(dry_run::draft_with_restart(&context, edited, None, request.node()))
         .await
         .map_err(|error| error.chain())
 }
