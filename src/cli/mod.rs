@@ -87,7 +87,7 @@ enum Command {
     Backup(backup::Args),
     /// Show or change the offsets of a KafkaConnector.
     Connector(connector::Args),
-    /// Write KafkaTopic and KafkaUser resources for the existing topics and users of a Kafka cluster.
+    /// Write resources for the existing topics and users of a Kafka cluster, or convert those of Strimzi.
     Import(import::Sources),
     /// Show a KafkaMirror, or let its cluster take over from the other one.
     Mirror(mirror::Args),

@@ -15,7 +15,8 @@ function update(shown, fetched) {
     return;
   }
   const before = [...shown.childNodes];
-  for (const child of [...fetched.childNodes]) {
+  const after = [...fetched.childNodes];
+  for (const child of after) {
     const old = before.shift();
     if (old) update(old, child);
     else shown.appendChild(child);
