@@ -3,9 +3,10 @@
 use super::fixture::{CLUSTER, NAMESPACE, say};
 use crate::harness::Context;
 use crate::harness::client_pod::{BIN, Client, counted, numbered};
-use crate::suites::observability::fixture::TOPIC;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
+
+pub const TOPIC: &str = "outside";
 
 /// A SCRAM user that works on every SCRAM listener.
 pub const APP: &str = "outside";

@@ -2,6 +2,7 @@
 //! addresses, advertise them, have them in their certificates, and restart alone when their own address changes.
 //! The suite assigns the addresses of load balancers itself, and kube-proxy forwards the traffic.
 
+use super::external_clients::TOPIC;
 use super::external_clients::{APP, PASSWORD, PLAIN, bootstrap, refused, rights, round_trip};
 use super::fixture::{CLUSTER, NAMESPACE, listen, say, settled, user};
 use super::{authentication, gateway, identity_providers, mirror_logins};
@@ -12,7 +13,6 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-const TOPIC: &str = "outside";
 /// An address reserved for documentation (RFC 5737), which no other host has.
 const BOOTSTRAP: &str = "203.0.113.10";
 
