@@ -133,6 +133,25 @@ pub fn problems(state: &State, kafka: &KafkaState) -> Vec<String> {
         .into_iter()
         .filter(|(key, _)| !key.name.ends_with("-rest-tls"));
     for (key, secret) in ours.filter(|(_, secret)| secret["metadata"]["labels"].is_object()) {
+        // The Secret of a removed team stays, and must not work. `histories::teams` checks that.
+        let teams = state
+            .get(&super::request::Key::new("productionkafkas", "orders"))
+            .map(|cluster| &cluster["spec"]["teams"]);
+        let is_listed = teams
+            .and_then(Value::as_array)
+            .into_iter()
+            .flatten()
+            .any(|team| team["namespace"] == key.namespace);
+        let user = super::request::Key {
+            plural: "kafkausers".into(),
+            name: key.name.replace("-kafka-credentials", ""),
+            ..key.clone()
+        };
+        if key.namespace != super::driver::NAMESPACE
+            && !(is_listed && state.get(&user).is_some_and(|user| user["status"]["applied"] == true))
+        {
+            continue;
+        }
         let texts = texts(&secret);
         let text = |key: &str| texts.get(key).map(String::as_str).unwrap_or_default();
         let mut expect = |holds: bool, what: &str| {
