@@ -99,7 +99,8 @@ impl Source {
         let all = watcher::Config::default();
         match self {
             Self::Resources(_) => all,
-            Self::Events => all.fields(&format!("involvedObject.apiVersion={GROUP}/{VERSION},involvedObject.kind!=KafkaTopic,involvedObject.kind!=KafkaUser")),
+            // The API server sends no bookmarks for events, so it must end a quiet watch before the client's read timeout does.
+            Self::Events => all.timeout(120).fields(&format!("involvedObject.apiVersion={GROUP}/{VERSION},involvedObject.kind!=KafkaTopic,involvedObject.kind!=KafkaUser")),
             Self::Operators => all.labels_from(&Selector::from_iter(operator_selector())),
         }
     }
