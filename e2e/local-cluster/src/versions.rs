@@ -98,7 +98,7 @@ pub fn kafka(version: &str) -> Option<Kafka> {
     KAFKA.into_iter().find(|kafka| kafka.version == version)
 }
 
-/// npm packages for the status page. These versions run on the Node.js 18 of Debian 12.
+/// npm packages for the status page.
 pub const BROWSER_TOOLS: [&str; 5] = [
     "puppeteer-core@24.22.0",
     "axe-core@4.10.3",

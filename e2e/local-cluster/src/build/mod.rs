@@ -17,6 +17,7 @@ pub mod kafka;
 pub mod kafka_variants;
 pub mod ledger;
 pub mod mirror;
+mod npm;
 pub mod oci;
 pub mod operator;
 pub mod pack;

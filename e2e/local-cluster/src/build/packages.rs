@@ -20,7 +20,7 @@ const fn package(name: &'static str, proof: &'static str) -> Package {
 }
 
 /// Packages that a running cluster needs.
-const CLUSTER: [Package; 13] = [
+const CLUSTER: [Package; 14] = [
     package("containerd", "containerd"),
     package("runc", "runc"),
     package("containernetworking-plugins", "/usr/lib/cni/bridge"),
@@ -29,6 +29,7 @@ const CLUSTER: [Package; 13] = [
     package("conntrack", "conntrack"),
     package("ethtool", "ethtool"),
     package("curl", "curl"),
+    package("e2fsprogs", "mkfs.ext4"),
     package("kmod", "modprobe"),
     package("mount", "mount"),
     // Checks certificates in the suite `certificates`.

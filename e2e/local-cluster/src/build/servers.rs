@@ -9,7 +9,7 @@ use anyhow::Result;
 use serde_json::json;
 
 use super::pack::{Image, docker_archive};
-use super::{cached, debian, go, jdk, packages, remove};
+use super::{cached, debian, go, jdk, npm, packages, remove};
 use crate::{digest, exec, paths, versions};
 
 pub const IMAGE: &str = "localhost/servers:1";
@@ -42,20 +42,7 @@ pub fn iceberg() -> Result<PathBuf> {
 
 /// The folder `node_modules` with Azurite.
 pub fn azurite() -> Result<PathBuf> {
-    packages::for_npm()?;
-    let install = |to: &Path| {
-        exec::quietly(
-            Command::new("npm")
-                .args(["install", "--ignore-scripts", "--no-audit", "--prefix"])
-                .arg(to)
-                .args(versions::AZURITE),
-        )
-    };
-    Ok(cached(
-        &format!("azurite-{:.12}", digest::hex(versions::AZURITE.concat().as_bytes())),
-        install,
-    )?
-    .join("node_modules"))
+    Ok(npm::install("azurite", &versions::AZURITE)?.join("node_modules"))
 }
 
 fn build(name: &str, recipe: &str, fill: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
