@@ -2,11 +2,12 @@
 //! caller's own permissions.
 
 use super::flags::KubeFlags;
+use super::port_forward::client_identity;
 use super::{output, text};
 use crate::api::{ConnectorState, KafkaConnect, KafkaConnector};
 use crate::connect::{ConnectClient, ConnectError, LARGEST, Offset, Transport};
 use crate::k8s::client::ClientError;
-use crate::kafka::{ClientIdentity, Secret as Key, TlsError};
+use crate::kafka::TlsError;
 use crate::model::connect::ConnectNames;
 use crate::model::ports;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
@@ -156,16 +157,7 @@ async fn worker(client: &kube::Client, namespace: &str, connect: &str) -> Result
         .map(KafkaPod::of)
         .find(|pod| pod.ready && !pod.terminating);
     let pod = pod.ok_or_else(|| ConnectorError::NoWorker(connect.to_owned()))?.name;
-    let mut files = get::<Secret>(client, namespace, &group.tls_secret())
-        .await?
-        .data
-        .unwrap_or_default();
-    let mut file = |name: &str| files.remove(name).unwrap_or_default().0;
-    let identity = ClientIdentity {
-        ca: file("ca.crt"),
-        chain: file("tls.crt"),
-        key: Key::new(file("tls.key")),
-    };
+    let identity = client_identity(get::<Secret>(client, namespace, &group.tls_secret()).await?);
     let (host, tls) = (group.host(&pod), identity.client_config()?);
     Ok(ConnectClient::over(
         host.clone(),

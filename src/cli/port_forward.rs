@@ -10,7 +10,7 @@ use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::labels::{CLUSTER, NODE_ID};
 use crate::runtime::scrape;
 use futures::future::BoxFuture;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{Api, ListParams};
 use std::io;
 use std::sync::Arc;
@@ -31,6 +31,17 @@ pub struct PortForward {
 /// Selects the Kafka pods of a cluster.
 pub fn nodes_of(cluster: &str) -> ListParams {
     ListParams::default().labels(&format!("{CLUSTER}={cluster},{NODE_ID}"))
+}
+
+/// The certificate in a Secret of the operator, with which a command logs in.
+pub fn client_identity(secret: Secret) -> ClientIdentity {
+    let mut files = secret.data.unwrap_or_default();
+    let mut file = |name: &str| files.remove(name).unwrap_or_default().0;
+    ClientIdentity {
+        ca: file("ca.crt"),
+        chain: file("tls.crt"),
+        key: crate::secret::Secret::new(file("tls.key")),
+    }
 }
 
 impl PortForward {

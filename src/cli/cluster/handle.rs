@@ -3,10 +3,10 @@
 use crate::api::ProductionKafka;
 use crate::cli::error::CommandError;
 use crate::cli::flags::{self, KubeFlags, OutputFlag};
-use crate::cli::port_forward::{PortForward, nodes_of};
+use crate::cli::port_forward::{PortForward, client_identity, nodes_of};
 use crate::k8s::client::Clients;
 use crate::k8s::request::bounded;
-use crate::kafka::{ClientIdentity, Endpoint, Endpoints, KafkaClient};
+use crate::kafka::{Endpoint, Endpoints, KafkaClient};
 use crate::model::names::{ClusterKey, ClusterNames};
 use crate::model::ports;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
@@ -103,13 +103,7 @@ impl ClusterHandle {
         }
         let name = self.names().operator_tls();
         let secret: Secret = bounded("get", "Secret", &self.key.namespace, &name, self.api().get(&name)).await?;
-        let mut files = secret.data.unwrap_or_default();
-        let mut file = |name: &str| files.remove(name).unwrap_or_default().0;
-        let identity = ClientIdentity {
-            ca: file("ca.crt"),
-            chain: file("tls.crt"),
-            key: crate::secret::Secret::new(file("tls.key")),
-        };
+        let identity = client_identity(secret);
         Ok(PortForward::new(&self.clients.watches, &self.key).client(&identity, endpoints)?)
     }
 
