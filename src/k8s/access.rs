@@ -8,8 +8,6 @@ use crate::runtime::lease::Fence;
 use crate::runtime::metrics::Metrics;
 use std::sync::Arc;
 
-/// Name of the operator: its field manager, event reporter and label value.
-pub const MANAGER: &str = "productionkafka";
 /// Field manager of the `status` subresource.
 pub const STATUS_MANAGER: &str = "productionkafka-status";
 /// Field manager of annotations on objects that the operator doesn't apply as a whole.

@@ -3,20 +3,19 @@
 //! If neither the desired nor the live object has changed since the last apply, no request is sent. Otherwise the live
 //! object is read and compared, and written only if it differs.
 
-use super::access::{ANNOTATIONS_MANAGER, Kubernetes, MANAGER};
+use super::access::{ANNOTATIONS_MANAGER, Kubernetes};
 use super::applied_cache::{AppliedObject, ObjectKey, content_hash};
-use super::compare;
-use super::exact_fields;
 pub use super::hashed_object::HashedObject;
 use super::owned_objects::child_meta;
 use super::ownership::refuse_foreign;
 use super::request::{api, call, get, guard, is_code};
 use super::volume_sizes::keep_size;
+use super::{compare, exact_fields};
 use crate::error::ReconcileError;
+use crate::render::labels::MANAGER;
 use crate::render::{DesiredObject, ObjectKind, hash_of};
 use crate::runtime::metrics::Verb;
-use futures::StreamExt;
-use futures::stream;
+use futures::{StreamExt, stream};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};

@@ -4,11 +4,12 @@
 //! again, already has it, so another field manager owns it too. Server-side apply wouldn't remove it then, and the
 //! resource could never be deleted.
 
-use super::access::{Kubernetes, MANAGER};
+use super::access::Kubernetes;
 use super::bulk;
 use super::request::bounded;
 use super::resource_status::{Written, place};
 use crate::error::ReconcileError;
+use crate::render::labels::MANAGER;
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Patch, PatchParams};

@@ -5,30 +5,26 @@
 
 use super::access::Kubernetes;
 use super::applied_cache::ObjectKey;
-use super::apply::{self, HashedObject};
+use super::apply::{
+    HashedObject, {self},
+};
 use super::owned_objects::CachedMeta;
 use super::request;
 use crate::api::KafkaUser;
 use crate::error::ReconcileError;
 use crate::model::{ClusterNames, names};
 use crate::render::labels::{MANAGED_BY, OPERATOR};
-use crate::render::{self, ObjectKind};
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use crate::render::{
+    ObjectKind, {self},
+};
+use crate::secret::SecretData;
 use kube::ResourceExt;
-use kube::core::DynamicObject;
-use serde_json::Value;
-use std::collections::BTreeMap;
 
 /// Reads the live Secret and returns its data as text; `None` if the Secret doesn't exist. Values that aren't text are
 /// returned as empty.
 pub async fn read(kubernetes: &Kubernetes, namespace: &str, name: &str) -> Result<Option<SecretData>, ReconcileError> {
-    Ok(encoded(kubernetes, namespace, name).await?.map(decoded))
-}
-
-/// Returns the data of a Secret that was just read as text. Values that aren't text are returned as empty.
-pub fn texts(object: &DynamicObject) -> SecretData {
-    decoded(data(object))
+    let object = request::get(kubernetes, &secret_key(namespace, name)).await?;
+    Ok(object.map(|object| SecretData::decoded(&object.data)))
 }
 
 /// Reads the live Secret and returns its data in base64, so that binary values are kept.
@@ -38,14 +34,7 @@ pub async fn encoded(
     name: &str,
 ) -> Result<Option<SecretData>, ReconcileError> {
     let object = request::get(kubernetes, &secret_key(namespace, name)).await?;
-    Ok(object.as_ref().map(data))
-}
-
-fn data(object: &DynamicObject) -> SecretData {
-    let data = object.data.get("data").and_then(Value::as_object);
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let data = data.into_iter().flatten();
-    SecretData(data.map(|(key, value)| (key.clone(), text(value))).collect())
+    Ok(object.map(|object| SecretData::encoded(&object.data)))
 }
 
 /// Returns the data of a `KafkaUser`'s Secret like [`read`]. A Secret that was restored from a backup names the former
@@ -70,12 +59,7 @@ pub async fn of_user(kubernetes: &Kubernetes, user: &KafkaUser) -> Result<Option
             tracing::warn!(secret = %key.name, error = %error.chain(), "a restored Secret still has its former owner");
         }
     }
-    Ok(Some(texts(&object)))
-}
-
-fn decoded(SecretData(data): SecretData) -> SecretData {
-    let text = |value: &str| String::from_utf8(STANDARD.decode(value).unwrap_or_default()).unwrap_or_default();
-    SecretData(data.iter().map(|(key, value)| (key.clone(), text(value))).collect())
+    Ok(Some(SecretData::decoded(&object.data)))
 }
 
 /// Applies a Secret. Sends no request if the desired Secret hasn't changed and its deletion marker still exists.
@@ -111,29 +95,6 @@ pub async fn make(kubernetes: &Kubernetes, names: &ClusterNames, desired: &Hashe
     ensure_deletion_marker(kubernetes, names, &key, &marker, seen).await
 }
 
-/// Empties a Secret that no pod mounts any more, because the operator may not delete Secrets and only an attacker could use
-/// its data. `empty`: the same Secret without data. `is_empty` records the result, so that the check runs once per process.
-pub async fn retire(
-    kubernetes: &Kubernetes,
-    names: &ClusterNames,
-    empty: &HashedObject,
-    is_empty: &mut bool,
-) -> Result<(), ReconcileError> {
-    if *is_empty {
-        return Ok(());
-    }
-    let name = &empty.name;
-    if read(kubernetes, &names.namespace, name)
-        .await?
-        .is_some_and(|SecretData(data)| !data.is_empty())
-    {
-        tracing::info!(name, "emptying a Secret that is no longer needed");
-        apply::unwatched(kubernetes, &names.namespace, empty).await?;
-    }
-    *is_empty = true;
-    Ok(())
-}
-
 /// Creates or updates the deletion marker of a Secret that was just written.
 async fn ensure_deletion_marker(
     kubernetes: &Kubernetes,
@@ -156,16 +117,6 @@ async fn ensure_deletion_marker(
         return Ok(());
     }
     apply::child(kubernetes, &marker.namespace, &child).await.map(drop)
-}
-
-/// Data of a Secret. `Debug` prints only the keys.
-#[derive(Clone, PartialEq, Eq)]
-pub struct SecretData(pub BTreeMap<String, String>);
-
-impl std::fmt::Debug for SecretData {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_set().entries(self.0.keys()).finish()
-    }
 }
 
 pub fn secret_key(namespace: &str, name: &str) -> ObjectKey {

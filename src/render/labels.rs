@@ -277,3 +277,6 @@ pub fn owner(kind: &str, name: &str, uid: &str) -> OwnerReference {
         block_owner_deletion: Some(true),
     }
 }
+
+/// Name of the operator: its field manager, event reporter and label value.
+pub const MANAGER: &str = "productionkafka";

@@ -232,6 +232,8 @@ fn a_new_cluster_gets_no_cas_of_which_one_has_signed_the_other() {
             simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
                 resource["spec"]["security"]["tls"] = json!({"clusterAuthority": {"secretName": "for-nodes"}, "clientsAuthority": {"secretName": "for-clients"}});
             });
+            let plan = json!(simulation.plan(simulation.file()).await).to_string();
+            assert_eq!(plan.contains("isn't independent"), case != "siblings", "{case}: {plan}");
             simulation.work_without_kubernetes(5).await;
             let says = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["message"].to_string();
             let is_rejected =
@@ -250,6 +252,11 @@ fn a_stacked_ca_replaces_no_other_and_one_that_is_in_use_is_reported() {
         let of_nodes = CertificateAuthority::from_pem(&of_nodes["tls.crt"], &of_nodes["tls.key"]).unwrap();
         let (before, stacked) = (texts(&simulation, "orders-clients-ca"), below(&of_nodes));
         give(&simulation, "for-clients", &stacked, &of_nodes);
+        let notes = simulation.plan(simulation.file()).await.notes.join("\n");
+        assert!(
+            notes.contains("isn't independent") && !notes.contains("would be replaced"),
+            "{notes}"
+        );
         Simulation::pass_time(600);
         assert!(
             simulation

@@ -249,6 +249,27 @@ fn no_function_takes_several_arguments_as_a_tuple() {
     assert_eq!(found.0, Vec::<String>::new(), "pass a struct instead");
 }
 
+/// The planner's results, besides the types that end in `Plan`.
+const DECISIONS: [&str; 7] = [
+    "Action",
+    "Disruption",
+    "CaAction",
+    "FinalizerAction",
+    "LeafAction",
+    "RotationAction",
+    "SecretAction",
+];
+
+/// What only a decision needs.
+const OF_DECISIONS: [&str; 6] = [
+    "&mut ClusterState",
+    "&mut ObservedListeners",
+    "LeafDecision",
+    "RotationInput",
+    "Renewal",
+    ".may_need(",
+];
+
 /// The controller matches on actions, but only the planner creates them, and only its entry points are called.
 #[test]
 fn the_cluster_controller_and_the_dry_run_decide_nothing() {
@@ -258,11 +279,11 @@ fn the_cluster_controller_and_the_dry_run_decide_nothing() {
         fn check(&mut self, path: &syn::Path) {
             let names: Vec<String> = path.segments.iter().map(|part| part.ident.to_string()).collect();
             if let [.., owner, name] = names.as_slice()
-                && (["Action", "Disruption", "Plan"].contains(&owner.as_str())
-                    || ["plan", "decide", "simulate"].contains(&name.as_str()))
+                && (DECISIONS.contains(&owner.as_str()) || ["plan", "decide", "simulate"].contains(&name.as_str()))
             {
                 self.0.push(names.join("::"));
             }
+            self.0.extend(names.into_iter().filter(|name| name.ends_with("Plan")));
         }
     }
     impl syn::visit::Visit<'_> for Found {
@@ -289,6 +310,9 @@ fn the_cluster_controller_and_the_dry_run_decide_nothing() {
     assert!(decisions("planner/cluster").contains(&"Disruption::RestartPods".to_owned()));
     for folder in ["controller/cluster", "controller/dry_run"] {
         assert_eq!(decisions(folder), Vec::<String>::new());
+        let mut sources = sources();
+        sources.retain(|source| source.path.starts_with(folder));
+        assert_eq!(named(&sources, "controller", &OF_DECISIONS), Vec::<String>::new());
     }
     assert_eq!(
         named(&sources(), "planner", &["async ", ".await", "KafkaAdmin"]),

@@ -77,6 +77,7 @@ fn a_new_keytab_restarts_only_brokers_and_a_deleted_one_changes_nothing() {
             "realm",
             &[("kafka.keytab", &[5, 2, 0xfe, 0]), ("krb5.conf", b"[libdefaults]\n")],
         );
+        assert_eq!(simulation.plan(simulation.file()).await.restarts.len(), BROKERS.len());
         later(&mut simulation).await;
         assert_eq!(taken.since(&simulation), BROKERS);
         later(&mut simulation).await;

@@ -8,14 +8,19 @@ use super::port_forward::PortForward;
 use super::{output, resource_file};
 use crate::api::ProductionKafka;
 use crate::controller::connections::Connections;
-use crate::controller::dry_run::{self, Preview, Verdict};
+use crate::controller::dry_run::{
+    Preview, Verdict, {self},
+};
 use crate::controller::watch::cache::WatchCache;
 use crate::controller::{Context, Environment, Settings};
-use crate::k8s::access::{Kubernetes, MANAGER};
+use crate::k8s::access::Kubernetes;
 use crate::k8s::applied_cache::AppliedCache;
-use crate::k8s::client::{self, ClientError};
+use crate::k8s::client::{
+    ClientError, {self},
+};
 use crate::model::names::ClusterKey;
 use crate::render::DEFAULT_OPERATOR_IMAGE;
+use crate::render::labels::MANAGER;
 use crate::runtime::lease::Fence;
 use crate::runtime::metrics::Metrics;
 use crate::runtime::telemetry;

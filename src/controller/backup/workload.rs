@@ -3,17 +3,26 @@
 use crate::api::{BackupPods, KafkaBackup, KafkaRestore};
 use crate::backup::settings::{Request, Schedule, Settings, Task};
 use crate::controller::cluster::certificates;
-use crate::controller::cluster::certificates::keys::StoredLeaf;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::workers::{Pods, Secrets};
-use crate::k8s::apply::{self, HashedObject};
+use crate::k8s::apply::{
+    HashedObject, {self},
+};
 use crate::k8s::secrets;
-use crate::model::principals::{self, Names};
+use crate::model::principals::{
+    Names, {self},
+};
 use crate::model::validate::backup as validate;
 use crate::model::validate::findings::Findings;
-use crate::planner::ready_state::{self, ReadyState};
-use crate::render::backup::{self as render, BackupInput};
+use crate::planner::cluster::certificates::desired::of_helper;
+use crate::planner::cluster::certificates::keys::StoredLeaf;
+use crate::planner::ready_state::{
+    ReadyState, {self},
+};
+use crate::render::backup::{
+    BackupInput, {self as render},
+};
 use crate::render::workers::Group;
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::{Resource, ResourceExt};
@@ -163,7 +172,7 @@ impl<'a> Workload<'a> {
             .await?;
         ReadyState::check(&validate::pods(storage, self.pods, &cache.secrets.facts))?;
         let name = group.client_secret();
-        let wanted = certificates::of_helper(cluster, self.principal.common_name(), &name);
+        let wanted = of_helper(cluster, self.principal.common_name(), &name);
         let leaf =
             certificates::helper_leaf(context, cluster, &handle.certs, &wanted, cache.certificate.take()).await?;
         let leaf =

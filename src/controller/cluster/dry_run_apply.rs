@@ -1,13 +1,17 @@
 //! Lets the API server check the objects of a new generation in a dry run, before any of them is applied. The rules differ
 //! between versions of Kubernetes, so the operator can't check them all itself.
 
+use super::snapshot::objects::watched;
 use super::state;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::apply;
+use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterState, Findings, ObservedListeners, Zones};
 use crate::render::input::Input;
-use crate::render::{self, DesiredObject, ObjectKind};
+use crate::render::{
+    DesiredObject, ObjectKind, {self},
+};
 use kube::core::response::StatusCause;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +27,8 @@ pub async fn findings(
     state: Option<ClusterState>,
     addresses: &ObservedListeners,
 ) -> Result<Findings, ReconcileError> {
-    let state = state::wanted(context, cluster, zones, state)?;
+    let watched = watched(context, &cluster_key(&cluster.names));
+    let state = state::wanted(context, cluster, zones, state, &watched)?;
     let children = render::desired_objects(&Input {
         cluster,
         state: &state,

@@ -1,23 +1,29 @@
 //! Decides which spec a reconciliation works with: the resource's own if it's valid, otherwise the last valid one. An
 //! accepted spec isn't rejected later because its environment has changed, but it is if it would lose data.
 
-use super::accepted_spec::{self, AcceptedSpec};
+use super::accepted_spec::{
+    AcceptedSpec, {self},
+};
 use super::dry_run_apply;
-use super::snapshot::validation_facts::{self, CachedFacts};
+use super::snapshot::validation_facts::{
+    CachedFacts, {self},
+};
 use super::snapshot::zones;
 use super::state::StateCache;
+use crate::api::ProductionKafka;
 use crate::api::metadata::over_limit;
-use crate::api::{EncryptionRequirement, NodePool, ProductionKafka};
 use crate::controller::context::Context;
 use crate::controller::events::publish_event;
 use crate::error::ReconcileError;
 use crate::model::age::is_recent;
-use crate::model::encryption_at_rest::{self, VolumeEncryption};
+use crate::model::encryption_at_rest::{
+    VolumeEncryption, {self},
+};
 use crate::model::names::ClusterKey;
 use crate::model::{Cluster, Findings, ObservedListeners, ValidationFacts, Zones, validate};
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use crate::planner::cluster::spec::{as_accepted, zones_of};
 use kube::runtime::events::EventType;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// A rejected resource is validated again after this time: a missing object may have been created.
@@ -98,7 +104,7 @@ impl SpecReview<'_> {
         let since = since.map_or(now, |known| known.since);
         let findings = match Box::pin(self.validated(cache, state_cache)).await? {
             Ok((cluster, facts)) => {
-                let zones = places(self.resource, &facts);
+                let zones = zones_of(self.resource, &facts);
                 let findings = self.tried(&cluster, &zones, &facts, cache).await?;
                 if findings.0.is_empty() {
                     cache.refused = None;
@@ -209,9 +215,9 @@ impl SpecReview<'_> {
             return Ok(None);
         };
         let facts = self.gather(&accepted, cache, state_cache).await?;
-        let zones = places(&accepted, &facts);
-        let (lenient, unmoved) = unmoved(&accepted, facts.clone());
-        match validate(&lenient, &unmoved) {
+        let zones = zones_of(&accepted, &facts);
+        let (lenient, former_facts) = as_accepted(&accepted, facts.clone());
+        match validate(&lenient, &former_facts) {
             Ok(cluster) => {
                 cache.at_rest = encryption_at_rest::of_cluster(&cluster, &facts);
                 accepted_spec::store(self.context, &cluster, &accepted.spec, &mut cache.accepted).await?;
@@ -222,43 +228,6 @@ impl SpecReview<'_> {
                 tracing::warn!(cluster = %self.key.name, findings = %findings.summary(500), "the last valid spec is no longer \
                  valid");
                 Ok(None)
-            }
-        }
-    }
-}
-
-/// Returns the resource and the facts with the environment that the spec was accepted in: missing StorageClasses, Secrets
-/// and zones don't make it invalid.
-fn unmoved(accepted: &ProductionKafka, facts: ValidationFacts) -> (ProductionKafka, ValidationFacts) {
-    let racks = facts.state.iter().flat_map(|state| state.racks.values().cloned());
-    let rack = accepted.spec.high_availability.rack.as_ref();
-    let named = rack.into_iter().flat_map(|rack| rack.zones.iter().cloned());
-    let there = facts.zones.iter().flatten().cloned();
-    let zones: BTreeSet<String> = racks.chain(named).chain(there).collect();
-    let mut lenient = accepted.clone();
-    lenient.spec.security.encryption_at_rest.requirement = EncryptionRequirement::Report;
-    let facts = ValidationFacts {
-        storage_classes: None,
-        secrets: None,
-        node_address_types: None,
-        protects: true,
-        zones: Some(zones.into_iter().collect()),
-        ..facts
-    };
-    (lenient, facts)
-}
-
-/// Zones to spread new nodes over: those that the resource names, otherwise those of the Kubernetes nodes.
-pub fn places(resource: &ProductionKafka, facts: &ValidationFacts) -> Zones {
-    let spec = &resource.spec;
-    match &spec.high_availability.rack {
-        None => Zones::default(),
-        Some(rack) if rack.zones.is_empty() => facts.places.clone(),
-        Some(rack) => {
-            let named = |pool: &NodePool| (pool.name.clone(), rack.zones.clone());
-            Zones {
-                of_pools: spec.node_pools.iter().map(named).collect(),
-                homes: facts.places.homes.clone(),
             }
         }
     }

@@ -2,12 +2,12 @@
 //! reconciliation.
 
 use super::cache::ClusterCache;
-use super::certificates::bundle::ClusterCertificates;
 use crate::kafka::admin::KafkaAdmin;
 use crate::model::names::ClusterKey;
 use crate::model::version::METADATA;
 use crate::model::{ClientAuth, ClientListener, Cluster, ClusterState, ObservedListeners};
 use crate::pki::CertificateAuthority;
+use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::render;
 use std::hash::{DefaultHasher, Hash, Hasher};

@@ -1,7 +1,6 @@
 //! Reconciles a `ProductionKafka`. `reconcile` lists the steps in order.
 
 pub(crate) mod accepted_spec;
-pub(crate) mod argo_cd;
 pub mod cache;
 pub(crate) mod certificates;
 pub(crate) mod deletion_protection;

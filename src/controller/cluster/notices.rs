@@ -1,10 +1,10 @@
 //! The causes that the planner can't know: a rejected spec, a failed request, a blocked deletion.
 
-use super::deletion_protection;
 use super::effective_spec::SpecCache;
 use crate::api::ProductionKafka;
 use crate::error::ReconcileError;
 use crate::planner::cluster::cause::{Cause, Notice};
+use crate::planner::cluster::deletion_protection::is_deletion_blocked;
 use jiff::Timestamp;
 
 pub fn of_error(error: &ReconcileError) -> Notice {
@@ -29,7 +29,7 @@ pub fn of_resource(resource: &ProductionKafka, cache: &SpecCache, now: Timestamp
         notices.push(cause.with(refused.findings.summary(1_000) + &running.unwrap_or_default()));
     }
     if let Some(since) = &resource.metadata.deletion_timestamp
-        && deletion_protection::is_deletion_blocked(resource)
+        && is_deletion_blocked(resource)
     {
         notices.push(Cause::DeletionHeld.with(format!(
             "the resource was deleted at {}, but spec.maintenance.deletionProtection keeps Kafka running, and the operator manages \

@@ -1,15 +1,17 @@
 //! Reads what every plan starts from. It must not change anything.
 
 use super::cache::{ClusterCache, Observations};
-use super::certificates::RotationRequests;
-use super::certificates::bundle::ClusterCertificates;
 use super::certificates::served;
 use super::metrics;
-use super::snapshot::kafka::{self, KafkaAccess};
+use super::snapshot::kafka::{
+    KafkaAccess, {self},
+};
 use super::snapshot::{controller_log_ends, log_recovery};
 use crate::controller::context::Context;
 use crate::controller::topic::snapshot::changed_replication_factors;
 use crate::model::names::cluster_key;
+use crate::planner::cluster::certificates::annotations::RotationRequests;
+use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::restart_input::unreadable_request;
 use crate::planner::cluster::snapshot::{CertificateSnapshot, ServedCertificates};

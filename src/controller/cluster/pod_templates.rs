@@ -3,14 +3,16 @@
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{self, HashedObject};
-use crate::k8s::eviction::{self, Removal, RemovalMethod};
-use crate::k8s::owned_objects::CachedMeta;
+use crate::k8s::apply::{
+    HashedObject, {self},
+};
+use crate::k8s::eviction::{
+    Removal, RemovalMethod, {self},
+};
 use crate::k8s::request;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::pod_templates::{TemplateUpdate, loses_disk, revision, update_of, with_template_of};
-use crate::planner::cluster::snapshot::pod::KafkaPod;
-use crate::render::{DesiredObject, ObjectKind};
+use crate::render::DesiredObject;
 use kube::core::DynamicObject;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -53,14 +55,6 @@ async fn apply_template(
     let comparison = apply::compared(&key, live, &child)?;
     apply::settle(context, key, comparison, mark).await?;
     Ok(())
-}
-
-/// Whether every StatefulSet has its pod, so that none is about to be created from a former template.
-pub fn all_have_pods(children: &[(ObjectKey, CachedMeta)], pods: &[KafkaPod]) -> bool {
-    let mut sets = children
-        .iter()
-        .filter(|(child, _)| child.kind == ObjectKind::StatefulSet);
-    sets.all(|(set, _)| pods.iter().any(|pod| pod.name.strip_suffix("-0") == Some(&set.name)))
 }
 
 /// Restarts one node: applies the new pod template to its StatefulSet and removes its pod. The intent must be in the

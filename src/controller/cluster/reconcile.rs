@@ -3,31 +3,47 @@
 
 use super::accepted_spec::AcceptedSpec;
 use super::cache::ClusterCache;
-use super::certificates::{self, CertificateCache, Subjects};
+use super::certificates::{
+    CertificateCache, {self},
+};
 use super::effective_spec::{EffectiveSpec, SpecReview};
 use super::execute::executor::Executor;
 use super::problems::Problems;
-use super::reconcile_kafka::{self, IDLE_INTERVAL};
+use super::reconcile_kafka::{
+    IDLE_INTERVAL, {self},
+};
 use super::render_cache::{RenderedCluster, render_input};
-use super::snapshot::volumes_in_use;
-use super::state::{self, StateCache};
-use super::{argo_cd, deletion_protection, format_permissions, listeners, notices, prune, status_writer};
+use super::snapshot::objects::{ask_planner, watched};
+use super::state::{
+    StateCache, {self},
+};
+use super::{deletion_protection, format_permissions, listeners, notices, prune, status_writer};
 use crate::api::ProductionKafka;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::Requeue;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{self, HashedObject};
-use crate::model::names::{self, ClusterKey};
-use crate::model::validate;
+use crate::k8s::apply::{
+    HashedObject, {self},
+};
+use crate::model::names::{
+    ClusterKey, {self},
+};
+use crate::model::{Cluster, ClusterState, Zones, validate};
 use crate::planner::cluster::cause::{Cause, Notice};
+use crate::planner::cluster::certificates::annotations::RotationRequests;
+use crate::planner::cluster::deletion_protection::{is_deletion_blocked, is_managed};
 use crate::planner::cluster::hibernation;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::observed_state::as_served;
 use crate::planner::cluster::pod_templates::postponed;
 use crate::planner::cluster::snapshot::Snapshot;
+use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::planner::cluster::snapshot::users::UsersReport;
-use crate::planner::cluster::status::{self, summary};
+use crate::planner::cluster::state::{volumes_in_use, with_listeners};
+use crate::planner::cluster::status::{
+    summary, {self},
+};
 use crate::render::ObjectKind;
 use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
@@ -104,7 +120,7 @@ async fn ensure_protection(
             Ok(served)
         }
         Err(ReconcileError::NotLeading) => Err(ReconcileError::NotLeading),
-        Err(problem) if deletion_protection::is_managed(resource) => {
+        Err(problem) if is_managed(resource) => {
             tracing::warn!(error = %problem.chain(), "can't update the finalizer for deletion protection");
             cache.status.finalizer_failed = true;
             Ok(true)
@@ -115,7 +131,7 @@ async fn ensure_protection(
 
 /// No event reports that the finalizer can be updated now, or that the namespace is being deleted, so check sooner.
 fn again(calm: Duration, resource: &ProductionKafka, cache: &ClusterCache) -> Duration {
-    if cache.status.finalizer_failed || deletion_protection::is_deletion_blocked(resource) {
+    if cache.status.finalizer_failed || is_deletion_blocked(resource) {
         calm.min(FINALIZER_CHECK)
     } else {
         calm
@@ -139,30 +155,35 @@ async fn reconcile_objects(
         });
     };
     let mut problems = Problems::default();
-    let claims = cache.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
-    let state = state::ensure(context, &cluster, &zones, claims, &mut cache.state).await;
-    let state = problems.or_before(state, state::last_stored(&cluster, &cache.state, context.now()))?;
-    let pods = context.stores.pods_of(key);
-    let hibernation = hibernation::stage_of(&cluster, &state, &pods, &cache.observed.deleted_pvcs, context.now());
-    let cluster = as_served(hibernation::rendered_as(cluster, &hibernation), &state, &pods);
+    let state = next_state(context, &cluster, &zones, cache, &mut problems).await?;
+    let watched = watched(context, key);
+    let hibernation = hibernation::stage_of(
+        &cluster,
+        &state,
+        &watched.pods,
+        &cache.observed.deleted_pvcs,
+        context.now(),
+    );
+    let cluster = as_served(hibernation::rendered_as(cluster, &hibernation), &state, &watched.pods);
+    let view = KubernetesView {
+        cluster: &cluster,
+        state: &state,
+        watched: &watched,
+        now: context.now(),
+    };
     // While no pod needs them, deleted PVCs aren't created again, so that a person can restore them under their names.
     let lost = if hibernation.is_resting() {
-        volumes_in_use::lost(context, &cluster, &state).await?
+        ask_planner(context, &cluster, |live| volumes_in_use::lost(view, live)).await?
     } else {
         BTreeSet::new()
     };
 
-    let addresses = listeners::ensure(context, &cluster, &state, &pods, &mut cache.listeners).await;
+    let addresses = listeners::ensure(context, view, &mut cache.listeners).await;
     let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
     let addresses = problems.or_before(addresses, before)?;
     cache.listeners.addresses.clone_from(&addresses);
     let known = &mut cache.certificates;
-    let subjects = Subjects {
-        cluster: &cluster,
-        state: &state,
-        addresses: &addresses,
-    };
-    let certs = certificates::ensure(context, resource, subjects, known).await;
+    let certs = certificates::ensure(context, view, &addresses, RotationRequests::of(resource), known).await;
     if let Ok(certs) = &certs {
         known.written = Some(Arc::clone(certs));
     }
@@ -171,10 +192,10 @@ async fn reconcile_objects(
         return create_certificates(context, resource, certs.missing, cache).await;
     }
     let (state, withheld) =
-        format_permissions::permit_format(context, &cluster, state, &pods, &mut cache.state).await?;
+        format_permissions::permit_format(context, &cluster, state, &watched.pods, &mut cache.state).await?;
 
     let snapshot = Snapshot {
-        pods,
+        pods: watched.pods,
         addresses,
         users: users.clone(),
         hibernation,
@@ -188,9 +209,8 @@ async fn reconcile_objects(
         context.now(),
     );
     input.snapshot.volumes.lost = lost;
-    let settings = &context.settings;
     let rendered = RenderedCluster::of(
-        &render_input(&input, settings, &certs.running.serials, &withheld),
+        &render_input(&input, &context.settings, &certs.running.serials, &withheld),
         cache.rendered.take(),
     );
     cache.rendered = Some(Arc::clone(&rendered));
@@ -207,6 +227,23 @@ async fn reconcile_objects(
     let result = Box::pin(reconcile_kafka::reconcile(&mut executor, &certs, problems)).await;
     executor.cache.report = executor.input.report;
     result
+}
+
+/// If Kubernetes rejects the next state, the stored one stays in use.
+async fn next_state(
+    context: &Context,
+    cluster: &Cluster,
+    zones: &Zones,
+    cache: &mut ClusterCache,
+    problems: &mut Problems,
+) -> Result<ClusterState, ReconcileError> {
+    let claims = cache.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
+    let state = state::ensure(context, cluster, zones, claims.unwrap_or_default(), &mut cache.state).await;
+    let stored = cache
+        .state
+        .state()
+        .map(|stored| with_listeners(stored.clone(), cluster, context.now()));
+    problems.or_before(state, stored)
 }
 
 /// Ends the reconciliation. The next ones create the missing certificates. That may take minutes, so the objects through
@@ -300,9 +337,7 @@ async fn apply_objects(
         // Only the names of the budgets matter here. Their content is decided once Kafka was observed.
         let budgets: Vec<HashedObject> = status::budgets(input, None).into_iter().map(Into::into).collect();
         let kept: Vec<&HashedObject> = rendered.children().chain(&budgets).chain(accepted).collect();
-        argo_cd::keep_claims(context, &key, &kept).await;
-        let pruned = prune::run(context, &key, &input.cluster.uid, &kept, &input.snapshot.pods).await;
-        problems.or(pruned, ())?;
+        problems.or(prune::run(context, &input.cluster, &kept).await, ())?;
     }
     let snapshot = &mut input.snapshot;
     (snapshot.postponed, snapshot.apply_failed) = (postponed, problems.first().is_some());

@@ -1,7 +1,6 @@
 //! The part of a reconciliation that needs Kafka. It runs once the Kubernetes objects are applied.
 
 use super::cache::ClusterCache;
-use super::certificates::bundle::ClusterCertificates;
 use super::execute::executor::Executor;
 use super::problems::Problems;
 use super::snapshot::consumer_lag::ConsumerLag;
@@ -11,8 +10,11 @@ use crate::api::{ConditionType, ProductionKafkaStatus, conditions};
 use crate::controller::events::publish_event;
 use crate::controller::queue::requeue::{Requeue, retry};
 use crate::error::ReconcileError;
-use crate::k8s::apply::{self, HashedObject};
+use crate::k8s::apply::{
+    HashedObject, {self},
+};
 use crate::planner::cluster::action::{BUSY_INTERVAL, Disruption, Event, Plan};
+use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::plan::{confirm_restart, plan};
 use crate::planner::cluster::snapshot::live::LiveState;

@@ -1,20 +1,21 @@
 //! Loads and stores the identity of a cluster (`ClusterState`) in its ConfigMap. The identity is created once. Every later
 //! change carries the resourceVersion that was read, so that a concurrent change is never overwritten.
 
-use super::listeners::files;
-use super::snapshot::{unbound_volumes, volumes_in_use};
+use super::snapshot::objects::{ask_planner, watched};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::{apply, request};
 use crate::model::cluster_state::KEY;
-use crate::model::listener_changes::ListenerRecords;
 use crate::model::names::cluster_key;
 use crate::model::next_state::StateInput;
 use crate::model::validate::facts::Claim;
 use crate::model::{Cluster, ClusterNames, ClusterState, Zones, observed_state};
-use crate::render::{self, ObjectKind};
-use jiff::Timestamp;
+use crate::planner::cluster::snapshot::objects::{KubernetesView, WatchedObjects};
+use crate::planner::cluster::state::{StatePlan, plan_former_listeners, plan_volumes, with_nodes};
+use crate::render::{
+    ObjectKind, {self},
+};
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 
@@ -111,7 +112,7 @@ pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
     zones: &Zones,
-    claims: Option<&[Claim]>,
+    claims: &[Claim],
     cache: &mut StateCache,
 ) -> Result<ClusterState, ReconcileError> {
     let old = load(context, &cluster.names, cache).await?;
@@ -128,40 +129,27 @@ pub async fn next(
     context: &Context,
     cluster: &Cluster,
     zones: &Zones,
-    claims: Option<&[Claim]>,
+    claims: &[Claim],
     known: Option<ClusterState>,
 ) -> Result<ClusterState, ReconcileError> {
-    let mut wanted = wanted(context, cluster, zones, known)?;
-    if let Some(claims) = claims {
-        wanted = unbound_volumes::replaced(context, cluster, wanted, claims).await?;
-    }
-    volumes_in_use::follow(context, cluster, &mut wanted).await?;
-    for former in wanted.observed.listeners.kept() {
-        if request::allowed(files::exist(context, &cluster.names.namespace, &former).await)? == Some(false) {
-            tracing::warn!(
-                listener = former.name,
-                "a Secret of the former listener was deleted; removing that listener now"
-            );
-            wanted.observed.listeners.remove(&former);
-            follow_listeners(&mut wanted, cluster, context.now());
+    let watched = &watched(context, &cluster_key(&cluster.names));
+    let state = &wanted(context, cluster, zones, known, watched)?;
+    let view = KubernetesView {
+        cluster,
+        state,
+        watched,
+        now: context.now(),
+    };
+    let logged = |plan: StatePlan| {
+        for note in plan.notes {
+            tracing::warn!(cluster = %cluster.names.cluster, "{note}");
         }
-    }
-    Ok(wanted)
-}
-
-/// The state to continue with if Kubernetes rejects the next one. Former addresses of listeners stay open with it, too.
-pub fn last_stored(cluster: &Cluster, cache: &StateCache, now: Timestamp) -> Option<ClusterState> {
-    let mut state = cache.state()?.clone();
-    follow_listeners(&mut state, cluster, now);
-    Some(state)
-}
-
-fn follow_listeners(state: &mut ClusterState, cluster: &Cluster, now: Timestamp) {
-    let overlap = cluster.maintenance.listener_overlap;
-    state
-        .observed
-        .listeners
-        .follow(&cluster.listeners, state.bootstrapped, overlap, now);
+        plan.state
+    };
+    let state = logged(ask_planner(context, cluster, |live| plan_volumes(view, claims, live)).await?);
+    let view = KubernetesView { state: &state, ..view };
+    let listeners = ask_planner(context, cluster, |live| plan_former_listeners(view, live)).await;
+    Ok(request::allowed(listeners)?.map_or(state, logged))
 }
 
 /// Whether the ConfigMap is missing the annotations for Argo CD. Version 0.1.0 of the operator didn't write them.
@@ -177,6 +165,7 @@ pub fn wanted(
     cluster: &Cluster,
     zones: &Zones,
     old: Option<ClusterState>,
+    watched: &WatchedObjects,
 ) -> Result<ClusterState, ReconcileError> {
     let mut failed = false;
     let mut draw = || {
@@ -191,30 +180,19 @@ pub fn wanted(
         pools: &cluster.pools,
         zones: &[],
     };
-    let mut wanted = plan.complete(old, &mut draw);
-    zones.assign(&mut wanted, &cluster.pools);
-    let existing = existing(context, cluster);
-    if !wanted.bootstrapped || existing.is_empty() {
-        // No broker runs that clients could be connected to.
-        wanted.observed.listeners = ListenerRecords::default();
-    }
-    follow_listeners(&mut wanted, cluster, context.now());
-    wanted.part(&cluster.pools, existing);
+    let state = &plan.complete(old, &mut draw);
     if failed {
         return Err(ReconcileError::Randomness);
     }
-    Ok(wanted)
-}
-
-/// Ids of the nodes whose StatefulSet is in the watch cache. One that isn't there yet triggers another reconciliation when
-/// its watch event arrives.
-fn existing(context: &Context, cluster: &Cluster) -> Vec<i32> {
-    let children = context.objects.children_of(&cluster_key(&cluster.names));
-    let own = children.iter().filter(|(child, meta)| {
-        child.kind == ObjectKind::StatefulSet && meta.owner_uid.as_deref() == Some(cluster.uid.as_str())
-    });
-    own.filter_map(|(child, _)| child.name.rsplit_once('-')?.1.parse().ok())
-        .collect()
+    Ok(with_nodes(
+        KubernetesView {
+            cluster,
+            state,
+            watched,
+            now: context.now(),
+        },
+        zones,
+    ))
 }
 
 /// Stores an identity, and records in it which Kafka version formats its new volumes.

@@ -1,9 +1,9 @@
 //! The input of a dry run.
 
-use crate::controller::cluster::certificates::StoredCertificates;
 use crate::controller::cluster::render_cache::{RenderedCluster, render_input};
 use crate::controller::context::Context;
 use crate::model::validate::facts::ValidationFacts;
+use crate::planner::cluster::certificates::forecast::CertificateForecast;
 use crate::planner::cluster::input::ClusterInput;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ pub struct Draft<'a> {
     pub input: ClusterInput,
     pub validation_facts: ValidationFacts,
     /// `None`: there's no permission to read the Secrets.
-    pub certificates: Option<StoredCertificates>,
+    pub certificates: Option<CertificateForecast>,
     pub withheld: BTreeSet<i32>,
     /// The settings of the operator that runs the cluster.
     pub settings: crate::controller::context::Settings,

@@ -3,12 +3,12 @@
 use super::Preview;
 use crate::api::{ProductionKafkaStatus, RolloutPhase, RolloutStatus};
 use crate::controller::cluster::cache::ClusterCache;
-use crate::controller::cluster::certificates::bundle::ClusterCertificates;
 use crate::controller::cluster::observe;
 use crate::controller::cluster::snapshot::kafka::KafkaAccess;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::planner::cluster::cause::{Cause, Effect};
+use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::input::ClusterInput;
 use jiff::Timestamp;
 use std::time::Duration;

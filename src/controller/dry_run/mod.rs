@@ -18,22 +18,33 @@ mod value;
 use super::cluster::cache::ClusterCache;
 use super::cluster::problems::Problems;
 use super::cluster::snapshot::live::LiveReader;
-use super::cluster::snapshot::validation_facts::{self, CachedFacts};
-use super::cluster::state::{self, StateCache};
-use super::cluster::{certificates, deletion_protection, effective_spec, format_permissions, listeners, observe};
+use super::cluster::snapshot::objects::watched;
+use super::cluster::snapshot::validation_facts::{
+    CachedFacts, {self},
+};
+use super::cluster::state::{
+    StateCache, {self},
+};
+use super::cluster::{certificates, format_permissions, listeners, observe};
 use super::context::{Context, Settings};
 use crate::api::ProductionKafka;
 use crate::error::ReconcileError;
 use crate::k8s::request::allowed;
 use crate::model::names::ClusterKey;
 use crate::model::{Cluster, Finding, ValidationFacts, validate};
-use crate::planner::cluster::forecast::{self, Forecast, Scenario};
+use crate::planner::cluster::certificates::annotations::RotationRequests;
+use crate::planner::cluster::deletion_protection::is_deletion_blocked;
+use crate::planner::cluster::forecast::{
+    Forecast, Scenario, {self},
+};
 use crate::planner::cluster::hibernation;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::observed_state::as_served;
 use crate::planner::cluster::snapshot::Snapshot;
 use crate::planner::cluster::snapshot::live::Read;
+use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::cluster::spec::zones_of;
 use draft::Draft;
 use kube::ResourceExt;
 use std::sync::Arc;
@@ -66,7 +77,7 @@ pub async fn draft_with_restart(
         validation_facts::gather(context, &resource, CachedFacts::default(), &mut StateCache::default()).await?;
     let mut preview = Preview::of(&key.namespace, &key.name);
     preview.exists = resource.uid().is_some();
-    if deletion_protection::is_deletion_blocked(&resource) {
+    if is_deletion_blocked(&resource) {
         let note =
             "the resource was deleted, but deletionProtection keeps the cluster: the operator manages it as before";
         preview.notes.push(note.to_owned());
@@ -124,18 +135,29 @@ async fn prepare<'a>(
     settings: Settings,
 ) -> Result<Draft<'a>, ReconcileError> {
     let key = ClusterKey::of(&resource);
-    let (pods, deleted) = (context.stores.pods_of(&key), context.objects.leaving_claims(&key));
-    let zones = effective_spec::places(&resource, &facts);
-    let state = state::next(context, spec, &zones, Some(&facts.claims), facts.state.clone()).await?;
-    let hibernation = hibernation::stage_of(spec, &state, &pods, &deleted, context.now());
-    let cluster = as_served(hibernation::rendered_as(Arc::clone(spec), &hibernation), &state, &pods);
-    let (state, withheld) = format_permissions::observe(context, &cluster, &state, &pods).await?;
-    let addresses = listeners::observe(context, &cluster, &state, &pods).await?;
-    let certificates = allowed(certificates::read(context, &resource, &cluster, &state, &addresses).await)?;
+    let (watched, deleted) = (watched(context, &key), context.objects.leaving_claims(&key));
+    let zones = zones_of(&resource, &facts);
+    let state = state::next(context, spec, &zones, &facts.claims, facts.state.clone()).await?;
+    let hibernation = hibernation::stage_of(spec, &state, &watched.pods, &deleted, context.now());
+    let cluster = as_served(
+        hibernation::rendered_as(Arc::clone(spec), &hibernation),
+        &state,
+        &watched.pods,
+    );
+    let (state, withheld) = format_permissions::observe(context, &cluster, &state, &watched.pods).await?;
+    let view = KubernetesView {
+        cluster: &cluster,
+        state: &state,
+        watched: &watched,
+        now: context.now(),
+    };
+    let addresses = listeners::observe(context, view).await?;
+    let certificates =
+        allowed(certificates::observe(context, view, &addresses, RotationRequests::of(&resource)).await)?;
     let serial = |pod: &KafkaPod| Some((pod.node_id?, pod.certificate.clone()?));
     let mut snapshot = Snapshot::default();
-    snapshot.certificates.nodes.serials = pods.iter().filter_map(serial).collect();
-    (snapshot.pods, snapshot.addresses, snapshot.hibernation) = (pods, addresses, hibernation);
+    snapshot.certificates.nodes.serials = watched.pods.iter().filter_map(serial).collect();
+    (snapshot.pods, snapshot.addresses, snapshot.hibernation) = (watched.pods, addresses, hibernation);
     let input = ClusterInput::new(resource, cluster, state, snapshot, context.now());
     Ok(Draft {
         context,

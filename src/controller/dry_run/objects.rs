@@ -6,24 +6,30 @@ use super::removed::removed;
 use super::{ObjectAction, ObjectChange, Preview};
 use crate::api::Reclaim;
 use crate::controller::cluster::accepted_spec::AcceptedSpec;
-use crate::controller::cluster::certificates::StoredCertificates;
-use crate::controller::cluster::listeners::{files, tls_routes};
+use crate::controller::cluster::listeners::tls_routes;
 use crate::controller::cluster::render_cache::RenderedCluster;
-use crate::controller::cluster::{deletion_protection, prune};
+use crate::controller::cluster::snapshot::objects::watched;
 use crate::controller::user::acls;
 use crate::error::ReconcileError;
-use crate::k8s::access::MANAGER;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{self, Comparison, HASH_ANNOTATION, HashedObject};
+use crate::k8s::apply::{
+    Comparison, HASH_ANNOTATION, HashedObject, {self},
+};
 use crate::k8s::compare;
 use crate::model::Node;
 use crate::model::names::cluster_key;
 use crate::pki::IssueReason;
-use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::cluster::deletion_protection::{FinalizerAction, plan_finalizer};
+use crate::planner::cluster::listeners::files;
+use crate::planner::cluster::prune::{PruneInput, plan_pruning};
 use crate::planner::cluster::status;
-use crate::render::labels::NODE_ID;
-use crate::render::{self, DesiredObject, ObjectKind};
+use crate::render::labels::{MANAGER, NODE_ID};
+use crate::render::{
+    DesiredObject, ObjectKind, {self},
+};
+use kube::ResourceExt;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 impl Draft<'_> {
     /// Fills in the objects. Needs the restarts, which must be in the plan already.
@@ -38,7 +44,7 @@ impl Draft<'_> {
         let state = render::identity_config_map(&self.input.cluster.names, &self.input.state);
         let state = (self.validation_facts.state.as_ref() != Some(&self.input.state)).then_some(state);
         let stored = self.certificates.iter();
-        let secrets = stored.flat_map(StoredCertificates::kept).map(HashedObject::object);
+        let secrets = stored.flat_map(|stored| stored.kept(&self.input.cluster, &self.input.state));
         let routes = render::routes(&self.input.cluster, &self.input.state);
         let own = rendered.children().chain(&budgets).chain([accepted.child()]);
         let all: Vec<DesiredObject> = own
@@ -56,17 +62,18 @@ impl Draft<'_> {
         }
         self.certificates(preview);
         self.of_listeners(preview);
-        for route in tls_routes::left_over(self.context, &self.input.cluster, &self.input.state).await? {
+        let routes = tls_routes::observe(self.context, &self.input.cluster, &self.input.state).await?;
+        for route in routes.unwrap_or_default().delete {
             preview.objects.push(change(
                 ObjectAction::Delete,
-                &self.key(ObjectKind::TLSRoute, &route),
+                &self.key(ObjectKind::TLSRoute, &route.name_any()),
                 Vec::new(),
             ));
         }
         self.access_rights(preview);
         self.leftovers(rendered, accepted.child(), &budgets, preview);
         self.of_nodes_that_leave(rendered, preview);
-        if deletion_protection::step(&self.input.resource, false) != deletion_protection::Step::Nothing {
+        if !matches!(plan_finalizer(&self.input.resource, false), FinalizerAction::Nothing) {
             preview.objects.push(ObjectChange {
                 action: ObjectAction::Change,
                 kind: "ProductionKafka",
@@ -109,7 +116,10 @@ impl Draft<'_> {
                 .push("Secrets can't be read from here, so renewed certificates aren't listed".to_owned());
             return;
         };
-        preview.notes.extend(stored.authorities.iter().cloned());
+        preview.notes.extend(stored.notes.iter().cloned());
+        if let Some(why) = &stored.blocked {
+            preview.hold(why);
+        }
         for (secret, reason) in &stored.due {
             let key = self.key(ObjectKind::Secret, secret);
             if *reason == IssueReason::Missing {
@@ -172,24 +182,26 @@ impl Draft<'_> {
         budgets: &[HashedObject],
         preview: &mut Preview,
     ) {
-        let key = cluster_key(&self.input.cluster.names);
-        let all = rendered.children().chain(budgets);
-        let wanted: Vec<&HashedObject> = all.chain([accepted]).collect();
-        let goes = |pod: &&KafkaPod| {
-            let mut restarts = preview.restarts.iter().flat_map(|step| &step.pods);
-            restarts.any(|restart| restart.pod == pod.name)
-        };
-        let stays: Vec<KafkaPod> = self
-            .input
-            .snapshot
+        let mut watched = watched(self.context, &cluster_key(&self.input.cluster.names));
+        // As it will be after the restarts: no template or restarted pod mounts a former ConfigMap.
+        let restarts = || preview.restarts.iter().flat_map(|step| &step.pods);
+        watched
             .pods
-            .iter()
-            .filter(|pod| !goes(pod))
-            .cloned()
-            .collect();
-        let children = self.context.objects.children_of(&key);
-        for (child, _) in prune::leftovers(&children, &key.name, &self.input.cluster.uid, &wanted, &stays) {
-            preview.objects.push(change(ObjectAction::Delete, child, Vec::new()));
+            .retain(|pod| restarts().all(|restart| restart.pod != pod.name));
+        watched.objects.retain(|object| object.kind != ObjectKind::StatefulSet);
+        let desired = rendered.children().chain(budgets).chain([accepted]);
+        let input = PruneInput {
+            cluster: &self.input.cluster,
+            watched: &watched,
+            desired: desired.map(|object| (object.kind, object.name.as_str())).collect(),
+            in_templates: Some(BTreeSet::new()),
+        };
+        for object in plan_pruning(&input).delete {
+            preview.objects.push(change(
+                ObjectAction::Delete,
+                &self.key(object.kind, &object.name),
+                Vec::new(),
+            ));
         }
     }
 

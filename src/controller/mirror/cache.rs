@@ -1,7 +1,7 @@
 //! What is remembered of a cluster's mirrors between reconciliations. All of it can be lost.
 
-use crate::controller::cluster::certificates::keys::StoredLeaf;
 use crate::controller::workers::{Certificate, Secrets};
+use crate::planner::cluster::certificates::keys::StoredLeaf;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 

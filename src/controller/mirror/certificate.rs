@@ -9,6 +9,7 @@ use crate::error::ReconcileError;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::secrets;
 use crate::model::principals::MIRROR;
+use crate::planner::cluster::certificates::desired::of_helper;
 use crate::render::mirror;
 
 /// Issues or renews the certificate, and stores it. Returns its serial number; `None` if it can't be issued now.
@@ -20,7 +21,7 @@ pub async fn ensure(
 ) -> Result<Option<String>, ReconcileError> {
     let name = mirror::name_of(resource);
     let known = cached.certificate.take();
-    let wanted = certificates::of_helper(&handle.cluster, MIRROR.common_name(), &name);
+    let wanted = of_helper(&handle.cluster, MIRROR.common_name(), &name);
     let leaf = certificates::helper_leaf(context, &handle.cluster, &handle.certs, &wanted, known).await?;
     let Some(leaf) = leaf else { return Ok(None) };
     let secret = HashedObject::from(mirror::certificate_secret(resource, &handle.cluster, &leaf.data.0));

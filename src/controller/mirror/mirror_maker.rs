@@ -4,18 +4,25 @@ use super::cache::MirrorCache;
 use crate::api::{KafkaMirror, MirrorMaker};
 use crate::connect::Worker;
 use crate::controller::context::Context;
-use crate::controller::workers::{self, Pods};
+use crate::controller::workers::{
+    Pods, {self},
+};
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::secrets::{self, SecretData};
-use crate::mirror::settings::{self, WorkerSettings};
+use crate::k8s::secrets;
+use crate::mirror::settings::{
+    WorkerSettings, {self},
+};
 use crate::model::validate::workers as validate;
 use crate::model::{Cluster, ports};
 use crate::planner::ready_state::ReadyState;
 use crate::render::ObjectKind;
 use crate::render::mirror::WORKERS;
 use crate::render::workers::Group;
-use crate::render::workers::mirror_maker::{self as render, Logins};
+use crate::render::workers::mirror_maker::{
+    Logins, {self as render},
+};
+use crate::secret::SecretData;
 use kube::{Resource, ResourceExt};
 
 pub struct Input<'a> {

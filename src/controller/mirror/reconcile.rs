@@ -1,12 +1,13 @@
 //! Reconciles all `KafkaMirror`s of a cluster. A failure of one doesn't affect the others.
 
 use super::cache::{LastReport, MirrorCache, MirrorsCache};
-use super::ownership::{self, Ownership};
+use super::ownership::{
+    Ownership, {self},
+};
 use super::snapshot::MirrorSnapshot;
 use super::write_access::{still_denied, writers};
 use super::{certificate, gauges, mirror_maker, permissions, pod_settings, read_only_topics, reports, status};
-use crate::api::CREDENTIALS_OF;
-use crate::api::{KafkaMirror, MirrorRole, MirrorWrites};
+use crate::api::{CREDENTIALS_OF, KafkaMirror, MirrorRole, MirrorWrites};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::Requeue;
@@ -14,10 +15,11 @@ use crate::controller::resource::Absence;
 use crate::controller::{internal_acls, lost_pod};
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{self, HashedObject};
+use crate::k8s::apply::{
+    HashedObject, {self},
+};
 use crate::k8s::request;
 use crate::k8s::resource_cache::Completeness;
-use crate::k8s::secrets::{self, SecretData};
 use crate::mirror::report::Report;
 use crate::mirror::roles::State;
 use crate::model::names::ClusterKey;
@@ -25,8 +27,11 @@ use crate::model::principals::MIRROR;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::topic::name_of;
 use crate::render::ObjectKind;
-use crate::render::mirror::{self as render, MirrorInput};
+use crate::render::mirror::{
+    MirrorInput, {self as render},
+};
 use crate::runtime::metrics::{MirrorGauges, Outcome};
+use crate::secret::SecretData;
 use kube::{Resource, ResourceExt};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -277,7 +282,7 @@ async fn source_secret(
     };
     let allowed = found.annotations().get(CREDENTIALS_OF);
     let is_allowed = allowed.is_some_and(|names| names.split(',').any(|one| one.trim() == name));
-    Ok(is_allowed.then(|| secrets::texts(&found)).ok_or_else(|| {
+    Ok(is_allowed.then(|| SecretData::decoded(&found.data)).ok_or_else(|| {
         let message = format!(
             "{field}: Secret {secret} doesn't allow this mirror to use it: run `kubectl -n {namespace} annotate secret {secret} \
              {CREDENTIALS_OF}={name}`"

@@ -5,21 +5,26 @@
 //! This module must not write a password in plain text to anything but that Secret.
 
 use super::cache::{NEXT, PASSWORD, SecretTexts, StoredCredentials, UserCache};
+use super::certificate::user_leaf;
 use super::ownership::Before;
-use super::password_from::{self, Source};
+use super::password_from::{
+    Source, {self},
+};
 use super::principals::name_of;
 use crate::api::{DurationText, KafkaUser, RotationPhase, UserAuthenticationType};
-use crate::controller::cluster::certificates;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
-use crate::k8s::secrets::{self, SecretData};
+use crate::k8s::secrets;
 use crate::kafka::{ScramCredential, ScramMechanism};
 use crate::model::{ClientAuth, ClusterNames, quantities};
 use crate::planner::credential_rotation::{Facts, Phase, Rotation, principal_name};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::scram_password;
-use crate::render::{self, ClientCredentials, UserOwner};
+use crate::render::{
+    ClientCredentials, UserOwner, {self},
+};
+use crate::secret::SecretData;
 use jiff::Timestamp;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -381,7 +386,7 @@ async fn certificate(
     }
     let name = principal_name(&user.name_any(), rotation.generation);
     let kept = own.and_then(|mut own| own.texts.remove(CERTIFICATE).zip(own.texts.remove(KEY)));
-    let leaf = certificates::user_leaf(context, &handle.cluster, &handle.certs, &name, kept).await?;
+    let leaf = user_leaf(context, &handle.cluster, &handle.certs, &name, kept).await?;
     Ok(leaf.map(|leaf| StoredCredentials {
         texts: SecretTexts::of([(CERTIFICATE, leaf.certificate), (KEY, leaf.key)]),
         rotation,

@@ -4,6 +4,7 @@ pub(crate) mod acl_job_permissions;
 pub(crate) mod acl_job_state;
 pub mod acls;
 pub mod cache;
+mod certificate;
 pub(crate) mod change;
 pub(crate) mod credentials;
 pub(crate) mod deletion;

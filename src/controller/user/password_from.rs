@@ -5,13 +5,13 @@
 
 use super::cache::UserCache;
 use crate::api::conditions::is_true;
-use crate::api::{ConditionType, KafkaUser, PasswordFrom};
-use crate::api::{IMPORTED_PASSWORD, PASSWORD_OF};
+use crate::api::{ConditionType, IMPORTED_PASSWORD, KafkaUser, PASSWORD_OF, PasswordFrom};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::request;
-use crate::k8s::secrets::{self, SecretData, secret_key};
+use crate::k8s::secrets::secret_key;
 use crate::render::labels::{MANAGED_BY, OPERATOR};
+use crate::secret::SecretData;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use serde_json::Value;
@@ -64,7 +64,7 @@ pub async fn read(context: &Context, user: &KafkaUser, cached: &mut UserCache) -
         "spec.authentication.passwordFrom: key {} of Secret {}",
         from.key, from.secret_name
     );
-    let SecretData(mut data) = secrets::texts(&secret);
+    let SecretData(mut data) = SecretData::decoded(&secret.data);
     Ok(match data.remove(&from.key) {
         Some(text) => Source::Text {
             text,

@@ -2,19 +2,19 @@
 //! group's own CA signs nothing else, and no pod gets its key.
 
 use super::secrets::REREAD;
-use crate::controller::cluster::certificates::keys::{algorithm, off_thread};
+use crate::controller::cluster::certificates::keys::off_thread;
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
 use crate::error::ReconcileError;
-use crate::k8s::secrets::{self, SecretData};
-use crate::k8s::{apply, ownership, request};
+use crate::k8s::{apply, ownership, request, secrets};
 use crate::kafka::ClientIdentity;
 use crate::model::Cluster;
 use crate::pki::{
-    self, AuthorityRequest, CertificateAuthority, ExistingLeaf, LeafDecision, LeafRequest, PkiError, Renewal, Usages,
+    AuthorityRequest, CertificateAuthority, ExistingLeaf, LeafDecision, LeafRequest, PkiError, Renewal, Usages, {self},
 };
+use crate::planner::cluster::certificates::keys::algorithm;
 use crate::render::workers::{Group, STORE, STORE_PASSWORD};
-use crate::secret::{Secret, SecretPem};
+use crate::secret::{Secret, SecretData, SecretPem};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -45,7 +45,9 @@ pub async fn certificate(
     if let Some(live) = &live {
         ownership::refuse_foreign(&key, live, &group.secret(&name, []).body)?;
     }
-    let stored = live.as_ref().map_or(SecretData(BTreeMap::new()), secrets::texts);
+    let stored = live
+        .as_ref()
+        .map_or(SecretData(BTreeMap::new()), |live| SecretData::decoded(&live.data));
     let mut files: BTreeMap<_, _> = stored
         .0
         .iter()

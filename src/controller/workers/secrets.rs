@@ -5,12 +5,12 @@ use crate::controller::context::Context;
 use crate::controller::resource::is_older;
 use crate::error::ReconcileError;
 use crate::k8s::request;
-use crate::k8s::secrets::{secret_key, texts};
+use crate::k8s::secrets::secret_key;
 use crate::model::connect::{SECRETS, SecretReference};
 use crate::model::validate::facts::ValidationFacts;
 use crate::render::hash_of;
 use crate::render::labels::{COMPONENT, Component, MANAGED_BY, OPERATOR};
-use crate::secret::Redacted;
+use crate::secret::{Redacted, SecretData};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
@@ -77,7 +77,7 @@ impl Secrets {
     }
 
     fn add(&mut self, secret: &DynamicObject) -> Result<(), ReconcileError> {
-        let data = texts(secret).0;
+        let data = SecretData::decoded(&secret.data).0;
         self.bytes += data
             .iter()
             .map(|(key, value)| 2 * key.len() + value.len().min(BEGINNING) + 128)

@@ -14,6 +14,9 @@ use super::action::{Action, Plan};
 use super::input::ClusterInput;
 use crate::model::{NodeNames, NodeVolume, NodeVolumes};
 use crate::planner::rolling_update::{KafkaView, Partition};
+use crate::render::labels;
+use kube::ResourceExt;
+use kube::core::DynamicObject;
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let mut replaced = Vec::new();
@@ -75,10 +78,23 @@ fn is_whole(partition: &Partition) -> bool {
     partition.leader.is_some() && partition.isr.len() == partition.replicas.len()
 }
 
+/// Whether the PVC belongs to the operator and to this node, and has the annotation `Delete`.
+pub fn may_reclaim(live: &DynamicObject, id: i32) -> bool {
+    let label = |name: &str| live.labels().get(name).map(String::as_str);
+    label(labels::MANAGED_BY) == Some(labels::OPERATOR)
+        && label(labels::NODE_ID) == Some(id.to_string().as_str())
+        && live.owner_references().is_empty()
+        && live
+            .annotations()
+            .get(labels::RECLAIM)
+            .is_some_and(|word| word == "Delete")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{NodeVolume, validate::tests::valid_cluster};
+    use crate::model::NodeVolume;
+    use crate::model::validate::tests::valid_cluster;
 
     #[test]
     fn pvcs_in_use_are_not_among_the_former_ones() {
@@ -121,5 +137,24 @@ mod tests {
             };
             assert_eq!(is_whole(&partition), expected, "{partition:?}");
         }
+    }
+
+    #[test]
+    fn only_pvcs_of_the_node_with_the_delete_annotation_are_deleted() {
+        let claim = |manager: &str, id: &str, word: &str| -> DynamicObject {
+            serde_json::from_value(serde_json::json!({
+                "apiVersion": "v1", "kind": "PersistentVolumeClaim",
+                "metadata": {
+                    "name": "c",
+                    "labels": {"app.kubernetes.io/managed-by": manager, "productionkafka.dev/node-id": id},
+                    "annotations": {"productionkafka.dev/reclaim": word},
+                },
+            }))
+            .unwrap()
+        };
+        assert!(may_reclaim(&claim("productionkafka", "100", "Delete"), 100));
+        assert!(!may_reclaim(&claim("productionkafka", "101", "Delete"), 100));
+        assert!(!may_reclaim(&claim("somebody", "100", "Delete"), 100));
+        assert!(!may_reclaim(&claim("productionkafka", "100", "Retain"), 100));
     }
 }

@@ -1,7 +1,7 @@
 //! The edits that commands send.
 
 use crate::api::REBALANCE;
-use crate::controller::cluster::certificates::annotations::RENEW;
+use crate::planner::cluster::certificates::annotations::RENEW;
 use crate::planner::cluster::snapshot::pod_phase::RESTART;
 use jiff::Timestamp;
 use serde_json::{Value, json};

@@ -1,40 +1,42 @@
-//! What all certificates of a cluster have in common: keys in Secrets, a stored certificate, and the generation of private
-//! keys.
+//! Limits how many keys one reconciliation generates. A 4096-bit RSA key takes about 1.3 s of CPU time (mean of 8 with
+//! openssl), and repairs have to wait meanwhile. So a large cluster gets its keys in many short reconciliations.
 
-use crate::api::KeyAlgorithm as Algorithm;
+use crate::controller::context::Context;
 use crate::error::ReconcileError;
-use crate::k8s::secrets::SecretData;
-use crate::pki::{KeyAlgorithm, PkiError};
-use jiff::Timestamp;
+use crate::pki::PkiError;
+use std::time::{Duration, Instant};
 
-/// Organisation in every certificate that the operator issues for nodes and for itself. It's part of the super users'
-/// principals, so the certificate of a user can't have it.
-pub(crate) const ORGANISATION: &str = "productionkafka";
-
-/// Key of the trusted CAs in the Secrets of clients.
-pub(crate) const CA: &str = "ca.crt";
-
-pub(crate) const CLUSTER_CA: &str = "cluster-ca.crt";
-
-pub(crate) const CLIENTS_CA: &str = "clients-ca.crt";
-
-/// A certificate as it's stored in a Secret.
-#[derive(Clone, Debug)]
-pub struct StoredLeaf {
-    pub data: SecretData,
-    pub serial: String,
-    pub not_after: Timestamp,
+/// Measures the time since the first certificate, and counts those that are left for later.
+pub(crate) struct KeyBudget {
+    began: Instant,
+    time: Duration,
+    created: usize,
+    pub missing: usize,
+    /// Whether any certificate is left for later, also one that can still be used.
+    pub is_unfinished: bool,
 }
 
-pub(crate) fn algorithm(wanted: Algorithm) -> KeyAlgorithm {
-    match wanted {
-        Algorithm::EcdsaP256 => KeyAlgorithm::EcdsaP256,
-        Algorithm::EcdsaP384 => KeyAlgorithm::EcdsaP384,
-        Algorithm::Rsa3072 => KeyAlgorithm::Rsa3072,
-        Algorithm::Rsa4096 => KeyAlgorithm::Rsa4096,
+impl KeyBudget {
+    pub fn of(context: &Context) -> Self {
+        Self {
+            began: Instant::now(),
+            time: context.environment.keys_for,
+            created: 0,
+            missing: 0,
+            is_unfinished: false,
+        }
+    }
+
+    /// Whether another key may be generated now. The first one always may, so that every reconciliation makes progress.
+    pub fn allows(&mut self) -> bool {
+        let allowed = self.created == 0 || self.began.elapsed() < self.time;
+        self.created += usize::from(allowed);
+        self.is_unfinished |= !allowed;
+        allowed
     }
 }
 
+/// Generates a key outside of the async threads.
 pub(crate) async fn off_thread<T: Send + 'static>(
     what: &str,
     make: impl FnOnce() -> Result<T, PkiError> + Send + 'static,

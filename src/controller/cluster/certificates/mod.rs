@@ -1,47 +1,37 @@
-//! The certificates of a cluster: the cluster CA, the clients CA, two certificates per broker (one for other nodes, one for
-//! clients), one per other node, and those of the operator and of the ACL Job.
-//!
-//! A certificate is reissued when `pki::renewal` says so, and when the trusted CAs change. So a node that serves the new
-//! certificate has also read the new CAs. If the signing CA is lost, certificates stay as they are. Keys are generated
-//! outside of the async threads.
+//! Reads a cluster's certificates, generates the keys that the planner asks for, and writes the Secrets.
 
-pub(crate) mod annotations;
-pub(crate) mod bundle;
-pub(crate) mod ca;
-mod ca_rotation;
-mod desired;
-pub(crate) mod external_ca;
-mod issued;
+mod ca;
 pub(crate) mod keys;
-mod pace;
 pub mod served;
-mod stored;
-mod user_certificates;
 
-use crate::api::ProductionKafka;
-use crate::controller::context::Context;
+use super::snapshot::objects::ask_planner;
+use crate::controller::Context;
 use crate::error::ReconcileError;
-use crate::k8s::apply::{self, HashedObject};
-use crate::k8s::secrets;
-use crate::model::Cluster;
+use crate::k8s::apply::HashedObject;
+use crate::k8s::{apply, secrets};
+use crate::model::{Cluster, ObservedListeners};
+use crate::pki::issue;
+use crate::planner::cluster::certificates::annotations::RotationRequests;
+use crate::planner::cluster::certificates::bundle::{CertificateInputs, ClusterCertificates, secrets_of};
+use crate::planner::cluster::certificates::ca::CaRole;
+use crate::planner::cluster::certificates::ca_rotation::{ServedEverywhere, report_rotations};
+use crate::planner::cluster::certificates::desired::{DesiredCertificate, desired_certificates};
+use crate::planner::cluster::certificates::forecast::{CertificateForecast, forecast_certificates};
+use crate::planner::cluster::certificates::keys::StoredLeaf;
+use crate::planner::cluster::certificates::leaf::{LeafAction, issued_leaf, parse_leaf, plan_leaf};
 use crate::planner::cluster::snapshot::ServedCertificates;
-pub use annotations::RotationRequests;
-pub use bundle::Subjects;
-use bundle::{CertificateInputs, ClusterCertificates, secrets_of};
-use desired::desired_certificates;
-pub use desired::of_helper;
-use issued::leaf;
-use keys::StoredLeaf;
-use pace::KeyBudget;
+use crate::planner::cluster::snapshot::objects::KubernetesView;
+use jiff::Timestamp;
+use keys::{KeyBudget, off_thread};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use stored::stored_leaves;
-pub use stored::{StoredCertificates, read};
-pub use user_certificates::user_leaf;
 
 /// What is remembered of a cluster's certificates.
 #[derive(Clone, Default)]
 pub struct CertificateCache {
     pub known: Option<Arc<ClusterCertificates>>,
+    /// The Secrets of the known certificates.
+    pub secrets: Vec<HashedObject>,
     /// The last certificates whose Secrets were written successfully.
     pub written: Option<Arc<ClusterCertificates>>,
     /// Which certificates the brokers serve to clients.
@@ -50,49 +40,61 @@ pub struct CertificateCache {
     pub is_unfinished: bool,
 }
 
-/// Creates or updates the CAs, the certificates and their Secrets as the cluster needs them.
 pub async fn ensure(
     context: &Context,
-    resource: &ProductionKafka,
-    subjects: Subjects<'_>,
+    view: KubernetesView<'_>,
+    addresses: &ObservedListeners,
+    requests: RotationRequests,
     cache: &mut CertificateCache,
 ) -> Result<Arc<ClusterCertificates>, ReconcileError> {
-    let Subjects {
-        cluster,
-        state,
-        addresses,
-    } = subjects;
-    let known = cache.known.clone();
-    let requests = RotationRequests::of(resource);
-    let current = |known: &&Arc<ClusterCertificates>| known.is_current(context.now(), subjects, &requests);
-    if let Some(known) = known.as_ref().filter(current) {
-        write(context, cluster, known).await?;
+    let (cluster, state, known) = (view.cluster, view.state, cache.known.clone());
+    if let Some(known) = known
+        .as_ref()
+        .filter(|known| known.is_current(view, addresses, &requests))
+    {
+        write(context, cluster, known, &cache.secrets).await?;
         return Ok(Arc::clone(known));
     }
-    let wanted = desired_certificates(cluster, state, addresses);
-    let mut stored = stored_leaves(context, cluster, &wanted, known.as_deref()).await?;
-    let authorities = known.as_deref().map(|known| (&known.cluster_ca, &known.clients_ca));
-    let (cluster_ca, clients_ca) = ca::both(context, cluster, state, authorities, &stored).await?;
-    let shown = ca_rotation::ServedEverywhere::of(context, cluster, state, known.as_deref(), &cache.served);
+    let (wanted, known) = (desired_certificates(cluster, state, addresses), known.as_deref());
+    let mut stored = stored_leaves(context, cluster, &wanted, known).await?;
+    let load = |role| Box::pin(ca::load(context, view, role, known, &stored));
+    let (cluster_ca, clients_ca) = futures::future::try_join(load(CaRole::Cluster), load(CaRole::Clients)).await?;
     let made_for = CertificateInputs::of(cluster, state, addresses.clone(), requests);
-    let mut certs = ca_rotation::rotate(context, cluster_ca, clients_ca, made_for, shown).await?;
-    let mut pace = KeyBudget::of(context);
-    for wanted in wanted {
-        let stored = stored.remove(&wanted.secret);
-        let Some((leaf, until)) = leaf(context, &certs, &mut pace, &wanted, stored).await? else {
-            continue;
-        };
-        certs.check_at(Some(until));
-        certs.take(&wanted, leaf);
+    let mut certs = ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for);
+    let served = ServedEverywhere::of(view, known, &cache.served);
+    for role in CaRole::BOTH {
+        ca::rotate(context, view, role, &mut certs, served).await?;
     }
-    certs.missing = pace.missing;
-    cache.is_unfinished = pace.is_unfinished;
-    certs.secrets = secrets_of(cluster, state, &certs);
-    let certs = Arc::new(certs);
+    report_rotations(view, &mut certs);
+    let mut budget = KeyBudget::of(context);
+    for wanted in wanted {
+        if let Some((leaf, until)) = leaf(context, &certs, &mut budget, &wanted, stored.remove(&wanted.secret)).await? {
+            certs.check_at(Some(until));
+            certs.insert(&wanted, leaf);
+        }
+    }
+    (certs.missing, cache.is_unfinished) = (budget.missing, budget.is_unfinished);
     // Cached before it's written: if writing a Secret fails, it's written later with the same content.
-    cache.known = Some(Arc::clone(&certs));
-    write(context, cluster, &certs).await?;
+    cache.secrets = HashedObject::compressed(&secrets_of(cluster, state, &certs));
+    let certs = Arc::clone(cache.known.insert(Arc::new(certs)));
+    write(context, cluster, &certs, &cache.secrets).await?;
     Ok(certs)
+}
+
+/// The same without new keys and writes, for `plan`.
+pub async fn observe(
+    context: &Context,
+    view: KubernetesView<'_>,
+    addresses: &ObservedListeners,
+    requests: RotationRequests,
+) -> Result<CertificateForecast, ReconcileError> {
+    let wanted = desired_certificates(view.cluster, view.state, addresses);
+    let stored = stored_leaves(context, view.cluster, &wanted, None).await?;
+    let made_for = CertificateInputs::of(view.cluster, view.state, addresses.clone(), requests);
+    ask_planner(context, view.cluster, |live| {
+        forecast_certificates(view, &made_for, &wanted, &stored, live)
+    })
+    .await
 }
 
 /// The certificate of the pods of a mirror, backup or restore: `known`, the stored one, or a new one. `None` if it can't be issued now.
@@ -100,24 +102,86 @@ pub async fn helper_leaf(
     context: &Context,
     cluster: &Cluster,
     certs: &ClusterCertificates,
-    wanted: &desired::DesiredCertificate,
+    wanted: &DesiredCertificate,
     known: Option<StoredLeaf>,
 ) -> Result<Option<StoredLeaf>, ReconcileError> {
     let stored = match known {
         Some(known) => Some(known),
-        None => stored::read_leaf(context, cluster, wanted).await?,
+        None => read_leaf(context, cluster, wanted).await?,
     };
     let leaf = leaf(context, certs, &mut KeyBudget::of(context), wanted, stored).await?;
     Ok(leaf.map(|(leaf, _)| leaf))
 }
 
+/// Returns the certificate and when to check it again. `None` if it can't be issued now.
+async fn leaf(
+    context: &Context,
+    certs: &ClusterCertificates,
+    budget: &mut KeyBudget,
+    wanted: &DesiredCertificate,
+    stored: Option<StoredLeaf>,
+) -> Result<Option<(StoredLeaf, Timestamp)>, ReconcileError> {
+    let now = context.now();
+    let issuance = match plan_leaf(certs, wanted, stored.as_ref(), now) {
+        LeafAction::Keep { until } => return Ok(stored.map(|stored| (stored, until))),
+        LeafAction::Skip => return Ok(None),
+        LeafAction::Issue(issuance) => issuance,
+    };
+    if !budget.allows() {
+        let kept = stored.filter(|_| issuance.can_wait);
+        budget.missing += usize::from(kept.is_none());
+        return Ok(kept.map(|stored| (stored, now)));
+    }
+    let (what, reason) = (wanted.secret.clone(), issuance.reason);
+    tracing::info!(secret = %what, ?reason, "issuing a certificate");
+    let made = off_thread(&what, move || issue(&issuance.ca, &issuance.request, now)).await?;
+    let leaf = issued_leaf(certs, wanted, made, stored.as_ref(), reason);
+    Ok(Some((
+        leaf.map_err(|source| ReconcileError::Certificate { what, source })?,
+        now,
+    )))
+}
+
+/// Returns the existing certificates, from `known` or read live, by name of their Secret.
+async fn stored_leaves(
+    context: &Context,
+    cluster: &Cluster,
+    wanted: &[DesiredCertificate],
+    known: Option<&ClusterCertificates>,
+) -> Result<BTreeMap<String, StoredLeaf>, ReconcileError> {
+    let of = async |wanted: &DesiredCertificate| {
+        let leaf = known.and_then(|certs| certs.leaves.get(&wanted.secret)).cloned();
+        let leaf = match leaf {
+            Some(leaf) => Some(leaf),
+            None => read_leaf(context, cluster, wanted).await?,
+        };
+        Ok(leaf.map(|leaf| (wanted.secret.clone(), leaf)))
+    };
+    let leaves = apply::run_concurrently(wanted.iter().map(of).collect()).await?;
+    Ok(leaves.into_iter().flatten().collect())
+}
+
+async fn read_leaf(
+    context: &Context,
+    cluster: &Cluster,
+    wanted: &DesiredCertificate,
+) -> Result<Option<StoredLeaf>, ReconcileError> {
+    let data = secrets::read(context, &cluster.names.namespace, &wanted.secret).await?;
+    Ok(data.map(|data| parse_leaf(wanted.layout, data)))
+}
+
 /// Writes the CAs before anything that they have signed. Otherwise a crash in between could leave certificates of a CA that
 /// isn't stored.
-async fn write(context: &Context, cluster: &Cluster, certs: &ClusterCertificates) -> Result<(), ReconcileError> {
+async fn write(
+    context: &Context,
+    cluster: &Cluster,
+    certs: &ClusterCertificates,
+    all: &[HashedObject],
+) -> Result<(), ReconcileError> {
     let names = &cluster.names;
     let own = [names.cluster_ca(), names.clients_ca()];
     let is_authority = |desired: &&HashedObject| certs.is_changing() && own.contains(&desired.name);
-    let (first, rest): (Vec<&HashedObject>, Vec<&HashedObject>) = certs.secrets.iter().partition(is_authority);
+    let (first, rest): (Vec<&HashedObject>, Vec<&HashedObject>) = all.iter().partition(is_authority);
     for stage in [first, rest] {
         let work: Vec<_> = stage
             .into_iter()

@@ -1,10 +1,8 @@
 //! Checks which certificates the client listeners of the brokers serve.
 
-use super::bundle::ClusterCertificates;
 use crate::controller::context::Context;
-use crate::model::{Cluster, ClusterState};
+use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::snapshot::{ServedCertificate, ServedCertificates};
 use std::time::Duration;
 
@@ -53,30 +51,4 @@ pub async fn observe(
         }
     }
     futures::future::join_all(checks).await.into_iter().collect()
-}
-
-/// Whether every client listener of every broker served the right certificate at the last check.
-pub fn are_current(
-    served: &ServedCertificates,
-    cluster: &Cluster,
-    state: &ClusterState,
-    certs: &ClusterCertificates,
-    pods: &[KafkaPod],
-) -> bool {
-    let nodes = cluster.nodes(state);
-    nodes.iter().filter(|node| node.roles.broker).all(|node| {
-        let pod = pods.iter().find(|pod| pod.name == node.names.pod);
-        let serial = certs.servers.get(&node.id);
-        let shows = |pod: &KafkaPod, port: i32| {
-            let seen = served.get(&(pod.uid.clone(), port));
-            seen.is_some_and(|seen| seen.is_served && Some(&seen.serial) == serial)
-        };
-        // A user's own certificate doesn't show which of the cluster's CAs the broker uses. What such a listener trusts
-        // is reloaded with the others.
-        let mut ours = cluster
-            .listeners
-            .iter()
-            .filter(|listener| listener.certificate.is_none());
-        pod.is_some_and(|pod| ours.all(|listener| pod.port_of(&listener.name).is_none_or(|port| shows(pod, port))))
-    })
 }

@@ -15,8 +15,9 @@ use crate::kafka::{ErrorCode, KafkaAdmin, KafkaError};
 use crate::model::version::METADATA;
 use crate::planner::cluster::state_change::StateChange;
 use crate::planner::cluster::volume_reclaim;
+use crate::planner::cluster::volume_reclaim::may_reclaim;
 use crate::planner::reassignment::config_changes;
-use crate::render::{ObjectKind, labels};
+use crate::render::ObjectKind;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use std::collections::BTreeSet;
@@ -87,18 +88,6 @@ async fn delete(
     Ok(true)
 }
 
-/// Whether the PVC belongs to the operator and to this node, and has the annotation `Delete`.
-fn may_reclaim(live: &DynamicObject, id: i32) -> bool {
-    let label = |name: &str| live.labels().get(name).map(String::as_str);
-    label(labels::MANAGED_BY) == Some(labels::OPERATOR)
-        && label(labels::NODE_ID) == Some(id.to_string().as_str())
-        && live.owner_references().is_empty()
-        && live
-            .annotations()
-            .get(labels::RECLAIM)
-            .is_some_and(|word| word == "Delete")
-}
-
 pub async fn unregister_controllers(executor: &mut Executor<'_>, ids: BTreeSet<i32>) -> Result<(), ReconcileError> {
     for id in &ids {
         match executor.admin()?.unregister_controller(*id).await {
@@ -154,29 +143,4 @@ async fn unregister(id: i32, metadata_version: Option<i16>, admin: &dyn KafkaAdm
     }
     tracing::info!(broker = id, "unregistering a removed broker");
     admin.unregister_broker(id).await.map_err(in_kafka("remove a broker"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn only_pvcs_of_the_node_with_the_delete_annotation_are_deleted() {
-        let claim = |manager: &str, id: &str, word: &str| -> DynamicObject {
-            serde_json::from_value(json!({
-                "apiVersion": "v1", "kind": "PersistentVolumeClaim",
-                "metadata": {
-                    "name": "c",
-                    "labels": {"app.kubernetes.io/managed-by": manager, "productionkafka.dev/node-id": id},
-                    "annotations": {"productionkafka.dev/reclaim": word},
-                },
-            }))
-            .unwrap()
-        };
-        assert!(may_reclaim(&claim("productionkafka", "100", "Delete"), 100));
-        assert!(!may_reclaim(&claim("productionkafka", "101", "Delete"), 100));
-        assert!(!may_reclaim(&claim("somebody", "100", "Delete"), 100));
-        assert!(!may_reclaim(&claim("productionkafka", "100", "Retain"), 100));
-    }
 }

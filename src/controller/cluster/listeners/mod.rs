@@ -1,308 +1,166 @@
-//! Reads the addresses that Kubernetes has assigned to the listeners' Services. A Service is only read again if the watch
-//! has reported a change.
+//! Reads what Kubernetes has assigned to the listeners, and writes the routes and Secrets that they need.
 
-pub(crate) mod advertised;
-pub(crate) mod delegation_key;
-pub mod files;
 mod node_addresses;
 pub(crate) mod tls_routes;
 
-use crate::api::{ExposureType, NodeAddressType};
-use crate::controller::context::Context;
+use super::snapshot::objects::ask_planner;
+use crate::controller::Context;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::request;
-use crate::model::{
-    ClientAuth, ClientListener, Cluster, ClusterState, ListenerAddress, Node, ObservedListeners, node_address_key,
-    with_port,
+use crate::k8s::{apply, request, secrets};
+use crate::model::{Cluster, Node, ObservedListeners};
+use crate::planner::cluster::listeners::addresses::{
+    ListenerSnapshot, ServiceSnapshot, plan_addresses, services_to_read,
 };
-use crate::planner::cluster::snapshot::pod::{ClusterNodes, KafkaPod};
-use crate::render::ObjectKind;
-use serde_json::Value;
-use std::collections::{BTreeSet, HashMap};
-
-/// Number of brokers in the bootstrap address of a Kerberos listener.
-const FIRST_BROKERS: usize = 5;
+use crate::planner::cluster::listeners::delegation_key::plan_delegation_key;
+use crate::planner::cluster::listeners::files::plan_files;
+use crate::planner::cluster::listeners::secret_action::SecretAction;
+use crate::planner::cluster::snapshot::objects::KubernetesView;
+use crate::render;
+use crate::render::{DesiredObject, ObjectKind};
+use jiff::Timestamp;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What is remembered between reconciliations.
 #[derive(Clone, Debug, Default)]
 pub struct ListenerCache {
-    /// Services with the resourceVersion at which they were read.
-    services: HashMap<String, (String, Value)>,
     /// The last result.
     pub addresses: ObservedListeners,
-    files: files::ListenerFileCache,
+    snapshot: ListenerSnapshot,
+    files_read_at: Timestamp,
+    /// Secrets that this process has found empty or has emptied.
+    empty_secrets: BTreeSet<String>,
     worker_nodes: node_addresses::BrokerPlacement,
     routes: tls_routes::RouteCache,
-    advertised: advertised::AdvertisedListeners,
-    delegation: delegation_key::DelegationKeyCache,
 }
 
-/// Reads the addresses, and creates or updates the routes, files and keys that the listeners need.
+/// Returns the addresses. A step that fails doesn't stop the others.
 pub async fn ensure(
     context: &Context,
-    cluster: &Cluster,
-    state: &ClusterState,
-    pods: &[KafkaPod],
-    known: &mut ListenerCache,
+    view: KubernetesView<'_>,
+    cache: &mut ListenerCache,
 ) -> Result<ObservedListeners, ReconcileError> {
-    let addresses = read_addresses(context, cluster, state, pods, known).await;
-    let files = files::ensure(context, cluster, pods, &mut known.files).await;
-    let routes = tls_routes::ensure(context, cluster, state, &mut known.routes).await;
-    let delegation_key = delegation_key::ensure(context, cluster, pods, &mut known.delegation).await;
-    let (mut addresses, files, routes) = (addresses?, files?, routes?);
-    addresses.delegation_key = delegation_key?;
-    by_routes(&mut addresses, cluster, state, routes);
-    let nodes = ClusterNodes { cluster, state, pods };
-    advertised::keep(context, nodes, &mut known.advertised, &mut addresses, &known.addresses).await?;
-    addresses.listener_files = files.mark;
-    addresses.authorities = files.authorities;
-    addresses.own_serials = files.serials;
-    Ok(addresses)
-}
-
-/// Reads the addresses, for `plan`. It must not change anything.
-pub async fn observe(
-    context: &Context,
-    cluster: &Cluster,
-    state: &ClusterState,
-    pods: &[KafkaPod],
-) -> Result<ObservedListeners, ReconcileError> {
-    let mut addresses = read_addresses(context, cluster, state, pods, &mut ListenerCache::default()).await?;
-    by_routes(
-        &mut addresses,
-        cluster,
-        state,
-        tls_routes::observe(context, cluster, state).await?,
-    );
-    let mut known = advertised::AdvertisedListeners::default();
-    let nodes = ClusterNodes { cluster, state, pods };
-    advertised::keep(
-        context,
-        nodes,
-        &mut known,
-        &mut addresses,
-        &ObservedListeners::default(),
-    )
-    .await?;
-    let key = pods.iter().find_map(|pod| pod.delegation_key.clone());
-    addresses.delegation_key = key.filter(|_| cluster.security.delegation_tokens.is_some());
-    let running = pods.iter().find_map(|pod| pod.listener_files.clone());
-    addresses.listener_files = running.filter(|_| files::any(cluster));
-    Ok(addresses)
-}
-
-async fn read_addresses(
-    context: &Context,
-    cluster: &Cluster,
-    state: &ClusterState,
-    pods: &[KafkaPod],
-    known: &mut ListenerCache,
-) -> Result<ObservedListeners, ReconcileError> {
-    let mut addresses = ObservedListeners::default();
-    let nodes = cluster.nodes(state);
-    let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
-    addresses.node_addresses = known.worker_nodes.read(context, cluster, &brokers, pods).await?;
-    let mut read = HashMap::new();
-    for listener in cluster.listeners.iter().filter(|listener| listener.is_exposed()) {
-        if listener.exposure.kind == ExposureType::Gateway {
-            continue;
-        }
-        if listener.exposure.kind != ExposureType::NodePort {
-            let name = cluster.names.bootstrap_service(&listener.name);
-            if let Some((version, service)) = service(context, cluster, &name, known).await? {
-                let address = address(listener, &service, None);
-                to_bootstrap(&mut addresses, listener, named(listener, None, address));
-                read.insert(name, (version, service));
-            }
-        }
-        for node in &brokers {
-            let name = cluster.names.broker_service(&listener.name, node.id);
-            let Some((version, service)) = self::service(context, cluster, &name, known).await? else {
-                continue;
-            };
-            let address = address(listener, &service, worker_node(listener, node, pods, &addresses));
-            if let Some(address) = named(listener, Some(node.id), address) {
-                addresses.brokers.insert((listener.name.clone(), node.id), address);
-            }
-            read.insert(name, (version, service));
-        }
-        if listener.exposure.kind == ExposureType::NodePort {
-            by_kubernetes_nodes(&mut addresses, listener);
-        }
-    }
-    known.services = read;
-    for listener in &cluster.listeners {
-        if matches!(listener.authentication, ClientAuth::Kerberos(_)) {
-            by_own_names(&mut addresses, listener, &brokers);
-        }
-    }
-    Ok(addresses)
-}
-
-/// Adds the addresses of the TLSRoutes that the Gateway has accepted.
-fn by_routes(
-    addresses: &mut ObservedListeners,
-    cluster: &Cluster,
-    state: &ClusterState,
-    accepted: Option<BTreeSet<String>>,
-) {
-    addresses.no_routes = accepted.is_none();
-    let accepted = accepted.unwrap_or_default();
-    for listener in &cluster.listeners {
-        let Some(gateway) = &listener.exposure.gateway else {
-            continue;
-        };
-        if accepted.contains(&cluster.names.bootstrap_service(&listener.name)) {
-            let host = Some(gateway.bootstrap_host());
-            to_bootstrap(
-                addresses,
-                listener,
-                Some(ListenerAddress {
-                    host,
-                    port: gateway.port,
-                }),
-            );
-        }
-        for node in cluster.nodes(state) {
-            if accepted.contains(&cluster.names.broker_service(&listener.name, node.id)) {
-                let host = Some(gateway.broker_host(node.id));
-                let address = ListenerAddress {
-                    host,
-                    port: gateway.port,
-                };
-                addresses.brokers.insert((listener.name.clone(), node.id), address);
-            }
-        }
-    }
-}
-
-/// Sets the bootstrap address to the host names of the first brokers. A Kerberos ticket is valid for one host name, and a
-/// broker would reject one for the name of a Service.
-fn by_own_names(addresses: &mut ObservedListeners, listener: &ClientListener, brokers: &[&Node<'_>]) {
-    let first = brokers.iter().take(FIRST_BROKERS);
-    let servers: Vec<String> = first
-        .map(|node| with_port(&node.names.host, listener.pod_port()))
-        .collect();
-    addresses.bootstrap.insert(listener.name.clone(), servers.join(","));
-}
-
-/// Returns the Service. It's only read if the watch has reported another resourceVersion.
-async fn service(
-    context: &Context,
-    cluster: &Cluster,
-    name: &str,
-    known: &ListenerCache,
-) -> Result<Option<(String, Value)>, ReconcileError> {
-    let key = ObjectKey::new(ObjectKind::Service, &cluster.names.namespace, name);
-    let version = context.objects.child(&key).map(|child| child.resource_version);
-    if let (Some((at, service)), Some(version)) = (known.services.get(name), &version)
-        && at == version
-    {
-        return Ok(Some((at.clone(), service.clone())));
-    }
-    let object = request::get(context, &key).await?;
-    Ok(object.map(|object| (object.metadata.resource_version.unwrap_or_default(), object.data)))
-}
-
-/// Returns the address that the Service provides, or `None` if it has none yet.
-fn address(listener: &ClientListener, service: &Value, worker_node: Option<String>) -> Option<ListenerAddress> {
-    let text = |path: &str| service.pointer(path).and_then(Value::as_str).map(str::to_owned);
-    let of = |host: Option<String>, port| Some(ListenerAddress { host, port });
-    match listener.exposure.kind {
-        ExposureType::ClusterIP => of(Some(text("/spec/clusterIP")?), listener.port),
-        ExposureType::NodePort => {
-            let mut ports = service.pointer("/spec/ports")?.as_array()?.iter();
-            let own = ports.find(|port| port.get("port").is_none_or(|number| *number == listener.port))?;
-            let port = own.get("nodePort")?.as_i64()?;
-            of(worker_node, i32::try_from(port).ok()?)
-        }
-        ExposureType::LoadBalancer => {
-            let host =
-                text("/status/loadBalancer/ingress/0/ip").or_else(|| text("/status/loadBalancer/ingress/0/hostname"));
-            of(Some(host?), listener.port)
-        }
-        ExposureType::Internal | ExposureType::Gateway => None,
-    }
-}
-
-/// Replaces the host by the name that the resource gives to the load balancer or the node port, if any.
-fn named(listener: &ClientListener, broker: Option<i32>, address: Option<ListenerAddress>) -> Option<ListenerAddress> {
-    let balancer = listener.exposure.load_balancer.as_ref();
-    let port = listener.exposure.node_port.as_ref();
-    let host = balancer.and_then(|balancer| balancer.host(broker));
-    let host = host.or_else(|| port?.host(broker?));
-    address.map(|address| ListenerAddress {
-        host: host.or(address.host),
-        port: address.port,
-    })
-}
-
-/// Sets the bootstrap address. Any broker may answer there, so the host is added to the certificate of every broker.
-fn to_bootstrap(addresses: &mut ObservedListeners, listener: &ClientListener, address: Option<ListenerAddress>) {
-    let Some(ListenerAddress { host: Some(host), port }) = address else {
-        return;
+    let services = cache.read_services(context, view).await;
+    let files = async {
+        let action = cache.files(context, view).await?;
+        cache
+            .write(context, view.cluster, action, render::listener_files_secret)
+            .await
     };
-    let name = &listener.name;
-    addresses.bootstrap.insert(name.clone(), with_port(&host, port));
-    addresses.bootstrap_hosts.insert(name.clone(), vec![host]);
+    let files = files.await;
+    let routes = tls_routes::ensure(context, view.cluster, view.state, &mut cache.routes).await;
+    let key = async {
+        let action = cache.delegation_key(context, view).await?;
+        cache
+            .write(context, view.cluster, action, render::delegation_secret)
+            .await
+    };
+    let key = key.await;
+    cache.snapshot.accepted_routes = services.and(files).and(routes)?;
+    key?;
+    cache.next_addresses(context, view).await
 }
 
-/// Sets the bootstrap address to each broker's own node port on its own Kubernetes node. A port shared by all brokers could
-/// lead to a broker whose certificate doesn't have the address of that Kubernetes node.
-fn by_kubernetes_nodes(addresses: &mut ObservedListeners, listener: &ClientListener) {
-    let own = addresses.brokers.iter().filter(|((name, _), _)| *name == listener.name);
-    let servers: Vec<String> = own
-        .filter_map(|(_, address)| Some(with_port(address.host.as_ref()?, address.port)))
-        .collect();
-    if !servers.is_empty() {
-        addresses.bootstrap.insert(listener.name.clone(), servers.join(","));
-    }
+/// The same without writes, for `plan`.
+pub async fn observe(context: &Context, view: KubernetesView<'_>) -> Result<ObservedListeners, ReconcileError> {
+    let mut cache = ListenerCache::default();
+    cache.read_services(context, view).await?;
+    request::allowed(cache.files(context, view).await)?;
+    request::allowed(cache.delegation_key(context, view).await)?;
+    let routes = tls_routes::observe(context, view.cluster, view.state).await?;
+    cache.snapshot.accepted_routes = routes.map(|plan| plan.accepted);
+    cache.next_addresses(context, view).await
 }
 
-/// Address of the Kubernetes node that runs the broker's pod, which the node port leads to.
-fn worker_node(
-    listener: &ClientListener,
-    node: &Node<'_>,
-    pods: &[KafkaPod],
-    addresses: &ObservedListeners,
-) -> Option<String> {
-    let pod = pods.iter().find(|pod| pod.name == node.names.pod)?;
-    match listener.exposure.node_port.clone().unwrap_or_default().address_type {
-        NodeAddressType::InternalIP => pod.host_ip.clone(),
-        NodeAddressType::Hostname => pod.worker_node.clone(),
-        kind => addresses
-            .node_addresses
-            .get(&node_address_key(pod.worker_node.as_ref()?, kind))
-            .cloned(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::model::validate::tests::valid_cluster;
-    use serde_json::json;
-
-    /// The port is Kubernetes' own choice, the host that of the resource.
-    #[test]
-    fn a_node_port_with_a_domain_has_the_name_of_its_broker() {
-        let mut cluster = valid_cluster();
-        let service = json!({"spec": {"ports": [{"nodePort": 31_100}]}});
-        let host = |cluster: &Cluster, worker_node: Option<&str>| {
-            let listener = &cluster.listeners[0];
-            let address = address(listener, &service, worker_node.map(str::to_owned));
-            let address = named(listener, Some(100), address).unwrap();
-            assert_eq!(address.port, 31_100);
-            address.host
-        };
-        let exposure = json!({"type": "NodePort"});
-        cluster.listeners[0].exposure = serde_json::from_value(exposure).unwrap();
-        assert_eq!(host(&cluster, Some("192.0.2.1")).as_deref(), Some("192.0.2.1"));
-        let exposure = json!({"type": "NodePort", "nodePort": {"domain": "example.com"}});
-        cluster.listeners[0].exposure = serde_json::from_value(exposure).unwrap();
-        for worker_node in [None, Some("192.0.2.1")] {
-            assert_eq!(host(&cluster, worker_node).as_deref(), Some("broker-100.example.com"));
+impl ListenerCache {
+    /// A Service is only read again if the watch has reported another resourceVersion.
+    async fn read_services(&mut self, context: &Context, view: KubernetesView<'_>) -> Result<(), ReconcileError> {
+        let (cluster, nodes) = (view.cluster, view.cluster.nodes(view.state));
+        let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
+        self.snapshot.node_addresses = self
+            .worker_nodes
+            .read(context, cluster, &brokers, &view.watched.pods)
+            .await?;
+        let mut services = BTreeMap::new();
+        for name in services_to_read(cluster, &brokers) {
+            let key = ObjectKey::new(ObjectKind::Service, &cluster.names.namespace, &name);
+            let version = context.objects.child(&key).map(|child| child.resource_version);
+            let service = match self.snapshot.services.get(&name) {
+                Some(known) if Some(&known.resource_version) == version.as_ref() => Some(known.clone()),
+                _ => request::get(context, &key).await?.map(|object| ServiceSnapshot {
+                    resource_version: object.metadata.resource_version.unwrap_or_default(),
+                    body: object.data,
+                }),
+            };
+            services.extend(service.map(|service| (name, service)));
         }
+        self.snapshot.services = services;
+        Ok(())
+    }
+
+    async fn files(&mut self, context: &Context, view: KubernetesView<'_>) -> Result<SecretAction, ReconcileError> {
+        let (known, read_at) = (self.snapshot.files.as_ref(), self.files_read_at);
+        let plan = ask_planner(context, view.cluster, |live| plan_files(view, known, read_at, live)).await?;
+        if let Some(secret) = plan.missing {
+            tracing::warn!(secret, "the Secret of a listener is missing; brokers keep their files");
+        }
+        (self.snapshot.files, self.files_read_at) = (plan.action.data().cloned(), plan.read_at);
+        Ok(plan.action)
+    }
+
+    async fn delegation_key(
+        &mut self,
+        context: &Context,
+        view: KubernetesView<'_>,
+    ) -> Result<SecretAction, ReconcileError> {
+        let known = self.snapshot.delegation_key.as_ref();
+        let action = ask_planner(context, view.cluster, |live| plan_delegation_key(view, known, live)).await?;
+        self.snapshot.delegation_key = action.data().cloned();
+        Ok(action)
+    }
+
+    async fn next_addresses(
+        &mut self,
+        context: &Context,
+        view: KubernetesView<'_>,
+    ) -> Result<ObservedListeners, ReconcileError> {
+        let (snapshot, before) = (&self.snapshot, &self.addresses);
+        let plan = ask_planner(context, view.cluster, |live| {
+            plan_addresses(view, snapshot, before, live)
+        })
+        .await?;
+        self.snapshot.advertised = plan.advertised;
+        Ok(plan.addresses)
+    }
+
+    async fn write(
+        &mut self,
+        context: &Context,
+        cluster: &Cluster,
+        action: SecretAction,
+        render: fn(&Cluster, &BTreeMap<String, String>) -> DesiredObject,
+    ) -> Result<(), ReconcileError> {
+        match action {
+            SecretAction::Keep => {}
+            SecretAction::Write(data) => {
+                let secret = render(cluster, &data.0);
+                self.empty_secrets.remove(&secret.name);
+                secrets::keep(context, &cluster.names, &secret.into()).await?;
+            }
+            SecretAction::Empty => {
+                let (namespace, empty) = (&cluster.names.namespace, render(cluster, &BTreeMap::new()));
+                let name = empty.name.clone();
+                if !self.empty_secrets.contains(&name)
+                    && secrets::read(context, namespace, &name)
+                        .await?
+                        .is_some_and(|data| !data.0.is_empty())
+                {
+                    tracing::info!(name, "emptying a Secret that is no longer needed");
+                    apply::unwatched(context, namespace, &empty.into()).await?;
+                }
+                self.empty_secrets.insert(name);
+            }
+        }
+        Ok(())
     }
 }

@@ -5,16 +5,20 @@
 use crate::controller::context::Context;
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{self, HashedObject};
+use crate::k8s::apply::{
+    HashedObject, {self},
+};
 use crate::k8s::request;
 use crate::model::{Cluster, ClusterState};
+use crate::planner::cluster::listeners::tls_routes::{RoutePlan, plan_routes};
 use crate::render::labels::CLUSTER as CLUSTER_LABEL;
-use crate::render::{self, ObjectKind};
+use crate::render::{
+    ObjectKind, {self},
+};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::ListParams;
 use kube::core::DynamicObject;
-use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -60,58 +64,36 @@ pub async fn ensure(
     if known.is_current(&wanted, context.now()) {
         return Ok(Some(known.accepted.clone()));
     }
-    let Some(live) = list(context, cluster).await? else {
+    let Some(mut plan) = observe(context, cluster, state).await? else {
         known.looked = wanted.is_empty().then(|| context.now());
         known.wanted = wanted;
         return Ok(None);
     };
-    let mut accepted = accepted(&live, &wanted);
-    for desired in &objects {
-        let there = live.iter().find(|route| route.name_any() == desired.name);
-        if !there.is_some_and(|route| apply::is_as_wanted(route, &desired.object())) {
-            apply::unwatched(context, &cluster.names.namespace, desired).await?;
-            accepted.remove(&desired.name);
-        }
+    for route in plan.apply {
+        plan.accepted.remove(&route.name);
+        apply::unwatched(context, &cluster.names.namespace, &route.into()).await?;
     }
-    for route in live.iter().filter(|route| is_left_over(route, cluster, &wanted)) {
+    for route in plan.delete {
         let key = ObjectKey::new(ObjectKind::TLSRoute, &cluster.names.namespace, &route.name_any());
         tracing::info!(name = %key.name, "deleting a TLSRoute that is no longer needed");
         apply::delete(context, &key, &route.uid().unwrap_or_default()).await?;
     }
     *known = RouteCache {
         looked: Some(context.now()),
-        accepted,
+        accepted: plan.accepted,
         wanted,
     };
     Ok(Some(known.accepted.clone()))
 }
 
-/// Returns the names of the accepted routes, for `plan`. It must not change anything.
+/// Returns what has to change, or `None` if Kubernetes doesn't have this kind.
 pub async fn observe(
     context: &Context,
     cluster: &Cluster,
     state: &ClusterState,
-) -> Result<Option<BTreeSet<String>>, ReconcileError> {
-    let routes = render::routes(cluster, state);
-    if routes.is_empty() {
-        return Ok(Some(BTreeSet::new()));
-    }
-    let wanted = routes.into_iter().map(|route| (route.name, 0)).collect();
+) -> Result<Option<RoutePlan>, ReconcileError> {
     let live = list(context, cluster).await?;
-    Ok(live.map(|live| accepted(&live, &wanted)))
-}
-
-/// Names of the routes that no listener needs.
-pub async fn left_over(
-    context: &Context,
-    cluster: &Cluster,
-    state: &ClusterState,
-) -> Result<Vec<String>, ReconcileError> {
-    let routes = render::routes(cluster, state);
-    let wanted = routes.into_iter().map(|route| (route.name, 0)).collect();
-    let live = list(context, cluster).await?.unwrap_or_default();
-    let gone = live.iter().filter(|route| is_left_over(route, cluster, &wanted));
-    Ok(gone.map(ResourceExt::name_any).collect())
+    Ok(live.map(|live| plan_routes(cluster, render::routes(cluster, state), live, apply::is_as_wanted)))
 }
 
 async fn list(context: &Context, cluster: &Cluster) -> Result<Option<Vec<DynamicObject>>, ReconcileError> {
@@ -124,33 +106,4 @@ async fn list(context: &Context, cluster: &Cluster) -> Result<Option<Vec<Dynamic
         Err(error) if error.is_unknown_kind() || error.category() == ErrorCategory::Forbidden => Ok(None),
         Err(error) => Err(error),
     }
-}
-
-fn is_left_over(route: &DynamicObject, cluster: &Cluster, wanted: &BTreeMap<String, u64>) -> bool {
-    let own = route.owner_references().iter().any(|owner| owner.uid == cluster.uid);
-    own && !wanted.contains_key(&route.name_any())
-}
-
-fn accepted(live: &[DynamicObject], wanted: &BTreeMap<String, u64>) -> BTreeSet<String> {
-    let taken = live.iter().filter(|route| is_accepted(route));
-    let names = taken.map(ResourceExt::name_any);
-    names.filter(|name| wanted.contains_key(name)).collect()
-}
-
-/// Whether a Gateway accepts the current generation of the route. A condition of an older generation is about another host
-/// name.
-fn is_accepted(route: &DynamicObject) -> bool {
-    let parents = route.data.pointer("/status/parents").and_then(Value::as_array);
-    let conditions = parents
-        .into_iter()
-        .flatten()
-        .filter_map(|parent| parent.get("conditions"));
-    let mut all = conditions.filter_map(Value::as_array).flatten();
-    all.any(|condition| {
-        let seen = condition.get("observedGeneration").and_then(Value::as_i64);
-        let is_current = seen.is_none() || seen == route.metadata.generation;
-        is_current
-            && condition.get("type") == Some(&"Accepted".into())
-            && condition.get("status") == Some(&"True".into())
-    })
 }

@@ -1,13 +1,13 @@
 //! Reads the state of Kafka once per reconciliation for all steps: quorum, brokers, partitions, features. The result has
 //! the time and, if something is missing, the reason. It must not change anything.
 
-use crate::controller::cluster::certificates::bundle::ClusterCertificates;
 use crate::controller::connections::Connections;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::endpoint::{Endpoint, Endpoints, Target};
 use crate::kafka::errors::{ErrorCode, KafkaError};
 use crate::model::age::is_recent;
 use crate::model::{Cluster, ports};
+use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,13 +1,15 @@
 //! Reads the live state that the planner asks for.
 
-use super::{partitions, replicas, unbound_volumes};
+use super::{partitions, replicas};
 use crate::controller::cluster::problems::Problems;
 use crate::controller::context::Context;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::eviction;
-use crate::k8s::request::{self, bounded};
+use crate::k8s::request::{
+    bounded, {self},
+};
 use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource};
 use crate::kafka::errors::ResourceConfigs;
 use crate::kafka::{KafkaAdmin, KafkaError};
@@ -16,6 +18,7 @@ use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::live::{BrokerSettings, LiveClaim, LivePod, Read};
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::snapshot::pod_phase;
+use crate::planner::cluster::state::unbound_volumes;
 use crate::planner::rolling_update::Recovery;
 use crate::render::{ObjectKind, labels};
 use futures::future::join_all;

@@ -4,12 +4,16 @@
 use super::volume_claims::claims_of;
 use super::zones;
 use crate::api::ProductionKafka;
-use crate::controller::cluster::state::{self, StateCache};
+use crate::controller::cluster::state::{
+    StateCache, {self},
+};
 use crate::controller::cluster::{accepted_spec, remaining_objects};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
-use crate::k8s::request::{self, allowed, bounded};
-use crate::k8s::secrets::{self, SecretData};
+use crate::k8s::request::{
+    allowed, bounded, {self},
+};
+use crate::k8s::secrets;
 use crate::model::names::{ClusterKey, cluster_key};
 use crate::model::validate::facts::{AcceptedSpec, ExistingNode, StorageClassFact};
 use crate::model::validate::{listeners, pod_template};
@@ -18,6 +22,7 @@ use crate::model::{ClusterNames, ClusterState, ValidationFacts, Zones, encryptio
 use crate::pki;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::render::labels::{BROKER, CLUSTER as CLUSTER_LABEL, MANAGED_BY, NODE_ID, OPERATOR, POOL};
+use crate::secret::SecretData;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::storage::v1::StorageClass;
 use kube::ResourceExt;
@@ -190,7 +195,7 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
         {
             own.insert(name.to_owned());
         }
-        let SecretData(data) = secrets::texts(&object);
+        let SecretData(data) = SecretData::decoded(&object.data);
         found.insert(name.to_owned(), data.into_keys().collect());
     }
     Ok(Secrets {

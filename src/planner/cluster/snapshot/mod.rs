@@ -3,6 +3,7 @@
 pub mod container_status;
 pub mod kafka;
 pub mod live;
+pub mod objects;
 pub mod pod;
 pub mod pod_phase;
 pub mod users;

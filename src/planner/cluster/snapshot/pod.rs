@@ -2,18 +2,9 @@
 
 use super::container_status;
 use crate::model::version::KAFKA_VERSION;
-use crate::model::{Cluster, ClusterState};
 use crate::render::{LISTENERS, labels};
 use k8s_openapi::api::core::v1::{ContainerState, Pod, PodSpec, PodStatus};
 use kube::ResourceExt;
-
-/// The nodes that a cluster should have, and the pods that it has.
-#[derive(Clone, Copy)]
-pub struct ClusterNodes<'a> {
-    pub cluster: &'a Cluster,
-    pub state: &'a ClusterState,
-    pub pods: &'a [KafkaPod],
-}
 
 /// Longest annotation that is kept, in bytes. The operator writes hashes and serial numbers of at most 64.
 const LONGEST_ANNOTATION: usize = 1024;

@@ -3,29 +3,26 @@
 //! broker's configuration.
 
 use crate::api::ExposureType;
-use crate::controller::context::Context;
-use crate::error::ReconcileError;
-use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::request;
-use crate::model::{ClientListener, Cluster, ListenerAddress, Node, ObservedListeners};
-use crate::planner::cluster::snapshot::pod::{ClusterNodes, KafkaPod};
+use crate::model::{ClientListener, ListenerAddress, Node, ObservedListeners};
+use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, WatchedObjects};
 use crate::render::ObjectKind;
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
 const KEY: &str = "advertised.listeners=";
 
-/// The `advertised.listeners` in each node's ConfigMap, by name of the ConfigMap. These ConfigMaps never change.
-#[derive(Clone, Debug, Default)]
-pub struct AdvertisedListeners(HashMap<String, String>);
+/// The `advertised.listeners` in the nodes' ConfigMaps, by name of the ConfigMap. These ConfigMaps never change.
+pub type AdvertisedListeners = BTreeMap<String, String>;
 
-/// Adds the previous address of each exposed listener that has none.
-pub async fn keep(
-    context: &Context,
-    ClusterNodes { cluster, state, pods }: ClusterNodes<'_>,
-    known: &mut AdvertisedListeners,
+/// Adds the previous address of each exposed listener that has none. Returns what is `known` the next time.
+pub fn keep(
+    view: KubernetesView<'_>,
     found: &mut ObservedListeners,
     before: &ObservedListeners,
-) -> Result<(), ReconcileError> {
+    known: &AdvertisedListeners,
+    live: &ObjectReads,
+) -> Result<AdvertisedListeners, Undecided> {
+    let mut used = AdvertisedListeners::new();
+    let (cluster, state) = (view.cluster, view.state);
     for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
         for listener in &cluster.listeners {
             if found.is_reachable(listener, node.id) {
@@ -33,7 +30,8 @@ pub async fn keep(
             }
             let former = match before.of(&listener.name, node.id) {
                 Some(address) => Some(address.clone()),
-                None => address(&read(context, cluster, node, pods, known).await?, listener),
+                None => of_pod(node, view.watched, known, live)?
+                    .and_then(|(map, advertised)| address(used.entry(map).or_insert(advertised), listener)),
             };
             if let Some(address) = former.filter(|address| can_stay(listener.exposure.kind, address)) {
                 found.keep(listener, node.id, address);
@@ -50,7 +48,7 @@ pub async fn keep(
                 .insert(listener.clone(), hosts.unwrap_or_default());
         }
     }
-    Ok(())
+    Ok(used)
 }
 
 /// Whether a listener of this exposure can keep the address. A node port exists as soon as its Service does, and its host
@@ -60,32 +58,26 @@ fn can_stay(exposure: ExposureType, address: &ListenerAddress) -> bool {
     exposure != ExposureType::NodePort && address.host.is_some()
 }
 
-/// Returns the `advertised.listeners` that the node's pod was created with. Empty if there is no pod.
-async fn read(
-    context: &Context,
-    cluster: &Cluster,
+/// The ConfigMap that the node's pod was created with, and its `advertised.listeners`.
+fn of_pod(
     node: &Node<'_>,
-    pods: &[KafkaPod],
-    known: &mut AdvertisedListeners,
-) -> Result<String, ReconcileError> {
-    let pod = pods.iter().find(|pod| pod.name == node.names.pod);
+    watched: &WatchedObjects,
+    known: &AdvertisedListeners,
+    live: &ObjectReads,
+) -> Result<Option<(String, String)>, Undecided> {
     let start = node.names.config_map("");
-    let mut maps = pod.into_iter().flat_map(|pod| &pod.config_maps);
+    let mut maps = watched.pod(node).into_iter().flat_map(|pod| &pod.config_maps);
     let Some(name) = maps.find(|name| name.starts_with(&start)) else {
-        return Ok(String::new());
+        return Ok(None);
     };
-    if let Some(advertised) = known.0.get(name) {
-        return Ok(advertised.clone());
+    if let Some(advertised) = known.get(name) {
+        return Ok(Some((name.clone(), advertised.clone())));
     }
-    let key = ObjectKey::new(ObjectKind::ConfigMap, &cluster.names.namespace, name);
-    let map = request::get(context, &key).await?;
-    let text = map
-        .as_ref()
-        .and_then(|map| map.data.get("data")?.get("server.properties")?.as_str());
+    let map = live.get(ObjectKind::ConfigMap, name)?;
+    let text = map.and_then(|map| map.data.get("data")?.get("server.properties")?.as_str());
     let mut lines = text.unwrap_or_default().lines();
     let advertised = lines.find_map(|line| line.strip_prefix(KEY)).unwrap_or_default();
-    known.0.insert(name.clone(), advertised.to_owned());
-    Ok(advertised.to_owned())
+    Ok(Some((name.clone(), advertised.to_owned())))
 }
 
 fn address(advertised: &str, listener: &ClientListener) -> Option<ListenerAddress> {

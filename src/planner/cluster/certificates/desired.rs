@@ -1,9 +1,9 @@
 //! The certificates that a cluster should have, with their names and the keys that they have in their Secrets.
 
 use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION, algorithm};
-use crate::k8s::secrets::SecretData;
 use crate::model::{ClientListener, Cluster, ClusterState, Node, ObservedListeners};
 use crate::pki::{CertificateAuthority, LeafRequest, Usages};
+use crate::secret::SecretData;
 
 /// Which keys the Secret of a certificate has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

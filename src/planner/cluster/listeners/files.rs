@@ -6,22 +6,21 @@
 //! If a user's Secret is deleted, brokers keep what they have. This module must not put a password, or a hash of one
 //! without salt, anywhere but in a Secret.
 
-use crate::controller::cluster::pod_templates;
-use crate::controller::context::Context;
-use crate::error::ReconcileError;
-use crate::k8s::secrets::{self, SecretData};
-use crate::model::names::cluster_key;
-use crate::model::{ClientAuth, ClientListener, Cluster};
+use super::secret_action::SecretAction;
+use crate::model::age::is_recent;
+use crate::model::{ClientAuth, ClientListener, Cluster, ObservedListeners};
 use crate::pki::inspect;
-use crate::planner::cluster::snapshot::pod::KafkaPod;
-use crate::render::{self, CERTIFICATE_KEYS, CERTIFICATE_SUFFIX, JAAS, KERBEROS_KEYS, OAUTH_KEYS, certificate_file};
-use jiff::Timestamp;
+use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
+use crate::render::{
+    CERTIFICATE_KEYS, CERTIFICATE_SUFFIX, JAAS, KERBEROS_KEYS, OAUTH_KEYS, ObjectKind, certificate_file, {self},
+};
+use crate::secret::SecretData;
+use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::time::Duration;
 
 /// How often a user's Secret is read.
-const AGAIN: Duration = Duration::from_mins(1);
+const READ_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
 const SALT: &str = "salt";
 /// Key with the hash of the files. It's stored with them, so that brokers don't restart if a user's Secret is missing and
 /// the operator restarts.
@@ -29,22 +28,12 @@ const MARK: &str = "mark";
 /// Prefix of the keys with the CA of a listener's own certificate.
 const AUTHORITY: &str = "authority-";
 
-/// What is remembered between reconciliations.
-#[derive(Clone, Debug, Default)]
-pub struct ListenerFileCache {
-    /// The content of the Secret, and when it was read.
-    kept: Option<(Timestamp, SecretData)>,
-    is_empty: bool,
-}
-
-/// What brokers and clients need to know of the files.
-#[derive(Clone, Debug, Default)]
-pub struct Files {
-    pub mark: Option<String>,
-    /// CA of the user's own certificate, by listener.
-    pub authorities: BTreeMap<String, String>,
-    /// Serial number of the user's own certificate, by listener.
-    pub serials: BTreeMap<String, String>,
+pub struct FilesPlan {
+    pub action: SecretAction,
+    /// When the users' Secrets were read.
+    pub read_at: Timestamp,
+    /// A user's Secret that is missing. Brokers keep their files.
+    pub missing: Option<String>,
 }
 
 /// The Secret that a listener's files come from.
@@ -77,9 +66,9 @@ fn sources_of(listener: &ClientListener) -> impl Iterator<Item = Source<'_>> {
 }
 
 /// Whether all Secrets exist that the listener names.
-pub async fn exist(context: &Context, namespace: &str, listener: &ClientListener) -> Result<bool, ReconcileError> {
+pub fn exist(listener: &ClientListener, live: &ObjectReads) -> Result<bool, Undecided> {
     for source in sources_of(listener) {
-        if secrets::encoded(context, namespace, source.secret()).await?.is_none() {
+        if live.get(ObjectKind::Secret, source.secret())?.is_none() {
             return Ok(false);
         }
     }
@@ -101,39 +90,57 @@ pub fn any(cluster: &Cluster) -> bool {
     !sources(cluster).is_empty()
 }
 
-/// Reads the users' Secrets once a minute, and writes the files for the brokers.
-pub async fn ensure(
-    context: &Context,
-    cluster: &Cluster,
-    pods: &[KafkaPod],
-    known: &mut ListenerFileCache,
-) -> Result<Files, ReconcileError> {
-    if !any(cluster) {
-        known.kept = None;
-        let children = context.objects.children_of(&cluster_key(&cluster.names));
-        if pods.iter().all(|pod| pod.listener_files.is_none()) && pod_templates::all_have_pods(&children, pods) {
-            let empty = render::listener_files_secret(cluster, &BTreeMap::new()).into();
-            secrets::retire(context, &cluster.names, &empty, &mut known.is_empty).await?;
-        }
-        return Ok(Files::default());
-    }
-    known.is_empty = false;
-    let now = context.now();
-    let is_new = |at: &Timestamp| Duration::try_from(now.duration_since(*at)).is_ok_and(|age| age < AGAIN);
-    let data = match known.kept.take() {
-        Some((at, data)) if is_new(&at) && fits(cluster, &data) => {
-            known.kept = Some((at, data.clone()));
-            data
-        }
-        before => {
-            let data = gather(context, cluster, pods, before.map(|(_, data)| data)).await?;
-            known.kept = Some((now, data.clone()));
-            data
-        }
+/// Decides the content of the brokers' Secret. `known` is the last one, from the users' Secrets as they were at `read_at`.
+pub fn plan_files(
+    view: KubernetesView<'_>,
+    known: Option<&SecretData>,
+    read_at: Timestamp,
+    live: &ObjectReads,
+) -> Result<FilesPlan, Undecided> {
+    let cluster = view.cluster;
+    let plan = |action| FilesPlan {
+        action,
+        read_at: view.now,
+        missing: None,
     };
-    let desired = render::listener_files_secret(cluster, &data.0).into();
-    secrets::keep(context, &cluster.names, &desired).await?;
-    Ok(files(&data))
+    if !any(cluster) {
+        return Ok(plan(SecretAction::unneeded(view.watched, |pod| {
+            pod.listener_files.is_some()
+        })));
+    }
+    let before = match known.cloned() {
+        Some(data) if is_recent(read_at, READ_INTERVAL, view.now) && fits(cluster, &data) => {
+            return Ok(FilesPlan {
+                read_at,
+                ..plan(SecretAction::Write(data))
+            });
+        }
+        None => live.secret(&cluster.names.listener_files())?,
+        known => known,
+    };
+    let mut files = ListenerFiles::default();
+    for (listener, source) in sources(cluster) {
+        let Some(secret) = live.get(ObjectKind::Secret, source.secret())? else {
+            let before = before.filter(|before| fits(cluster, before));
+            let before = before.ok_or_else(|| invalid_secret(source.secret(), "it's gone"))?;
+            return Ok(FilesPlan {
+                missing: Some(source.secret().to_owned()),
+                ..plan(SecretAction::Write(before))
+            });
+        };
+        let SecretData(data) = match source {
+            Source::Mounted(..) => SecretData::encoded(&secret.data),
+            Source::PlainUsers(_) | Source::Certificate(_) => SecretData::decoded(&secret.data),
+        };
+        files.add(listener, &source, &data);
+    }
+    let mut before = before.map(|SecretData(data)| data).unwrap_or_default();
+    let salt = before.remove(SALT).filter(|salt| !salt.is_empty());
+    let SecretData(data) = files.finish(salt.map_or_else(|| live.random_text(), Ok)?);
+    // A pod doesn't start without a file that it mounts.
+    before.retain(|key, _| view.watched.may_need(|pod| pod.listener_keys.contains(key)));
+    before.extend(data);
+    Ok(plan(SecretAction::Write(SecretData(before))))
 }
 
 /// Whether the Secret has all files that the pods mount. If not, for example after a listener was added, it's updated at
@@ -146,7 +153,8 @@ fn fits(cluster: &Cluster, SecretData(data): &SecretData) -> bool {
     })
 }
 
-fn files(SecretData(data): &SecretData) -> Files {
+/// Adds what brokers and clients need to know of the files.
+pub fn describe(SecretData(data): &SecretData, addresses: &mut ObservedListeners) {
     let authorities = data.iter().filter_map(|(key, text)| {
         let listener = key.strip_prefix(AUTHORITY)?;
         Some((listener.to_owned(), text.clone()))
@@ -155,62 +163,9 @@ fn files(SecretData(data): &SecretData) -> Files {
         let listener = file.strip_suffix(CERTIFICATE_SUFFIX)?;
         Some((listener.to_owned(), inspect(text).ok()?.serial_hex))
     });
-    Files {
-        mark: data.get(MARK).cloned(),
-        serials: serials.collect(),
-        authorities: authorities.collect(),
-    }
-}
-
-async fn gather(
-    context: &Context,
-    cluster: &Cluster,
-    pods: &[KafkaPod],
-    before: Option<SecretData>,
-) -> Result<SecretData, ReconcileError> {
-    let namespace = &cluster.names.namespace;
-    let before = match before {
-        Some(before) => Some(before),
-        None => secrets::read(context, namespace, &cluster.names.listener_files()).await?,
-    };
-    let mut gathered = ListenerFiles::default();
-    for (listener, source) in sources(cluster) {
-        let secret = source.secret();
-        let found = match source {
-            Source::Mounted(..) => secrets::encoded(context, namespace, secret).await?,
-            Source::PlainUsers(_) | Source::Certificate(_) => secrets::read(context, namespace, secret).await?,
-        };
-        let Some(SecretData(found)) = found else {
-            tracing::warn!(
-                listener,
-                secret,
-                "the Secret of a listener is missing; brokers keep their files"
-            );
-            return before
-                .filter(|before| fits(cluster, before))
-                .ok_or_else(|| ReconcileError::Content {
-                    kind: "Secret",
-                    namespace: namespace.clone(),
-                    name: secret.to_owned(),
-                    problem: "it's gone".into(),
-                });
-        };
-        gathered.add(listener, &source, &found);
-    }
-    let mut before = before.map(|SecretData(data)| data).unwrap_or_default();
-    let salt = match before.remove(SALT).filter(|salt| !salt.is_empty()) {
-        Some(salt) => salt,
-        None => context.random_text()?,
-    };
-    let SecretData(mut data) = gathered.finish(salt);
-    // A pod doesn't start without a file that it mounts, and it may be created again from an old template.
-    let children = context.objects.children_of(&cluster_key(&cluster.names));
-    let all_run = pod_templates::all_have_pods(&children, pods);
-    let is_mounted = |key: &String| !all_run || pods.iter().any(|pod| pod.listener_keys.contains(key));
-    for (key, text) in before.into_iter().filter(|(key, _)| is_mounted(key)) {
-        data.entry(key).or_insert(text);
-    }
-    Ok(SecretData(data))
+    addresses.listener_files = data.get(MARK).cloned();
+    addresses.own_serials = serials.collect();
+    addresses.authorities = authorities.collect();
 }
 
 /// The files that were read so far.

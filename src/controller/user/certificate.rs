@@ -1,11 +1,12 @@
 //! Certificates of users, signed by the clients CA. They're kept while they're valid, and reissued otherwise.
 
-use super::bundle::ClusterCertificates;
-use super::keys::{algorithm, off_thread};
+use crate::controller::cluster::certificates::keys::off_thread;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::model::Cluster;
 use crate::pki::{ExistingLeaf, LeafDecision, LeafRequest, Renewal, SecretPem, Usages, decide, issue};
+use crate::planner::cluster::certificates::bundle::ClusterCertificates;
+use crate::planner::cluster::certificates::keys::algorithm;
 
 /// A user's certificate and its key.
 pub struct UserLeaf {

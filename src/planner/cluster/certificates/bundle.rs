@@ -1,31 +1,26 @@
 //! All certificates of a cluster, and the CAs that it trusts.
 
 use super::annotations::RotationRequests;
-use super::ca::{self, StoredCa};
+use super::ca::{CaRole, StoredCa};
 use super::desired::{DesiredCertificate, Layout};
 use super::keys::StoredLeaf;
-use crate::k8s::apply::HashedObject;
 use crate::kafka::tls::ClientIdentity;
 use crate::model::{Cluster, ClusterState, Node, ObservedListeners, Roles};
 use crate::pki::{ExistingLeaf, IssueReason, LeafDecision, Renewal, SecretPem, decide, trusts};
-use crate::planner::cluster::node_certificates::{self, NodeCertificates};
+use crate::planner::cluster::node_certificates::{
+    NodeCertificates, {self},
+};
+use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render;
+use crate::render::DesiredObject;
 use crate::secret::Secret;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 
-/// The nodes and listeners that need certificates.
-#[derive(Clone, Copy)]
-pub struct Subjects<'a> {
-    pub cluster: &'a Cluster,
-    pub state: &'a ClusterState,
-    pub addresses: &'a ObservedListeners,
-}
-
 /// What the certificates were issued for. The names in a node's certificate depend on its roles.
 #[derive(Clone, Debug)]
-pub(crate) struct CertificateInputs {
+pub struct CertificateInputs {
     pub(crate) cluster: Cluster,
     nodes: Vec<(i32, Roles)>,
     addresses: ObservedListeners,
@@ -70,18 +65,14 @@ pub struct ClusterCertificates {
     /// Number of certificates that later reconciliations create.
     pub missing: usize,
     pub(crate) made_for: CertificateInputs,
-    /// The Secrets with all this, those of the CAs first.
-    pub(crate) secrets: Vec<HashedObject>,
 }
 
-pub(crate) fn secrets_of(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates) -> Vec<HashedObject> {
+/// The Secrets with all certificates, those of the CAs first.
+pub fn secrets_of(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates) -> Vec<DesiredObject> {
     let names = &cluster.names;
     let mut secrets = Vec::new();
-    if let Some(ca) = certs.cluster_ca.rotation() {
-        secrets.push(render::cluster_ca_secret(names, &ca::texts(ca)));
-    }
-    if let Some(ca) = certs.clients_ca.rotation() {
-        secrets.push(render::clients_ca_secret(names, &ca::texts(ca)));
+    for role in CaRole::BOTH {
+        secrets.extend(certs.ca(role).rotation().map(|ca| role.secret(names, ca)));
     }
     if let Some(public) = certs.cluster_ca.public() {
         let public = BTreeMap::from([("ca.crt".to_owned(), public.to_owned())]);
@@ -95,7 +86,7 @@ pub(crate) fn secrets_of(cluster: &Cluster, state: &ClusterState, certs: &Cluste
             secrets.extend(texts(name).map(|texts| render::node_tls_secret(cluster, &node, name, texts)));
         }
     }
-    HashedObject::compressed(&secrets)
+    secrets
 }
 
 pub(crate) fn nodes(cluster: &Cluster, state: &ClusterState) -> Vec<(i32, Roles)> {
@@ -120,8 +111,11 @@ impl ClusterCertificates {
             next: None,
             missing: 0,
             made_for,
-            secrets: Vec::new(),
         }
+    }
+
+    pub fn ca(&self, role: CaRole) -> &StoredCa {
+        role.choose(&self.cluster_ca, &self.clients_ca)
     }
 
     /// The CAs that are stored with a certificate of this kind, for its user to trust.
@@ -131,7 +125,7 @@ impl ClusterCertificates {
     }
 
     /// Whether a stored certificate can be kept. `None` without a signing CA.
-    pub(crate) fn judged(
+    pub(crate) fn renewal(
         &self,
         wanted: &DesiredCertificate,
         stored: Option<&StoredLeaf>,
@@ -172,7 +166,7 @@ impl ClusterCertificates {
         self.next = self.next.into_iter().chain(time).min();
     }
 
-    pub(crate) fn take(&mut self, wanted: &DesiredCertificate, leaf: StoredLeaf) {
+    pub(crate) fn insert(&mut self, wanted: &DesiredCertificate, leaf: StoredLeaf) {
         match (wanted.node, wanted.layout) {
             (Some(id), Layout::Node) => {
                 self.running.serials.insert(id, leaf.serial.clone());
@@ -207,12 +201,10 @@ impl ClusterCertificates {
     /// Whether this is complete, was issued for this input, and has nothing that must be checked yet.
     pub(crate) fn is_current(
         &self,
-        now: Timestamp,
-        Subjects {
-            cluster,
-            state,
-            addresses,
-        }: Subjects<'_>,
+        KubernetesView {
+            cluster, state, now, ..
+        }: KubernetesView<'_>,
+        addresses: &ObservedListeners,
         requests: &RotationRequests,
     ) -> bool {
         let made_for = &self.made_for;

@@ -4,13 +4,10 @@
 //! An unbound PVC isn't always empty: one that is restored from a snapshot gets its volume only when a pod uses it. This module
 //! must replace only PVCs that the operator has created itself.
 
-use crate::controller::context::Context;
-use crate::error::ReconcileError;
-use crate::k8s::access::MANAGER;
-use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::request;
 use crate::model::validate::facts::Claim;
 use crate::model::{Cluster, ClusterState};
+use crate::planner::cluster::snapshot::objects::{ObjectReads, Undecided};
+use crate::render::labels::MANAGER;
 use crate::render::{ObjectKind, labels};
 use kube::ResourceExt;
 use kube::core::DynamicObject;
@@ -26,27 +23,25 @@ struct OutdatedClaim {
     claim: String,
 }
 
-/// Returns the identity in which such nodes have new PVCs. `claims` are the PVCs as observed for this version of the
-/// resource.
-pub async fn replaced(
-    context: &Context,
+/// Gives such nodes new PVCs, and returns what to log. `claims` are the PVCs as observed for this version of the resource.
+pub fn replace(
     cluster: &Cluster,
-    state: ClusterState,
+    state: &mut ClusterState,
     claims: &[Claim],
-) -> Result<ClusterState, ReconcileError> {
-    let mut next = state;
-    for one in outdated(cluster, &next, claims) {
-        let key = ObjectKey::new(ObjectKind::PersistentVolumeClaim, &cluster.names.namespace, &one.claim);
-        let live = request::get(context, &key).await?;
-        if live.is_some_and(|live| may_have_data(&live)) {
-            continue;
-        }
-        tracing::info!(claim = %one.claim, node = one.node, "the PVC was never bound; creating another one");
-        if let Some(disks) = next.disks.get_mut(&one.node) {
+    live: &ObjectReads,
+) -> Result<Vec<String>, Undecided> {
+    let mut notes = Vec::new();
+    for one in outdated(cluster, state, claims) {
+        if !live
+            .get(ObjectKind::PersistentVolumeClaim, &one.claim)?
+            .is_some_and(may_have_data)
+            && let Some(disks) = state.disks.get_mut(&one.node)
+        {
+            notes.push(format!("PVC {} was never bound; creating another one", one.claim));
             disks.renew(one.index, one.class);
         }
     }
-    Ok(next)
+    Ok(notes)
 }
 
 /// Whether the PVC has a volume, says where its data comes from, or was created by somebody else.

@@ -1,28 +1,26 @@
 //! Reads CAs from external Secrets, and reports what is wrong with them. The operator must not write such a Secret.
 
-use crate::controller::context::Context;
-use crate::error::ReconcileError;
-use crate::k8s::secrets::{self, SecretData};
 use crate::pki::CertificateAuthority;
+use crate::planner::cluster::snapshot::objects::{ObjectReads, Undecided};
+use crate::secret::SecretData;
 use jiff::Timestamp;
 use std::time::Duration;
 
 /// How often an external Secret is read. The operator may not watch Secrets.
-pub(crate) const AGAIN: Duration = Duration::from_mins(5);
+pub(crate) const READ_INTERVAL: Duration = Duration::from_mins(5);
 
 /// What is wrong with a CA that isn't independent of the cluster's other CA.
 pub(crate) const STACKED: &str = "has a CA that isn't independent of the cluster's other CA: they share a key, or one has signed the \
     other, so a user's certificate could pass for a node's; use two CAs of which neither has signed the other";
 
 /// Returns the CA in an external Secret, or a message about the Secret if it has no usable CA.
-pub async fn read(
-    context: &Context,
-    namespace: &str,
+pub fn read(
     secret: &str,
-) -> Result<Result<CertificateAuthority, String>, ReconcileError> {
-    let data = secrets::read(context, namespace, secret).await?;
-    Ok(match data {
-        Some(data) => parse(&data, context.now()),
+    now: Timestamp,
+    live: &ObjectReads,
+) -> Result<Result<CertificateAuthority, String>, Undecided> {
+    Ok(match live.secret(secret)? {
+        Some(data) => parse(&data, now),
         None => Err("is missing: create it with tls.crt and tls.key of a CA, or correct spec.security.tls".to_owned()),
     })
 }
@@ -49,7 +47,7 @@ fn parse(data: &SecretData, now: Timestamp) -> Result<CertificateAuthority, Stri
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::controller::cluster::certificates::ca::tests::authority;
+    use crate::planner::cluster::certificates::ca::tests::authority;
     use std::collections::BTreeMap;
 
     fn at(hours: i64) -> Timestamp {

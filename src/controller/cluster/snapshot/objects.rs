@@ -1,0 +1,58 @@
+//! Reads the Kubernetes objects that the planner asks for.
+
+use crate::controller::Context;
+use crate::error::ReconcileError;
+use crate::k8s::applied_cache::ObjectKey;
+use crate::k8s::request;
+use crate::model::Cluster;
+use crate::model::names::ClusterKey;
+use crate::planner::cluster::snapshot::objects::{ObjectReads, Undecided, WatchedObject, WatchedObjects};
+
+pub fn watched(context: &Context, key: &ClusterKey) -> WatchedObjects {
+    let objects = context
+        .objects
+        .children_of(key)
+        .into_iter()
+        .map(|(key, meta)| WatchedObject {
+            kind: key.kind,
+            name: key.name,
+            is_kept_by_argo_cd: meta.is_kept_by_argo_cd(),
+            is_terminating: meta.leaving,
+            uid: meta.uid,
+            owner_uid: meta.owner_uid,
+        });
+    WatchedObjects {
+        objects: objects.collect(),
+        pods: context.stores.pods_of(key),
+    }
+}
+
+/// Calls the planner until it has everything that it needs. Each object is read once.
+pub async fn ask_planner<T>(
+    context: &Context,
+    cluster: &Cluster,
+    planner: impl Fn(&ObjectReads) -> Result<T, Undecided>,
+) -> Result<T, ReconcileError> {
+    let (namespace, mut live) = (&cluster.names.namespace, ObjectReads::default());
+    loop {
+        let undecided = match planner(&live) {
+            Ok(decision) => return Ok(decision),
+            Err(undecided) => undecided,
+        };
+        match undecided {
+            Undecided::NeedsObject { kind, name } => {
+                let object = request::get(context, &ObjectKey::new(kind, namespace, &name)).await?;
+                live.objects.insert((kind, name), object);
+            }
+            Undecided::NeedsRandomText => live.random_text = Some(context.random_text()?),
+            Undecided::InvalidSecret { name, problem } => {
+                return Err(ReconcileError::Content {
+                    kind: "Secret",
+                    namespace: namespace.clone(),
+                    name,
+                    problem,
+                });
+            }
+        }
+    }
+}

@@ -1,0 +1,228 @@
+//! Decides the next step of each CA. There is one change at a time, because the certificates in use were issued under the
+//! present trust.
+
+use super::bundle::ClusterCertificates;
+use super::ca::{CaRole, NewCa, StoredCa, given_next};
+use super::external_ca;
+use super::keys::ORGANISATION;
+use crate::model::{Cluster, Node};
+use crate::pki::{CaRotation, CertificateAuthority, OtherCa, RotationInput, Step, are_stacked};
+use crate::planner::cluster::snapshot::ServedCertificates;
+use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use jiff::Timestamp;
+use std::time::Duration;
+
+pub enum RotationAction {
+    Keep {
+        until: Option<Timestamp>,
+    },
+    /// The external Secret has changed.
+    Follow(CaRotation),
+    /// The rotation reaches its next stage.
+    Advance(CaRotation),
+    /// The signing CA gets a new certificate for its key.
+    Renew(CaRotation),
+    Begin {
+        present: CaRotation,
+        next: NewCa,
+        requested: Option<Timestamp>,
+    },
+}
+
+pub struct RotationPlan {
+    pub action: RotationAction,
+    /// What is wrong with the external Secret.
+    pub problem: Option<String>,
+}
+
+/// Whether all nodes serve the newest certificates. A CA rotation only continues if they do.
+#[derive(Clone, Copy, Default)]
+pub struct ServedEverywhere {
+    between_nodes: bool,
+    to_clients: bool,
+}
+
+impl ServedEverywhere {
+    pub fn of(view: KubernetesView<'_>, known: Option<&ClusterCertificates>, served: &ServedCertificates) -> Self {
+        // No node can serve a certificate that isn't created yet.
+        let Some(known) = known.filter(|known| known.missing == 0) else {
+            return Self::default();
+        };
+        // A former certificate that the node may keep was issued while the same CAs were trusted.
+        let has_newest = |node: &Node<'_>| {
+            let pod = view.watched.pod(node).filter(|pod| pod.ready && !pod.terminating);
+            let runs = pod.and_then(|pod| pod.certificate.as_deref());
+            runs.is_some() && runs == known.running.wanted(node.id, runs, view.now)
+        };
+        Self {
+            between_nodes: view.cluster.nodes(view.state).iter().all(has_newest),
+            to_clients: serve_clients(view, known, served),
+        }
+    }
+}
+
+/// Whether every client listener of every broker served the right certificate at the last check.
+fn serve_clients(view: KubernetesView<'_>, certs: &ClusterCertificates, served: &ServedCertificates) -> bool {
+    let (cluster, nodes) = (view.cluster, view.cluster.nodes(view.state));
+    nodes.iter().filter(|node| node.roles.broker).all(|node| {
+        let pod = view.watched.pod(node);
+        let serial = certs.servers.get(&node.id);
+        let shows = |pod: &KafkaPod, port: i32| {
+            let seen = served.get(&(pod.uid.clone(), port));
+            seen.is_some_and(|seen| seen.is_served && Some(&seen.serial) == serial)
+        };
+        // A user's own certificate doesn't show which of the cluster's CAs the broker uses. What such a listener trusts
+        // is reloaded with the others.
+        let mut ours = cluster
+            .listeners
+            .iter()
+            .filter(|listener| listener.certificate.is_none());
+        pod.is_some_and(|pod| ours.all(|listener| pod.port_of(&listener.name).is_none_or(|port| shows(pod, port))))
+    })
+}
+
+/// How long both CAs are trusted before and after the next one starts to sign.
+struct Overlap {
+    before: Duration,
+    after: Duration,
+}
+
+impl Overlap {
+    /// Clients must have time to trust the next cluster CA before it signs, and to get certificates of the next clients CA
+    /// before the former one is no longer trusted.
+    fn of(role: CaRole, cluster: &Cluster) -> Self {
+        let overlap = cluster.security.trust_overlap;
+        Self {
+            before: role.choose(overlap, Duration::ZERO),
+            after: role.choose(Duration::ZERO, overlap),
+        }
+    }
+}
+
+pub fn plan_rotation(
+    view: KubernetesView<'_>,
+    role: CaRole,
+    certs: &ClusterCertificates,
+    served: ServedEverywhere,
+    live: &ObjectReads,
+) -> Result<RotationPlan, Undecided> {
+    let (now, external) = (view.now, role.external(view.cluster));
+    let mut plan = RotationPlan {
+        action: RotationAction::Keep { until: None },
+        problem: None,
+    };
+    let Some(present) = certs.ca(role).rotation().cloned() else {
+        return Ok(plan);
+    };
+    if let Some(secret) = external {
+        let followed = external_ca::read(secret, now, live)?.and_then(|ca| {
+            // A CA that is in use already may be renewed. The condition `Secure` reports it.
+            let is_allowed = present.has_key_of(&ca) || is_independent(&ca, role, certs);
+            is_allowed
+                .then(|| present.followed(&ca, now))
+                .ok_or_else(|| external_ca::STACKED.to_owned())
+        });
+        if let Ok(Some(next)) = followed {
+            plan.action = RotationAction::Follow(next);
+            return Ok(plan);
+        }
+        let namespace = &view.cluster.names.namespace;
+        plan.problem = followed.err().map(|problem| {
+            format!("Secret {namespace}/{secret} {problem}; the operator keeps using the CA that it read before")
+        });
+    }
+    let (requests, Overlap { before, after }) = (certs.made_for.requests, Overlap::of(role, view.cluster));
+    let requested = role.choose(requests.cluster_ca, requests.clients_ca);
+    // The operator doesn't renew a CA that somebody else has created, and doesn't replace an external one.
+    let input = RotationInput {
+        now,
+        asked: requested.filter(|_| external.is_none()),
+        before,
+        after,
+        shown: served.to_clients && (role == CaRole::Clients || served.between_nodes),
+        own: external.is_none() && present.signer.facts().organisation.as_deref() == Some(ORGANISATION),
+    };
+    plan.action = match present.step(&input) {
+        Step::Stay { until } => RotationAction::Keep { until },
+        Step::Renew => RotationAction::Renew(present),
+        Step::Begin => RotationAction::Begin {
+            present,
+            next: next_ca(view, role, certs, live)?,
+            requested,
+        },
+        Step::Switch => RotationAction::Advance(present.switched(now)),
+        Step::Finish => RotationAction::Advance(present.finished()),
+    };
+    Ok(plan)
+}
+
+/// Whether `ca` is independent of the cluster's other CA.
+fn is_independent(ca: &CertificateAuthority, role: CaRole, certs: &ClusterCertificates) -> bool {
+    let other = role.choose(&certs.clients_ca, &certs.cluster_ca).rotation();
+    other.is_none_or(|other| !are_stacked(&CaRotation::alone(ca.clone()), other))
+}
+
+/// The CA that somebody else has put into the Secret, or a new one.
+fn next_ca(
+    view: KubernetesView<'_>,
+    role: CaRole,
+    certs: &ClusterCertificates,
+    live: &ObjectReads,
+) -> Result<NewCa, Undecided> {
+    let name = role.secret_name(&view.cluster.names);
+    match live.secret(&name)?.as_ref().map_or(Ok(None), given_next) {
+        Ok(Some(ca)) if is_independent(&ca, role, certs) => Ok(NewCa::Copy(Box::new(ca))),
+        Ok(Some(_)) => Err(invalid_secret(&name, format!("next.crt {}", external_ca::STACKED))),
+        // A name of its own, so that a search for an issuer by name finds only one CA.
+        Ok(None) => Ok(NewCa::generate(
+            view.cluster,
+            format!("{name}-{:x}", view.now.as_second()),
+        )),
+        Err(problem) => Err(invalid_secret(&name, problem)),
+    }
+}
+
+/// Adds what the status says of the CAs after their steps, and when external ones are read again.
+pub fn report_rotations(view: KubernetesView<'_>, certs: &mut ClusterCertificates) {
+    for role in CaRole::BOTH {
+        certs
+            .replacing
+            .extend(waits_for(certs.ca(role), role, view.cluster, view.now));
+        certs.check_at(
+            role.external(view.cluster)
+                .and(view.now.checked_add(external_ca::READ_INTERVAL).ok()),
+        );
+    }
+    let both = certs.cluster_ca.rotation().zip(certs.clients_ca.rotation());
+    certs.are_stacked = both.is_some_and(|(one, other)| are_stacked(one, other));
+}
+
+/// Returns what a CA rotation waits for, as a sentence. `None` if there is no rotation.
+fn waits_for(authority: &StoredCa, role: CaRole, cluster: &Cluster, now: Timestamp) -> Option<String> {
+    let (what, overlap) = (role.name(), Overlap::of(role, cluster));
+    let waits = |since: Timestamp, time: Duration, then: &str, lacks: &str| {
+        let due = since.checked_add(time).unwrap_or(Timestamp::MAX);
+        if now < due {
+            format!("{then} at {} or later", due.strftime("%Y-%m-%dT%H:%M:%SZ"))
+        } else {
+            format!("{then} once {lacks}")
+        }
+    };
+    Some(match &authority.rotation()?.beside {
+        Some(OtherCa::Next { since, .. }) => format!(
+            "the {what} CA is being replaced, both are trusted; the new one signs {}",
+            waits(*since, overlap.before, "from then on,", "every node trusts both")
+        ),
+        Some(OtherCa::Former { since, .. }) => format!(
+            "the {what} CA is being replaced, the new one signs; {}",
+            waits(
+                *since,
+                overlap.after,
+                "the previous one is no longer trusted",
+                "no node uses a certificate of it"
+            )
+        ),
+        None => return None,
+    })
+}

@@ -1,0 +1,125 @@
+//! Describes the decisions on certificates for `productionkafka plan`, without generating a key.
+
+use super::bundle::{CertificateInputs, ClusterCertificates, secrets_of};
+use super::ca::{CaAction, CaRole, plan_ca};
+use super::ca_rotation::{RotationAction, RotationPlan, ServedEverywhere, plan_rotation};
+use super::desired::{DesiredCertificate, Layout};
+use super::keys::StoredLeaf;
+use super::leaf::{LeafAction, plan_leaf};
+use crate::model::{Cluster, ClusterNames, ClusterState};
+use crate::pki::IssueReason;
+use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided};
+use crate::render::DesiredObject;
+use std::collections::BTreeMap;
+
+/// Placeholder for the serial number of a certificate that isn't issued yet.
+const TO_COME: &str = "to be issued";
+
+/// The stored certificates, and what would change.
+#[derive(Default)]
+pub struct CertificateForecast {
+    /// `None`: the CAs would have to be created first. A node certificate that would be reissued has a placeholder as its serial number.
+    pub certs: Option<ClusterCertificates>,
+    /// The replacement of the cluster CA would begin.
+    pub replaces_cluster_ca: bool,
+    /// Secrets whose certificate would be reissued, and why.
+    pub due: Vec<(String, IssueReason)>,
+    /// What would happen to the CAs, as sentences.
+    pub notes: Vec<String>,
+    /// What a person has to correct first.
+    pub blocked: Option<String>,
+}
+
+pub fn forecast_certificates(
+    view: KubernetesView<'_>,
+    made_for: &CertificateInputs,
+    wanted: &[DesiredCertificate],
+    leaves: &BTreeMap<String, StoredLeaf>,
+    live: &ObjectReads,
+) -> Result<CertificateForecast, Undecided> {
+    let (names, mut forecast) = (&view.cluster.names, CertificateForecast::default());
+    let mut ca = |role| forecast.unless_blocked(names, plan_ca(view, role, None, leaves, live));
+    let (Some(CaAction::Use(cluster_ca)), Some(CaAction::Use(clients_ca))) =
+        (ca(CaRole::Cluster)?, ca(CaRole::Clients)?)
+    else {
+        let authorities = [names.cluster_ca(), names.clients_ca(), names.cluster_ca_cert()].into_iter();
+        let all = authorities.chain(wanted.iter().map(|wanted| wanted.secret.clone()));
+        forecast.due = all.map(|secret| (secret, IssueReason::Missing)).collect();
+        return Ok(forecast);
+    };
+    let mut certs = ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for.clone());
+    for role in CaRole::BOTH {
+        let plan = plan_rotation(view, role, &certs, ServedEverywhere::default(), live);
+        if let Some(plan) = forecast.unless_blocked(names, plan)? {
+            forecast.add_rotation(role, plan, &certs);
+        }
+    }
+    for wanted in wanted {
+        let stored = leaves.get(&wanted.secret);
+        let action = plan_leaf(&certs, wanted, stored, view.now);
+        // No node can run with a certificate that can't be parsed.
+        let stored = stored.filter(|stored| !stored.serial.is_empty());
+        if let Some(stored) = stored {
+            certs.insert(wanted, stored.clone());
+        }
+        if let LeafAction::Issue(issuance) = action {
+            forecast.due.push((wanted.secret.clone(), issuance.reason));
+            if let Some(id) = wanted.node.filter(|_| wanted.layout == Layout::Node) {
+                let by_time = issuance.reason == IssueReason::Expiring;
+                certs
+                    .running
+                    .replaced(id, TO_COME, by_time, stored.map(|leaf| leaf.not_after));
+            }
+        }
+    }
+    forecast.certs = Some(certs);
+    Ok(forecast)
+}
+
+impl CertificateForecast {
+    /// The Secrets that wouldn't change.
+    pub fn kept(&self, cluster: &Cluster, state: &ClusterState) -> Vec<DesiredObject> {
+        let all = self.certs.iter().flat_map(|certs| secrets_of(cluster, state, certs));
+        all.filter(|secret| self.due.iter().all(|(name, _)| *name != secret.name))
+            .collect()
+    }
+
+    fn unless_blocked<T>(
+        &mut self,
+        names: &ClusterNames,
+        decision: Result<T, Undecided>,
+    ) -> Result<Option<T>, Undecided> {
+        if let Err(Undecided::InvalidSecret { name, problem }) = &decision {
+            self.blocked = Some(format!("Secret {}/{name} {problem}", names.namespace));
+            return Ok(None);
+        }
+        decision.map(Some)
+    }
+
+    fn add_rotation(&mut self, role: CaRole, plan: RotationPlan, certs: &ClusterCertificates) {
+        self.notes.extend(plan.problem);
+        let costs = role.choose(
+            "every node restarts three times, and applications have to read ca.crt again meanwhile",
+            "nothing restarts, and every mTLS user gets another certificate",
+        );
+        let overlap = certs.made_for.cluster.security.trust_overlap.as_secs();
+        let (begins, change) = match plan.action {
+            RotationAction::Follow(next) if next.beside.is_some() => {
+                (true, format!("would be replaced by the one in its Secret: {costs}"))
+            }
+            RotationAction::Begin { .. } => (true, format!("would be replaced over {overlap} s or longer: {costs}")),
+            RotationAction::Follow(_) => (
+                false,
+                "has another certificate with the same key; nothing restarts".into(),
+            ),
+            RotationAction::Renew(_) => (
+                false,
+                "would get a new certificate with the same key; nothing restarts".into(),
+            ),
+            RotationAction::Keep { .. } if !certs.ca(role).is_changing() => return,
+            RotationAction::Keep { .. } | RotationAction::Advance(_) => (false, format!("is being replaced: {costs}")),
+        };
+        self.replaces_cluster_ca |= begins && role == CaRole::Cluster;
+        self.notes.push(format!("the {} CA {change}", role.name()));
+    }
+}

@@ -1,0 +1,38 @@
+//! The key that signs and verifies delegation tokens (KIP-48). It's created once, and all nodes have the same one. It's
+//! stored in a Secret as a line of Kafka's configuration, which a node adds to its other configuration when it starts.
+
+use super::secret_action::SecretAction;
+use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided};
+use crate::render::{
+    DELEGATION_FILE, {self},
+};
+use crate::secret::SecretData;
+
+const KEY: &str = "delegation.token.secret.key";
+
+/// Keeps the `known` or the stored key. A new one makes all existing tokens invalid.
+pub fn plan_delegation_key(
+    view: KubernetesView<'_>,
+    known: Option<&SecretData>,
+    live: &ObjectReads,
+) -> Result<SecretAction, Undecided> {
+    if view.cluster.security.delegation_tokens.is_none() {
+        return Ok(SecretAction::unneeded(view.watched, |pod| pod.delegation_key.is_some()));
+    }
+    if let Some(known) = known {
+        return Ok(SecretAction::Write(known.clone()));
+    }
+    let stored = live.secret(&view.cluster.names.delegation_key())?;
+    let setting = match stored.and_then(|SecretData(mut data)| data.remove(DELEGATION_FILE)) {
+        Some(setting) if setting.starts_with(KEY) => setting,
+        _ => format!("{KEY}={}\n", live.random_text()?),
+    };
+    Ok(SecretAction::Write(SecretData(
+        [(DELEGATION_FILE.to_owned(), setting)].into(),
+    )))
+}
+
+/// The key can't be derived from its hash.
+pub fn hash(SecretData(data): &SecretData) -> Option<String> {
+    data.values().map(|text| render::hash_of(text.as_bytes())).next()
+}

@@ -1,0 +1,8 @@
+//! Decides the addresses of listeners, and the routes and Secrets that they need.
+
+pub mod addresses;
+pub mod advertised;
+pub mod delegation_key;
+pub mod files;
+pub mod secret_action;
+pub mod tls_routes;

@@ -1,0 +1,117 @@
+//! Decides what becomes of the objects that the resource doesn't need. Only those are deleted that have the cluster's label and
+//! are owned by exactly this resource, and never StatefulSets, Secrets or volumes.
+
+use super::snapshot::objects::{WatchedObject, WatchedObjects};
+use crate::model::{Cluster, ClusterNames};
+use crate::render::ObjectKind;
+use crate::render::ObjectKind::{ConfigMap, NetworkPolicy, PersistentVolumeClaim, PodDisruptionBudget, Service};
+use std::collections::BTreeSet;
+
+pub struct PruneInput<'a> {
+    pub cluster: &'a Cluster,
+    pub watched: &'a WatchedObjects,
+    pub desired: BTreeSet<(ObjectKind, &'a str)>,
+    /// ConfigMaps that the next pods would mount, once they were read. A template that waits for its restart may name another
+    /// one than its pod does.
+    pub in_templates: Option<BTreeSet<String>>,
+}
+
+#[derive(Default)]
+pub struct PrunePlan<'a> {
+    pub delete: Vec<&'a WatchedObject>,
+    /// PVCs that no node uses, and that need the annotations which keep Argo CD from deleting them. All other objects without an
+    /// owner are rendered with these.
+    pub annotate: Vec<&'a WatchedObject>,
+    /// More could be deleted if the templates were read.
+    pub needs_templates: bool,
+}
+
+pub fn plan_pruning<'a>(input: &PruneInput<'a>) -> PrunePlan<'a> {
+    let (cluster, watched, mut plan) = (input.cluster, input.watched, PrunePlan::default());
+    let objects = watched.objects.iter();
+    for object in objects.filter(|object| !input.desired.contains(&(object.kind, &object.name))) {
+        match object.kind {
+            PersistentVolumeClaim
+                if object.owner_uid.is_none() && !object.is_terminating && !object.is_kept_by_argo_cd =>
+            {
+                plan.annotate.push(object);
+            }
+            _ if object.owner_uid.as_ref() != Some(&cluster.uid) => {}
+            Service | NetworkPolicy | PodDisruptionBudget => plan.delete.push(object),
+            // The reconciliation of users runs at the same time, and deletes these with their Job.
+            ConfigMap if ClusterNames::is_acl_document(&cluster.names.cluster, &object.name) => {}
+            ConfigMap if !watched.may_need(|pod| pod.config_maps.contains(&object.name)) => match &input.in_templates {
+                Some(names) if names.contains(&object.name) => {}
+                Some(_) => plan.delete.push(object),
+                None => plan.needs_templates = true,
+            },
+            _ => {}
+        }
+    }
+    plan
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::validate::tests::valid_cluster;
+    use crate::planner::cluster::snapshot::pod::KafkaPod;
+
+    fn deleted(pod: &str, in_templates: Option<&str>) -> Vec<String> {
+        let cluster = valid_cluster();
+        let own = Some(cluster.uid.as_str());
+        let objects = [
+            (ConfigMap, "wanted", own),
+            (ConfigMap, "old", own),
+            (ConfigMap, "mounted", own),
+            (ConfigMap, "identity", None),
+            (ConfigMap, "marker", Some("a-secret")),
+            (ConfigMap, "orders-acl-59804c272f-0", own),
+            (Service, "old-service", own),
+            (Service, "former-life", Some("former")),
+            (PersistentVolumeClaim, "volume", own),
+            (ObjectKind::StatefulSet, "node", own),
+            (ObjectKind::Secret, "secret", own),
+            (ObjectKind::Job, "job", own),
+        ];
+        let objects = objects.map(|(kind, name, owner)| WatchedObject {
+            kind,
+            name: name.into(),
+            uid: name.into(),
+            owner_uid: owner.map(str::to_owned),
+            is_terminating: false,
+            is_kept_by_argo_cd: false,
+        });
+        let pods = vec![KafkaPod {
+            name: pod.into(),
+            config_maps: vec!["mounted".into()],
+            ..KafkaPod::default()
+        }];
+        let input = PruneInput {
+            cluster: &cluster,
+            watched: &WatchedObjects {
+                pods,
+                objects: objects.into(),
+            },
+            desired: [(ConfigMap, "wanted")].into(),
+            in_templates: in_templates.map(|name| [name.to_owned()].into()),
+        };
+        plan_pruning(&input)
+            .delete
+            .iter()
+            .map(|object| object.name.clone())
+            .collect()
+    }
+
+    #[test]
+    fn only_owned_unwanted_and_unused_objects_are_deleted() {
+        assert_eq!(deleted("node-0", Some("wanted")), ["old", "old-service"]);
+    }
+
+    #[test]
+    fn a_config_map_stays_while_a_future_pod_may_mount_it() {
+        for (pod, in_templates) in [("node-0", Some("old")), ("node-0", None), ("another-0", Some("wanted"))] {
+            assert_eq!(deleted(pod, in_templates), ["old-service"], "{pod} {in_templates:?}");
+        }
+    }
+}

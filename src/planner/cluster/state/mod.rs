@@ -1,0 +1,72 @@
+//! Decides the cluster state that the objects are rendered from: node ids, zones, volumes, and the listeners that stay open.
+
+pub mod unbound_volumes;
+pub mod volumes_in_use;
+
+use super::listeners::files;
+use super::snapshot::objects::Undecided;
+use crate::model::listener_changes::ListenerRecords;
+use crate::model::validate::facts::Claim;
+use crate::model::{Cluster, ClusterState, Zones};
+use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads};
+use crate::render::ObjectKind;
+use jiff::Timestamp;
+
+pub struct StatePlan {
+    pub state: ClusterState,
+    /// Unusual changes, for the log.
+    pub notes: Vec<String>,
+}
+
+/// Assigns zones to new nodes, follows the listeners of the spec, and marks the nodes that the spec no longer has.
+pub fn with_nodes(view: KubernetesView<'_>, zones: &Zones) -> ClusterState {
+    let (cluster, mut state) = (view.cluster, view.state.clone());
+    zones.assign(&mut state, &cluster.pools);
+    // A StatefulSet that the watch doesn't have yet triggers another reconciliation.
+    let sets = view.watched.of_kind(ObjectKind::StatefulSet);
+    let own = sets.filter(|set| set.owner_uid.as_ref() == Some(&cluster.uid));
+    let existing: Vec<i32> = own
+        .filter_map(|set| set.name.rsplit_once('-')?.1.parse().ok())
+        .collect();
+    if !state.bootstrapped || existing.is_empty() {
+        // No broker runs that clients could be connected to.
+        state.observed.listeners = ListenerRecords::default();
+    }
+    let mut state = with_listeners(state, cluster, view.now);
+    state.part(&cluster.pools, existing);
+    state
+}
+
+/// Former addresses of listeners stay open for the overlap.
+pub fn with_listeners(mut state: ClusterState, cluster: &Cluster, now: Timestamp) -> ClusterState {
+    let overlap = cluster.maintenance.listener_overlap;
+    state
+        .observed
+        .listeners
+        .follow(&cluster.listeners, state.bootstrapped, overlap, now);
+    state
+}
+
+/// `claims` are the existing PVCs.
+pub fn plan_volumes(view: KubernetesView<'_>, claims: &[Claim], live: &ObjectReads) -> Result<StatePlan, Undecided> {
+    let mut state = view.state.clone();
+    let mut notes = unbound_volumes::replace(view.cluster, &mut state, claims, live)?;
+    notes.extend(volumes_in_use::follow(view.cluster, &mut state, view.watched, live)?);
+    Ok(StatePlan { state, notes })
+}
+
+/// Removes former listeners whose Secrets were deleted, because no broker could start with them.
+pub fn plan_former_listeners(view: KubernetesView<'_>, live: &ObjectReads) -> Result<StatePlan, Undecided> {
+    let (mut state, mut notes) = (view.state.clone(), Vec::new());
+    for former in view.state.observed.listeners.kept() {
+        if !files::exist(&former, live)? {
+            notes.push(format!(
+                "a Secret of the former listener {} was deleted; removing that listener now",
+                former.name
+            ));
+            state.observed.listeners.remove(&former);
+            state = with_listeners(state, view.cluster, view.now);
+        }
+    }
+    Ok(StatePlan { state, notes })
+}
