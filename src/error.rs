@@ -62,6 +62,8 @@ pub enum ReconcileError {
         namespace: String,
         name: String,
     },
+    #[error("the operator can't read the {kind} {name} that it has rendered: report this as a bug")]
+    CachedObject { kind: &'static str, name: String },
     #[error("make a certificate for {what}")]
     Certificate {
         what: String,
@@ -140,7 +142,7 @@ impl ReconcileError {
                 _ => ErrorCategory::Connection,
             },
             Self::Timeout { .. } => ErrorCategory::Timeout,
-            Self::Content { .. } => ErrorCategory::Content,
+            Self::Content { .. } | Self::CachedObject { .. } => ErrorCategory::Content,
             Self::IdentityLost { .. } => ErrorCategory::IdentityLost,
             Self::Foreign { .. } | Self::OtherCluster { .. } => ErrorCategory::Foreign,
             Self::Former { .. } => ErrorCategory::Former,

@@ -9,9 +9,9 @@ use crate::planner::ready_state::ReadyState;
 use std::fmt::Debug;
 use std::time::Duration;
 
-impl ReadyState {
-    /// A request of the operator has failed.
-    pub fn failed(error: &ReconcileError) -> Self {
+/// A request of the operator has failed.
+impl From<&ReconcileError> for ReadyState {
+    fn from(error: &ReconcileError) -> Self {
         if error.is_rejection() || error.category() == ErrorCategory::Foreign {
             return Self::refused("Rejected", &error.chain());
         }
@@ -21,7 +21,7 @@ impl ReadyState {
 
 impl From<ReconcileError> for ReadyState {
     fn from(error: ReconcileError) -> Self {
-        Self::failed(&error)
+        Self::from(&error)
     }
 }
 

@@ -70,7 +70,7 @@ pub async fn all(kubernetes: &Kubernetes, namespace: &str, objects: &[HashedObje
     });
     let work: Vec<_> = unsettled
         .map(|(key, desired)| async move {
-            Box::pin(write_if_different(kubernetes, key, &desired.object(), desired.hash)).await
+            Box::pin(write_if_different(kubernetes, key, &desired.object()?, desired.hash)).await
         })
         .collect();
     run_concurrently(work).await?;
@@ -215,13 +215,13 @@ pub async fn unwatched(
     desired: &HashedObject,
 ) -> Result<ApplyResult, ReconcileError> {
     let key = desired.key(namespace);
-    write_if_different(kubernetes, key, &desired.object(), desired.hash).await
+    write_if_different(kubernetes, key, &desired.object()?, desired.hash).await
 }
 
 /// Creates an object that a live read in the same reconciliation found missing.
 pub async fn absent(kubernetes: &Kubernetes, namespace: &str, desired: &HashedObject) -> Result<(), ReconcileError> {
     let key = desired.key(namespace);
-    let live = patch(kubernetes, &key, &stamped(&desired.object()).body).await?;
+    let live = patch(kubernetes, &key, &stamped(&desired.object()?).body).await?;
     record(kubernetes, key, desired.hash, &live);
     Ok(())
 }

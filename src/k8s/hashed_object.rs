@@ -1,6 +1,7 @@
 //! A desired object in the form in which it's cached between reconciliations.
 
 use super::applied_cache::{ObjectKey, text_hash};
+use crate::error::ReconcileError;
 use crate::render::{DesiredObject, ObjectKind};
 use serde_json::Value;
 use std::fmt;
@@ -87,12 +88,14 @@ impl HashedObject {
     }
 
     /// Parses the object.
-    pub fn object(&self) -> DesiredObject {
-        // The text was written from a value, so it can be read. The API server would reject `null`.
-        DesiredObject {
-            kind: self.kind,
-            name: self.name.clone(),
-            body: self.texts.parse(self.start, self.length).unwrap_or_default(),
+    pub fn object(&self) -> Result<DesiredObject, ReconcileError> {
+        let (kind, name) = (self.kind, self.name.clone());
+        match self.texts.parse(self.start, self.length) {
+            Some(body) => Ok(DesiredObject { kind, name, body }),
+            None => Err(ReconcileError::CachedObject {
+                kind: kind.as_str(),
+                name,
+            }),
         }
     }
 
@@ -119,6 +122,17 @@ mod tests {
     use serde_json::json;
 
     #[test]
+    fn an_object_that_cannot_be_parsed_is_an_error() {
+        let body = (0..200).fold(json!(1), |inner, _| json!([inner]));
+        let object = HashedObject::from(DesiredObject {
+            kind: ObjectKind::Service,
+            name: "deep".into(),
+            body,
+        });
+        assert!(object.object().err().unwrap().to_string().contains("Service deep"));
+    }
+
+    #[test]
     fn compressed_objects_have_the_same_content_and_hash_in_less_memory() {
         let object = |number: usize| DesiredObject {
             kind: ObjectKind::ConfigMap,
@@ -130,7 +144,7 @@ mod tests {
         let used = allocation_counter::measure(|| compressed = HashedObject::compressed(&objects)).bytes_current;
         assert_eq!(compressed.len(), objects.len());
         for (compressed, object) in compressed.iter().zip(objects) {
-            assert_eq!(compressed.object().body, object.body);
+            assert_eq!(compressed.object().unwrap().body, object.body);
             assert_eq!(compressed.hash, HashedObject::from(object).hash);
         }
         let plain: usize = compressed.iter().map(HashedObject::bytes).sum();

@@ -319,3 +319,35 @@ fn the_cluster_controller_and_the_dry_run_decide_nothing() {
         Vec::<String>::new()
     );
 }
+
+/// A call of a method needs no import, so methods in other files would hide cycles.
+#[test]
+fn the_methods_of_reconcilers_and_planners_are_in_the_file_of_their_type() {
+    let mut spread = Vec::new();
+    for path in source_files()
+        .iter()
+        .filter(|path| path.starts_with("controller") || path.starts_with("planner"))
+    {
+        let mut defined = BTreeSet::new();
+        let mut implemented = BTreeSet::new();
+        for item in &parsed(path).items {
+            match item {
+                syn::Item::Struct(syn::ItemStruct { ident, .. }) | syn::Item::Enum(syn::ItemEnum { ident, .. }) => {
+                    defined.insert(ident.to_string());
+                }
+                syn::Item::Impl(block) if block.trait_.is_none() => {
+                    if let syn::Type::Path(of) = &*block.self_ty {
+                        implemented.insert(of.path.segments.last().unwrap().ident.to_string());
+                    }
+                }
+                _ => {}
+            }
+        }
+        spread.extend(
+            implemented
+                .difference(&defined)
+                .map(|name| format!("{name} in {}", path.display())),
+        );
+    }
+    assert_eq!(spread, Vec::<String>::new());
+}

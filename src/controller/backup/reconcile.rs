@@ -93,7 +93,7 @@ pub async fn reconcile(
         .reconcile(
             context,
             key,
-            &granted.as_ref().map(|()| handle).map_err(ReadyState::failed),
+            &granted.as_ref().map(|()| handle).map_err(ReadyState::from),
             cache,
         )
         .await;

@@ -47,10 +47,11 @@ async fn apply_template(
     update: TemplateUpdate,
 ) -> Result<(), ReconcileError> {
     let live = request::get(context, &key).await?;
-    let kept = live.as_ref().filter(|live| update.keeps(live, &desired.object()));
+    let object = desired.object()?;
+    let kept = live.as_ref().filter(|live| update.keeps(live, &object));
     let (child, mark) = match kept {
-        Some(live) => (with_template_of(live, &desired.object()), mark(desired, &update)),
-        None => (desired.object(), desired.hash),
+        Some(live) => (with_template_of(live, &object), mark(desired, &update)),
+        None => (object, desired.hash),
     };
     let comparison = apply::compared(&key, live, &child)?;
     apply::settle(context, key, comparison, mark).await?;
@@ -90,7 +91,7 @@ impl NodeRestart<'_> {
         let Some(change) = change else {
             return Ok(self.remove(how).await?.refusal());
         };
-        if !self.is_repair && loses_disk(&change.live.data, &change.desired.object().body) {
+        if !self.is_repair && loses_disk(&change.live.data, &change.object.body) {
             // The template gets an empty volume only once the pod is stopping, which takes seconds. If the operator fails
             // in between, the next pod has the previous volume and restarts again.
             let removal = self.remove(how).await?;
@@ -126,6 +127,7 @@ struct Change<'a> {
     key: ObjectKey,
     live: DynamicObject,
     desired: &'a HashedObject,
+    object: DesiredObject,
 }
 
 impl<'a> Change<'a> {
@@ -137,23 +139,25 @@ impl<'a> Change<'a> {
     ) -> Result<Option<Self>, ReconcileError> {
         let key = desired.key(namespace);
         let live = request::get(context, &key).await?;
-        let live = live.filter(|live| revision(&live.data) != revision(&desired.object().body));
+        let object = desired.object()?;
+        let live = live.filter(|live| revision(&live.data) != revision(&object.body));
         Ok(live.map(|live| Self {
             context,
             key,
             live,
             desired,
+            object,
         }))
     }
 
     async fn make(&self) -> Result<(), ReconcileError> {
-        self.write(&self.desired.object(), self.desired.hash).await
+        self.write(&self.object, self.desired.hash).await
     }
 
     /// Restores the template that the pod runs, because the pod isn't restarted after all.
     async fn take_back(&self) -> Result<(), ReconcileError> {
         let runs = revision(&self.live.data).unwrap_or_default().to_owned();
-        let child = with_template_of(&self.live, &self.desired.object());
+        let child = with_template_of(&self.live, &self.object);
         self.write(&child, mark(self.desired, &TemplateUpdate::InTurn { runs }))
             .await
     }

@@ -7,7 +7,9 @@ use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::status;
 use crate::planner::security_controls;
 use crate::render::input::Input;
-use crate::render::{self, DesiredObject, ObjectKind};
+use crate::render::{
+    DesiredObject, ObjectKind, {self},
+};
 use serde_json::Value;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -104,7 +106,11 @@ impl RenderedCluster {
             .collect();
         let sets = self.stateful_sets.iter();
         sets.filter(move |desired| {
-            missing.is_empty() || !config_maps_of(&desired.object().body).any(|name| missing.contains(name))
+            // One that can't be parsed fails when it's applied.
+            missing.is_empty()
+                || !desired
+                    .object()
+                    .is_ok_and(|set| config_maps_of(&set.body).any(|name| missing.contains(name)))
         })
     }
 }

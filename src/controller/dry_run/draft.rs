@@ -2,9 +2,11 @@
 
 use crate::controller::cluster::render_cache::{RenderedCluster, render_input};
 use crate::controller::context::Context;
+use crate::k8s::applied_cache::ObjectKey;
 use crate::model::validate::facts::ValidationFacts;
 use crate::planner::cluster::certificates::forecast::CertificateForecast;
 use crate::planner::cluster::input::ClusterInput;
+use crate::render::ObjectKind;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -21,6 +23,10 @@ pub struct Draft<'a> {
 }
 
 impl Draft<'_> {
+    pub fn key(&self, kind: ObjectKind, name: &str) -> ObjectKey {
+        ObjectKey::new(kind, &self.input.cluster.names.namespace, name)
+    }
+
     pub fn render(&self, input: &ClusterInput) -> Arc<RenderedCluster> {
         let serials = &input.snapshot.certificates.nodes.serials;
         RenderedCluster::of(&render_input(input, &self.settings, serials, &self.withheld), None)

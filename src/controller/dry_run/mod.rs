@@ -232,7 +232,7 @@ async fn fill(
         of_pods.chain(&mut preview.settings),
         &draft.input.resource.spec.tuning.config,
     );
-    draft.objects(&rendered, preview).await
+    objects::describe(draft, &rendered, preview).await
 }
 
 fn hibernation_note(input: &ClusterInput) -> Option<&'static str> {

@@ -9,7 +9,7 @@ use crate::k8s::apply::HashedObject;
 use crate::k8s::{compare, request};
 use crate::planner::cluster::forecast::Forecast;
 use crate::planner::rolling_update::{PodToRestart, RestartReason};
-use crate::render::{CONFIG_HASH, DesiredObject, ObjectKind, PREPARE, labels};
+use crate::render::{CONFIG_HASH, ObjectKind, PREPARE, labels};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
@@ -48,7 +48,7 @@ impl PodComparison<'_> {
         let pod = format!("{set}-0");
         let live = self.live.iter().find(|live| live.name_any() == pod);
         let wanted = self.rendered.stateful_sets.iter().find(|desired| desired.name == set);
-        let wanted = wanted.map(HashedObject::object);
+        let wanted = wanted.map(HashedObject::object).transpose()?;
         let template = wanted.as_ref().and_then(|set| set.body.pointer("/spec/template"));
         let differs = match (live, template) {
             (Some(live), Some(template)) => {
@@ -90,7 +90,10 @@ impl PodComparison<'_> {
         let key = ObjectKey::new(ObjectKind::ConfigMap, &self.draft.input.cluster.names.namespace, &old);
         let old = request::get(self.draft.context, &key).await?;
         let old = old.and_then(|old| properties(&old.data).map(str::to_owned));
-        let new = self.config_map(template, volume);
+        let new = self
+            .config_map(template, volume)
+            .map(HashedObject::object)
+            .transpose()?;
         let new = new.as_ref().and_then(|map| properties(&map.body));
         Ok(match (old, new) {
             (Some(old), Some(new)) => settings::of_files(&old, new),
@@ -98,13 +101,12 @@ impl PodComparison<'_> {
         })
     }
 
-    fn config_map(&self, template: &Value, volume: &str) -> Option<DesiredObject> {
+    fn config_map(&self, template: &Value, volume: &str) -> Option<&HashedObject> {
         let volumes = template.pointer("/spec/volumes")?.as_array()?;
         let is = |one: &&Value| one.get("name").and_then(Value::as_str) == Some(volume);
         let name = volumes.iter().find(is)?.pointer("/configMap/name")?.as_str()?;
         let mut all = self.rendered.children();
         all.find(|child| child.kind == ObjectKind::ConfigMap && child.name == name)
-            .map(HashedObject::object)
     }
 }
 

@@ -2,7 +2,8 @@
 //! and was applied to this very topic, and if no other resource asks for the topic. All other resources are released at
 //! once, and their topics stay.
 
-use super::{AT_MOST, HELD, Reconciliation};
+use super::cache::TopicsCache;
+use super::reconciliation::{AT_MOST, HELD, Reconciliation};
 use crate::api::{KafkaTopic, ProductionKafka, Team, TeamResource};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
@@ -10,7 +11,9 @@ use crate::controller::context::Context;
 use crate::controller::queue::requeue::{PENDING, SOON};
 use crate::controller::resource;
 use crate::error::{ReconcileError, in_kafka};
-use crate::k8s::finalizers::{self, Finalizer};
+use crate::k8s::finalizers::{
+    Finalizer, {self},
+};
 use crate::k8s::request::{allowed, bounded};
 use crate::kafka::TopicId;
 use crate::kafka::errors::ErrorCode;
@@ -18,7 +21,9 @@ use crate::kafka::internal_topics::is_internal;
 use crate::model::names::ClusterKey;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
-use crate::planner::topic::{self, FINALIZER, has_finalizer, name_of};
+use crate::planner::topic::{
+    FINALIZER, has_finalizer, name_of, {self},
+};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use kube::core::{ApiResource, DynamicObject};
@@ -37,140 +42,157 @@ enum End {
     Wait,
 }
 
-impl Reconciliation<'_> {
-    /// Releases resources while the cluster can't be reached. If the cluster doesn't exist, that's all of them,
-    /// otherwise only those whose topics stay.
-    pub(crate) async fn release_without_cluster(&mut self) -> Result<(), ReconcileError> {
-        let mut with_finalizer = self.with_finalizer();
-        if with_finalizer.is_empty() {
-            return Ok(());
+/// Releases resources while the cluster can't be reached. If the cluster doesn't exist, that's all of them,
+/// otherwise only those whose topics stay.
+pub(crate) async fn release_without_cluster(reconciliation: &mut Reconciliation<'_>) -> Result<(), ReconcileError> {
+    let mut with_finalizer = with_finalizer(&reconciliation.leaving);
+    if with_finalizer.is_empty() {
+        return Ok(());
+    }
+    let is_there = deletion_protection::cluster_exists(reconciliation.context, reconciliation.key).await?;
+    with_finalizer.retain(|topic| !is_there || !topic::is_deleted_with_resource(topic));
+    remove_finalizers(reconciliation.context, with_finalizer).await
+}
+
+/// Resources that are being deleted and still have the finalizer.
+fn with_finalizer(leaving: &[Arc<KafkaTopic>]) -> Vec<Arc<KafkaTopic>> {
+    let with_finalizer = leaving.iter().filter(|topic| has_finalizer(topic));
+    with_finalizer.cloned().collect()
+}
+
+/// Removes the finalizers. Each is tried, even if others fail.
+async fn remove_finalizers(context: &Context, topics: Vec<Arc<KafkaTopic>>) -> Result<(), ReconcileError> {
+    let all = topics.into_iter().map(|topic| (topic, Finalizer::Remove)).collect();
+    let ended = finalizers::of_each(context, FINALIZER, all).await?;
+    ended.into_iter().try_for_each(|(_, ended)| ended)
+}
+
+/// Deletes topics, and releases the resources that have nothing left to delete.
+pub(crate) async fn delete_topics(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+) -> Result<(), ReconcileError> {
+    forget_deleted(reconciliation.cache);
+    let claimed: HashSet<String> = reconciliation.staying.iter().map(|topic| name_of(topic)).collect();
+    let (mut asked, mut free) = (BTreeMap::new(), Vec::new());
+    for topic in with_finalizer(&reconciliation.leaving) {
+        match end_of(reconciliation, &topic, &claimed) {
+            End::Stays => free.push(topic),
+            End::Wait => reconciliation.requeue.wait(PENDING),
+            End::Delete(_) if asked.len() == AT_MOST => {
+                reconciliation.cache.pending = true;
+                reconciliation.requeue.sooner(Duration::ZERO);
+            }
+            End::Delete(id) => drop(asked.insert(id, topic)),
         }
-        let is_there = deletion_protection::cluster_exists(self.context, self.key).await?;
-        with_finalizer.retain(|topic| !is_there || !topic::is_deleted_with_resource(topic));
-        self.remove_finalizers(with_finalizer).await
     }
-
-    /// Resources that are being deleted and still have the finalizer.
-    fn with_finalizer(&self) -> Vec<Arc<KafkaTopic>> {
-        let with_finalizer = self.leaving.iter().filter(|topic| has_finalizer(topic));
-        with_finalizer.cloned().collect()
+    remove_finalizers(reconciliation.context, free).await?;
+    if asked.is_empty() {
+        return Ok(());
     }
-
-    /// Removes the finalizers. Each is tried, even if others fail.
-    async fn remove_finalizers(&self, topics: Vec<Arc<KafkaTopic>>) -> Result<(), ReconcileError> {
-        let all = topics.into_iter().map(|topic| (topic, Finalizer::Remove)).collect();
-        let ended = finalizers::of_each(self.context, FINALIZER, all).await?;
-        ended.into_iter().try_for_each(|(_, ended)| ended)
+    let mut live = Live::default();
+    live.read(
+        reconciliation.context,
+        reconciliation.key,
+        &reconciliation.key.namespace,
+    )
+    .await?;
+    let is_owner = |team: &&Team| {
+        asked
+            .values()
+            .any(|topic| teams::is_within(&name_of(topic), &team.topic_prefixes))
+    };
+    for team in handle.cluster.teams.iter().filter(is_owner).collect::<Vec<_>>() {
+        let mut own = Live::default();
+        allowed(
+            own.read(reconciliation.context, reconciliation.key, &team.namespace)
+                .await,
+        )?;
+        live.claimed.extend(
+            own.claimed
+                .into_iter()
+                .filter(|name| teams::is_within(name, &team.topic_prefixes)),
+        );
+        live.doomed.extend(own.doomed);
     }
+    // One commit may remove a team together with its namespace.
+    if asked.values().any(|topic| topic.team().is_some()) {
+        let (key, api) = (
+            reconciliation.key,
+            Api::<ProductionKafka>::namespaced(reconciliation.context.client.clone(), &reconciliation.key.namespace),
+        );
+        let cluster = bounded("get", "ProductionKafka", &key.namespace, &key.name, api.get(&key.name)).await?;
+        asked.retain(|_, topic| teams::topic_rejection(topic, &cluster.spec.teams).is_none());
+    }
+    asked.retain(|_, topic| live.allows(topic));
+    reconciliation.cache.pending = true;
+    reconciliation.requeue.wait(PENDING);
+    delete(reconciliation, handle, asked).await
+}
 
-    /// Deletes topics, and releases the resources that have nothing left to delete.
-    pub(crate) async fn leave(&mut self, handle: &ClusterHandle) -> Result<(), ReconcileError> {
-        self.forget_deleted();
-        let claimed: HashSet<String> = self.staying.iter().map(|topic| name_of(topic)).collect();
-        let (mut asked, mut free) = (BTreeMap::new(), Vec::new());
-        for topic in self.with_finalizer() {
-            match self.end(&topic, &claimed) {
-                End::Stays => free.push(topic),
-                End::Wait => self.requeue.wait(PENDING),
-                End::Delete(_) if asked.len() == AT_MOST => {
-                    self.known.pending = true;
-                    self.requeue.sooner(Duration::ZERO);
-                }
-                End::Delete(id) => drop(asked.insert(id, topic)),
+fn end_of(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic, claimed: &HashSet<String>) -> End {
+    let name = name_of(topic);
+    if !topic::is_deleted_with_resource(topic) || claimed.contains(&name) || is_internal(&name) {
+        return End::Stays;
+    }
+    let created = reconciliation.cache.resources.get(&topic.full_name());
+    let created = created.and_then(|known| known.created);
+    match reconciliation.cache.snapshot.topics.get(&name) {
+        // Kafka has just created the topic, and brokers may not know it yet.
+        None if created.is_some_and(|at| !resource::is_older(Some(at), HELD, reconciliation.context.now())) => {
+            End::Wait
+        }
+        Some(found) if reconciliation.cache.deleted.contains(&found.id) => End::Wait,
+        Some(found) if created.is_some() || reconciliation.cache.applied(topic).topic == Some(found.id) => {
+            End::Delete(found.id)
+        }
+        None | Some(_) => End::Stays,
+    }
+}
+
+/// Forgets deleted topics that Kafka doesn't list any more.
+fn forget_deleted(cache: &mut TopicsCache) {
+    if cache.deleted.is_empty() {
+        return;
+    }
+    let there: HashSet<TopicId> = cache.snapshot.topics.values().map(|found| found.id).collect();
+    cache.deleted.retain(|id| there.contains(id));
+}
+
+async fn delete(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    doomed: BTreeMap<TopicId, Arc<KafkaTopic>>,
+) -> Result<(), ReconcileError> {
+    if doomed.is_empty() {
+        return Ok(());
+    }
+    let names: Vec<String> = doomed.values().map(|topic| name_of(topic)).collect();
+    tracing::info!(topics = ?names, "deleting topics whose KafkaTopics are deleted");
+    let outcomes = handle.admin.delete_topics(doomed.keys().copied().collect()).await;
+    for (id, outcome) in outcomes.map_err(in_kafka("delete topics"))? {
+        match outcome {
+            Ok(()) => drop(reconciliation.cache.deleted.insert(id)),
+            Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_ID => {}
+            Err(error) => {
+                let Some(topic) = doomed.get(&id) else { continue };
+                let message = format!(
+                    "Kafka doesn't delete topic {}: {error}; to delete this resource and keep the topic, set spec.deletionPolicy to Orphan",
+                    name_of(topic)
+                );
+                let ready_state = ReadyState::refused("KafkaRefused", &message);
+                super::status::write(
+                    reconciliation.context,
+                    topic,
+                    &ready_state,
+                    &reconciliation.cache.applied(topic),
+                )
+                .await?;
+                reconciliation.requeue.wait(SOON);
             }
         }
-        self.remove_finalizers(free).await?;
-        if asked.is_empty() {
-            return Ok(());
-        }
-        let mut live = Live::default();
-        live.read(self.context, self.key, &self.key.namespace).await?;
-        let is_owner = |team: &&Team| {
-            asked
-                .values()
-                .any(|topic| teams::is_within(&name_of(topic), &team.topic_prefixes))
-        };
-        for team in handle.cluster.teams.iter().filter(is_owner).collect::<Vec<_>>() {
-            let mut own = Live::default();
-            allowed(own.read(self.context, self.key, &team.namespace).await)?;
-            live.claimed.extend(
-                own.claimed
-                    .into_iter()
-                    .filter(|name| teams::is_within(name, &team.topic_prefixes)),
-            );
-            live.doomed.extend(own.doomed);
-        }
-        // One commit may remove a team together with its namespace.
-        if asked.values().any(|topic| topic.team().is_some()) {
-            let (key, api) = (
-                self.key,
-                Api::<ProductionKafka>::namespaced(self.context.client.clone(), &self.key.namespace),
-            );
-            let cluster = bounded("get", "ProductionKafka", &key.namespace, &key.name, api.get(&key.name)).await?;
-            asked.retain(|_, topic| teams::topic_rejection(topic, &cluster.spec.teams).is_none());
-        }
-        asked.retain(|_, topic| live.allows(topic));
-        self.known.pending = true;
-        self.requeue.wait(PENDING);
-        self.delete(handle, asked).await
     }
-
-    fn end(&self, topic: &KafkaTopic, claimed: &HashSet<String>) -> End {
-        let name = name_of(topic);
-        if !topic::is_deleted_with_resource(topic) || claimed.contains(&name) || is_internal(&name) {
-            return End::Stays;
-        }
-        let created = self.known.resources.get(&topic.full_name());
-        let created = created.and_then(|known| known.created);
-        match self.known.snapshot.topics.get(&name) {
-            // Kafka has just created the topic, and brokers may not know it yet.
-            None if created.is_some_and(|at| !resource::is_older(Some(at), HELD, self.context.now())) => End::Wait,
-            Some(found) if self.known.deleted.contains(&found.id) => End::Wait,
-            Some(found) if created.is_some() || self.known.applied(topic).topic == Some(found.id) => {
-                End::Delete(found.id)
-            }
-            None | Some(_) => End::Stays,
-        }
-    }
-
-    /// Forgets deleted topics that Kafka doesn't list any more.
-    fn forget_deleted(&mut self) {
-        if self.known.deleted.is_empty() {
-            return;
-        }
-        let there: HashSet<TopicId> = self.known.snapshot.topics.values().map(|found| found.id).collect();
-        self.known.deleted.retain(|id| there.contains(id));
-    }
-
-    async fn delete(
-        &mut self,
-        handle: &ClusterHandle,
-        doomed: BTreeMap<TopicId, Arc<KafkaTopic>>,
-    ) -> Result<(), ReconcileError> {
-        if doomed.is_empty() {
-            return Ok(());
-        }
-        let names: Vec<String> = doomed.values().map(|topic| name_of(topic)).collect();
-        tracing::info!(topics = ?names, "deleting topics whose KafkaTopics are deleted");
-        let outcomes = handle.admin.delete_topics(doomed.keys().copied().collect()).await;
-        for (id, outcome) in outcomes.map_err(in_kafka("delete topics"))? {
-            match outcome {
-                Ok(()) => drop(self.known.deleted.insert(id)),
-                Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_ID => {}
-                Err(error) => {
-                    let Some(topic) = doomed.get(&id) else { continue };
-                    let message = format!(
-                        "Kafka doesn't delete topic {}: {error}; to delete this resource and keep the topic, set spec.deletionPolicy to Orphan",
-                        name_of(topic)
-                    );
-                    let ready_state = ReadyState::refused("KafkaRefused", &message);
-                    super::status::write(self.context, topic, &ready_state, &self.known.applied(topic)).await?;
-                    self.requeue.wait(SOON);
-                }
-            }
-        }
-        Ok(())
-    }
+    Ok(())
 }
 
 /// The cluster's `KafkaTopic`s, read from the API server instead of the cache. This includes resources that this

@@ -3,7 +3,7 @@
 
 use super::applied::AppliedConfig;
 use super::cache::RejectedChange;
-use super::{AT_MOST, Reconciliation};
+use super::reconciliation::{AT_MOST, Reconciliation};
 use crate::api::{KafkaTopic, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::queue::requeue::PENDING;
@@ -16,7 +16,9 @@ use crate::kafka::errors::{BrokerError, ErrorCode};
 use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::model::backoff::{backoff, is_waiting};
 use crate::planner::ready_state::ReadyState;
-use crate::planner::topic::{self, Owners, Step};
+use crate::planner::topic::{
+    Owners, Step, {self},
+};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -115,158 +117,166 @@ impl Steps {
     }
 }
 
-impl Reconciliation<'_> {
-    /// Whether the resource is new, its topic isn't, and a resource that can't be read may manage that topic.
-    fn may_belong_to_another(&self, topic: &KafkaTopic) -> bool {
-        let has_created = self
-            .known
-            .resources
-            .get(&topic.full_name())
-            .is_some_and(|known| known.created.is_some() || known.applied.is_some());
-        self.completeness == Completeness::Unknown
-            && !topic::was_applied(topic)
-            && !has_created
-            && self.known.snapshot.topics.contains_key(&topic::name_of(topic))
-    }
+/// Whether the resource is new, its topic isn't, and a resource that can't be read may manage that topic.
+fn may_belong_to_another(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic) -> bool {
+    let has_created = reconciliation
+        .cache
+        .resources
+        .get(&topic.full_name())
+        .is_some_and(|known| known.created.is_some() || known.applied.is_some());
+    reconciliation.completeness == Completeness::Unknown
+        && !topic::was_applied(topic)
+        && !has_created
+        && reconciliation
+            .cache
+            .snapshot
+            .topics
+            .contains_key(&topic::name_of(topic))
+}
 
-    /// Collects the next step of each topic. The states of topics that need nothing are added to `verdicts`. Returns an
-    /// error if this process isn't the leader any more.
-    pub(crate) fn steps(
-        &mut self,
-        handle: &ClusterHandle,
-        owners: &Owners,
-        learnt: bool,
-        ready_states: &mut BTreeMap<String, ReadyState>,
-    ) -> Result<Steps, ReconcileError> {
-        let mut steps = Steps::default();
-        for topic in self.staying.clone() {
-            if self.may_belong_to_another(&topic) {
-                ready_states.insert(topic.full_name(), resource::owner_unknown());
+/// Collects the next step of each topic. The states of topics that need nothing are added to `verdicts`. Returns an
+/// error if this process isn't the leader any more.
+pub(crate) fn steps(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    owners: &Owners,
+    learnt: bool,
+    ready_states: &mut BTreeMap<String, ReadyState>,
+) -> Result<Steps, ReconcileError> {
+    let mut steps = Steps::default();
+    for topic in reconciliation.staying.clone() {
+        if may_belong_to_another(reconciliation, &topic) {
+            ready_states.insert(topic.full_name(), resource::owner_unknown());
+            continue;
+        }
+        match next_step(reconciliation, &topic, handle, owners, learnt) {
+            None => continue,
+            // Before the finalizer is in place, nothing is reported except why it can't be written.
+            Some(Step::Report(_) | Step::InPlace(_)) if !reconciliation.is_held(&topic) => continue,
+            Some(Step::InPlace(ready_state)) => {
+                let found = reconciliation.cache.snapshot.topics.get(&topic::name_of(&topic));
+                let applied = found.map(|found| AppliedConfig::all(&topic, found));
+                let known = reconciliation.cache.of(&topic);
+                (known.applied, known.created) = (applied, None);
+                ready_states.insert(topic.full_name(), ready_state);
                 continue;
             }
-            match self.next(&topic, handle, owners, learnt) {
-                None => continue,
-                // Before the finalizer is in place, nothing is reported except why it can't be written.
-                Some(Step::Report(_) | Step::InPlace(_)) if !self.is_held(&topic) => continue,
-                Some(Step::InPlace(ready_state)) => {
-                    let found = self.known.snapshot.topics.get(&topic::name_of(&topic));
-                    let applied = found.map(|found| AppliedConfig::all(&topic, found));
-                    let known = self.known.of(&topic);
-                    (known.applied, known.created) = (applied, None);
-                    ready_states.insert(topic.full_name(), ready_state);
-                    continue;
-                }
-                Some(Step::Report(ready_state)) => {
-                    ready_states.insert(topic.full_name(), ready_state);
-                    continue;
-                }
-                Some(_) if steps.of.len() >= AT_MOST => {
-                    self.requeue.sooner(Duration::ZERO);
-                    continue;
-                }
-                // The topic would stay behind if the resource were deleted before it has its finalizer.
-                Some(Step::Create(_)) if !self.is_held(&topic) => continue,
-                Some(Step::Create(new)) => steps.create.push(new),
-                Some(Step::AddPartitions(more)) => steps.partitions.push(more),
-                Some(Step::Configure(change)) => steps.configure.push(change),
-            }
-            steps.of.insert(topic::name_of(&topic), topic);
-        }
-        if steps.of.is_empty() {
-            return Ok(steps);
-        }
-        self.context.ensure_leader()?;
-        self.known.pending = true;
-        self.requeue.wait(PENDING);
-        Ok(steps)
-    }
-
-    /// The next step for a topic; `None` if nothing new is known of it.
-    fn next(&mut self, topic: &KafkaTopic, handle: &ClusterHandle, owners: &Owners, learnt: bool) -> Option<Step> {
-        let generation = topic.metadata.generation;
-        let known = self.known.of(topic);
-        if !learnt && known.settled.is_some() && known.settled == generation {
-            return None;
-        }
-        if let Some(refusal) = topic::rejection(topic, &handle.cluster, owners) {
-            return Some(Step::Report(refusal));
-        }
-        let now = self.context.now();
-        let refused = known.refused.as_ref();
-        let refused =
-            refused.filter(|refused| refused.generation == generation && is_waiting(refused.retry, LONGEST_RETRY, now));
-        if let Some(refused) = refused {
-            return Some(Step::Report(ReadyState::refused("KafkaRefused", &refused.problem)));
-        }
-        if !learnt && known.asked {
-            self.known.pending = true;
-            self.requeue.wait(PENDING);
-            return None;
-        }
-        let found = self.known.snapshot.topics.get(&topic::name_of(topic));
-        if found.is_some_and(|found| self.known.deleted.contains(&found.id)) {
-            let message = format!(
-                "topic {} is being deleted with an earlier KafkaTopic; it's created again afterwards",
-                topic::name_of(topic)
-            );
-            return Some(Step::Report(ReadyState::waiting("Deleting", &message)));
-        }
-        let applied = self.known.applied(topic).config;
-        Some(topic::next_step(topic, &handle.cluster, found, &applied))
-    }
-
-    /// Remembers the result of each change. Returns the states to report.
-    pub(crate) fn note_changes(
-        &mut self,
-        taken: ChangeResults,
-    ) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
-        let mut ready_states = BTreeMap::new();
-        for outcome in taken.outcomes {
-            if let Some(topic) = taken.of.get(&outcome.name)
-                && let Some(ready_state) = self.note(topic, outcome)
-            {
+            Some(Step::Report(ready_state)) => {
                 ready_states.insert(topic.full_name(), ready_state);
+                continue;
             }
+            Some(_) if steps.of.len() >= AT_MOST => {
+                reconciliation.requeue.sooner(Duration::ZERO);
+                continue;
+            }
+            // The topic would stay behind if the resource were deleted before it has its finalizer.
+            Some(Step::Create(_)) if !reconciliation.is_held(&topic) => continue,
+            Some(Step::Create(new)) => steps.create.push(new),
+            Some(Step::AddPartitions(more)) => steps.partitions.push(more),
+            Some(Step::Configure(change)) => steps.configure.push(change),
         }
-        taken.problem.map_or(Ok(ready_states), Err)
+        steps.of.insert(topic::name_of(&topic), topic);
     }
+    if steps.of.is_empty() {
+        return Ok(steps);
+    }
+    reconciliation.context.ensure_leader()?;
+    reconciliation.cache.pending = true;
+    reconciliation.requeue.wait(PENDING);
+    Ok(steps)
+}
 
-    /// Remembers the result of one change. An accepted change is reported when Kafka shows it. It's reported earlier
-    /// only if it had to be sent again.
-    fn note(&mut self, topic: &KafkaTopic, outcome: Outcome) -> Option<ReadyState> {
-        let Outcome { name, what, doing, .. } = outcome;
-        let Err(error) = outcome.result else {
-            let mut applied = self.known.applied(topic);
-            applied.note(&outcome.edits);
-            let found = self.known.snapshot.topics.get_mut(&name);
-            if let Some(config) = found.and_then(|found| found.config.as_mut()) {
-                edit(config, &outcome.edits);
-            }
-            let now = self.context.now();
-            let known = self.known.of(topic);
-            known.applied = Some(applied);
-            if outcome.is_new {
-                known.created = Some(now);
-            }
-            known.refused = None;
-            let again = std::mem::replace(&mut known.asked, true);
-            return again.then(|| ReadyState::waiting(doing, "Kafka has accepted it; waiting until brokers report it"));
-        };
-        let problem = format!("{what} {name}: {error}");
-        let (now, generation) = (self.context.now(), topic.metadata.generation);
-        let known = self.known.of(topic);
-        let before = known.refused.as_ref();
-        let before = before.filter(|refused| refused.generation == generation);
-        let count = before.map_or(0, |refused| refused.count);
-        let wait = backoff(FIRST_RETRY, count, LONGEST_RETRY);
-        known.refused = Some(RejectedChange {
-            generation,
-            problem: problem.clone(),
-            count: count.saturating_add(1),
-            retry: now.checked_add(wait).unwrap_or(now),
-        });
-        Some(ReadyState::refused("KafkaRefused", &problem))
+/// The next step for a topic; `None` if nothing new is known of it.
+fn next_step(
+    reconciliation: &mut Reconciliation<'_>,
+    topic: &KafkaTopic,
+    handle: &ClusterHandle,
+    owners: &Owners,
+    learnt: bool,
+) -> Option<Step> {
+    let generation = topic.metadata.generation;
+    let known = reconciliation.cache.of(topic);
+    if !learnt && known.settled.is_some() && known.settled == generation {
+        return None;
     }
+    if let Some(refusal) = topic::rejection(topic, &handle.cluster, owners) {
+        return Some(Step::Report(refusal));
+    }
+    let now = reconciliation.context.now();
+    let refused = known.refused.as_ref();
+    let refused =
+        refused.filter(|refused| refused.generation == generation && is_waiting(refused.retry, LONGEST_RETRY, now));
+    if let Some(refused) = refused {
+        return Some(Step::Report(ReadyState::refused("KafkaRefused", &refused.problem)));
+    }
+    if !learnt && known.asked {
+        reconciliation.cache.pending = true;
+        reconciliation.requeue.wait(PENDING);
+        return None;
+    }
+    let found = reconciliation.cache.snapshot.topics.get(&topic::name_of(topic));
+    if found.is_some_and(|found| reconciliation.cache.deleted.contains(&found.id)) {
+        let message = format!(
+            "topic {} is being deleted with an earlier KafkaTopic; it's created again afterwards",
+            topic::name_of(topic)
+        );
+        return Some(Step::Report(ReadyState::waiting("Deleting", &message)));
+    }
+    let applied = reconciliation.cache.applied(topic).config;
+    Some(topic::next_step(topic, &handle.cluster, found, &applied))
+}
+
+/// Remembers the result of each change. Returns the states to report.
+pub(crate) fn note_changes(
+    reconciliation: &mut Reconciliation<'_>,
+    taken: ChangeResults,
+) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
+    let mut ready_states = BTreeMap::new();
+    for outcome in taken.outcomes {
+        if let Some(topic) = taken.of.get(&outcome.name)
+            && let Some(ready_state) = note_outcome(reconciliation, topic, outcome)
+        {
+            ready_states.insert(topic.full_name(), ready_state);
+        }
+    }
+    taken.problem.map_or(Ok(ready_states), Err)
+}
+
+/// Remembers the result of one change. An accepted change is reported when Kafka shows it. It's reported earlier
+/// only if it had to be sent again.
+fn note_outcome(reconciliation: &mut Reconciliation<'_>, topic: &KafkaTopic, outcome: Outcome) -> Option<ReadyState> {
+    let Outcome { name, what, doing, .. } = outcome;
+    let Err(error) = outcome.result else {
+        let mut applied = reconciliation.cache.applied(topic);
+        applied.note(&outcome.edits);
+        let found = reconciliation.cache.snapshot.topics.get_mut(&name);
+        if let Some(config) = found.and_then(|found| found.config.as_mut()) {
+            edit(config, &outcome.edits);
+        }
+        let now = reconciliation.context.now();
+        let known = reconciliation.cache.of(topic);
+        known.applied = Some(applied);
+        if outcome.is_new {
+            known.created = Some(now);
+        }
+        known.refused = None;
+        let again = std::mem::replace(&mut known.asked, true);
+        return again.then(|| ReadyState::waiting(doing, "Kafka has accepted it; waiting until brokers report it"));
+    };
+    let problem = format!("{what} {name}: {error}");
+    let (now, generation) = (reconciliation.context.now(), topic.metadata.generation);
+    let known = reconciliation.cache.of(topic);
+    let before = known.refused.as_ref();
+    let before = before.filter(|refused| refused.generation == generation);
+    let count = before.map_or(0, |refused| refused.count);
+    let wait = backoff(FIRST_RETRY, count, LONGEST_RETRY);
+    known.refused = Some(RejectedChange {
+        generation,
+        problem: problem.clone(),
+        count: count.saturating_add(1),
+        retry: now.checked_add(wait).unwrap_or(now),
+    });
+    Some(ReadyState::refused("KafkaRefused", &problem))
 }
 
 /// The topic's name, and the settings with which it's created.

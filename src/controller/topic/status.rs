@@ -1,14 +1,17 @@
 //! The status of a `KafkaTopic`: its state, and what the topic has in Kafka. It's written only if it has changed.
 
 use super::applied::AppliedConfig;
-use super::{CHUNK, Reconciliation};
+use super::cache::TopicsCache;
+use super::reconciliation::{CHUNK, Reconciliation};
 use crate::api::{KafkaTopic, KafkaTopicStatus, TeamResource};
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::SOON;
 use crate::controller::resource;
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
-use crate::planner::ready_state::{self, ReadyState};
+use crate::planner::ready_state::{
+    ReadyState, {self},
+};
 use crate::planner::topic::{ExistingTopic, name_of};
 use crate::planner::topic_config;
 use std::collections::BTreeMap;
@@ -40,75 +43,82 @@ pub async fn write_all(
     bulk::send(tasks.collect()).await
 }
 
-impl Reconciliation<'_> {
-    /// Writes the statuses that have changed, a limited number of them.
-    pub(crate) async fn write_statuses(
-        &mut self,
-        ready_states: BTreeMap<String, ReadyState>,
-    ) -> Result<(), ReconcileError> {
-        let statuses = self.changed_statuses(ready_states);
-        let said = write_all(self.context, statuses).await;
-        self.note_statuses(said)
-    }
+/// Writes the statuses that have changed, a limited number of them.
+pub(crate) async fn write_statuses(
+    reconciliation: &mut Reconciliation<'_>,
+    ready_states: BTreeMap<String, ReadyState>,
+) -> Result<(), ReconcileError> {
+    let statuses = changed_statuses(reconciliation, ready_states);
+    let said = write_all(reconciliation.context, statuses).await;
+    note_statuses(reconciliation.cache, said)
+}
 
-    /// Returns the statuses that have changed, a limited number of them.
-    pub(crate) fn changed_statuses(&mut self, mut ready_states: BTreeMap<String, ReadyState>) -> Vec<StatusUpdate> {
-        let mut statuses = Vec::new();
-        for topic in self.staying.clone() {
-            let Some(ready_state) = ready_states.remove(&topic.full_name()) else {
-                continue;
-            };
-            let ready_state = ready_state::of_stub(topic.as_ref()).unwrap_or(ready_state);
-            self.settle(&topic, &ready_state);
-            let found = self.known.snapshot.topics.get(&name_of(&topic));
-            let status = status(self.context, &topic, &ready_state, found, &self.known.applied(&topic));
-            if topic.status.as_ref() == Some(&status) {
-                self.known.of(&topic).said = None;
-                continue;
-            }
-            let hash = resource_status::hash_of(&status);
-            if self.known.of(&topic).said == Some(hash) {
-                continue;
-            }
-            if statuses.len() == CHUNK {
-                self.known.of(&topic).settled = None;
-                self.requeue.sooner(Duration::ZERO);
-                continue;
-            }
-            statuses.push(StatusUpdate { topic, status, hash });
+/// Returns the statuses that have changed, a limited number of them.
+pub(crate) fn changed_statuses(
+    reconciliation: &mut Reconciliation<'_>,
+    mut ready_states: BTreeMap<String, ReadyState>,
+) -> Vec<StatusUpdate> {
+    let mut statuses = Vec::new();
+    for topic in reconciliation.staying.clone() {
+        let Some(ready_state) = ready_states.remove(&topic.full_name()) else {
+            continue;
+        };
+        let ready_state = ready_state::of_stub(topic.as_ref()).unwrap_or(ready_state);
+        settle(reconciliation, &topic, &ready_state);
+        let found = reconciliation.cache.snapshot.topics.get(&name_of(&topic));
+        let status = status(
+            reconciliation.context,
+            &topic,
+            &ready_state,
+            found,
+            &reconciliation.cache.applied(&topic),
+        );
+        if topic.status.as_ref() == Some(&status) {
+            reconciliation.cache.of(&topic).said = None;
+            continue;
         }
-        statuses
+        let hash = resource_status::hash_of(&status);
+        if reconciliation.cache.of(&topic).said == Some(hash) {
+            continue;
+        }
+        if statuses.len() == CHUNK {
+            reconciliation.cache.of(&topic).settled = None;
+            reconciliation.requeue.sooner(Duration::ZERO);
+            continue;
+        }
+        statuses.push(StatusUpdate { topic, status, hash });
     }
+    statuses
+}
 
-    /// Notes whether the topic has to be checked again although neither its resource nor Kafka changes.
-    fn settle(&mut self, topic: &KafkaTopic, ready_state: &ReadyState) {
-        let known = self.known.of(topic);
-        known.settled = topic.metadata.generation.filter(|_| ready_state.is_ready());
-        known.asked &= !ready_state.is_ready();
-        if !ready_state.is_ready() && !ready_state.is_refused() {
-            self.known.pending = true;
-            self.requeue.wait(SOON);
-        }
+/// Notes whether the topic has to be checked again although neither its resource nor Kafka changes.
+fn settle(reconciliation: &mut Reconciliation<'_>, topic: &KafkaTopic, ready_state: &ReadyState) {
+    let known = reconciliation.cache.of(topic);
+    known.settled = topic.metadata.generation.filter(|_| ready_state.is_ready());
+    known.asked &= !ready_state.is_ready();
+    if !ready_state.is_ready() && !ready_state.is_refused() {
+        reconciliation.cache.pending = true;
+        reconciliation.requeue.wait(SOON);
     }
+}
 
-    /// Notes which statuses were written. The others are written again later.
-    pub(crate) fn note_statuses(
-        &mut self,
-        said: Vec<(StatusUpdate, Result<(), ReconcileError>)>,
-    ) -> Result<(), ReconcileError> {
-        let mut problem = None;
-        for (status, written) in said {
-            let known = self.known.of(&status.topic);
-            match written {
-                Ok(()) => known.said = Some(status.hash),
-                Err(error) => {
-                    known.settled = None;
-                    problem = Some(error);
-                }
+/// Notes which statuses were written. The others are written again later.
+pub(crate) fn note_statuses(
+    cache: &mut TopicsCache,
+    said: Vec<(StatusUpdate, Result<(), ReconcileError>)>,
+) -> Result<(), ReconcileError> {
+    let mut problem = None;
+    for (status, written) in said {
+        let known = cache.of(&status.topic);
+        match written {
+            Ok(()) => known.said = Some(status.hash),
+            Err(error) => {
+                known.settled = None;
+                problem = Some(error);
             }
         }
-        problem.map_or(Ok(()), Err)
     }
+    problem.map_or(Ok(()), Err)
 }
 
 /// Writes one status if it has changed.

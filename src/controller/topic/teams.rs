@@ -1,11 +1,14 @@
 //! Sets aside the resources of other namespaces that the cluster doesn't allow. Their topics stay as they are.
 
+use super::reconciliation::CHUNK;
 use crate::api::{KafkaTopic, KafkaTopicStatus, Team};
 use crate::controller::context::Context;
 use crate::controller::not_allowed;
 use crate::controller::queue::requeue::Requeue;
 use crate::error::ReconcileError;
-use crate::k8s::finalizers::{self, Finalizer};
+use crate::k8s::finalizers::{
+    Finalizer, {self},
+};
 use crate::planner::teams::topic_rejection;
 use crate::planner::topic::{FINALIZER, has_finalizer, is_deleted};
 use std::sync::Arc;
@@ -46,7 +49,7 @@ impl RejectedTopics {
 
     pub async fn report(mut self, context: &Context, requeue: &mut Requeue) -> Result<(), ReconcileError> {
         not_allowed::report(context, self.unreported, requeue).await;
-        self.released.truncate(super::CHUNK);
+        self.released.truncate(CHUNK);
         finalizers::of_each(context, FINALIZER, self.released).await.map(drop)
     }
 }

@@ -8,10 +8,10 @@
 use super::cache::{RunningJob, UserCache, UsersCache};
 use super::foreign_access::Others;
 use super::principals::{bindings_of, has_finalizer, name_of, principal};
+use super::reconciliation::Reconciliation;
 use super::snapshot::UsersSnapshot;
-use super::{Reconciliation, acl_job_permissions, acl_job_state, deletion, validation};
-use crate::api::TeamResource;
-use crate::api::{KafkaUser, Pattern, UserAuthenticationType};
+use super::{acl_job_permissions, acl_job_state, deletion, validation};
+use crate::api::{KafkaUser, Pattern, TeamResource, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::mirror::read_only_topics;
@@ -24,7 +24,9 @@ use crate::model::{ClusterNames, ports};
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{AclDocument, fence};
 use crate::planner::ready_state::ReadyState;
-use crate::render::{self, ObjectKind};
+use crate::render::{
+    ObjectKind, {self},
+};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -69,144 +71,167 @@ impl OutdatedPrincipals {
     }
 }
 
-impl Reconciliation<'_> {
-    /// Notes to which topics users can't write, because they are copied from another cluster.
-    pub(super) fn close_topics(&mut self, key: &ClusterKey) {
-        let closed = read_only_topics::topics(&self.context.stores.mirrors_of(key));
-        if closed != self.cache.closed {
-            self.cache.closed = closed;
-            for cached in self.cache.users.values_mut() {
-                cached.settled = false;
-            }
+/// Notes to which topics users can't write, because they are copied from another cluster.
+pub(super) fn close_topics(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) {
+    let closed = read_only_topics::topics(&reconciliation.context.stores.mirrors_of(key));
+    if closed != reconciliation.cache.closed {
+        reconciliation.cache.closed = closed;
+        for cached in reconciliation.cache.users.values_mut() {
+            cached.settled = false;
         }
     }
+}
 
-    /// Determines the ACLs of each user, under each of its names in Kafka.
-    pub(super) fn compute_grants(&mut self, refused: &HashMap<String, ReadyState>) {
-        for user in &self.staying {
-            let name = user.full_name();
-            let Some(cached) = self.cache.users.get_mut(&name) else {
-                continue;
-            };
-            if cached.settled || refused.contains_key(&name) {
-                continue;
-            }
-            cached.grants = grants(user, cached, &self.cache.closed);
-        }
-    }
-
-    /// Has an ACL Job write the ACLs that aren't in Kafka yet, and delete those that nobody should have.
-    pub(super) async fn write_acls(
-        &mut self,
-        handle: &ClusterHandle,
-        refused: &HashMap<String, ReadyState>,
-        is_full: bool,
-    ) -> Result<(), ReconcileError> {
-        let Some(snapshot) = &self.cache.snapshot else {
-            return Ok(());
+/// Determines the ACLs of each user, under each of its names in Kafka.
+pub(super) fn compute_grants(reconciliation: &mut Reconciliation<'_>, refused: &HashMap<String, ReadyState>) {
+    for user in &reconciliation.staying {
+        let name = user.full_name();
+        let Some(cached) = reconciliation.cache.users.get_mut(&name) else {
+            continue;
         };
-        let mut missing = self.missing_acls(refused, is_full);
-        missing
-            .principals
-            .extend(self.orphaned_acls(handle, snapshot, &missing.kept));
-        if self.cache.job_delays < MOST_DELAYS && self.can_wait_for_more_users(&missing, snapshot) {
-            self.cache.job_delays += 1;
-            self.requeue.wait(Duration::ZERO);
-            return Ok(());
+        if cached.settled || refused.contains_key(&name) {
+            continue;
         }
-        self.cache.job_delays = 0;
-        if let Some(again) = run_acl_jobs(self.context, handle, self.cache, &missing).await? {
-            self.requeue.wait(again);
+        cached.grants = grants(user, cached, &reconciliation.cache.closed);
+    }
+}
+
+/// Has an ACL Job write the ACLs that aren't in Kafka yet, and delete those that nobody should have.
+pub(super) async fn write_acls(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    refused: &HashMap<String, ReadyState>,
+    is_full: bool,
+) -> Result<(), ReconcileError> {
+    let Some(snapshot) = &reconciliation.cache.snapshot else {
+        return Ok(());
+    };
+    let mut missing = missing_acls(reconciliation, refused, is_full);
+    missing
+        .principals
+        .extend(orphaned_acls(reconciliation, handle, snapshot, &missing.kept));
+    if reconciliation.cache.job_delays < MOST_DELAYS && can_wait_for_more_users(reconciliation, &missing, snapshot) {
+        reconciliation.cache.job_delays += 1;
+        reconciliation.requeue.wait(Duration::ZERO);
+        return Ok(());
+    }
+    reconciliation.cache.job_delays = 0;
+    if let Some(again) = run_acl_jobs(reconciliation.context, handle, reconciliation.cache, &missing).await? {
+        reconciliation.requeue.wait(again);
+    }
+    let now = reconciliation.context.now();
+    if let Some(snapshot) = reconciliation
+        .cache
+        .snapshot
+        .as_ref()
+        .filter(|_| reconciliation.cache.expects_acls(now))
+    {
+        reconciliation.requeue.sooner(snapshot.pause());
+    }
+    let trouble = missing
+        .principals
+        .iter()
+        .find_map(|grant| reconciliation.cache.known.failure(grant));
+    let trouble = trouble.map(|failure| format!("{} (next try in {} s)", failure.why, failure.wait(now).as_secs()));
+    reconciliation.cache.report.trouble = trouble;
+    Ok(())
+}
+
+/// Whether users that get their finalizer now can share the next Job. A Job that may take away an ACL never waits.
+fn can_wait_for_more_users(
+    reconciliation: &Reconciliation<'_>,
+    missing: &OutdatedPrincipals,
+    snapshot: &UsersSnapshot,
+) -> bool {
+    let is_new = |grant: &PrincipalAcls| !snapshot.principals.contains(&grant.principal);
+    let follows = |user: &Arc<KafkaUser>| {
+        let cached = reconciliation.cache.users.get(&user.full_name());
+        !has_finalizer(user) && cached.is_some_and(|cached| cached.finalizer_failed_at.is_none())
+    };
+    !missing.principals.is_empty()
+        && missing.principals.iter().all(is_new)
+        && reconciliation.staying.iter().any(follows)
+}
+
+/// The ACLs of users that Kafka isn't known to have.
+fn missing_acls(
+    reconciliation: &Reconciliation<'_>,
+    refused: &HashMap<String, ReadyState>,
+    is_full: bool,
+) -> OutdatedPrincipals {
+    let mut missing = OutdatedPrincipals {
+        principals: Vec::new(),
+        owners: HashMap::new(),
+        kept: kept_acls(reconciliation),
+        closed: reconciliation.cache.closed.clone(),
+    };
+    for user in &reconciliation.staying {
+        let name = user.full_name();
+        let Some(cached) = reconciliation
+            .cache
+            .users
+            .get(&name)
+            .filter(|cached| cached.mark.is_some())
+        else {
+            continue;
+        };
+        if refused.contains_key(&name) || (cached.settled && !is_full) {
+            continue;
         }
-        let now = self.context.now();
-        if let Some(snapshot) = self.cache.snapshot.as_ref().filter(|_| self.cache.expects_acls(now)) {
-            self.requeue.sooner(snapshot.pause());
-        }
-        let trouble = missing
-            .principals
+        for grant in cached
+            .grants
             .iter()
-            .find_map(|grant| self.cache.known.failure(grant));
-        let trouble = trouble.map(|failure| format!("{} (next try in {} s)", failure.why, failure.wait(now).as_secs()));
-        self.cache.report.trouble = trouble;
-        Ok(())
-    }
-
-    /// Whether users that get their finalizer now can share the next Job. A Job that may take away an ACL never waits.
-    fn can_wait_for_more_users(&self, missing: &OutdatedPrincipals, snapshot: &UsersSnapshot) -> bool {
-        let is_new = |grant: &PrincipalAcls| !snapshot.principals.contains(&grant.principal);
-        let follows = |user: &Arc<KafkaUser>| {
-            let cached = self.cache.users.get(&user.full_name());
-            !has_finalizer(user) && cached.is_some_and(|cached| cached.finalizer_failed_at.is_none())
-        };
-        !missing.principals.is_empty() && missing.principals.iter().all(is_new) && self.staying.iter().any(follows)
-    }
-
-    /// The ACLs of users that Kafka isn't known to have.
-    fn missing_acls(&self, refused: &HashMap<String, ReadyState>, is_full: bool) -> OutdatedPrincipals {
-        let mut missing = OutdatedPrincipals {
-            principals: Vec::new(),
-            owners: HashMap::new(),
-            kept: self.kept(),
-            closed: self.cache.closed.clone(),
-        };
-        for user in &self.staying {
-            let name = user.full_name();
-            let Some(cached) = self.cache.users.get(&name).filter(|cached| cached.mark.is_some()) else {
-                continue;
+            .filter(|grant| !reconciliation.cache.known.has(grant))
+        {
+            let owner = Owner {
+                user: Arc::clone(user),
+                others: cached.others.clone(),
             };
-            if refused.contains_key(&name) || (cached.settled && !is_full) {
-                continue;
-            }
-            for grant in cached.grants.iter().filter(|grant| !self.cache.known.has(grant)) {
-                let owner = Owner {
-                    user: Arc::clone(user),
-                    others: cached.others.clone(),
-                };
-                missing.owners.insert(grant.principal.clone(), owner);
-                missing.principals.push(grant.clone());
-            }
+            missing.owners.insert(grant.principal.clone(), owner);
+            missing.principals.push(grant.clone());
         }
-        missing
     }
+    missing
+}
 
-    /// Principals without a user that have more ACLs than `kept`, each with what it should have.
-    fn orphaned_acls(
-        &self,
-        handle: &ClusterHandle,
-        snapshot: &UsersSnapshot,
-        kept: &AclsByPrincipal,
-    ) -> Vec<PrincipalAcls> {
-        let users = validation::Users {
-            staying: &self.staying,
-            leaving: &self.leaving,
-            cached: &self.cache.users,
-        };
-        let prunes = |principal: &str| {
-            let mut owners = handle.cluster.teams.iter().filter(|team| {
-                crate::planner::teams::is_within(principal.trim_start_matches("User:"), &team.user_prefixes)
-            });
-            self.prunes(handle) && owners.all(|team| self.context.stores.knows_all_users(&team.namespace))
-        };
-        let orphaned = validation::orphaned_acls(users, snapshot, prunes, handle.state.principals);
-        let nothing = BTreeSet::new();
-        let left = |principal: &String| PrincipalAcls::of(principal, kept.get(principal).unwrap_or(&nothing));
-        orphaned
-            .iter()
-            .map(left)
-            .filter(|grant| !self.cache.known.has(grant))
-            .collect()
-    }
+/// Principals without a user that have more ACLs than `kept`, each with what it should have.
+fn orphaned_acls(
+    reconciliation: &Reconciliation<'_>,
+    handle: &ClusterHandle,
+    snapshot: &UsersSnapshot,
+    kept: &AclsByPrincipal,
+) -> Vec<PrincipalAcls> {
+    let users = validation::Users {
+        staying: &reconciliation.staying,
+        leaving: &reconciliation.leaving,
+        cached: &reconciliation.cache.users,
+    };
+    let prunes = |principal: &str| {
+        let mut owners = handle.cluster.teams.iter().filter(|team| {
+            crate::planner::teams::is_within(principal.trim_start_matches("User:"), &team.user_prefixes)
+        });
+        reconciliation.prunes(handle)
+            && owners.all(|team| reconciliation.context.stores.knows_all_users(&team.namespace))
+    };
+    let orphaned = validation::orphaned_acls(users, snapshot, prunes, handle.state.principals);
+    let nothing = BTreeSet::new();
+    let left = |principal: &String| PrincipalAcls::of(principal, kept.get(principal).unwrap_or(&nothing));
+    orphaned
+        .iter()
+        .map(left)
+        .filter(|grant| !reconciliation.cache.known.has(grant))
+        .collect()
+}
 
-    /// ACLs that stay in Kafka when their resource is deleted, by principal.
-    fn kept(&self) -> AclsByPrincipal {
-        let others = |user: &Arc<KafkaUser>| {
-            let others = self.cache.users.get(&user.full_name())?.others.as_ref()?;
-            let name = name_of(user);
-            let kept = deletion::kept(user, others, &name);
-            (!kept.is_empty()).then(|| (format!("User:{name}"), kept))
-        };
-        self.leaving.iter().filter_map(others).collect()
-    }
+/// ACLs that stay in Kafka when their resource is deleted, by principal.
+fn kept_acls(reconciliation: &Reconciliation<'_>) -> AclsByPrincipal {
+    let others = |user: &Arc<KafkaUser>| {
+        let others = reconciliation.cache.users.get(&user.full_name())?.others.as_ref()?;
+        let name = name_of(user);
+        let kept = deletion::kept(user, others, &name);
+        (!kept.is_empty()).then(|| (format!("User:{name}"), kept))
+    };
+    reconciliation.leaving.iter().filter_map(others).collect()
 }
 
 /// All ACLs that Kafka should have under this name: those that the resource lists, and those that were there before it.

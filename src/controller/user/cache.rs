@@ -4,8 +4,10 @@
 use super::foreign_access::Others;
 use super::snapshot::UsersSnapshot;
 use crate::api::{PasswordFrom, Pattern};
+use crate::controller::queue::requeue::LONGEST_RETRY;
 use crate::controller::resource::ClusterMissing;
 use crate::model::age::is_recent;
+use crate::model::backoff::backoff;
 use crate::planner::acl::batches::{AclState, PrincipalAcls};
 use crate::planner::cluster::snapshot::users::UsersReport;
 use crate::planner::credential_rotation::{Phase, Rotation};
@@ -14,6 +16,7 @@ use crate::planner::scram_password::derived_iterations;
 use crate::secret::Redacted;
 use jiff::Timestamp;
 use std::collections::HashMap;
+use std::time::Duration;
 
 /// Keys of the passwords in a user's Secret.
 pub const PASSWORD: &str = "password";
@@ -224,4 +227,15 @@ pub fn changes(cached: &UserCache) -> bool {
         .own
         .as_ref()
         .is_some_and(|own| own.rotation.phase != Phase::Steady)
+}
+
+impl UserCache {
+    /// Notes a failure that concerns only this user. The wait before the next attempt doubles each time, up to a
+    /// minute.
+    pub fn failed(&mut self, first: Duration, now: jiff::Timestamp) {
+        let wait = backoff(first, self.failures, LONGEST_RETRY);
+        self.failures = self.failures.saturating_add(1);
+        self.retry = now.checked_add(wait).ok();
+        self.mark = None;
+    }
 }

@@ -2,8 +2,9 @@
 
 use super::cache::UserCache;
 use super::principals::name_of;
+use super::reconciliation::Reconciliation;
 use super::snapshot::UsersSnapshot;
-use super::{Reconciliation, quotas, scram};
+use super::{quotas, scram};
 use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::error::ReconcileError;
@@ -21,69 +22,73 @@ pub struct Change {
     pub quotas: Vec<QuotaChange>,
 }
 
-impl Reconciliation<'_> {
-    /// Sends the changes, and adds the users that Kafka rejects to `ready_states`.
-    pub(super) async fn change_kafka(
-        &mut self,
-        handle: &ClusterHandle,
-        refused: &HashMap<String, ReadyState>,
-        is_full: bool,
-        ready_states: &mut BTreeMap<String, ReadyState>,
-    ) -> Result<(), ReconcileError> {
-        let Some(mut snapshot) = self.cache.snapshot.take() else {
-            return Ok(());
-        };
-        let mut change = self.changes_of_users(&snapshot, refused, is_full);
-        if let Some(wanted) = &handle.cluster.default_user_quotas {
-            let entity = quota::default_entity();
-            let actual = snapshot.quotas.get(&entity);
-            change
-                .quotas
-                .extend(quota::change(entity.clone(), Some(wanted), actual, &BTreeSet::new()));
-        }
-        let admin = handle.admin.as_ref();
-        let scram = scram::carry_out(admin, &self.context.environment, change.scram, &mut snapshot).await;
-        let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
-        // After a failure it's unknown what was written, so Kafka is observed again.
-        self.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
-        let resources = self.staying.iter().map(|user| (name_of(user), user.full_name()));
-        let resources: HashMap<String, String> = resources.collect();
-        for (name, problem) in scram?.into_iter().chain(limits?) {
-            let base = name.split('~').next().unwrap_or(&name);
-            if let Some(resource) = resources.get(&name).or_else(|| resources.get(base)) {
-                ready_states.insert(resource.clone(), ReadyState::waiting("KafkaRefused", &problem));
-            }
-        }
-        Ok(())
-    }
-
-    /// The changes that users need in Kafka, for a limited number of users. Users that are being deleted aren't
-    /// included.
-    fn changes_of_users(
-        &mut self,
-        snapshot: &UsersSnapshot,
-        refused: &HashMap<String, ReadyState>,
-        is_full: bool,
-    ) -> Change {
-        let mut change = Change::default();
-        for user in &self.staying {
-            let name = user.full_name();
-            let cached = self.cache.users.get(&name).filter(|cached| cached.mark.is_some());
-            let Some(cached) = cached.filter(|cached| (is_full || !cached.settled) && !refused.contains_key(&name))
-            else {
-                continue;
-            };
-            let more = scram::change(user, cached, snapshot);
-            change.scram.writes.extend(more.writes);
-            change.scram.deletions.extend(more.deletions);
-            change.quotas.extend(quota_changes(user, cached, snapshot));
-            if change.scram.writes.len() >= scram::BATCH {
-                self.requeue.sooner(Duration::ZERO);
-                break;
-            }
-        }
+/// Sends the changes, and adds the users that Kafka rejects to `ready_states`.
+pub(super) async fn change_kafka(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    refused: &HashMap<String, ReadyState>,
+    is_full: bool,
+    ready_states: &mut BTreeMap<String, ReadyState>,
+) -> Result<(), ReconcileError> {
+    let Some(mut snapshot) = reconciliation.cache.snapshot.take() else {
+        return Ok(());
+    };
+    let mut change = changes_of_users(reconciliation, &snapshot, refused, is_full);
+    if let Some(wanted) = &handle.cluster.default_user_quotas {
+        let entity = quota::default_entity();
+        let actual = snapshot.quotas.get(&entity);
         change
+            .quotas
+            .extend(quota::change(entity.clone(), Some(wanted), actual, &BTreeSet::new()));
     }
+    let admin = handle.admin.as_ref();
+    let scram = scram::carry_out(admin, &reconciliation.context.environment, change.scram, &mut snapshot).await;
+    let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
+    // After a failure it's unknown what was written, so Kafka is observed again.
+    reconciliation.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
+    let resources = reconciliation
+        .staying
+        .iter()
+        .map(|user| (name_of(user), user.full_name()));
+    let resources: HashMap<String, String> = resources.collect();
+    for (name, problem) in scram?.into_iter().chain(limits?) {
+        let base = name.split('~').next().unwrap_or(&name);
+        if let Some(resource) = resources.get(&name).or_else(|| resources.get(base)) {
+            ready_states.insert(resource.clone(), ReadyState::waiting("KafkaRefused", &problem));
+        }
+    }
+    Ok(())
+}
+
+/// The changes that users need in Kafka, for a limited number of users. Users that are being deleted aren't
+/// included.
+fn changes_of_users(
+    reconciliation: &mut Reconciliation<'_>,
+    snapshot: &UsersSnapshot,
+    refused: &HashMap<String, ReadyState>,
+    is_full: bool,
+) -> Change {
+    let mut change = Change::default();
+    for user in &reconciliation.staying {
+        let name = user.full_name();
+        let cached = reconciliation
+            .cache
+            .users
+            .get(&name)
+            .filter(|cached| cached.mark.is_some());
+        let Some(cached) = cached.filter(|cached| (is_full || !cached.settled) && !refused.contains_key(&name)) else {
+            continue;
+        };
+        let more = scram::change(user, cached, snapshot);
+        change.scram.writes.extend(more.writes);
+        change.scram.deletions.extend(more.deletions);
+        change.quotas.extend(quota_changes(user, cached, snapshot));
+        if change.scram.writes.len() >= scram::BATCH {
+            reconciliation.requeue.sooner(Duration::ZERO);
+            break;
+        }
+    }
+    change
 }
 
 fn quota_changes(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot) -> Vec<QuotaChange> {

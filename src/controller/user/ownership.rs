@@ -2,11 +2,12 @@
 //! resource, and that the resource doesn't list, stay in Kafka, even when the resource is deleted. The status records
 //! them before anything of the user is changed in Kafka.
 
-use super::cache::UserCache;
+use super::cache::{UserCache, UsersCache};
 use super::foreign_access::{Others, principal};
+use super::password_from;
 use super::principals::{has_finalizer, name_of};
+use super::reconciliation::Reconciliation;
 use super::snapshot::UsersSnapshot;
-use super::{Reconciliation, password_from};
 use crate::api::{KafkaUser, TeamResource};
 use crate::controller::resource;
 use crate::k8s::resource_cache::Completeness;
@@ -50,106 +51,103 @@ impl Before {
     }
 }
 
-impl Reconciliation<'_> {
-    /// Reads from the status what the cache doesn't have: which ACLs and quotas belong to others. For resources that
-    /// were never applied, notes since when they exist.
-    pub(crate) fn note_applied(&mut self) {
-        let now = self.context.now();
-        for user in self.staying.iter().chain(&self.leaving) {
-            let cached = self.cache.users.entry(user.full_name()).or_default();
-            if cached.others.is_some() {
-                continue;
-            }
-            cached.others = Others::recorded(user);
-            cached.unnamed = password_from::unnamed(user);
-            let generation = user.metadata.generation;
-            if cached.seen.is_none_or(|(known, at)| known != generation || at > now) {
-                cached.seen = Some((generation, now));
-            }
+/// Reads from the status what the cache doesn't have: which ACLs and quotas belong to others. For resources that
+/// were never applied, notes since when they exist.
+pub(crate) fn note_applied(reconciliation: &mut Reconciliation<'_>) {
+    let now = reconciliation.context.now();
+    for user in reconciliation.staying.iter().chain(&reconciliation.leaving) {
+        let cached = reconciliation.cache.users.entry(user.full_name()).or_default();
+        if cached.others.is_some() {
+            continue;
+        }
+        cached.others = Others::recorded(user);
+        cached.unnamed = password_from::unnamed(user);
+        let generation = user.metadata.generation;
+        if cached.seen.is_none_or(|(known, at)| known != generation || at > now) {
+            cached.seen = Some((generation, now));
         }
     }
+}
 
-    /// When the newest resource that was never applied was first seen. Kafka must be observed after that.
-    pub(crate) fn newest(&self) -> Option<Timestamp> {
-        let ours = self.staying.iter().filter(|user| has_finalizer(user));
-        let new = ours.filter_map(|user| self.cache.users.get(&user.full_name()));
-        let new = new.filter(|cached| cached.others.is_none());
-        new.filter_map(|cached| cached.seen.map(|(_, at)| at)).max()
-    }
+/// When the newest resource that was never applied was first seen. Kafka must be observed after that.
+pub(crate) fn newest(reconciliation: &Reconciliation<'_>) -> Option<Timestamp> {
+    let ours = reconciliation.staying.iter().filter(|user| has_finalizer(user));
+    let new = ours.filter_map(|user| reconciliation.cache.users.get(&user.full_name()));
+    let new = new.filter(|cached| cached.others.is_none());
+    new.filter_map(|cached| cached.seen.map(|(_, at)| at)).max()
+}
 
-    /// Principals whose individual ACLs are needed, because some belong to others, or may do so.
-    pub(crate) fn endangered(&self) -> BTreeSet<String> {
-        let all = self.staying.iter().chain(&self.leaving);
-        let is_endangered = |user: &KafkaUser| {
-            let cached = self.cache.users.get(&user.full_name());
-            // A team's user whose spec isn't applied may have ACLs that the team has lost.
-            cached.is_none_or(|cached| {
-                (user.team().is_some() && !cached.settled)
-                    || cached.others.as_ref().is_none_or(|others| !others.acls.is_empty())
-            })
+/// Principals whose individual ACLs are needed, because some belong to others, or may do so.
+pub(crate) fn endangered(reconciliation: &Reconciliation<'_>) -> BTreeSet<String> {
+    let all = reconciliation.staying.iter().chain(&reconciliation.leaving);
+    let is_endangered = |user: &KafkaUser| {
+        let cached = reconciliation.cache.users.get(&user.full_name());
+        // A team's user whose spec isn't applied may have ACLs that the team has lost.
+        cached.is_none_or(|cached| {
+            (user.team().is_some() && !cached.settled)
+                || cached.others.as_ref().is_none_or(|others| !others.acls.is_empty())
+        })
+    };
+    all.filter(|user| is_endangered(user))
+        .map(|user| principal(user))
+        .collect()
+}
+
+/// Updates which ACLs and quotas belong to others: not those that the resource lists, nor ACLs that somebody has
+/// deleted from Kafka. With `prunes`, none do.
+pub(crate) fn note_foreign_access(reconciliation: &mut Reconciliation<'_>, is_full: bool, prunes: bool) {
+    let snapshot = reconciliation.cache.snapshot.as_ref().filter(|_| is_full);
+    for user in reconciliation.staying.iter().chain(&reconciliation.leaving) {
+        let cached = reconciliation.cache.users.get_mut(&user.full_name());
+        let Some((cached, others)) = cached.and_then(|cached| {
+            let others = cached.others.clone().filter(|others| !others.is_empty())?;
+            Some((cached, others))
+        }) else {
+            continue;
         };
-        all.filter(|user| is_endangered(user))
-            .map(|user| principal(user))
-            .collect()
-    }
-
-    /// Updates which ACLs and quotas belong to others: not those that the resource lists, nor ACLs that somebody has
-    /// deleted from Kafka. With `prunes`, none do.
-    pub(crate) fn note_foreign_access(&mut self, is_full: bool, prunes: bool) {
-        let snapshot = self.cache.snapshot.as_ref().filter(|_| is_full);
-        for user in self.staying.iter().chain(&self.leaving) {
-            let cached = self.cache.users.get_mut(&user.full_name());
-            let Some((cached, others)) = cached.and_then(|cached| {
-                let others = cached.others.clone().filter(|others| !others.is_empty())?;
-                Some((cached, others))
-            }) else {
-                continue;
-            };
-            let mut now = if prunes {
-                Others::default()
-            } else {
-                others.clone().without_own(user)
-            };
-            if let Some(snapshot) = snapshot.filter(|_| !is_renamed(user)) {
-                let actual = snapshot.acls.get(&principal(user));
-                now.acls.retain(|acl| actual.is_some_and(|actual| actual.contains(acl)));
-            }
-            if now != others {
-                cached.others = Some(now);
-                cached.settled = false;
-            }
+        let mut now = if prunes {
+            Others::default()
+        } else {
+            others.clone().without_own(user)
+        };
+        if let Some(snapshot) = snapshot.filter(|_| !is_renamed(user)) {
+            let actual = snapshot.acls.get(&principal(user));
+            now.acls.retain(|acl| actual.is_some_and(|actual| actual.contains(acl)));
+        }
+        if now != others {
+            cached.others = Some(now);
+            cached.settled = false;
         }
     }
+}
 
-    /// While a resource of the namespace can't be read, no new one gets a user that exists in Kafka: it may belong to that
-    /// resource.
-    pub(crate) fn postpone_adoptions(&self, refused: &mut HashMap<String, ReadyState>) {
-        let Some(snapshot) = self
+/// While a resource of the namespace can't be read, no new one gets a user that exists in Kafka: it may belong to that
+/// resource.
+pub(crate) fn postpone_adoptions(reconciliation: &Reconciliation<'_>, refused: &mut HashMap<String, ReadyState>) {
+    let Some(snapshot) = reconciliation
+        .cache
+        .snapshot
+        .as_ref()
+        .filter(|_| reconciliation.completeness == Completeness::Unknown)
+    else {
+        return;
+    };
+    for user in &reconciliation.staying {
+        let is_new = reconciliation
             .cache
-            .snapshot
-            .as_ref()
-            .filter(|_| self.completeness == Completeness::Unknown)
-        else {
-            return;
-        };
-        for user in &self.staying {
-            let is_new = self
-                .cache
-                .users
-                .get(&user.full_name())
-                .is_none_or(|cached| cached.others.is_none());
-            if is_new && (snapshot.scram.contains_key(&name_of(user)) || snapshot.principals.contains(&principal(user)))
-            {
-                refused.entry(user.full_name()).or_insert_with(resource::owner_unknown);
-            }
+            .users
+            .get(&user.full_name())
+            .is_none_or(|cached| cached.others.is_none());
+        if is_new && (snapshot.scram.contains_key(&name_of(user)) || snapshot.principals.contains(&principal(user))) {
+            refused.entry(user.full_name()).or_insert_with(resource::owner_unknown);
         }
     }
+}
 
-    /// Whether Kafka was observed after the resource was created. Otherwise the operator could overwrite what was there
-    /// before.
-    pub(crate) fn is_seen(&self, cached: &UserCache) -> bool {
-        let snapshot = self.cache.snapshot.as_ref().map(|snapshot| snapshot.at);
-        let since = cached.seen.map(|(_, at)| at);
-        cached.others.is_some() || snapshot.is_some_and(|at| since.is_none_or(|since| since <= at))
-    }
+/// Whether Kafka was observed after the resource was created. Otherwise the operator could overwrite what was there
+/// before.
+pub(crate) fn is_seen(cache: &UsersCache, cached: &UserCache) -> bool {
+    let snapshot = cache.snapshot.as_ref().map(|snapshot| snapshot.at);
+    let since = cached.seen.map(|(_, at)| at);
+    cached.others.is_some() || snapshot.is_some_and(|at| since.is_none_or(|since| since <= at))
 }

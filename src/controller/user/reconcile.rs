@@ -5,28 +5,31 @@
 
 use super::cache::UsersCache;
 use super::principals::{FINALIZER, has_finalizer};
-use super::teams;
-use super::{CHUNK, Reconciliation, acl_job_state, deletion, refresh, validation};
-use crate::api::KafkaUser;
-use crate::api::TeamResource;
+use super::reconciliation::{CHUNK, Reconciliation};
+use super::{
+    acl_job_state, acls, change, deletion, ownership, refresh, revocation, revoked_certificates, secret_updates,
+    status, succession, teams, validation,
+};
+use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::not_allowed;
 use crate::controller::queue::requeue::{Requeue, SOON};
-use crate::controller::resource;
+use crate::controller::{not_allowed, resource};
 use crate::error::ReconcileError;
-use crate::k8s::finalizers::{self, Finalizer};
-use crate::k8s::resource_cache::{Completeness, Selection};
+use crate::k8s::finalizers::{
+    Finalizer, {self},
+};
+use crate::k8s::resource_cache::Selection;
 use crate::model::names::ClusterKey;
 use crate::planner::ready_state::ReadyState;
 use kube::ResourceExt;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Time between reconciliations while nothing changes. They cost nothing, except the one that compares everything with
 /// Kafka once a minute.
-const CALM: Duration = Duration::from_secs(20);
+const IDLE_INTERVAL: Duration = Duration::from_secs(20);
 
 /// Runs one reconciliation. Returns `None` if there's neither a cluster nor a user. `cluster` is `None` while no broker
 /// answers.
@@ -61,159 +64,177 @@ pub async fn reconcile(
         staying,
         leaving,
         completeness,
-        requeue: Requeue::after(CALM),
+        requeue: Requeue::after(IDLE_INTERVAL),
     };
-    let result = reconciliation.run(key).await;
+    let result = run(&mut reconciliation, key).await;
     not_allowed::report(context, unreported, &mut reconciliation.requeue).await;
     Some(result.map(|()| reconciliation.requeue))
 }
 
-impl Reconciliation<'_> {
-    async fn run(&mut self, key: &ClusterKey) -> Result<(), ReconcileError> {
-        self.forget();
-        // Users whose finalizer is added here are processed by the next reconciliation.
-        let (context, work) = (self.context, self.missing_finalizers());
-        let (ended, result) = futures::join!(finalizers::of_each(context, FINALIZER, work), self.run_steps(key));
-        let failed = self.note_finalizers(&ended?);
-        let (mut ready_states, is_full) = result?;
-        ready_states.extend(failed);
-        self.report(ready_states, is_full).await
-    }
+async fn run(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) -> Result<(), ReconcileError> {
+    forget(reconciliation);
+    // Users whose finalizer is added here are processed by the next reconciliation.
+    let (context, work) = (reconciliation.context, missing_finalizers(reconciliation));
+    let (ended, result) = futures::join!(
+        finalizers::of_each(context, FINALIZER, work),
+        run_steps(reconciliation, key)
+    );
+    let failed = note_finalizers(reconciliation, &ended?);
+    let (mut ready_states, is_full) = result?;
+    ready_states.extend(failed);
+    status::write_statuses(reconciliation, ready_states, is_full).await
+}
 
-    /// Carries out all steps except adding finalizers and writing statuses. Returns the states to report, and whether
-    /// everything was compared with Kafka.
-    async fn run_steps(&mut self, key: &ClusterKey) -> Result<(BTreeMap<String, ReadyState>, bool), ReconcileError> {
-        self.note_applied();
-        self.rescue().await;
-        let Some(handle) = self.cluster else {
-            deletion::release_without_cluster(self.context, key, &self.leaving).await?;
-            return Ok((self.report_missing_cluster(key), false));
-        };
-        self.cache.cluster_missing.ended();
-        self.close_topics(key);
-        acl_job_state::follow(self.context, handle, self.cache).await?;
-        let (newest, endangered) = (self.newest(), self.endangered());
-        let admin = handle.admin.as_ref();
-        let is_full = refresh::refresh(admin, self.cache, newest, &endangered, self.context.now()).await?;
-        if let Some(snapshot) = &self.cache.snapshot {
-            self.cache.report.impostors = Some(validation::impostors(snapshot));
-        }
-        self.note_foreign_access(is_full, self.prunes(handle));
-        self.follow_certificates(handle).await?;
-        self.note_predecessors();
-        let validation::UserFindings {
-            mut refused,
-            mut tolerated,
-        } = validation::of(&self.staying, handle, &self.cache.users);
-        teams::reject(&self.staying, handle, self.cache, &mut refused);
-        self.postpone_adoptions(&mut refused);
-        for (name, cached) in &mut self.cache.users {
-            cached.tolerated = tolerated.remove(name);
-        }
-        self.revoke(handle).await?;
-        let mut ready_states = self.prepare(handle, &refused, is_full).await?;
-        self.note_rejections(&ready_states);
-        self.cache.report.secrets = self.secrets_report(handle);
-        self.compute_grants(&refused);
-        self.change_kafka(handle, &refused, is_full, &mut ready_states).await?;
-        self.write_acls(handle, &refused, is_full).await?;
-        let mirrored: Vec<_> = self
-            .context
-            .stores
-            .mirrors_of(key)
-            .iter()
-            .flat_map(|mirror| mirror.spec.copies())
-            .collect();
-        teams::Corrections::of(
-            &self.staying,
-            &handle.cluster.teams,
-            self.cache,
-            &mirrored,
-            self.prunes(handle),
-        )
-        .carry_out(handle, self.cache)
-        .await?;
-        let in_use = self.names_in_use();
-        if !deletion::remove_finalizers(self.context, self.cache, &self.leaving, &in_use).await? {
-            self.requeue.sooner(SOON);
-        }
-        Ok((ready_states, is_full))
+/// Carries out all steps except adding finalizers and writing statuses. Returns the states to report, and whether
+/// everything was compared with Kafka.
+async fn run_steps(
+    reconciliation: &mut Reconciliation<'_>,
+    key: &ClusterKey,
+) -> Result<(BTreeMap<String, ReadyState>, bool), ReconcileError> {
+    ownership::note_applied(reconciliation);
+    secret_updates::rescue(reconciliation).await;
+    let Some(handle) = reconciliation.cluster else {
+        deletion::release_without_cluster(reconciliation.context, key, &reconciliation.leaving).await?;
+        return Ok((report_missing_cluster(reconciliation, key), false));
+    };
+    reconciliation.cache.cluster_missing.ended();
+    acls::close_topics(reconciliation, key);
+    acl_job_state::follow(reconciliation.context, handle, reconciliation.cache).await?;
+    let (newest, endangered) = (ownership::newest(reconciliation), ownership::endangered(reconciliation));
+    let admin = handle.admin.as_ref();
+    let is_full = refresh::refresh(
+        admin,
+        reconciliation.cache,
+        newest,
+        &endangered,
+        reconciliation.context.now(),
+    )
+    .await?;
+    if let Some(snapshot) = &reconciliation.cache.snapshot {
+        reconciliation.cache.report.impostors = Some(validation::impostors(snapshot));
     }
+    ownership::note_foreign_access(reconciliation, is_full, reconciliation.prunes(handle));
+    revoked_certificates::follow_certificates(reconciliation, handle).await?;
+    succession::note_predecessors(reconciliation);
+    let validation::UserFindings {
+        mut refused,
+        mut tolerated,
+    } = validation::of(&reconciliation.staying, handle, &reconciliation.cache.users);
+    teams::reject(&reconciliation.staying, handle, reconciliation.cache, &mut refused);
+    ownership::postpone_adoptions(reconciliation, &mut refused);
+    for (name, cached) in &mut reconciliation.cache.users {
+        cached.tolerated = tolerated.remove(name);
+    }
+    revocation::revoke(reconciliation, handle).await?;
+    let mut ready_states = secret_updates::prepare(reconciliation, handle, &refused, is_full).await?;
+    succession::note_rejections(reconciliation.cache, &ready_states);
+    reconciliation.cache.report.secrets = secret_updates::secrets_report(reconciliation, handle);
+    acls::compute_grants(reconciliation, &refused);
+    change::change_kafka(reconciliation, handle, &refused, is_full, &mut ready_states).await?;
+    acls::write_acls(reconciliation, handle, &refused, is_full).await?;
+    let mirrored: Vec<_> = reconciliation
+        .context
+        .stores
+        .mirrors_of(key)
+        .iter()
+        .flat_map(|mirror| mirror.spec.copies())
+        .collect();
+    teams::Corrections::of(
+        &reconciliation.staying,
+        &handle.cluster.teams,
+        reconciliation.cache,
+        &mirrored,
+        reconciliation.prunes(handle),
+    )
+    .carry_out(handle, reconciliation.cache)
+    .await?;
+    let in_use = succession::names_in_use(reconciliation);
+    if !deletion::remove_finalizers(
+        reconciliation.context,
+        reconciliation.cache,
+        &reconciliation.leaving,
+        &in_use,
+    )
+    .await?
+    {
+        reconciliation.requeue.sooner(SOON);
+    }
+    Ok((ready_states, is_full))
+}
 
-    /// Forgets users that don't exist any more, or that were deleted and created again.
-    fn forget(&mut self) {
-        let all: HashMap<String, String> = self
-            .staying
-            .iter()
-            .chain(&self.leaving)
-            .map(|user| (user.full_name(), user.uid().unwrap_or_default()))
-            .collect();
-        self.cache
+/// Forgets users that don't exist any more, or that were deleted and created again.
+fn forget(reconciliation: &mut Reconciliation<'_>) {
+    let all: HashMap<String, String> = reconciliation
+        .staying
+        .iter()
+        .chain(&reconciliation.leaving)
+        .map(|user| (user.full_name(), user.uid().unwrap_or_default()))
+        .collect();
+    reconciliation
+        .cache
+        .users
+        .retain(|name, cached| all.get(name) == Some(&cached.uid));
+    for (name, uid) in all {
+        let cached = reconciliation.cache.users.entry(name).or_default();
+        cached.uid = uid;
+    }
+}
+
+/// Users without a finalizer, a limited number of them. Nothing is created for such a user: it could be deleted at
+/// any time, and what was created for it would stay in Kafka.
+fn missing_finalizers(reconciliation: &Reconciliation<'_>) -> Vec<(Arc<KafkaUser>, Finalizer)> {
+    let loose = reconciliation.staying.iter().filter(|user| !has_finalizer(user));
+    let failed = |user: &KafkaUser| reconciliation.cache.users.get(&user.full_name())?.finalizer_failed_at;
+    let some = finalizers::next(loose.map(|user| (failed(user), user)), CHUNK);
+    some.into_iter()
+        .map(|user| (Arc::clone(user), Finalizer::Add))
+        .collect()
+}
+
+/// Notes which users got their finalizer. Returns the states of those for which that failed. These users wait, and
+/// the others go on.
+fn note_finalizers(
+    reconciliation: &mut Reconciliation<'_>,
+    ended: &[(Arc<KafkaUser>, Result<(), ReconcileError>)],
+) -> BTreeMap<String, ReadyState> {
+    let now = reconciliation.context.now();
+    let mut ready_states = BTreeMap::new();
+    for (user, result) in ended {
+        let name = user.full_name();
+        reconciliation
+            .cache
             .users
-            .retain(|name, cached| all.get(name) == Some(&cached.uid));
-        for (name, uid) in all {
-            let cached = self.cache.users.entry(name).or_default();
-            cached.uid = uid;
-        }
+            .entry(name.clone())
+            .or_default()
+            .finalizer_failed_at = result.is_err().then_some(now);
+        ready_states.extend(resource::after_finalizer(result, &mut reconciliation.requeue).map(|state| (name, state)));
     }
+    ready_states
+}
 
-    /// Users without a finalizer, a limited number of them. Nothing is created for such a user: it could be deleted at
-    /// any time, and what was created for it would stay in Kafka.
-    fn missing_finalizers(&self) -> Vec<(Arc<KafkaUser>, Finalizer)> {
-        let loose = self.staying.iter().filter(|user| !has_finalizer(user));
-        let failed = |user: &KafkaUser| self.cache.users.get(&user.full_name())?.finalizer_failed_at;
-        let some = finalizers::next(loose.map(|user| (failed(user), user)), CHUNK);
-        some.into_iter()
-            .map(|user| (Arc::clone(user), Finalizer::Add))
-            .collect()
+/// The states of users whose cluster doesn't exist or can't be reached. Users that are ready aren't reported while
+/// the cluster exists, because they keep everything they have.
+fn report_missing_cluster(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) -> BTreeMap<String, ReadyState> {
+    if reconciliation.staying.is_empty() && reconciliation.leaving.is_empty() {
+        return BTreeMap::new();
     }
-
-    /// Notes which users got their finalizer. Returns the states of those for which that failed. These users wait, and
-    /// the others go on.
-    fn note_finalizers(
-        &mut self,
-        ended: &[(Arc<KafkaUser>, Result<(), ReconcileError>)],
-    ) -> BTreeMap<String, ReadyState> {
-        let now = self.context.now();
-        let mut ready_states = BTreeMap::new();
-        for (user, result) in ended {
-            let name = user.full_name();
-            self.cache.users.entry(name.clone()).or_default().finalizer_failed_at = result.is_err().then_some(now);
-            ready_states.extend(resource::after_finalizer(result, &mut self.requeue).map(|state| (name, state)));
-        }
-        ready_states
+    let Some(absence) =
+        reconciliation
+            .cache
+            .cluster_missing
+            .note(reconciliation.context, key, &mut reconciliation.requeue)
+    else {
+        return BTreeMap::new();
+    };
+    let users = reconciliation.staying.iter();
+    let all = users
+        .filter_map(|user| Some((user.full_name(), absence.stored(key, is_ready(user))?)))
+        .collect();
+    for cached in reconciliation.cache.users.values_mut() {
+        cached.settled = false;
+        cached.mark = None;
     }
-
-    /// The states of users whose cluster doesn't exist or can't be reached. Users that are ready aren't reported while
-    /// the cluster exists, because they keep everything they have.
-    fn report_missing_cluster(&mut self, key: &ClusterKey) -> BTreeMap<String, ReadyState> {
-        if self.staying.is_empty() && self.leaving.is_empty() {
-            return BTreeMap::new();
-        }
-        let Some(absence) = self.cache.cluster_missing.note(self.context, key, &mut self.requeue) else {
-            return BTreeMap::new();
-        };
-        let users = self.staying.iter();
-        let all = users
-            .filter_map(|user| Some((user.full_name(), absence.stored(key, is_ready(user))?)))
-            .collect();
-        for cached in self.cache.users.values_mut() {
-            cached.settled = false;
-            cached.mark = None;
-        }
-        all
-    }
-
-    /// Names in Kafka of the users that aren't being deleted and may have these names.
-    pub(super) fn names(&self) -> HashSet<String> {
-        validation::names(&self.staying, &self.cache.users)
-    }
-
-    /// Whether ACLs of principals without a `KafkaUser` are deleted. That's only so if the cluster asks for it, and
-    /// never while a `KafkaUser` can't be read: the ACLs may belong to that user.
-    pub(super) fn prunes(&self, handle: &ClusterHandle) -> bool {
-        handle.cluster.security.prune && self.completeness == Completeness::Complete
-    }
+    all
 }
 
 fn is_ready(user: &KafkaUser) -> bool {

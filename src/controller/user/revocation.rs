@@ -6,11 +6,14 @@
 
 use super::cache::UsersCache;
 use super::change::Change;
-use super::deletion::{self, kept, names};
+use super::deletion::{
+    kept, names, {self},
+};
 use super::foreign_access::Others;
 use super::principals::{has_finalizer, name_of};
+use super::reconciliation::Reconciliation;
 use super::snapshot::UsersSnapshot;
-use super::{Reconciliation, acls, quotas, scram};
+use super::{acls, quotas, scram};
 use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::error::ReconcileError;
@@ -26,45 +29,49 @@ struct Revocation {
     left: PrincipalAcls,
 }
 
-impl Reconciliation<'_> {
-    /// Deletes what users that are being deleted have in Kafka, many in one request. This comes before everything that
-    /// may take long for other users, such as their keys and ACL Jobs.
-    pub(super) async fn revoke(&mut self, handle: &ClusterHandle) -> Result<(), ReconcileError> {
-        let Some(mut snapshot) = self.cache.snapshot.take() else {
-            return Ok(());
-        };
-        let (change, revocations) = self.changes_of_deleted_users(&snapshot);
-        let admin = handle.admin.as_ref();
-        carry_out(admin, revocations, &mut self.cache.known, &mut snapshot).await;
-        let scram = scram::carry_out(admin, &self.context.environment, change.scram, &mut snapshot).await;
-        let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
-        // After a failure it's unknown what was written, so Kafka is observed again.
-        self.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
-        scram.and(limits).map(drop)
-    }
+/// Deletes what users that are being deleted have in Kafka, many in one request. This comes before everything that
+/// may take long for other users, such as their keys and ACL Jobs.
+pub(super) async fn revoke(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+) -> Result<(), ReconcileError> {
+    let Some(mut snapshot) = reconciliation.cache.snapshot.take() else {
+        return Ok(());
+    };
+    let (change, revocations) = changes_of_deleted_users(reconciliation, &snapshot);
+    let admin = handle.admin.as_ref();
+    carry_out(admin, revocations, &mut reconciliation.cache.known, &mut snapshot).await;
+    let scram = scram::carry_out(admin, &reconciliation.context.environment, change.scram, &mut snapshot).await;
+    let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
+    // After a failure it's unknown what was written, so Kafka is observed again.
+    reconciliation.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
+    scram.and(limits).map(drop)
+}
 
-    /// The deletions for users that are being deleted, for a limited number of them. If another user has the same name in
-    /// Kafka, everything under that name stays, because it belongs to the other user.
-    fn changes_of_deleted_users(&mut self, snapshot: &UsersSnapshot) -> (Change, Vec<Revocation>) {
-        let mine = self.names();
-        let (mut change, mut revocations) = (Change::default(), Vec::new());
-        let leaving = self.leaving.iter().filter(|user| has_finalizer(user));
-        for user in leaving.filter(|user| !mine.contains(&name_of(user))) {
-            if change.scram.deletions.len().max(revocations.len()) >= quotas::BATCH {
-                self.requeue.sooner(Duration::ZERO);
-                break;
-            }
-            let cached = self.cache.users.get(&user.full_name());
-            let Some(others) = cached.and_then(|cached| cached.others.as_ref()) else {
-                continue;
-            };
-            let more = deletion::change(user, others, snapshot);
-            change.scram.deletions.extend(more.scram.deletions);
-            change.quotas.extend(more.quotas);
-            revocations.extend(of(user, others, &*self.cache, snapshot));
+/// The deletions for users that are being deleted, for a limited number of them. If another user has the same name in
+/// Kafka, everything under that name stays, because it belongs to the other user.
+fn changes_of_deleted_users(
+    reconciliation: &mut Reconciliation<'_>,
+    snapshot: &UsersSnapshot,
+) -> (Change, Vec<Revocation>) {
+    let mine = reconciliation.names();
+    let (mut change, mut revocations) = (Change::default(), Vec::new());
+    let leaving = reconciliation.leaving.iter().filter(|user| has_finalizer(user));
+    for user in leaving.filter(|user| !mine.contains(&name_of(user))) {
+        if change.scram.deletions.len().max(revocations.len()) >= quotas::BATCH {
+            reconciliation.requeue.sooner(Duration::ZERO);
+            break;
         }
-        (change, revocations)
+        let cached = reconciliation.cache.users.get(&user.full_name());
+        let Some(others) = cached.and_then(|cached| cached.others.as_ref()) else {
+            continue;
+        };
+        let more = deletion::change(user, others, snapshot);
+        change.scram.deletions.extend(more.scram.deletions);
+        change.quotas.extend(more.quotas);
+        revocations.extend(of(user, others, &*reconciliation.cache, snapshot));
     }
+    (change, revocations)
 }
 
 /// The ACLs of a user that is being deleted, under each of its names.

@@ -4,11 +4,11 @@
 //! A user that has had certificates must not be released before the record lists them.
 
 use super::cache::{Record, UserCache, UsersCache};
+use super::credentials;
 use super::foreign_access::was_applied;
 use super::principals::name_of;
-use super::{Reconciliation, credentials};
-use crate::api::TeamResource;
-use crate::api::{KafkaUser, UserAuthenticationType};
+use super::reconciliation::Reconciliation;
+use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
@@ -19,7 +19,9 @@ use crate::model::names::ClusterKey;
 use crate::pki;
 use crate::planner::revoked_certificates::{Certificates, Former};
 use crate::render::labels::{MANAGED_BY, OPERATOR};
-use crate::render::{self, ObjectKind};
+use crate::render::{
+    ObjectKind, {self},
+};
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use serde_json::Value;
@@ -31,40 +33,41 @@ const LATE: Duration = Duration::from_hours(1);
 /// How long a certificate counts as valid if neither it nor the cluster's spec can be read.
 const UNKNOWN_LIFETIME: Duration = Duration::from_hours(366 * 24);
 
-impl Reconciliation<'_> {
-    /// Records the certificates of users that are being deleted. For the other users, notes whether a deleted user's
-    /// certificate has their name.
-    pub(crate) async fn follow_certificates(&mut self, handle: &ClusterHandle) -> Result<(), ReconcileError> {
-        let (context, now) = (self.context, self.context.now());
-        load(context, &handle.cluster.names, &mut self.cache.former).await?;
-        let mut wanted = self.cache.former.known();
-        for user in &self.leaving {
-            let cached = self.cache.users.get(&user.full_name());
-            if let Some(certificates) = cached.and_then(|cached| certificates(user, cached, handle, now)) {
-                wanted.add(&user.name_any(), certificates);
-            }
+/// Records the certificates of users that are being deleted. For the other users, notes whether a deleted user's
+/// certificate has their name.
+pub(crate) async fn follow_certificates(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+) -> Result<(), ReconcileError> {
+    let (context, now) = (reconciliation.context, reconciliation.context.now());
+    load(context, &handle.cluster.names, &mut reconciliation.cache.former).await?;
+    let mut wanted = reconciliation.cache.former.known();
+    for user in &reconciliation.leaving {
+        let cached = reconciliation.cache.users.get(&user.full_name());
+        if let Some(certificates) = cached.and_then(|cached| certificates(user, cached, handle, now)) {
+            wanted.add(&user.name_any(), certificates);
         }
-        wanted.expire(now);
-        for user in &self.staying {
-            let Some(cached) = self.cache.users.get_mut(&user.full_name()) else {
-                continue;
-            };
-            let is_mtls = user.spec.authentication.kind == UserAuthenticationType::Mtls;
-            let own = wanted.of(&user.name_any()).filter(|_| is_mtls);
-            cached.former = own.map(|certificates| certificates.generation);
-            cached.barred = wanted
-                .holder(&name_of(user))
-                .filter(|_| !is_mtls)
-                .map(|(_, one)| one.until);
-        }
-        self.cache.former.wanted = wanted;
-        // A failure blocks only the deletion of the users that the record is about.
-        if let Err(error) = write(context, &handle.cluster.names, &mut self.cache.former).await {
-            tracing::warn!(error = %error.chain(), "can't record the certificates of deleted users; these users stay until it \
-             works");
-        }
-        Ok(())
     }
+    wanted.expire(now);
+    for user in &reconciliation.staying {
+        let Some(cached) = reconciliation.cache.users.get_mut(&user.full_name()) else {
+            continue;
+        };
+        let is_mtls = user.spec.authentication.kind == UserAuthenticationType::Mtls;
+        let own = wanted.of(&user.name_any()).filter(|_| is_mtls);
+        cached.former = own.map(|certificates| certificates.generation);
+        cached.barred = wanted
+            .holder(&name_of(user))
+            .filter(|_| !is_mtls)
+            .map(|(_, one)| one.until);
+    }
+    reconciliation.cache.former.wanted = wanted;
+    // A failure blocks only the deletion of the users that the record is about.
+    if let Err(error) = write(context, &handle.cluster.names, &mut reconciliation.cache.former).await {
+        tracing::warn!(error = %error.chain(), "can't record the certificates of deleted users; these users stay until it \
+         works");
+    }
+    Ok(())
 }
 
 /// The certificates of a user that is being deleted, if it has had any.

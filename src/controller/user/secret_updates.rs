@@ -1,14 +1,16 @@
 //! Finds the users whose Secrets have to be checked in this reconciliation, and writes a limited number of Secrets.
 
-use super::cache::{UserCache, changes};
-use super::credentials::{self, ClusterUser, ObservedUser, Texts};
+use super::cache::{UserCache, UsersCache, changes};
+use super::credentials::{
+    ClusterUser, ObservedUser, Texts, {self},
+};
 use super::foreign_access::Others;
 use super::ownership::Before;
 use super::principals::{has_finalizer, name_of};
+use super::reconciliation::{CHUNK, Reconciliation};
 use super::snapshot::UsersSnapshot;
-use super::{CHUNK, Reconciliation, scram, status};
-use crate::api::TeamResource;
-use crate::api::{KafkaUser, UserAuthenticationType};
+use super::{ownership, scram, status};
+use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::{LONGEST_RETRY, SOON};
@@ -16,12 +18,14 @@ use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::bulk;
 use crate::kafka::ScramCredential;
-use crate::model::backoff::{backoff, is_waiting};
+use crate::model::backoff::is_waiting;
 use crate::model::names;
 use crate::planner::cluster::snapshot::users::SecretsReport;
 use crate::planner::credential_rotation::Phase;
 use crate::planner::ready_state::ReadyState;
-use crate::render::{self, ObjectKind};
+use crate::render::{
+    ObjectKind, {self},
+};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -38,301 +42,330 @@ struct SecretCheck {
     result: Result<Option<ReadyState>, ReconcileError>,
 }
 
-impl Reconciliation<'_> {
-    /// Updates the users' Secrets, a limited number of them. Returns the states of users that can't go on.
-    pub async fn prepare(
-        &mut self,
-        handle: &ClusterHandle,
-        refused: &HashMap<String, ReadyState>,
-        is_full: bool,
-    ) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
-        let due = self.due(handle, refused, is_full);
-        let ended = self.carry_out(handle, due).await;
-        let all = refused
-            .iter()
-            .map(|(name, ready_state)| (name.clone(), ready_state.clone()));
-        let mut ready_states: BTreeMap<String, ReadyState> = all.collect();
-        for one in ended {
-            self.take_in(handle, one, &mut ready_states)?;
-        }
-        Ok(ready_states)
+/// Updates the users' Secrets, a limited number of them. Returns the states of users that can't go on.
+pub async fn prepare(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    refused: &HashMap<String, ReadyState>,
+    is_full: bool,
+) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
+    let due = due_users(reconciliation, handle, refused, is_full);
+    let ended = carry_out(reconciliation, handle, due).await;
+    let all = refused
+        .iter()
+        .map(|(name, ready_state)| (name.clone(), ready_state.clone()));
+    let mut ready_states: BTreeMap<String, ReadyState> = all.collect();
+    for one in ended {
+        note_secret(reconciliation, handle, one, &mut ready_states)?;
     }
+    Ok(ready_states)
+}
 
-    /// Reads the Secrets of new users, once for each resource whose user exists in Kafka, or may exist. A Secret from a
-    /// backup names an owner that doesn't exist any more, so Kubernetes deletes it within seconds. It's therefore read
-    /// before anything else, even while the cluster can't be reached.
-    pub async fn rescue(&mut self) {
-        let context = self.context;
-        let snapshot = self.cache.snapshot.as_ref();
-        let may_exist = |user: &KafkaUser| snapshot.is_none_or(|snapshot| snapshot.scram.contains_key(&name_of(user)));
-        let new = self.staying.iter().filter(|user| {
-            let cached = self.cache.users.get(&user.full_name());
-            let is_new =
-                cached.is_some_and(|cached| cached.others.is_none() && cached.own.is_none() && !cached.was_rescued);
-            is_new && user.spec.authentication.kind != UserAuthenticationType::External && may_exist(user)
-        });
-        let new: Vec<Arc<KafkaUser>> = new.take(CHUNK).cloned().collect();
-        let reads = new.into_iter().map(|user| async move {
-            let own = credentials::stored(context, &user).await;
-            (user.full_name(), own)
-        });
-        let read: Vec<_> = bulk::send(reads.collect()).await;
-        for (name, own) in read {
-            if let (Some(cached), Ok(stored)) = (self.cache.users.get_mut(&name), own) {
-                (cached.own, cached.was_rescued) = (stored.flatten(), true);
-            }
+/// Reads the Secrets of new users, once for each resource whose user exists in Kafka, or may exist. A Secret from a
+/// backup names an owner that doesn't exist any more, so Kubernetes deletes it within seconds. It's therefore read
+/// before anything else, even while the cluster can't be reached.
+pub async fn rescue(reconciliation: &mut Reconciliation<'_>) {
+    let context = reconciliation.context;
+    let snapshot = reconciliation.cache.snapshot.as_ref();
+    let may_exist = |user: &KafkaUser| snapshot.is_none_or(|snapshot| snapshot.scram.contains_key(&name_of(user)));
+    let new = reconciliation.staying.iter().filter(|user| {
+        let cached = reconciliation.cache.users.get(&user.full_name());
+        let is_new =
+            cached.is_some_and(|cached| cached.others.is_none() && cached.own.is_none() && !cached.was_rescued);
+        is_new && user.spec.authentication.kind != UserAuthenticationType::External && may_exist(user)
+    });
+    let new: Vec<Arc<KafkaUser>> = new.take(CHUNK).cloned().collect();
+    let reads = new.into_iter().map(|user| async move {
+        let own = credentials::stored(context, &user).await;
+        (user.full_name(), own)
+    });
+    let read: Vec<_> = bulk::send(reads.collect()).await;
+    for (name, own) in read {
+        if let (Some(cached), Ok(stored)) = (reconciliation.cache.users.get_mut(&name), own) {
+            (cached.own, cached.was_rescued) = (stored.flatten(), true);
         }
     }
+}
 
-    /// Reads in parallel, decides one after the other, and writes in parallel.
-    async fn carry_out(&mut self, handle: &ClusterHandle, due: Vec<Arc<KafkaUser>>) -> Vec<SecretCheck> {
-        let context = self.context;
-        let former: HashMap<String, Arc<KafkaUser>> = self.predecessors();
-        let taken: Vec<_> = due
-            .into_iter()
-            .filter_map(|user| {
-                let (before, credentials) = (self.before(handle, &user, &former), self.credentials(&user));
-                let cached = self.cache.users.remove(&user.full_name())?;
-                let seen = ObservedUser {
-                    in_place_since: cached.in_place_since,
-                    before,
-                    credentials,
-                };
-                Some((user, cached, seen))
-            })
-            .collect();
-        let reads = taken.into_iter().map(|(user, mut cached, seen)| async move {
-            let gathered = credentials::gather(context, &user, &mut cached).await;
-            (user, cached, seen, gathered)
-        });
-        let read: Vec<_> = bulk::send(reads.collect()).await;
-        let (mut decided, began) = (Vec::new(), Instant::now());
-        for (user, mut cached, seen, gathered) in read {
-            if !decided.is_empty() && began.elapsed() >= context.environment.keys_for / KEYS {
-                // Keys take long: those of this user are generated by the next reconciliation.
-                self.cache.users.insert(user.full_name(), cached);
-                self.requeue.sooner(Duration::ZERO);
-                continue;
-            }
-            let texts = match gathered {
-                Ok(gathered) => {
-                    credentials::decide(
-                        context,
-                        ClusterUser { handle, user: &user },
-                        &mut cached,
-                        gathered,
-                        &seen,
-                    )
-                    .await
-                }
-                Err(error) => Err(error),
+/// Reads in parallel, decides one after the other, and writes in parallel.
+async fn carry_out(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    due: Vec<Arc<KafkaUser>>,
+) -> Vec<SecretCheck> {
+    let context = reconciliation.context;
+    let former: HashMap<String, Arc<KafkaUser>> = predecessors_by_name(reconciliation);
+    let taken: Vec<_> = due
+        .into_iter()
+        .filter_map(|user| {
+            let (before, credentials) = (
+                previous_credentials(reconciliation, handle, &user, &former),
+                scram_credentials(reconciliation.cache, &user),
+            );
+            let cached = reconciliation.cache.users.remove(&user.full_name())?;
+            let seen = ObservedUser {
+                in_place_since: cached.in_place_since,
+                before,
+                credentials,
             };
-            decided.push((user, cached, seen.before, texts));
-        }
-        let writes = decided.into_iter().map(|(user, mut cached, before, texts)| async move {
-            let result = match texts {
-                Ok(Ok(texts)) => {
-                    let written = write(context, ClusterUser { handle, user: &user }, &mut cached, before, texts).await;
-                    written.map(|()| None)
-                }
-                Ok(Err(ready_state)) => Ok(Some(ready_state)),
-                Err(error) => Err(error),
-            };
-            SecretCheck { user, cached, result }
-        });
-        bulk::send(writes.collect()).await
-    }
-
-    /// Users whose Secret has to be checked.
-    fn due(
-        &mut self,
-        handle: &ClusterHandle,
-        refused: &HashMap<String, ReadyState>,
-        is_full: bool,
-    ) -> Vec<Arc<KafkaUser>> {
-        self.note_rotations();
-        let now = self.context.now();
-        let (mut due, mut unseen) = (Vec::new(), false);
-        for user in self.staying.iter().filter(|user| has_finalizer(user)) {
-            let name = user.full_name();
-            let Some(cached) = self.cache.users.get(&name).filter(|_| !refused.contains_key(&name)) else {
-                continue;
-            };
-            if !self.is_seen(cached) {
-                unseen = true;
-                continue;
-            }
-            if cached.retry.is_some_and(|retry| is_waiting(retry, LONGEST_RETRY, now))
-                || !self.is_due(handle, user, cached, is_full)
-            {
-                continue;
-            }
-            due.push((cached.stuck_at, user));
-        }
-        // Users that are stuck come last and take turns, so that they keep nobody else waiting.
-        due.sort_by_key(|(stuck_at, _)| *stuck_at);
-        if matches!(due.get(CHUNK), Some((None, _))) {
-            self.requeue.sooner(Duration::ZERO);
-        }
-        if unseen {
-            self.requeue
-                .wait(self.cache.snapshot.as_ref().map_or(SOON, UsersSnapshot::pause));
-        }
-        due.into_iter().take(CHUNK).map(|(_, user)| Arc::clone(user)).collect()
-    }
-
-    /// Notes for each rotation since when Kafka has everything that its current phase needs.
-    fn note_rotations(&mut self) {
-        let now = self.context.now();
-        let rotating = self.staying.iter().filter_map(|user| {
-            let name = user.full_name();
-            let cached = self.cache.users.get(&name).filter(|cached| changes(cached))?;
-            let began = cached.own.as_ref()?.rotation.since;
-            let known = cached.in_place_since.filter(|since| *since >= began);
-            let since = self.is_in_place(user, cached).then(|| known.unwrap_or(now));
-            Some((name, since))
-        });
-        for (name, since) in rotating.collect::<Vec<_>>() {
-            if let Some(cached) = self.cache.users.get_mut(&name) {
-                cached.in_place_since = since;
-            }
-        }
-    }
-
-    /// The user's credentials in Kafka.
-    fn credentials(&self, user: &KafkaUser) -> Vec<ScramCredential> {
-        let snapshot = self.cache.snapshot.as_ref();
-        snapshot
-            .and_then(|snapshot| snapshot.scram.get(&name_of(user)))
-            .cloned()
-            .unwrap_or_default()
-    }
-
-    /// While a listener changes: whether every Secret has the address that users get now.
-    pub(super) fn secrets_report(&self, handle: &ClusterHandle) -> Option<SecretsReport> {
-        let records = Some(&handle.state.observed.listeners).filter(|records| records.is_changing())?;
-        let kept = records.kept();
-        let is_outdated = |user: &&Arc<KafkaUser>| {
-            let named = user.spec.listener.as_deref();
-            let has_listener = credentials::method(user).is_some_and(|method| handle.has_listener(&method, named));
-            let is_left_behind = kept.iter().any(|former| named == Some(&former.name));
-            let cached = self.cache.users.get(&user.full_name());
-            has_listener
-                && cached.is_some_and(|cached| {
-                    // A team must not hold up the owner.
-                    let is_awaited = user.team().is_none() || (cached.stuck_at.is_none() && cached.rejection.is_none());
-                    is_awaited
-                        && cached.others.is_some()
-                        && !cached.is_absent
-                        && (is_left_behind || cached.mark != Some(mark(user, handle)))
-                })
-        };
-        Some(SecretsReport {
-            addresses: render::client_addresses(&handle.cluster, records, &handle.addresses),
-            outdated: self.staying.iter().find(is_outdated).map(|user| user.full_name()),
+            Some((user, cached, seen))
         })
-    }
-
-    /// Users that are being deleted and were applied, by their name in Kafka. Of several with the same name, the first.
-    fn predecessors(&self) -> HashMap<String, Arc<KafkaUser>> {
-        let is_applied = |user: &&Arc<KafkaUser>| {
-            let cached = self.cache.users.get(&user.full_name());
-            cached.is_some_and(|cached| cached.others.is_some())
+        .collect();
+    let reads = taken.into_iter().map(|(user, mut cached, seen)| async move {
+        let gathered = credentials::gather(context, &user, &mut cached).await;
+        (user, cached, seen, gathered)
+    });
+    let read: Vec<_> = bulk::send(reads.collect()).await;
+    let (mut decided, began) = (Vec::new(), Instant::now());
+    for (user, mut cached, seen, gathered) in read {
+        if !decided.is_empty() && began.elapsed() >= context.environment.keys_for / KEYS {
+            // Keys take long: those of this user are generated by the next reconciliation.
+            reconciliation.cache.users.insert(user.full_name(), cached);
+            reconciliation.requeue.sooner(Duration::ZERO);
+            continue;
+        }
+        let texts = match gathered {
+            Ok(gathered) => {
+                credentials::decide(
+                    context,
+                    ClusterUser { handle, user: &user },
+                    &mut cached,
+                    gathered,
+                    &seen,
+                )
+                .await
+            }
+            Err(error) => Err(error),
         };
-        let applied = self.leaving.iter().filter(is_applied).rev();
-        applied.map(|user| (name_of(user), Arc::clone(user))).collect()
+        decided.push((user, cached, seen.before, texts));
     }
+    let writes = decided.into_iter().map(|(user, mut cached, before, texts)| async move {
+        let result = match texts {
+            Ok(Ok(texts)) => {
+                let written = write(context, ClusterUser { handle, user: &user }, &mut cached, before, texts).await;
+                written.map(|()| None)
+            }
+            Ok(Err(ready_state)) => Ok(Some(ready_state)),
+            Err(error) => Err(error),
+        };
+        SecretCheck { user, cached, result }
+    });
+    bulk::send(writes.collect()).await
+}
 
-    /// What Kafka had before the operator managed the user; `None` if the operator manages it already. `former`: see
-    /// [`Self::predecessors`].
-    fn before(
-        &self,
-        handle: &ClusterHandle,
-        user: &KafkaUser,
-        former: &HashMap<String, Arc<KafkaUser>>,
-    ) -> Option<Before> {
-        let others_of = |user: &KafkaUser| self.cache.users.get(&user.full_name())?.others.as_ref();
-        if others_of(user).is_some() {
-            return None;
-        }
-        let former = former.get(&name_of(user));
-        let former = former.and_then(|former| Some((former.as_ref(), others_of(former)?)));
-        let snapshot = self.cache.snapshot.as_ref()?;
-        let mut before = Before::of(user, snapshot, former);
-        if self.prunes(handle) {
-            before.others = Others::default();
-        }
-        Some(before)
-    }
-
-    /// Remembers the result for one user, and adds the state to report to `verdicts`.
-    fn take_in(
-        &mut self,
-        handle: &ClusterHandle,
-        SecretCheck {
-            user,
-            mut cached,
-            result,
-        }: SecretCheck,
-        ready_states: &mut BTreeMap<String, ReadyState>,
-    ) -> Result<(), ReconcileError> {
+/// Users whose Secret has to be checked.
+fn due_users(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    refused: &HashMap<String, ReadyState>,
+    is_full: bool,
+) -> Vec<Arc<KafkaUser>> {
+    note_rotations(reconciliation);
+    let now = reconciliation.context.now();
+    let (mut due, mut unseen) = (Vec::new(), false);
+    for user in reconciliation.staying.iter().filter(|user| has_finalizer(user)) {
         let name = user.full_name();
-        match result {
-            Ok(problem) => {
-                (cached.failures, cached.retry) = (0, None);
-                cached.mark = problem.is_none().then(|| mark(&user, handle));
-                ready_states.extend(problem.map(|ready_state| (name.clone(), ready_state)));
-            }
-            Err(ReconcileError::NotLeading) => return Err(ReconcileError::NotLeading),
-            Err(error) => {
-                let text = error.chain();
-                tracing::warn!(user = name, error = text, "can't store the credentials of a user");
-                cached.failed(error.first_retry(), self.context.now());
-                ready_states.insert(name.clone(), ReadyState::waiting("CredentialsFailed", &text));
-            }
-        }
-        cached.stuck_at = cached.mark.is_none().then(|| self.context.now());
-        cached.settled = false;
-        self.cache.users.insert(name, cached);
-        Ok(())
-    }
-
-    fn is_due(&self, handle: &ClusterHandle, user: &KafkaUser, cached: &UserCache, is_full: bool) -> bool {
-        if cached.mark != Some(mark(user, handle)) {
-            return true;
-        }
-        if user.spec.authentication.kind == UserAuthenticationType::External {
-            return false;
-        }
-        let now = self.context.now();
-        let Some(own) = &cached.own else { return true };
-        let by_time = own.rotation.phase == Phase::Overlapping;
-        let since = cached.in_place_since;
-        let wait = own.rotation.wait(credentials::overlap(user), since, now);
-        let rotates = changes(cached) && wait.is_zero() && (since.is_some() || by_time);
-        let has_source = is_full && user.spec.authentication.password_from.is_some();
-        let ends = own.until.is_some_and(|until| until <= now);
-        // A request that came during the last rotation.
-        let is_requested = own.rotation.phase == Phase::Steady && own.rotation.is_open(credentials::request(user));
-        rotates || is_requested || has_source || ends || (cached.settled && !self.has_sentinel(user))
-    }
-
-    /// Whether the ConfigMap exists that Kubernetes deletes together with the user's Secret.
-    fn has_sentinel(&self, user: &KafkaUser) -> bool {
-        let name = render::deletion_marker_name(&names::credentials(&user.name_any()));
-        let key = ObjectKey::new(ObjectKind::ConfigMap, &user.namespace().unwrap_or_default(), &name);
-        self.context.objects.has_child(&key)
-    }
-
-    /// Whether Kafka has everything that the current phase of the user's rotation needs.
-    fn is_in_place(&self, user: &KafkaUser, cached: &UserCache) -> bool {
-        let Some(snapshot) = &self.cache.snapshot else {
-            return false;
+        let Some(cached) = reconciliation
+            .cache
+            .users
+            .get(&name)
+            .filter(|_| !refused.contains_key(&name))
+        else {
+            continue;
         };
-        match user.spec.authentication.kind {
-            UserAuthenticationType::ScramSha512 => scram::change(user, cached, snapshot).is_empty(),
-            _ => cached.grants.iter().all(|grant| self.cache.known.has(grant)),
+        if !ownership::is_seen(reconciliation.cache, cached) {
+            unseen = true;
+            continue;
         }
+        if cached.retry.is_some_and(|retry| is_waiting(retry, LONGEST_RETRY, now))
+            || !is_due(reconciliation, handle, user, cached, is_full)
+        {
+            continue;
+        }
+        due.push((cached.stuck_at, user));
+    }
+    // Users that are stuck come last and take turns, so that they keep nobody else waiting.
+    due.sort_by_key(|(stuck_at, _)| *stuck_at);
+    if matches!(due.get(CHUNK), Some((None, _))) {
+        reconciliation.requeue.sooner(Duration::ZERO);
+    }
+    if unseen {
+        reconciliation.requeue.wait(
+            reconciliation
+                .cache
+                .snapshot
+                .as_ref()
+                .map_or(SOON, UsersSnapshot::pause),
+        );
+    }
+    due.into_iter().take(CHUNK).map(|(_, user)| Arc::clone(user)).collect()
+}
+
+/// Notes for each rotation since when Kafka has everything that its current phase needs.
+fn note_rotations(reconciliation: &mut Reconciliation<'_>) {
+    let now = reconciliation.context.now();
+    let rotating = reconciliation.staying.iter().filter_map(|user| {
+        let name = user.full_name();
+        let cached = reconciliation.cache.users.get(&name).filter(|cached| changes(cached))?;
+        let began = cached.own.as_ref()?.rotation.since;
+        let known = cached.in_place_since.filter(|since| *since >= began);
+        let since = is_in_place(reconciliation.cache, user, cached).then(|| known.unwrap_or(now));
+        Some((name, since))
+    });
+    for (name, since) in rotating.collect::<Vec<_>>() {
+        if let Some(cached) = reconciliation.cache.users.get_mut(&name) {
+            cached.in_place_since = since;
+        }
+    }
+}
+
+/// The user's credentials in Kafka.
+fn scram_credentials(cache: &UsersCache, user: &KafkaUser) -> Vec<ScramCredential> {
+    let snapshot = cache.snapshot.as_ref();
+    snapshot
+        .and_then(|snapshot| snapshot.scram.get(&name_of(user)))
+        .cloned()
+        .unwrap_or_default()
+}
+
+/// While a listener changes: whether every Secret has the address that users get now.
+pub(super) fn secrets_report(reconciliation: &Reconciliation<'_>, handle: &ClusterHandle) -> Option<SecretsReport> {
+    let records = Some(&handle.state.observed.listeners).filter(|records| records.is_changing())?;
+    let kept = records.kept();
+    let is_outdated = |user: &&Arc<KafkaUser>| {
+        let named = user.spec.listener.as_deref();
+        let has_listener = credentials::method(user).is_some_and(|method| handle.has_listener(&method, named));
+        let is_left_behind = kept.iter().any(|former| named == Some(&former.name));
+        let cached = reconciliation.cache.users.get(&user.full_name());
+        has_listener
+            && cached.is_some_and(|cached| {
+                // A team must not hold up the owner.
+                let is_awaited = user.team().is_none() || (cached.stuck_at.is_none() && cached.rejection.is_none());
+                is_awaited
+                    && cached.others.is_some()
+                    && !cached.is_absent
+                    && (is_left_behind || cached.mark != Some(mark(user, handle)))
+            })
+    };
+    Some(SecretsReport {
+        addresses: render::client_addresses(&handle.cluster, records, &handle.addresses),
+        outdated: reconciliation
+            .staying
+            .iter()
+            .find(is_outdated)
+            .map(|user| user.full_name()),
+    })
+}
+
+/// Users that are being deleted and were applied, by their name in Kafka. Of several with the same name, the first.
+fn predecessors_by_name(reconciliation: &Reconciliation<'_>) -> HashMap<String, Arc<KafkaUser>> {
+    let is_applied = |user: &&Arc<KafkaUser>| {
+        let cached = reconciliation.cache.users.get(&user.full_name());
+        cached.is_some_and(|cached| cached.others.is_some())
+    };
+    let applied = reconciliation.leaving.iter().filter(is_applied).rev();
+    applied.map(|user| (name_of(user), Arc::clone(user))).collect()
+}
+
+/// What Kafka had before the operator managed the user; `None` if the operator manages it already. `former`: see
+/// [`Self::predecessors`].
+fn previous_credentials(
+    reconciliation: &Reconciliation<'_>,
+    handle: &ClusterHandle,
+    user: &KafkaUser,
+    former: &HashMap<String, Arc<KafkaUser>>,
+) -> Option<Before> {
+    let others_of = |user: &KafkaUser| reconciliation.cache.users.get(&user.full_name())?.others.as_ref();
+    if others_of(user).is_some() {
+        return None;
+    }
+    let former = former.get(&name_of(user));
+    let former = former.and_then(|former| Some((former.as_ref(), others_of(former)?)));
+    let snapshot = reconciliation.cache.snapshot.as_ref()?;
+    let mut before = Before::of(user, snapshot, former);
+    if reconciliation.prunes(handle) {
+        before.others = Others::default();
+    }
+    Some(before)
+}
+
+/// Remembers the result for one user, and adds the state to report to `verdicts`.
+fn note_secret(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    SecretCheck {
+        user,
+        mut cached,
+        result,
+    }: SecretCheck,
+    ready_states: &mut BTreeMap<String, ReadyState>,
+) -> Result<(), ReconcileError> {
+    let name = user.full_name();
+    match result {
+        Ok(problem) => {
+            (cached.failures, cached.retry) = (0, None);
+            cached.mark = problem.is_none().then(|| mark(&user, handle));
+            ready_states.extend(problem.map(|ready_state| (name.clone(), ready_state)));
+        }
+        Err(ReconcileError::NotLeading) => return Err(ReconcileError::NotLeading),
+        Err(error) => {
+            let text = error.chain();
+            tracing::warn!(user = name, error = text, "can't store the credentials of a user");
+            cached.failed(error.first_retry(), reconciliation.context.now());
+            ready_states.insert(name.clone(), ReadyState::waiting("CredentialsFailed", &text));
+        }
+    }
+    cached.stuck_at = cached.mark.is_none().then(|| reconciliation.context.now());
+    cached.settled = false;
+    reconciliation.cache.users.insert(name, cached);
+    Ok(())
+}
+
+fn is_due(
+    reconciliation: &Reconciliation<'_>,
+    handle: &ClusterHandle,
+    user: &KafkaUser,
+    cached: &UserCache,
+    is_full: bool,
+) -> bool {
+    if cached.mark != Some(mark(user, handle)) {
+        return true;
+    }
+    if user.spec.authentication.kind == UserAuthenticationType::External {
+        return false;
+    }
+    let now = reconciliation.context.now();
+    let Some(own) = &cached.own else { return true };
+    let by_time = own.rotation.phase == Phase::Overlapping;
+    let since = cached.in_place_since;
+    let wait = own.rotation.wait(credentials::overlap(user), since, now);
+    let rotates = changes(cached) && wait.is_zero() && (since.is_some() || by_time);
+    let has_source = is_full && user.spec.authentication.password_from.is_some();
+    let ends = own.until.is_some_and(|until| until <= now);
+    // A request that came during the last rotation.
+    let is_requested = own.rotation.phase == Phase::Steady && own.rotation.is_open(credentials::request(user));
+    rotates
+        || is_requested
+        || has_source
+        || ends
+        || (cached.settled && !has_deletion_marker(reconciliation.context, user))
+}
+
+/// Whether the ConfigMap exists that Kubernetes deletes together with the user's Secret.
+fn has_deletion_marker(context: &Context, user: &KafkaUser) -> bool {
+    let name = render::deletion_marker_name(&names::credentials(&user.name_any()));
+    let key = ObjectKey::new(ObjectKind::ConfigMap, &user.namespace().unwrap_or_default(), &name);
+    context.objects.has_child(&key)
+}
+
+/// Whether Kafka has everything that the current phase of the user's rotation needs.
+fn is_in_place(cache: &UsersCache, user: &KafkaUser, cached: &UserCache) -> bool {
+    let Some(snapshot) = &cache.snapshot else {
+        return false;
+    };
+    match user.spec.authentication.kind {
+        UserAuthenticationType::ScramSha512 => scram::change(user, cached, snapshot).is_empty(),
+        _ => cached.grants.iter().all(|grant| cache.known.has(grant)),
     }
 }
 
@@ -368,15 +401,4 @@ pub(super) fn mark(user: &KafkaUser, handle: &ClusterHandle) -> u64 {
     let mut hasher = DefaultHasher::new();
     (handle.mark, user.metadata.generation).hash(&mut hasher);
     hasher.finish()
-}
-
-impl UserCache {
-    /// Notes a failure that concerns only this user. The wait before the next attempt doubles each time, up to a
-    /// minute.
-    fn failed(&mut self, first: Duration, now: jiff::Timestamp) {
-        let wait = backoff(first, self.failures, LONGEST_RETRY);
-        self.failures = self.failures.saturating_add(1);
-        self.retry = now.checked_add(wait).ok();
-        self.mark = None;
-    }
 }

@@ -1,12 +1,14 @@
 //! The status of a `KafkaUser`: its state, the ACLs that follow from its spec, and the progress of a rotation.
 
 use super::cache::{UserCache, UsersCache, changes};
-use super::credentials::{self, PASSWORD_UNKNOWN};
+use super::credentials::{
+    PASSWORD_UNKNOWN, {self},
+};
 use super::foreign_access::was_applied;
+use super::password_from;
 use super::principals::{bindings_of, name_of, principal};
-use super::{CHUNK, Reconciliation, password_from};
-use crate::api::TeamResource;
-use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
+use super::reconciliation::{CHUNK, Reconciliation};
+use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, TeamResource, UserAuthenticationType};
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::SOON;
 use crate::controller::resource;
@@ -16,7 +18,9 @@ use crate::model::names;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{bindings, line};
 use crate::planner::credential_rotation::Phase;
-use crate::planner::ready_state::{self, ReadyState};
+use crate::planner::ready_state::{
+    ReadyState, {self},
+};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -69,79 +73,83 @@ fn awaited(cache: &UsersCache, open: &PrincipalAcls) -> ReadyState {
 /// A user, with the state to report.
 type UserState = (Arc<KafkaUser>, ReadyState);
 
-impl Reconciliation<'_> {
-    /// Writes the statuses that have changed, a limited number of them.
-    pub async fn report(
-        &mut self,
-        mut ready_states: BTreeMap<String, ReadyState>,
-        is_full: bool,
-    ) -> Result<(), ReconcileError> {
-        let work = self.changed_statuses(&mut ready_states, is_full);
-        let context = self.context;
-        let taken: Vec<_> = work
-            .into_iter()
-            .filter_map(|(user, ready_state)| Some((self.cache.users.remove(&user.full_name())?, user, ready_state)))
-            .collect();
-        let tasks = taken.into_iter().map(|(mut cached, user, ready_state)| async move {
-            let said = report(context, &user, &mut cached, &ready_state).await;
-            (user, cached, ready_state, said)
-        });
-        let ended: Vec<_> = bulk::send(tasks.collect()).await;
-        let mut problem = None;
-        for (user, mut cached, ready_state, said) in ended {
-            cached.settled = ready_state.is_ready() && said.is_ok() && !changes(&cached);
-            if !ready_state.is_ready() && !ready_state.is_refused() {
-                self.requeue.wait(SOON);
-            }
-            if let Some(own) = cached.own.as_ref().filter(|_| changes(&cached)) {
-                let waits = own
-                    .rotation
-                    .wait(credentials::overlap(&user), cached.in_place_since, context.now());
-                self.requeue.sooner(waits.max(Duration::from_secs(1)));
-            }
-            self.cache.users.insert(user.full_name(), cached);
-            problem = problem.or(said.err());
+/// Writes the statuses that have changed, a limited number of them.
+pub async fn write_statuses(
+    reconciliation: &mut Reconciliation<'_>,
+    mut ready_states: BTreeMap<String, ReadyState>,
+    is_full: bool,
+) -> Result<(), ReconcileError> {
+    let work = changed_statuses(reconciliation, &mut ready_states, is_full);
+    let context = reconciliation.context;
+    let taken: Vec<_> = work
+        .into_iter()
+        .filter_map(|(user, ready_state)| {
+            Some((reconciliation.cache.users.remove(&user.full_name())?, user, ready_state))
+        })
+        .collect();
+    let tasks = taken.into_iter().map(|(mut cached, user, ready_state)| async move {
+        let said = report(context, &user, &mut cached, &ready_state).await;
+        (user, cached, ready_state, said)
+    });
+    let ended: Vec<_> = bulk::send(tasks.collect()).await;
+    let mut problem = None;
+    for (user, mut cached, ready_state, said) in ended {
+        cached.settled = ready_state.is_ready() && said.is_ok() && !changes(&cached);
+        if !ready_state.is_ready() && !ready_state.is_refused() {
+            reconciliation.requeue.wait(SOON);
         }
-        problem.map_or(Ok(()), Err)
+        if let Some(own) = cached.own.as_ref().filter(|_| changes(&cached)) {
+            let waits = own
+                .rotation
+                .wait(credentials::overlap(&user), cached.in_place_since, context.now());
+            reconciliation.requeue.sooner(waits.max(Duration::from_secs(1)));
+        }
+        reconciliation.cache.users.insert(user.full_name(), cached);
+        problem = problem.or(said.err());
     }
+    problem.map_or(Ok(()), Err)
+}
 
-    /// The users whose status may have changed, with their states.
-    fn changed_statuses(&mut self, ready_states: &mut BTreeMap<String, ReadyState>, is_full: bool) -> Vec<UserState> {
-        let mut work = Vec::new();
-        for user in &self.staying {
-            let name = user.full_name();
-            let Some(cached) = self.cache.users.get(&name) else {
-                continue;
-            };
-            let given = ready_states.remove(&name);
-            // The status of a settled user is up to date. A user that wasn't processed yet is reported by the next
-            // reconciliation.
-            if given.is_none() && ((cached.settled && !is_full) || cached.mark.is_none()) {
-                continue;
-            }
-            let ready_state = given.unwrap_or_else(|| grants(self.cache, user, cached));
-            // The status of a new user already reports that its ACLs aren't in Kafka yet.
-            if self.requeue.again.is_zero() && ready_state.reason() == PENDING && !was_ready(user) {
-                self.requeue.wait(Duration::ZERO);
-                continue;
-            }
-            // Rejections can stay for ever, and must not use up the limit.
-            if ready_state.is_refused()
-                && user.status.as_ref().is_some_and(|old| {
-                    cached.said.is_none_or(|said| said == resource_status::hash_of(old))
-                        && *old == status(self.context, user, cached, old, &ready_state)
-                })
-            {
-                continue;
-            }
-            if work.len() == CHUNK * 2 {
-                self.requeue.sooner(Duration::ZERO);
-                break;
-            }
-            work.push((Arc::clone(user), ready_state));
+/// The users whose status may have changed, with their states.
+fn changed_statuses(
+    reconciliation: &mut Reconciliation<'_>,
+    ready_states: &mut BTreeMap<String, ReadyState>,
+    is_full: bool,
+) -> Vec<UserState> {
+    let mut work = Vec::new();
+    for user in &reconciliation.staying {
+        let name = user.full_name();
+        let Some(cached) = reconciliation.cache.users.get(&name) else {
+            continue;
+        };
+        let given = ready_states.remove(&name);
+        // The status of a settled user is up to date. A user that wasn't processed yet is reported by the next
+        // reconciliation.
+        if given.is_none() && ((cached.settled && !is_full) || cached.mark.is_none()) {
+            continue;
         }
-        work
+        let ready_state = given.unwrap_or_else(|| grants(reconciliation.cache, user, cached));
+        // The status of a new user already reports that its ACLs aren't in Kafka yet.
+        if reconciliation.requeue.again.is_zero() && ready_state.reason() == PENDING && !was_ready(user) {
+            reconciliation.requeue.wait(Duration::ZERO);
+            continue;
+        }
+        // Rejections can stay for ever, and must not use up the limit.
+        if ready_state.is_refused()
+            && user.status.as_ref().is_some_and(|old| {
+                cached.said.is_none_or(|said| said == resource_status::hash_of(old))
+                    && *old == status(reconciliation.context, user, cached, old, &ready_state)
+            })
+        {
+            continue;
+        }
+        if work.len() == CHUNK * 2 {
+            reconciliation.requeue.sooner(Duration::ZERO);
+            break;
+        }
+        work.push((Arc::clone(user), ready_state));
     }
+    work
 }
 
 fn was_ready(user: &KafkaUser) -> bool {

@@ -4,11 +4,10 @@
 //! a password that replaces the old one. Otherwise the access is revoked first, because the user may have been deleted for a
 //! leaked password.
 
-use super::Reconciliation;
-use super::cache::UserCache;
+use super::cache::{UserCache, UsersCache};
 use super::principals::{has_finalizer, name_of};
-use crate::api::TeamResource;
-use crate::api::{KafkaUser, UserAuthenticationType};
+use super::reconciliation::Reconciliation;
+use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
 use crate::planner::ready_state::ReadyState;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -19,58 +18,58 @@ const ATTEMPTS: u32 = 3;
 /// Reasons of `Ready` with which a user may wait for any time.
 const LONG_WAITS: [&str; 3] = ["OwnerUnknown", "ListenerNotReady", "AuthorityLost"];
 
-impl Reconciliation<'_> {
-    /// Notes which users have to wait until the access of a deleted one is revoked.
-    pub(super) fn note_predecessors(&mut self) {
-        let deleted = self
-            .leaving
-            .iter()
-            .filter(|user| has_finalizer(user) && self.is_applied(user));
-        let deleted: HashMap<String, &KafkaUser> = deleted.map(|user| (name_of(user), user.as_ref())).collect();
-        let mut heirs: Vec<_> = self.staying.iter().collect();
-        heirs.retain(|user| deleted.contains_key(&name_of(user)) && !self.is_applied(user));
-        heirs.sort_by_cached_key(|user| (user.creation_timestamp(), user.full_name()));
-        // The oldest resource gets a name, so it decides for all that ask for that name.
-        let mut must_wait = HashMap::new();
-        for user in heirs {
-            let (name, cached) = (name_of(user), self.cache.users.get(&user.full_name()));
-            if let (Some(former), Some(cached)) = (deleted.get(&name), cached.filter(|cached| cached.barred.is_none()))
-            {
-                must_wait
-                    .entry(name)
-                    .or_insert_with(|| cached.waits_for.is_some() || !can_take_over(user, cached, former));
-            }
-        }
-        for user in &self.staying {
-            if let Some(cached) = self.cache.users.get_mut(&user.full_name()) {
-                let name = name_of(user);
-                let waits = cached.others.is_none() && must_wait.get(&name) == Some(&true);
-                cached.waits_for = deleted.get(&name).filter(|_| waits).map(|former| former.full_name());
-            }
+/// Notes which users have to wait until the access of a deleted one is revoked.
+pub(super) fn note_predecessors(reconciliation: &mut Reconciliation<'_>) {
+    let deleted = reconciliation
+        .leaving
+        .iter()
+        .filter(|user| has_finalizer(user) && is_applied(reconciliation.cache, user));
+    let deleted: HashMap<String, &KafkaUser> = deleted.map(|user| (name_of(user), user.as_ref())).collect();
+    let mut heirs: Vec<_> = reconciliation.staying.iter().collect();
+    heirs.retain(|user| deleted.contains_key(&name_of(user)) && !is_applied(reconciliation.cache, user));
+    heirs.sort_by_cached_key(|user| (user.creation_timestamp(), user.full_name()));
+    // The oldest resource gets a name, so it decides for all that ask for that name.
+    let mut must_wait = HashMap::new();
+    for user in heirs {
+        let (name, cached) = (name_of(user), reconciliation.cache.users.get(&user.full_name()));
+        if let (Some(former), Some(cached)) = (deleted.get(&name), cached.filter(|cached| cached.barred.is_none())) {
+            must_wait
+                .entry(name)
+                .or_insert_with(|| cached.waits_for.is_some() || !can_take_over(user, cached, former));
         }
     }
-
-    /// Notes which users are rejected, or wait for something that may take any time.
-    pub(super) fn note_rejections(&mut self, ready_states: &BTreeMap<String, ReadyState>) {
-        for (name, cached) in &mut self.cache.users {
-            let is_blocked = |state: &&ReadyState| state.is_refused() || LONG_WAITS.contains(&state.reason());
-            cached.rejection = ready_states.get(name).filter(is_blocked).map(ReadyState::reason);
-            cached.settled &= cached.rejection.is_none();
+    for user in &reconciliation.staying {
+        if let Some(cached) = reconciliation.cache.users.get_mut(&user.full_name()) {
+            let name = name_of(user);
+            let waits = cached.others.is_none() && must_wait.get(&name) == Some(&true);
+            cached.waits_for = deleted.get(&name).filter(|_| waits).map(|former| former.full_name());
         }
     }
+}
 
-    /// Names in Kafka that the users who stay have taken over.
-    pub(super) fn names_in_use(&self) -> HashSet<String> {
-        let applied = self.staying.iter().filter(|user| self.is_applied(user));
-        applied.map(|user| name_of(user)).collect()
+/// Notes which users are rejected, or wait for something that may take any time.
+pub(super) fn note_rejections(cache: &mut UsersCache, ready_states: &BTreeMap<String, ReadyState>) {
+    for (name, cached) in &mut cache.users {
+        let is_blocked = |state: &&ReadyState| state.is_refused() || LONG_WAITS.contains(&state.reason());
+        cached.rejection = ready_states.get(name).filter(is_blocked).map(ReadyState::reason);
+        cached.settled &= cached.rejection.is_none();
     }
+}
 
-    fn is_applied(&self, user: &KafkaUser) -> bool {
-        self.cache
-            .users
-            .get(&user.full_name())
-            .is_some_and(|cached| cached.others.is_some())
-    }
+/// Names in Kafka that the users who stay have taken over.
+pub(super) fn names_in_use(reconciliation: &Reconciliation<'_>) -> HashSet<String> {
+    let applied = reconciliation
+        .staying
+        .iter()
+        .filter(|user| is_applied(reconciliation.cache, user));
+    applied.map(|user| name_of(user)).collect()
+}
+
+fn is_applied(cache: &UsersCache, user: &KafkaUser) -> bool {
+    cache
+        .users
+        .get(&user.full_name())
+        .is_some_and(|cached| cached.others.is_some())
 }
 
 fn can_take_over(user: &KafkaUser, cached: &UserCache, former: &KafkaUser) -> bool {

@@ -2,7 +2,7 @@
 
 use super::application::Application;
 use super::{password_of, put, rights_of, told, topic, until_deleted, until_ready, until_rejected};
-use crate::controller::user::CHUNK;
+use crate::controller::user::reconciliation::CHUNK;
 use crate::kafka::ScramMechanism;
 use crate::planner::ready_state::OVER_LIMIT;
 use crate::tests::incidents::{created_again, restart_short_of_memory, ticks};

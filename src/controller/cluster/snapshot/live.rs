@@ -127,7 +127,7 @@ impl<'a> LiveReader<'a> {
                     return Ok(());
                 };
                 let set = self.stateful_sets.iter().find(|set| set.name == names.stateful_set);
-                let set = set.filter(|_| !as_before).map(HashedObject::object);
+                let set = set.filter(|_| !as_before).map(HashedObject::object).transpose()?;
                 let pod = self.pods.iter().find(|pod| pod.name_any() == names.pod);
                 let refusal = eviction::dry_run_replacement(context, namespace, &names.stateful_set, set.as_ref(), pod);
                 input.live.replacements.insert(*node, refusal.await?);

@@ -1,0 +1,44 @@
+//! What the steps of a reconciliation share.
+
+use super::cache::UsersCache;
+use super::validation;
+use crate::api::KafkaUser;
+use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::context::Context;
+use crate::controller::queue::requeue::Requeue;
+use crate::k8s::resource_cache::Completeness;
+use std::collections::HashSet;
+use std::sync::Arc;
+
+/// Secrets that one reconciliation writes at most, and finalizers that it adds. The rest follows at once in the next
+/// one.
+pub(crate) const CHUNK: usize = 200;
+
+/// One reconciliation of all users of a cluster.
+pub(crate) struct Reconciliation<'a> {
+    pub(crate) context: &'a Context,
+    /// `None` while no broker of the cluster answers.
+    pub(crate) cluster: Option<&'a ClusterHandle>,
+    /// What is remembered of the users between reconciliations.
+    pub(crate) cache: &'a mut UsersCache,
+    /// Users that aren't being deleted.
+    pub(crate) staying: Vec<Arc<KafkaUser>>,
+    /// Users that are being deleted, or whose team was removed.
+    pub(crate) leaving: Vec<Arc<KafkaUser>>,
+    /// Whether these are all users, as far as that was known when they were taken from the cache.
+    pub(crate) completeness: Completeness,
+    pub(crate) requeue: Requeue,
+}
+
+impl Reconciliation<'_> {
+    /// Names in Kafka of the users that aren't being deleted and may have these names.
+    pub fn names(&self) -> HashSet<String> {
+        validation::names(&self.staying, &self.cache.users)
+    }
+
+    /// Whether ACLs of principals without a `KafkaUser` are deleted. That's only so if the cluster asks for it, and
+    /// never while a `KafkaUser` can't be read: the ACLs may belong to that user.
+    pub fn prunes(&self, handle: &ClusterHandle) -> bool {
+        handle.cluster.security.prune && self.completeness == Completeness::Complete
+    }
+}
