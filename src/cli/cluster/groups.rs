@@ -1,6 +1,6 @@
 //! `groups`: how far each consumer group is behind.
 
-use super::handle::{ClusterArgs, ClusterHandle};
+use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandResult, exit_code};
 use crate::cli::output;
 use crate::cli::terminal::{Progress, known, plain, table};
@@ -32,7 +32,7 @@ struct Group {
 
 pub async fn run(args: Args) -> CommandResult {
     let (progress, mut gaps) = (Progress::start("asking Kafka"), Vec::new());
-    let mut all = read(&ClusterHandle::open(&args.cluster).await?.kafka().await?, &mut gaps).await?;
+    let mut all = read(&SelectedCluster::open(&args.cluster).await?.kafka().await?, &mut gaps).await?;
     drop(progress);
     all.retain(|group| !args.lagging || group.lag != Some(0));
     all.sort_by_key(|group| group.lag.map(std::cmp::Reverse));

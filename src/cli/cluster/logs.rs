@@ -1,6 +1,6 @@
 //! `logs`: the logs of all Kafka nodes, merged by time.
 
-use super::handle::{ClusterArgs, ClusterHandle};
+use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::output;
 use crate::k8s::request::bounded;
@@ -56,7 +56,7 @@ struct Log<'a> {
 }
 
 pub async fn run(args: Args) -> CommandResult {
-    let cluster = ClusterHandle::open(&args.cluster).await?;
+    let cluster = SelectedCluster::open(&args.cluster).await?;
     let pods = match args.node {
         Some(node) => vec![cluster.pod(node)?],
         None if cluster.pods.is_empty() => {

@@ -2,9 +2,9 @@
 
 pub mod edit;
 pub mod groups;
-mod handle;
 pub mod logs;
 pub mod replace;
 pub mod report;
+mod selected;
 pub mod shell;
 pub mod topics;

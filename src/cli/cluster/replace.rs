@@ -1,6 +1,6 @@
 //! `replace`: deletes the PVCs and then the pod of a node, so that it starts with empty disks.
 
-use super::handle::{ClusterArgs, ClusterHandle};
+use super::selected::{ClusterArgs, SelectedCluster};
 use crate::api::RolloutPhase;
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::terminal::Progress;
@@ -34,7 +34,7 @@ pub struct Args {
 
 pub async fn run(args: Args) -> CommandResult {
     let progress = Progress::start("checking the replicas and the quorum");
-    let cluster = ClusterHandle::open(&args.cluster).await?;
+    let cluster = SelectedCluster::open(&args.cluster).await?;
     let pod = cluster.pod(args.node)?;
     let claims = claims(&cluster, &pod, args.volume).await?;
     // A missing permission or deletion protection must not stop it halfway.
@@ -69,7 +69,7 @@ pub async fn run(args: Args) -> CommandResult {
 }
 
 async fn claims(
-    cluster: &ClusterHandle,
+    cluster: &SelectedCluster,
     pod: &KafkaPod,
     volume: Option<usize>,
 ) -> Result<Vec<PersistentVolumeClaim>, CommandError> {
@@ -100,7 +100,7 @@ async fn claims(
     Ok(claims)
 }
 
-async fn obstacles(cluster: &ClusterHandle, node: i32) -> Result<Vec<String>, CommandError> {
+async fn obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, CommandError> {
     let kafka = cluster.kafka().await?;
     let topics: BTreeSet<String> = kafka
         .partitions()
@@ -116,7 +116,7 @@ async fn obstacles(cluster: &ClusterHandle, node: i32) -> Result<Vec<String>, Co
         &kafka.describe_quorum(Target::Brokers).await?,
         &kafka.partitions().await?,
     );
-    let live = ClusterHandle::read(cluster.clients.clone(), &cluster.key.name).await?;
+    let live = SelectedCluster::read(cluster.clients.clone(), &cluster.key.name).await?;
     let ready = live
         .pods
         .iter()
@@ -151,7 +151,7 @@ async fn obstacles(cluster: &ClusterHandle, node: i32) -> Result<Vec<String>, Co
 }
 
 async fn delete(
-    cluster: &ClusterHandle,
+    cluster: &SelectedCluster,
     claims: &[PersistentVolumeClaim],
     pod: &KafkaPod,
     dry_run: bool,

@@ -1,6 +1,6 @@
 //! `report`: an archive for support. It must not read Secrets or ConfigMaps.
 
-use super::handle::{ClusterArgs, ClusterHandle};
+use super::selected::{ClusterArgs, SelectedCluster};
 use crate::api::{GROUP, VERSION};
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::terminal::Progress;
@@ -56,7 +56,7 @@ pub struct Args {
 }
 
 struct Report {
-    cluster: ClusterHandle,
+    cluster: SelectedCluster,
     archive: tar::Builder<GzEncoder<File>>,
     tail: u32,
     missing: Vec<String>,
@@ -64,7 +64,7 @@ struct Report {
 }
 
 pub async fn run(args: Args) -> CommandResult {
-    let cluster = ClusterHandle::open(&args.cluster).await?;
+    let cluster = SelectedCluster::open(&args.cluster).await?;
     let path = args.file.unwrap_or_else(|| {
         format!(
             "{}-{}.tar.gz",

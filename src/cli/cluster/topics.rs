@@ -1,6 +1,6 @@
 //! `topics`: the topics in Kafka, or the partitions that are missing replicas.
 
-use super::handle::{ClusterArgs, ClusterHandle};
+use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandResult, exit_code};
 use crate::cli::output;
 use crate::cli::terminal::{Progress, known, plain, table};
@@ -45,7 +45,7 @@ struct Partition<'a> {
 
 pub async fn run(args: Args) -> CommandResult {
     let progress = Progress::start("asking Kafka");
-    let kafka = ClusterHandle::open(&args.cluster).await?.kafka().await?;
+    let kafka = SelectedCluster::open(&args.cluster).await?.kafka().await?;
     let mut view = kafka.partitions().await?;
     view.partitions
         .sort_by(|one, other| (&one.topic, one.partition).cmp(&(&other.topic, other.partition)));

@@ -4,13 +4,15 @@
 pub mod request;
 mod wait;
 
-use super::handle::{ClusterArgs, ClusterHandle};
+use super::selected::{ClusterArgs, SelectedCluster};
 use crate::api::ProductionKafka;
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::port_forward::PortForward;
 use crate::cli::terminal::Progress;
 use crate::cli::{offline, output, plan};
-use crate::controller::dry_run::{self, Preview};
+use crate::controller::dry_run::{
+    Preview, {self},
+};
 use crate::controller::{Environment, Settings};
 use crate::k8s::request::bounded;
 use crate::render::DEFAULT_OPERATOR_IMAGE;
@@ -52,7 +54,7 @@ pub struct RestartArgs {
 }
 
 pub async fn run(request: Request, args: EditArgs) -> CommandResult {
-    let (cluster, format) = (ClusterHandle::open(&args.cluster).await?, args.cluster.output);
+    let (cluster, format) = (SelectedCluster::open(&args.cluster).await?, args.cluster.output);
     let now = Timestamp::from_second(Timestamp::now().as_second()).unwrap_or_default();
     // A pause must not wait for the plan. Other requests are sent afterwards, or the plan would miss the operator's first step.
     let is_urgent = request == Request::Pause && !args.dry_run;
@@ -100,7 +102,7 @@ pub async fn run(request: Request, args: EditArgs) -> CommandResult {
 
 /// Returns the resource with the edit.
 async fn send(
-    cluster: &ClusterHandle,
+    cluster: &SelectedCluster,
     request: Request,
     now: Timestamp,
     dry_run: bool,
@@ -134,7 +136,7 @@ async fn send(
 }
 
 async fn preview(
-    cluster: &ClusterHandle,
+    cluster: &SelectedCluster,
     edited: &ProductionKafka,
     request: Request,
     args: &EditArgs,

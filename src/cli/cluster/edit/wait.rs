@@ -3,7 +3,7 @@
 use super::request::Request;
 use crate::api::conditions::is_true;
 use crate::api::{ConditionType, ProductionKafkaStatus, RolloutPhase};
-use crate::cli::cluster::handle::ClusterHandle;
+use crate::cli::cluster::selected::SelectedCluster;
 use crate::cli::error::CommandError;
 use crate::cli::terminal::Progress;
 use crate::k8s::request::bounded;
@@ -25,7 +25,7 @@ enum State {
 
 /// The error says what is in the way. Failed reads are repeated, because a rolling restart can outlast a connection.
 pub async fn until_done(
-    before: &ClusterHandle,
+    before: &SelectedCluster,
     request: Request,
     at: Timestamp,
     limit: Duration,
@@ -48,8 +48,8 @@ pub async fn until_done(
     }
 }
 
-async fn state(before: &ClusterHandle, request: Request, at: Timestamp) -> Result<State, CommandError> {
-    let now = ClusterHandle::read(before.clients.clone(), &before.key.name).await?;
+async fn state(before: &SelectedCluster, request: Request, at: Timestamp) -> Result<State, CommandError> {
+    let now = SelectedCluster::read(before.clients.clone(), &before.key.name).await?;
     let waiting = || State::Waiting("waiting for the operator".into());
     let Some(status) = now
         .resource
@@ -109,7 +109,7 @@ fn is_between_restarts(status: &ProductionKafkaStatus) -> bool {
     status.rollout.iter().all(|rollout| rollout.current.is_empty())
 }
 
-fn are_replaced(before: &ClusterHandle, now: &ClusterHandle, node: Option<i32>) -> bool {
+fn are_replaced(before: &SelectedCluster, now: &SelectedCluster, node: Option<i32>) -> bool {
     let pods: Vec<KafkaPod> = now.pods.iter().map(KafkaPod::of).collect();
     let mut old = before
         .pods
@@ -123,7 +123,7 @@ fn are_replaced(before: &ClusterHandle, now: &ClusterHandle, node: Option<i32>) 
 }
 
 /// When the Secret with the operator's certificate was last written.
-async fn last_renewal(cluster: &ClusterHandle) -> Result<Option<Timestamp>, CommandError> {
+async fn last_renewal(cluster: &SelectedCluster) -> Result<Option<Timestamp>, CommandError> {
     let name = cluster.names().operator_tls();
     let secret = bounded(
         "get",

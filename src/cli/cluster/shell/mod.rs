@@ -3,7 +3,7 @@
 
 mod objects;
 
-use super::handle::{ClusterArgs, ClusterHandle};
+use super::selected::{ClusterArgs, SelectedCluster};
 use crate::api::{ConditionStatus, ConditionType, KafkaUser};
 use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::output;
@@ -18,7 +18,8 @@ use kube::api::{DeleteParams, ListParams, PostParams};
 use kube::core::NamespaceResourceScope;
 use kube::{Resource, ResourceExt as _};
 use objects::ShellObjects;
-use serde::{Serialize, de::DeserializeOwned};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use std::io::IsTerminal as _;
 use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
@@ -46,7 +47,7 @@ pub struct Args {
 }
 
 pub async fn run(args: Args) -> CommandResult {
-    let cluster = ClusterHandle::open(&args.cluster).await?;
+    let cluster = SelectedCluster::open(&args.cluster).await?;
     let objects = ShellObjects::new(&cluster).map_err(CommandError::Failed)?;
     let shutdown = Shutdown::on_signals().map_err(|error| CommandError::Io("listen for signals".into(), error))?;
     let job: Job = create(&cluster, "Job", objects.job(args.minutes)).await?;
@@ -73,7 +74,7 @@ pub async fn run(args: Args) -> CommandResult {
     result
 }
 
-async fn create<K>(cluster: &ClusterHandle, kind: &'static str, object: serde_json::Value) -> Result<K, CommandError>
+async fn create<K>(cluster: &SelectedCluster, kind: &'static str, object: serde_json::Value) -> Result<K, CommandError>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
         + Clone
@@ -94,7 +95,7 @@ where
 }
 
 async fn start(
-    cluster: &ClusterHandle,
+    cluster: &SelectedCluster,
     objects: &ShellObjects<'_>,
     job: &Job,
     is_admin: bool,

@@ -1,9 +1,11 @@
 //! The objects of a shell. Its pod has the image and the scheduling of a broker, which the namespace accepts.
 
 use crate::api::{AuthenticationType, Listener, PodTemplate};
-use crate::cli::cluster::handle::ClusterHandle;
+use crate::cli::cluster::selected::SelectedCluster;
 use crate::model::names;
-use crate::render::labels::{self, BROKER, ISTIO_SIDECAR, LINKERD_SIDECAR, POOL};
+use crate::render::labels::{
+    BROKER, ISTIO_SIDECAR, LINKERD_SIDECAR, POOL, {self},
+};
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Container, PodSpec};
 use kube::{Resource as _, ResourceExt as _};
@@ -13,7 +15,7 @@ pub const LABEL: &str = "productionkafka.dev/shell";
 
 pub struct ShellObjects<'a> {
     pub name: String,
-    cluster: &'a ClusterHandle,
+    cluster: &'a SelectedCluster,
     listener: &'a Listener,
     broker: &'a PodSpec,
     kafka: &'a Container,
@@ -21,7 +23,7 @@ pub struct ShellObjects<'a> {
 }
 
 impl<'a> ShellObjects<'a> {
-    pub fn new(cluster: &'a ClusterHandle) -> Result<Self, String> {
+    pub fn new(cluster: &'a SelectedCluster) -> Result<Self, String> {
         let (spec, name) = (&cluster.resource.spec, &cluster.key.name);
         let usable = spec.listeners.iter().filter(|one| {
             matches!(

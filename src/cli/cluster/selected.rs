@@ -2,7 +2,9 @@
 
 use crate::api::ProductionKafka;
 use crate::cli::error::CommandError;
-use crate::cli::flags::{self, KubeFlags, OutputFlag};
+use crate::cli::flags::{
+    KubeFlags, OutputFlag, {self},
+};
 use crate::cli::port_forward::{PortForward, client_identity, nodes_of};
 use crate::k8s::client::Clients;
 use crate::k8s::request::bounded;
@@ -26,14 +28,14 @@ pub struct ClusterArgs {
     pub output: OutputFlag,
 }
 
-pub struct ClusterHandle {
+pub struct SelectedCluster {
     pub clients: Clients,
     pub key: ClusterKey,
     pub resource: ProductionKafka,
     pub pods: Vec<Pod>,
 }
 
-impl ClusterHandle {
+impl SelectedCluster {
     pub async fn open(args: &ClusterArgs) -> Result<Self, CommandError> {
         Self::read(args.kube.clients().await?, &args.name).await
     }
