@@ -3,7 +3,7 @@
 
 use super::fixture::NAME;
 use crate::harness::{Context, install, resources};
-use crate::suites::certificates::teams::object;
+use crate::suites::security::teams::object;
 use anyhow::Result;
 use serde_json::{Value, json};
 use std::time::Duration;

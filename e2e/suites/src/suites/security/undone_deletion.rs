@@ -4,8 +4,9 @@
 
 use super::admission_policies::{holds, protect, protected};
 use super::deletion_protection::{delete, keep, release, without_policy};
-use super::fixture::{CLUSTER, NAMESPACE, say};
 use crate::harness::{Context, Report, diagnosis, install};
+use crate::suites::certificates::fixture;
+use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, say};
 use anyhow::{Result, ensure};
 use serde_json::Value;
 use std::time::Duration;
@@ -39,17 +40,14 @@ fn others(context: &Context) -> Result<usize> {
 fn definition(context: &Context) -> Result<()> {
     protect(context, true)?;
     holds(context, true)?;
-    let before = super::fixture::pods(context)?;
+    let before = fixture::pods(context)?;
     context.kubectl(&["delete", DEFINITION, "--wait=false"])?;
     is_held(context)?;
     // Longer than the interval of the operator's checks.
     std::thread::sleep(Duration::from_secs(8));
     let cluster = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
     ensure!(diagnosis::holds(&cluster, "Ready"), "{}", diagnosis::summary(&cluster));
-    ensure!(
-        super::fixture::pods(context)? == before,
-        "pods restarted: {before:?} before"
-    );
+    ensure!(fixture::pods(context)? == before, "pods restarted: {before:?} before");
     taken_back(context, || {
         context.kubectl(&["wait", DEFINITION, "--for=delete", "--timeout=60s"])?;
         context.install_chart(CHART, install::NAMESPACE, "")
@@ -70,7 +68,7 @@ fn is_held(context: &Context) -> Result<()> {
 
 /// Follows the documented steps, including the policies. `definitions` restores the CRD in between.
 fn taken_back(context: &Context, definitions: impl FnOnce() -> Result<()>) -> Result<()> {
-    let before = super::fixture::pods(context)?;
+    let before = fixture::pods(context)?;
     let mut saved = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
     let uid = saved.pointer("/metadata/uid").cloned();
     keep(&mut saved, &["name", "namespace"]);
@@ -89,11 +87,8 @@ fn taken_back(context: &Context, definitions: impl FnOnce() -> Result<()>) -> Re
     context.apply(&saved.to_string())?;
     protect(context, false)?;
     install::scale(context, 1)?;
-    super::fixture::settled(context)?;
-    ensure!(
-        super::fixture::pods(context)? == before,
-        "pods restarted: {before:?} before"
-    );
+    fixture::settled(context)?;
+    ensure!(fixture::pods(context)? == before, "pods restarted: {before:?} before");
     say(&format!(
         "{} pods run on under the resource that was applied again",
         before.len()

@@ -2,7 +2,9 @@
 //! invalid responses to the operator.
 
 use super::fixture::NAME;
-use super::inputs::{self, BUSY, Input};
+use super::inputs::{
+    BUSY, Input, {self},
+};
 use crate::harness::client_pod::Client;
 use crate::harness::{Context, resources};
 use crate::suites::certificates::fixture::say;

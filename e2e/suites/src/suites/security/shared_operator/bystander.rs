@@ -3,7 +3,7 @@
 
 use crate::harness::{Context, resources};
 use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, ask, pods, say, settled, texts};
-use crate::suites::certificates::teams::object;
+use crate::suites::security::teams::object;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};

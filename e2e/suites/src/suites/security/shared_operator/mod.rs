@@ -7,8 +7,8 @@ pub mod fixture;
 mod hostile;
 mod inputs;
 
-use super::fixture::say;
 use crate::harness::{Context, Report, install};
+use crate::suites::certificates::fixture::say;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use serde_json::Value;
 use std::sync::atomic::{AtomicBool, Ordering};

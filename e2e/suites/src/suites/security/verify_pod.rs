@@ -1,7 +1,7 @@
 //! Runs `productionkafka verify` in a pod.
 
-use super::fixture::{CLUSTER, NAMESPACE, say};
 use crate::harness::Context;
+use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, say};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::operator;
 use serde_json::{Value, json};

@@ -3,8 +3,9 @@
 //!
 //! Except for the suite's own cluster, the clusters here have no running pods. Only their objects matter.
 
-use super::fixture::{CLUSTER, NAMESPACE, say};
 use crate::harness::{Context, RELEASE, Report, diagnosis, install};
+use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, say};
+use crate::suites::certificates::{fixture, setup};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::exec;
 use serde_json::{Value, json};
@@ -34,13 +35,13 @@ pub fn run(context: &Context, report: &mut Report) {
             let outcome = uninstalled(context);
             install::operator(context, "")?;
             outcome?;
-            super::fixture::settled(context)
+            fixture::settled(context)
         },
     );
 }
 
 fn protected(name: &str) -> Value {
-    let mut resource = super::setup::resource();
+    let mut resource = setup::resource();
     let mut set = |pointer: &str, field: &str, value: Value| {
         if let Some(fields) = resource.pointer_mut(pointer).and_then(Value::as_object_mut) {
             fields.insert(field.to_owned(), value);
@@ -189,7 +190,7 @@ fn uninstalled(context: &Context) -> Result<()> {
         let list = context.kubectl_json(&["-n", NAMESPACE, "get", kinds, "-l", &selector])?;
         let uid = |object: &Value| object.pointer("/metadata/uid").map(Value::to_string);
         let uids: BTreeSet<String> = diagnosis::items(&list).iter().filter_map(uid).collect();
-        Ok((super::fixture::pods(context)?, uids))
+        Ok((fixture::pods(context)?, uids))
     };
     let before = kept()?;
     for chart in [RELEASE, "productionkafka-crds"] {

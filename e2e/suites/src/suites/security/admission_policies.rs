@@ -4,8 +4,8 @@
 mod attempts;
 
 use super::deletion_protection::FINALIZER;
-use super::fixture::{CLUSTER, NAMESPACE, merge, say};
 use crate::harness::{Context, Report, diagnosis, install};
+use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, merge, say};
 use anyhow::{Context as _, Result, bail, ensure};
 use attempts::{LABELS, OPEN, harmless_pod, job, object, tries, with};
 use serde_json::{Value, json};

@@ -1,8 +1,8 @@
 //! Another policy rejects evictions, as during a change freeze. A requested restart must wait, report the policy's
 //! message, retry rarely, and happen once the policy is deleted.
 
-use super::fixture::{CLUSTER, NAMESPACE, pods, say, settled};
 use crate::harness::{Context, Report, install};
+use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, pods, say, settled};
 use anyhow::{Result, ensure};
 use jiff::Timestamp;
 use serde_json::{Value, json};

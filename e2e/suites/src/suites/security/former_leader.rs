@@ -2,8 +2,8 @@
 //! deletions by the former leader.
 
 use super::deletion_protection::without;
-use super::fixture::{CLUSTER, NAMESPACE, pods, say, settled};
 use crate::harness::{Context, Processes, Report, install};
+use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, pods, say, settled};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::exec;
 use serde_json::json;

@@ -2,9 +2,9 @@
 //! `productionkafka verify` must report all of them. The operator's unit tests check that each problem fails only
 //! its own control.
 
-use super::fixture::{CLUSTER, NAMESPACE, merge, say, settled};
 use super::verify_pod::judged;
 use crate::harness::{Context, install};
+use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, merge, say, settled};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::exec;
 use serde_json::{Value, json};

@@ -1,9 +1,10 @@
 //! Runs `productionkafka verify` on a running cluster. Only the controls that need a user's action may fail, and
 //! the exit code must match.
 
-use super::fixture::{CLUSTER, NAMESPACE};
 use super::verify_pod::judged;
 use crate::harness::{Context, Report};
+use crate::suites::certificates::fixture;
+use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE};
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -71,7 +72,7 @@ fn verified(context: &Context) -> Result<()> {
     super::admission_policies::protect(context, true)?;
     context.wait_until("the class is seen", Duration::from_mins(1), || {
         let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
-        Ok((super::fixture::reason(&resource, "EncryptedAtRest") == "ShownByStorageClass").then_some(()))
+        Ok((fixture::reason(&resource, "EncryptedAtRest") == "ShownByStorageClass").then_some(()))
     })?;
     let (code, failed, open) = judged(context, "8")?;
     ensure!(
