@@ -1,13 +1,8 @@
 //! Removes what others have added to fields that must match exactly: an additional key in a selector, for example,
 //! leaves a Service without pods. Server-side apply keeps such additions, so a merge patch removes them first. Pure.
 
-use crate::render::ObjectKind;
+use crate::render::{FORMER, ObjectKind, SINCE};
 use serde_json::{Map, Value, json};
-
-/// Key of a CA Secret: the replaced certificate, while it's still trusted.
-pub const FORMER: &str = "former.crt";
-/// Key of a CA Secret: since when there is a second certificate besides that of the signing CA.
-pub const SINCE: &str = "since";
 
 /// The fields of `spec` that must match exactly.
 const fn fields(kind: ObjectKind) -> &'static [&'static str] {

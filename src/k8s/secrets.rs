@@ -5,18 +5,14 @@
 
 use super::access::Kubernetes;
 use super::applied_cache::ObjectKey;
-use super::apply::{
-    HashedObject, {self},
-};
+use super::apply::{self, HashedObject};
 use super::owned_objects::CachedMeta;
 use super::request;
 use crate::api::KafkaUser;
 use crate::error::ReconcileError;
 use crate::model::{ClusterNames, names};
 use crate::render::labels::{MANAGED_BY, OPERATOR};
-use crate::render::{
-    ObjectKind, {self},
-};
+use crate::render::{self, ObjectKind};
 use crate::secret::SecretData;
 use kube::ResourceExt;
 

@@ -106,3 +106,9 @@ fn secret(metadata: ObjectMeta, texts: &Texts) -> DesiredObject {
     };
     DesiredObject::new(ObjectKind::Secret, &name, &object)
 }
+
+/// Key of a CA Secret: the replaced certificate, while it's still trusted.
+pub const FORMER: &str = "former.crt";
+
+/// Key of a CA Secret: since when there is a second certificate besides that of the signing CA.
+pub const SINCE: &str = "since";

@@ -317,6 +317,7 @@ fn a_plan_names_added_and_removed_nodes() {
         file["spec"]["nodePools"][1]["replicas"] = json!(3);
         let plan = simulation.plan(file).await;
         let told = text(&plan);
+        assert!(!told.contains("- PersistentVolumeClaim"), "{told}");
         assert!(told.contains("node 4 is removed: it loses its vote first"), "{told}");
         assert!(told.contains("node 103 is removed: it"), "{told}");
         assert!(told.contains("- StatefulSet orders-brokers-103"), "{told}");

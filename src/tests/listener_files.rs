@@ -3,7 +3,8 @@
 
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread, secrets};
 use crate::pki::inspect;
-use base64::{Engine, engine::general_purpose::STANDARD};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -140,6 +141,8 @@ fn a_listener_uses_its_own_certificate_and_the_status_names_the_ca() {
             "edge",
             &[("tls.crt", renewed.as_bytes()), ("tls.key", fresh.as_bytes())],
         );
+        let plan = simulation.plan(simulation.file()).await;
+        assert!(plan.restarts.is_empty() && plan.objects.iter().any(|one| one.name == "orders-listener-files"));
         later(&mut simulation).await;
         assert_eq!(
             taken.since(&simulation),

@@ -6,7 +6,7 @@ use crate::k8s::applied_cache::ObjectKey;
 use crate::model::validate::facts::ValidationFacts;
 use crate::planner::cluster::certificates::forecast::CertificateForecast;
 use crate::planner::cluster::input::ClusterInput;
-use crate::render::ObjectKind;
+use crate::render::{DesiredObject, ObjectKind};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -17,6 +17,7 @@ pub struct Draft<'a> {
     pub validation_facts: ValidationFacts,
     /// `None`: there's no permission to read the Secrets.
     pub certificates: Option<CertificateForecast>,
+    pub listener_secrets: Vec<DesiredObject>,
     pub withheld: BTreeSet<i32>,
     /// The settings of the operator that runs the cluster.
     pub settings: crate::controller::context::Settings,

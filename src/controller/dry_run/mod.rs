@@ -19,12 +19,8 @@ use super::cluster::cache::ClusterCache;
 use super::cluster::problems::Problems;
 use super::cluster::snapshot::live::LiveReader;
 use super::cluster::snapshot::objects::watched;
-use super::cluster::snapshot::validation_facts::{
-    CachedFacts, {self},
-};
-use super::cluster::state::{
-    StateCache, {self},
-};
+use super::cluster::snapshot::validation_facts::{self, CachedFacts};
+use super::cluster::state::{self, StateCache};
 use super::cluster::{certificates, format_permissions, listeners, observe};
 use super::context::{Context, Settings};
 use crate::api::ProductionKafka;
@@ -34,9 +30,7 @@ use crate::model::names::ClusterKey;
 use crate::model::{Cluster, Finding, ValidationFacts, validate};
 use crate::planner::cluster::certificates::annotations::RotationRequests;
 use crate::planner::cluster::deletion_protection::is_deletion_blocked;
-use crate::planner::cluster::forecast::{
-    Forecast, Scenario, {self},
-};
+use crate::planner::cluster::forecast::{self, Forecast, Scenario};
 use crate::planner::cluster::hibernation;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::observed_state::as_served;
@@ -151,7 +145,7 @@ async fn prepare<'a>(
         watched: &watched,
         now: context.now(),
     };
-    let addresses = listeners::observe(context, view).await?;
+    let listeners::ListenerForecast { addresses, secrets } = listeners::observe(context, view).await?;
     let certificates =
         allowed(certificates::observe(context, view, &addresses, RotationRequests::of(&resource)).await)?;
     let serial = |pod: &KafkaPod| Some((pod.node_id?, pod.certificate.clone()?));
@@ -164,6 +158,7 @@ async fn prepare<'a>(
         input,
         validation_facts: facts,
         certificates,
+        listener_secrets: secrets,
         withheld,
         settings,
     })

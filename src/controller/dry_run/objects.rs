@@ -4,7 +4,6 @@
 use super::draft::Draft;
 use super::removed::removed;
 use super::{ObjectAction, ObjectChange, Preview};
-use crate::api::Reclaim;
 use crate::controller::cluster::accepted_spec::AcceptedSpec;
 use crate::controller::cluster::listeners::tls_routes;
 use crate::controller::cluster::render_cache::RenderedCluster;
@@ -12,9 +11,7 @@ use crate::controller::cluster::snapshot::objects::watched;
 use crate::controller::user::acls;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{
-    Comparison, HASH_ANNOTATION, HashedObject, {self},
-};
+use crate::k8s::apply::{self, Comparison, HASH_ANNOTATION, HashedObject};
 use crate::k8s::compare;
 use crate::model::Node;
 use crate::model::names::cluster_key;
@@ -22,11 +19,9 @@ use crate::pki::IssueReason;
 use crate::planner::cluster::deletion_protection::{FinalizerAction, plan_finalizer};
 use crate::planner::cluster::listeners::files;
 use crate::planner::cluster::prune::{PruneInput, plan_pruning};
-use crate::planner::cluster::status;
+use crate::planner::cluster::{status, volume_reclaim};
 use crate::render::labels::{MANAGER, NODE_ID};
-use crate::render::{
-    DesiredObject, ObjectKind, {self},
-};
+use crate::render::{self, DesiredObject, ObjectKind};
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -44,6 +39,7 @@ pub(crate) async fn describe(
     let state = (draft.validation_facts.state.as_ref() != Some(&draft.input.state)).then_some(state);
     let stored = draft.certificates.iter();
     let secrets = stored.flat_map(|stored| stored.kept(&draft.input.cluster, &draft.input.state));
+    let secrets = secrets.chain(draft.listener_secrets.iter().cloned());
     let routes = render::routes(&draft.input.cluster, &draft.input.state);
     let own = rendered.children().chain(&budgets).chain([accepted.child()]);
     let own: Vec<DesiredObject> = own.map(HashedObject::object).collect::<Result<_, _>>()?;
@@ -131,7 +127,7 @@ fn certificates(draft: &Draft<'_>, preview: &mut Preview) {
     }
 }
 
-/// Adds the Secrets with listener files and with the key of delegation tokens.
+/// Adds the listeners' Secrets that are created, or emptied after the restarts. That is known without reading them.
 fn of_listeners(draft: &Draft<'_>, preview: &mut Preview) {
     let (names, tokens) = (
         &draft.input.cluster.names,
@@ -197,12 +193,19 @@ fn leftovers(
         desired: desired.map(|object| (object.kind, object.name.as_str())).collect(),
         in_templates: Some(BTreeSet::new()),
     };
-    for object in plan_pruning(&input).delete {
+    let plan = plan_pruning(&input);
+    for object in plan.delete {
         preview.objects.push(change(
             ObjectAction::Delete,
             &draft.key(object.kind, &object.name),
             Vec::new(),
         ));
+    }
+    for claim in plan.annotate {
+        let key = draft.key(claim.kind, &claim.name);
+        preview
+            .objects
+            .push(change(ObjectAction::Change, &key, vec!["metadata.annotations".into()]));
     }
 }
 
@@ -216,9 +219,13 @@ fn of_nodes_that_leave(draft: &Draft<'_>, objects: &[DesiredObject], preview: &m
             keys.push(draft.key(ObjectKind::Secret, secret));
             keys.push(draft.key(ObjectKind::ConfigMap, &render::deletion_marker_name(secret)));
         }
-        if node.pool.reclaim == Reclaim::Delete && draft.validation_facts.may_delete_volumes {
-            let claims = node.disks.iter().map(|disk| disk.claim.as_str());
-            keys.extend(claims.map(|claim| draft.key(ObjectKind::PersistentVolumeClaim, claim)));
+        if draft.validation_facts.may_delete_volumes {
+            let claims = volume_reclaim::of_leaving(&draft.input, node);
+            keys.extend(
+                claims
+                    .iter()
+                    .map(|claim| draft.key(ObjectKind::PersistentVolumeClaim, claim)),
+            );
         }
         preview.objects.retain(|one| {
             !keys

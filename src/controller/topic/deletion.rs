@@ -11,9 +11,7 @@ use crate::controller::context::Context;
 use crate::controller::queue::requeue::{PENDING, SOON};
 use crate::controller::resource;
 use crate::error::{ReconcileError, in_kafka};
-use crate::k8s::finalizers::{
-    Finalizer, {self},
-};
+use crate::k8s::finalizers::{self, Finalizer};
 use crate::k8s::request::{allowed, bounded};
 use crate::kafka::TopicId;
 use crate::kafka::errors::ErrorCode;
@@ -21,9 +19,7 @@ use crate::kafka::internal_topics::is_internal;
 use crate::model::names::ClusterKey;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
-use crate::planner::topic::{
-    FINALIZER, has_finalizer, name_of, {self},
-};
+use crate::planner::topic::{self, FINALIZER, has_finalizer, name_of};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use kube::core::{ApiResource, DynamicObject};

@@ -16,9 +16,7 @@ use crate::kafka::errors::{BrokerError, ErrorCode};
 use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::model::backoff::{backoff, is_waiting};
 use crate::planner::ready_state::ReadyState;
-use crate::planner::topic::{
-    Owners, Step, {self},
-};
+use crate::planner::topic::{self, Owners, Step};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;

@@ -14,15 +14,11 @@ use crate::controller::context::Context;
 use crate::controller::queue::requeue::Requeue;
 use crate::controller::resource;
 use crate::error::ReconcileError;
-use crate::k8s::finalizers::{
-    Finalizer, {self},
-};
+use crate::k8s::finalizers::{self, Finalizer};
 use crate::k8s::resource_cache::Selection;
 use crate::model::names::ClusterKey;
 use crate::planner::ready_state::ReadyState;
-use crate::planner::topic::{
-    FINALIZER, has_finalizer, is_deleted, is_deleted_with_resource, name_of, {self},
-};
+use crate::planner::topic::{self, FINALIZER, has_finalizer, is_deleted, is_deleted_with_resource, name_of};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;

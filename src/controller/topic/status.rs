@@ -9,9 +9,7 @@ use crate::controller::queue::requeue::SOON;
 use crate::controller::resource;
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
-use crate::planner::ready_state::{
-    ReadyState, {self},
-};
+use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::topic::{ExistingTopic, name_of};
 use crate::planner::topic_config;
 use std::collections::BTreeMap;

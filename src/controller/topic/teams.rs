@@ -6,9 +6,7 @@ use crate::controller::context::Context;
 use crate::controller::not_allowed;
 use crate::controller::queue::requeue::Requeue;
 use crate::error::ReconcileError;
-use crate::k8s::finalizers::{
-    Finalizer, {self},
-};
+use crate::k8s::finalizers::{self, Finalizer};
 use crate::planner::teams::topic_rejection;
 use crate::planner::topic::{FINALIZER, has_finalizer, is_deleted};
 use std::sync::Arc;

@@ -24,9 +24,7 @@ use crate::model::{ClusterNames, ports};
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{AclDocument, fence};
 use crate::planner::ready_state::ReadyState;
-use crate::render::{
-    ObjectKind, {self},
-};
+use crate::render::{self, ObjectKind};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;

@@ -7,11 +7,9 @@
 use super::cache::{NEXT, PASSWORD, SecretTexts, StoredCredentials, UserCache};
 use super::certificate::user_leaf;
 use super::ownership::Before;
-use super::password_from::{
-    Source, {self},
-};
-use super::principals::name_of;
-use crate::api::{DurationText, KafkaUser, RotationPhase, UserAuthenticationType};
+use super::password_from::{self, Source};
+use super::principals::{name_of, reported_generation};
+use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
@@ -21,9 +19,7 @@ use crate::model::{ClientAuth, ClusterNames, quantities};
 use crate::planner::credential_rotation::{Facts, Phase, Rotation, principal_name};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::scram_password;
-use crate::render::{
-    ClientCredentials, UserOwner, {self},
-};
+use crate::render::{self, ClientCredentials, UserOwner};
 use crate::secret::SecretData;
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -430,23 +426,5 @@ fn texts(
     all
 }
 
-/// Reports an invalid `spec.authentication.rotation.overlap`.
-pub fn finding(user: &KafkaUser) -> Option<String> {
-    let DurationText(text) = &user.spec.authentication.rotation.as_ref()?.overlap;
-    let is_good = quantities::duration(&DurationText(text.clone())).is_some();
-    (!is_good).then(|| format!("spec.authentication.rotation.overlap: {text:?} isn't a duration, such as 24h"))
-}
-
 /// Reason of a user that has a password in Kafka which the resource doesn't know.
 pub const PASSWORD_UNKNOWN: &str = "PasswordUnknown";
-
-/// Number of the last certificate, according to the status. The status is written after the Secret, so while the next
-/// certificate is being prepared, it counts as issued.
-pub fn reported_generation(user: &KafkaUser) -> u32 {
-    let status = user.status.as_ref();
-    let name = status.and_then(|status| status.principal.as_ref());
-    let number = name.and_then(|name| name.rsplit_once('~')?.1.parse::<u32>().ok());
-    let rotation = status.and_then(|status| status.rotation.as_ref());
-    let is_near = rotation.is_some_and(|rotation| rotation.phase == RotationPhase::Preparing);
-    number.unwrap_or(1).saturating_add(u32::from(is_near))
-}

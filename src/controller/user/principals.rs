@@ -1,6 +1,6 @@
 //! Names of a user in Kafka, and its ACLs under each of them. Pure.
 
-use crate::api::{KafkaUser, UserAuthenticationType};
+use crate::api::{KafkaUser, RotationPhase, UserAuthenticationType};
 use crate::k8s::finalizers;
 use crate::kafka::AclBinding;
 use crate::planner::credential_rotation::principal_name;
@@ -35,4 +35,15 @@ pub fn mtls_names(name: &str, user: &str) -> bool {
 
 pub fn bindings_of(user: &KafkaUser, name: &str) -> BTreeSet<AclBinding> {
     crate::planner::acl::bindings::bindings(&user.spec, &format!("User:{name}"))
+}
+
+/// Number of the last certificate, according to the status. The status is written after the Secret, so while the next
+/// certificate is being prepared, it counts as issued.
+pub fn reported_generation(user: &KafkaUser) -> u32 {
+    let status = user.status.as_ref();
+    let name = status.and_then(|status| status.principal.as_ref());
+    let number = name.and_then(|name| name.rsplit_once('~')?.1.parse::<u32>().ok());
+    let rotation = status.and_then(|status| status.rotation.as_ref());
+    let is_near = rotation.is_some_and(|rotation| rotation.phase == RotationPhase::Preparing);
+    number.unwrap_or(1).saturating_add(u32::from(is_near))
 }

@@ -16,9 +16,7 @@ use crate::controller::context::Context;
 use crate::controller::queue::requeue::{Requeue, SOON};
 use crate::controller::{not_allowed, resource};
 use crate::error::ReconcileError;
-use crate::k8s::finalizers::{
-    Finalizer, {self},
-};
+use crate::k8s::finalizers::{self, Finalizer};
 use crate::k8s::resource_cache::Selection;
 use crate::model::names::ClusterKey;
 use crate::planner::ready_state::ReadyState;

@@ -6,9 +6,7 @@
 
 use super::cache::UsersCache;
 use super::change::Change;
-use super::deletion::{
-    kept, names, {self},
-};
+use super::deletion::{self, kept, names};
 use super::foreign_access::Others;
 use super::principals::{has_finalizer, name_of};
 use super::reconciliation::Reconciliation;

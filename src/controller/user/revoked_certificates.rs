@@ -6,7 +6,7 @@
 use super::cache::{Record, UserCache, UsersCache};
 use super::credentials;
 use super::foreign_access::was_applied;
-use super::principals::name_of;
+use super::principals::{name_of, reported_generation};
 use super::reconciliation::Reconciliation;
 use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
@@ -19,9 +19,7 @@ use crate::model::names::ClusterKey;
 use crate::pki;
 use crate::planner::revoked_certificates::{Certificates, Former};
 use crate::render::labels::{MANAGED_BY, OPERATOR};
-use crate::render::{
-    ObjectKind, {self},
-};
+use crate::render::{self, ObjectKind};
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use serde_json::Value;
@@ -89,7 +87,7 @@ fn certificates(
     let lifetime = handle.cluster.security.leaf_lifetime.saturating_add(LATE);
     let own = cached.own.as_ref().map(|own| own.rotation.generation);
     Some(Certificates {
-        generation: own.unwrap_or_else(|| credentials::reported_generation(user)),
+        generation: own.unwrap_or_else(|| reported_generation(user)),
         until: deleted.checked_add(lifetime).unwrap_or(deleted),
     })
 }
@@ -132,7 +130,7 @@ pub async fn record_without_cluster(
         });
         let generation = own
             .map_or(0, |own| own.rotation.generation)
-            .max(credentials::reported_generation(user));
+            .max(reported_generation(user));
         record.wanted.add(
             &user.name_any(),
             Certificates {

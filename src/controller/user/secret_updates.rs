@@ -1,9 +1,7 @@
 //! Finds the users whose Secrets have to be checked in this reconciliation, and writes a limited number of Secrets.
 
 use super::cache::{UserCache, UsersCache, changes};
-use super::credentials::{
-    ClusterUser, ObservedUser, Texts, {self},
-};
+use super::credentials::{self, ClusterUser, ObservedUser, Texts};
 use super::foreign_access::Others;
 use super::ownership::Before;
 use super::principals::{has_finalizer, name_of};
@@ -23,9 +21,7 @@ use crate::model::names;
 use crate::planner::cluster::snapshot::users::SecretsReport;
 use crate::planner::credential_rotation::Phase;
 use crate::planner::ready_state::ReadyState;
-use crate::render::{
-    ObjectKind, {self},
-};
+use crate::render::{self, ObjectKind};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher};

@@ -1,9 +1,7 @@
 //! The status of a `KafkaUser`: its state, the ACLs that follow from its spec, and the progress of a rotation.
 
 use super::cache::{UserCache, UsersCache, changes};
-use super::credentials::{
-    PASSWORD_UNKNOWN, {self},
-};
+use super::credentials::{self, PASSWORD_UNKNOWN};
 use super::foreign_access::was_applied;
 use super::password_from;
 use super::principals::{bindings_of, name_of, principal};
@@ -18,9 +16,7 @@ use crate::model::names;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{bindings, line};
 use crate::planner::credential_rotation::Phase;
-use crate::planner::ready_state::{
-    ReadyState, {self},
-};
+use crate::planner::ready_state::{self, ReadyState};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use std::collections::BTreeMap;

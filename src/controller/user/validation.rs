@@ -3,15 +3,14 @@
 //! A rejected user keeps what it had: neither more nor less.
 
 use super::cache::UserCache;
-use super::principals::{has_finalizer, mtls_names, name_of};
+use super::principals::{has_finalizer, mtls_names, name_of, reported_generation};
+use super::scram;
 use super::snapshot::UsersSnapshot;
-use super::{credentials, scram};
-use crate::api::TeamResource;
-use crate::api::{KafkaUser, UserAuthenticationType};
+use crate::api::{DurationText, KafkaUser, TeamResource, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
-use crate::model::Findings;
 use crate::model::principals::{self, ACL_JOB, MIRROR, Principals};
 use crate::model::validate::metadata;
+use crate::model::{Findings, quantities};
 use crate::planner::ready_state::{self, ReadyState};
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -129,7 +128,7 @@ fn judge(
         return newer;
     }
     let finding = crate::planner::acl::bindings::finding(&user.spec, handle.metadata_version);
-    let finding = finding.or_else(|| credentials::finding(user));
+    let finding = finding.or_else(|| invalid_overlap(user));
     finding.map(|problem| invalid(&problem)).or(newer)
 }
 
@@ -214,7 +213,7 @@ fn holder<'a>(name: &str, staying: &'a [Arc<KafkaUser>]) -> Option<&'a Arc<Kafka
 /// Whether another user's certificate with this name exists or is being created.
 fn is_certificate(name: &str, staying: &[Arc<KafkaUser>]) -> bool {
     let number = name.split_once('~').and_then(|(_, number)| number.parse::<u32>().ok());
-    let last = holder(name, staying).map(|user| credentials::reported_generation(user));
+    let last = holder(name, staying).map(|user| reported_generation(user));
     number.zip(last).is_some_and(|(number, last)| number <= last)
 }
 
@@ -300,6 +299,13 @@ pub fn orphaned_acls(
         is_known(&leaves) || prunes(principal)
     };
     snapshot.principals.iter().filter(is_orphaned).cloned().collect()
+}
+
+/// Reports an invalid `spec.authentication.rotation.overlap`.
+fn invalid_overlap(user: &KafkaUser) -> Option<String> {
+    let DurationText(text) = &user.spec.authentication.rotation.as_ref()?.overlap;
+    let is_good = quantities::duration(&DurationText(text.clone())).is_some();
+    (!is_good).then(|| format!("spec.authentication.rotation.overlap: {text:?} isn't a duration, such as 24h"))
 }
 
 #[cfg(test)]

@@ -12,7 +12,8 @@
 
 use super::action::{Action, Plan};
 use super::input::ClusterInput;
-use crate::model::{NodeNames, NodeVolume, NodeVolumes};
+use crate::api::Reclaim;
+use crate::model::{Node, NodeNames, NodeVolume, NodeVolumes};
 use crate::planner::rolling_update::{KafkaView, Partition};
 use crate::render::labels;
 use kube::ResourceExt;
@@ -42,6 +43,19 @@ pub fn of_removed(input: &ClusterInput, id: i32, names: &NodeNames) -> Vec<Strin
         Some(known) => all(names, known),
         None => Vec::new(),
     }
+}
+
+/// The PVCs that will be deleted with a node. Those that it uses get the pool's present policy before that.
+pub fn of_leaving(input: &ClusterInput, node: &Node<'_>) -> Vec<String> {
+    let mut claims = of_removed(input, node.id, &node.names);
+    claims.retain(|claim| {
+        if node.disks.iter().any(|disk| disk.claim == *claim) {
+            node.pool.reclaim == Reclaim::Delete
+        } else {
+            input.snapshot.volumes.claims.get(claim) == Some(&true)
+        }
+    });
+    claims
 }
 
 /// Names of the PVCs that a node used earlier and doesn't use any more.

@@ -10,7 +10,8 @@ use crate::kafka::{Secret, scram};
 use crate::pki::{
     self, CertificateAuthority, ExistingLeaf, KeyAlgorithm, LeafDecision, LeafRequest, Renewal, SecretPem,
 };
-use base64::{Engine, engine::general_purpose::STANDARD};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
@@ -30,7 +31,7 @@ pub fn texts(secret: &Value) -> Texts {
 }
 
 fn decoded(value: &Value) -> String {
-    String::from_utf8(STANDARD.decode(value.as_str().unwrap()).unwrap()).unwrap()
+    String::from_utf8_lossy(&STANDARD.decode(value.as_str().unwrap()).unwrap()).into_owned()
 }
 
 /// Encodes a text for a Secret's data.

@@ -1,8 +1,8 @@
 //! Executes the decisions on the two CAs.
 
-use super::off_thread;
-use crate::controller::Context;
+use super::keys::off_thread;
 use crate::controller::cluster::snapshot::objects::ask_planner;
+use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::apply;
 use crate::pki::{CaRotation, CertificateAuthority};

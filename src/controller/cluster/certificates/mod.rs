@@ -5,7 +5,7 @@ pub(crate) mod keys;
 pub mod served;
 
 use super::snapshot::objects::ask_planner;
-use crate::controller::Context;
+use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::{apply, secrets};

@@ -4,7 +4,7 @@ mod node_addresses;
 pub(crate) mod tls_routes;
 
 use super::snapshot::objects::ask_planner;
-use crate::controller::Context;
+use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::{apply, request, secrets};
@@ -61,15 +61,33 @@ pub async fn ensure(
     cache.next_addresses(context, view).await
 }
 
+pub struct ListenerForecast {
+    pub addresses: ObservedListeners,
+    /// Empty without the permission to read Secrets.
+    pub secrets: Vec<DesiredObject>,
+}
+
 /// The same without writes, for `plan`.
-pub async fn observe(context: &Context, view: KubernetesView<'_>) -> Result<ObservedListeners, ReconcileError> {
+pub async fn observe(context: &Context, view: KubernetesView<'_>) -> Result<ListenerForecast, ReconcileError> {
     let mut cache = ListenerCache::default();
     cache.read_services(context, view).await?;
     request::allowed(cache.files(context, view).await)?;
     request::allowed(cache.delegation_key(context, view).await)?;
     let routes = tls_routes::observe(context, view.cluster, view.state).await?;
     cache.snapshot.accepted_routes = routes.map(|plan| plan.accepted);
-    cache.next_addresses(context, view).await
+    let addresses = cache.next_addresses(context, view).await?;
+    let files = cache
+        .snapshot
+        .files
+        .map(|data| render::listener_files_secret(view.cluster, &data.0));
+    let key = cache
+        .snapshot
+        .delegation_key
+        .map(|data| render::delegation_secret(view.cluster, &data.0));
+    Ok(ListenerForecast {
+        addresses,
+        secrets: files.into_iter().chain(key).collect(),
+    })
 }
 
 impl ListenerCache {

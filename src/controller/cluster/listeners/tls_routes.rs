@@ -5,16 +5,12 @@
 use crate::controller::context::Context;
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{
-    HashedObject, {self},
-};
+use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::request;
 use crate::model::{Cluster, ClusterState};
 use crate::planner::cluster::listeners::tls_routes::{RoutePlan, plan_routes};
 use crate::render::labels::CLUSTER as CLUSTER_LABEL;
-use crate::render::{
-    ObjectKind, {self},
-};
+use crate::render::{self, ObjectKind};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::ListParams;

@@ -7,9 +7,7 @@ use super::keys::StoredLeaf;
 use crate::kafka::tls::ClientIdentity;
 use crate::model::{Cluster, ClusterState, Node, ObservedListeners, Roles};
 use crate::pki::{ExistingLeaf, IssueReason, LeafDecision, Renewal, SecretPem, decide, trusts};
-use crate::planner::cluster::node_certificates::{
-    NodeCertificates, {self},
-};
+use crate::planner::cluster::node_certificates::{self, NodeCertificates};
 use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render;

@@ -10,13 +10,10 @@
 
 use super::external_ca;
 use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION, StoredLeaf, algorithm};
-use crate::k8s::exact_fields::{FORMER, SINCE};
 use crate::model::{Cluster, ClusterNames};
 use crate::pki::{AuthorityRequest, CaRotation, CertificateAuthority, OtherCa, are_stacked, trusts};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
-use crate::render::{
-    DesiredObject, ObjectKind, {self},
-};
+use crate::render::{self, DesiredObject, FORMER, ObjectKind, SINCE};
 use crate::secret::SecretData;
 use std::collections::BTreeMap;
 

@@ -3,9 +3,7 @@
 
 use super::secret_action::SecretAction;
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided};
-use crate::render::{
-    DELEGATION_FILE, {self},
-};
+use crate::render::{self, DELEGATION_FILE};
 use crate::secret::SecretData;
 
 const KEY: &str = "delegation.token.secret.key";

@@ -12,7 +12,7 @@ use crate::model::{ClientAuth, ClientListener, Cluster, ObservedListeners};
 use crate::pki::inspect;
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
 use crate::render::{
-    CERTIFICATE_KEYS, CERTIFICATE_SUFFIX, JAAS, KERBEROS_KEYS, OAUTH_KEYS, ObjectKind, certificate_file, {self},
+    self, CERTIFICATE_KEYS, CERTIFICATE_SUFFIX, JAAS, KERBEROS_KEYS, OAUTH_KEYS, ObjectKind, certificate_file,
 };
 use crate::secret::SecretData;
 use jiff::{SignedDuration, Timestamp};
