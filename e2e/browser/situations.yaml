@@ -93,6 +93,8 @@ situations:
     disk-full: {cause: VolumeFull, nextAction: "fix: volumes of broker 100 are 85 % full or fuller", capacity: {fullestPercent: 93}}
     disk-full-soon: {conditions: {CapacitySufficient: ["False", VolumeFillsUp, "a volume will be full in 5 days, as it fills now"]}}
     too-small: {conditions: {CapacitySufficient: ["False", WorkloadTooLarge, the stated workload needs more]}}
+    network-busy: {brokerLoad: {networkBusy: [100, 101], slowRequests: [100]}}
+    slow-requests: {brokerLoad: {slowRequests: [102], unknown: [101]}}
     lag: {laggingGroups: [{group: billing, moreThan: 100000}]}
     certificate: {conditions: {CertificatesValid: ["False", Expiring, "a certificate expires at 2026-12-02 08:00 UTC"]}}
     ca-lost: {cause: AuthorityLost, nextAction: "wait: the Secret of the cluster CA is missing"}

@@ -70,9 +70,10 @@ pub use security::{
     NetworkPolicySettings, Security, Tls, TlsVersion,
 };
 pub use status::{
-    AnsweredRestart, CapacityStatus, Condition, ConditionStatus, LaggingGroup, ListenerStatus, ObserverStatus,
-    PartitionProblem, ProductionKafkaStatus, QuorumStatus, RebalanceGoal, RebalancePhase, RebalanceStatus,
-    ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus,
+    AnsweredRestart, BrokerLoadStatus, CapacityStatus, Condition, ConditionStatus, LaggingGroup, ListenerStatus,
+    ObserverStatus, PartitionProblem, ProductionKafkaStatus, QuorumStatus, RebalanceGoal, RebalancePhase,
+    RebalanceStatus, ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus, TopicShare,
+    UpgradeStatus, VoterStatus,
 };
 pub use team::{Team, TeamResource};
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};

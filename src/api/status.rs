@@ -51,6 +51,8 @@ pub struct ProductionKafkaStatus {
     /// Consumer groups whose lag is above `monitoring.thresholds`, at most 10. The metrics have the exact lag.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lagging_groups: Vec<LaggingGroup>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub broker_load: Option<BrokerLoadStatus>,
     /// Loggers whose levels the operator has set.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub loggers: Vec<String>,
@@ -245,6 +247,21 @@ pub struct LaggingGroup {
     pub group: String,
     /// The highest threshold that its lag is above, in records.
     pub more_than: i64,
+}
+
+/// Ready brokers whose load is above `monitoring.thresholds`, or unknown. Needs `monitoring.jmxExporter`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct BrokerLoadStatus {
+    /// Ids of the brokers above `requestP99Milliseconds`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub slow_requests: Vec<i32>,
+    /// Ids of the brokers above `networkPercent`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub network_busy: Vec<i32>,
+    /// Ids of the brokers whose metrics the operator can't read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unknown: Vec<i32>,
 }
 
 /// Feature levels that are behind the version of Kafka.

@@ -2,18 +2,14 @@
 
 use crate::api::Quantity;
 use crate::controller::connections::Network;
-use crate::controller::queue::work_queue::{
-    WorkQueue, {self},
-};
+use crate::controller::queue::work_queue::{self, WorkQueue};
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch::cache::WatchCache;
 use crate::controller::watch::fencing_poll;
 use crate::controller::{Context, Environment, Settings, start};
 use crate::k8s::access::Kubernetes;
 use crate::k8s::applied_cache::AppliedCache;
-use crate::k8s::client::{
-    ClientError, Clients, {self},
-};
+use crate::k8s::client::{self, ClientError, Clients};
 use crate::k8s::limits::MemoryLimit;
 use crate::model::quantities;
 use crate::overview::runbook::Manual;
@@ -27,9 +23,7 @@ use crate::runtime::memory_limit;
 use crate::runtime::metrics::Metrics;
 use crate::runtime::server::{AdminServer, Health, Heartbeat, ServerError};
 use crate::runtime::shutdown::Shutdown;
-use crate::runtime::telemetry::{
-    LogFormat, TelemetryError, print_error, {self},
-};
+use crate::runtime::telemetry::{self, LogFormat, TelemetryError, print_error};
 use kube::runtime::events::{Recorder, Reporter};
 use std::net::SocketAddr;
 use std::process::ExitCode;

@@ -3,7 +3,7 @@
 use super::cluster_problems::{diagnose, first_step};
 use super::entry::{Entry, Fact, Health, Kind, Node, Topic, command};
 use super::runbook::Runbook;
-use super::text::{age, count, number};
+use super::text::{age, brokers, count, number};
 use crate::api::{
     ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, RebalancePhase, RolloutPhase,
 };
@@ -35,6 +35,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         known(disks(status), Topic::Disks, Runbook::DiskFull),
         known(certificates(status), Topic::Certificates, Runbook::CertificateExpiry),
         consumers(status).map(|fact| explained(fact, Runbook::ConsumerLag)),
+        unknown_load(status).map(|fact| explained(fact, Runbook::SlowRequests)),
     ];
     let version = match &status.kafka_version {
         Some(runs) if *runs != resource.spec.version => format!("{runs} → {}", resource.spec.version),
@@ -198,4 +199,13 @@ fn consumers(status: &ProductionKafkaStatus) -> Option<Fact> {
         .iter()
         .map(|one| format!("{}: more than {} records", one.group, number(one.more_than)));
     (groups.len() > 0).then(|| Fact::new(Topic::Consumers, "behind", groups))
+}
+
+fn unknown_load(status: &ProductionKafkaStatus) -> Option<Fact> {
+    let brokers = brokers(&status.broker_load.as_ref()?.unknown)?;
+    Some(Fact::new(
+        Topic::Load,
+        "unknown",
+        [format!("the operator can't read the metrics of {brokers}")],
+    ))
 }

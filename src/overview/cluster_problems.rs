@@ -2,7 +2,7 @@
 
 use super::entry::{Diagnosis, Health, command};
 use super::runbook::Runbook;
-use super::text::{count, number};
+use super::text::{brokers, count, number};
 use crate::api::{ConditionStatus, ConditionType, NodePhase, ProductionKafka, ProductionKafkaStatus};
 use crate::planner::cluster::cause::Cause;
 
@@ -28,6 +28,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         all.extend(unmet(ConditionType::CertificatesValid, Runbook::CertificateExpiry));
         all.extend(unmet(ConditionType::CapacitySufficient, Runbook::DiskFull));
         all.extend(filling_disk(resource, status));
+        all.extend(load(resource, status));
         all.extend(lag(status));
         if !all.iter().any(|one| one.health.needs_attention()) {
             all.extend(unmet(ConditionType::Ready, Runbook::BrokerFailure));
@@ -176,4 +177,27 @@ fn lag(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
         number(worst.more_than)
     );
     Some(Diagnosis::new(Health::Warning, "ConsumerLag", message).see(Runbook::ConsumerLag))
+}
+
+/// A busy network comes first, because it also makes requests slow.
+fn load(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> impl Iterator<Item = Diagnosis> {
+    let (load, limits) = (
+        status.broker_load.clone().unwrap_or_default(),
+        &resource.spec.monitoring.thresholds,
+    );
+    let busy = brokers(&load.network_busy).map(|brokers| {
+        let message = format!(
+            "the network of {brokers} is more than {} % busy",
+            limits.network_percent
+        );
+        Diagnosis::new(Health::Warning, "NetworkBusy", message).see(Runbook::NetworkBusy)
+    });
+    let slow = brokers(&load.slow_requests).map(|brokers| {
+        let message = format!(
+            "1 % of the produce requests to {brokers} take longer than {} ms",
+            limits.request_p99_milliseconds
+        );
+        Diagnosis::new(Health::Warning, "SlowRequests", message).see(Runbook::SlowRequests)
+    });
+    busy.into_iter().chain(slow)
 }

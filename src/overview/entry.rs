@@ -102,6 +102,7 @@ pub enum Topic {
     Disks,
     Certificates,
     Consumers,
+    Load,
     Problems,
 }
 

@@ -15,8 +15,10 @@ pub enum Runbook {
     Disaster,
     DiskFull,
     Mirror,
+    NetworkBusy,
     OperatorDown,
     QuorumLoss,
+    SlowRequests,
     UnderReplicatedPartitions,
     Upgrade,
 }

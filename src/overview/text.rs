@@ -35,3 +35,14 @@ pub fn shortened(text: &str, most: usize) -> String {
     let end = text.chars().nth(most).map(|_| '…');
     text.chars().take(most).chain(end).collect()
 }
+
+/// `broker 100`, `brokers 100, 101`, `12 brokers`
+pub fn brokers(ids: &[i32]) -> Option<String> {
+    let list = || ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    match ids.len() {
+        0 => None,
+        1 => Some(format!("broker {}", list())),
+        2..=5 => Some(format!("brokers {}", list())),
+        many => Some(count(many, "broker")),
+    }
+}

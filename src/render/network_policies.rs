@@ -50,7 +50,7 @@ fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
     let names = &cluster.names;
     let readers = match cluster.metrics_peers.as_slice() {
         [] => vec![any_namespace()],
-        // The operator reads the progress of a log recovery there, and where the logs of controllers end.
+        // The operator reads them, too.
         peers => peers.iter().map(peer).chain([operator.clone()]).collect(),
     };
     let metrics = cluster.jmx_exporter.then(|| from(ports::METRICS, readers));

@@ -35,6 +35,19 @@ pub async fn over(
     String::from_utf8(body.to_vec()).ok()
 }
 
+/// The sum of the series of a Prometheus metric whose labels (`{a="b"}`, or empty) match. `None` if there is none.
+pub fn sum(text: &str, name: &str, matches: impl Fn(&str) -> bool) -> Option<f64> {
+    let values = text.lines().filter_map(|line| {
+        let rest = line.strip_prefix(name).filter(|rest| rest.starts_with(['{', ' ']))?;
+        let (labels, value) = rest.rsplit_once(' ')?;
+        value
+            .parse()
+            .ok()
+            .filter(|value: &f64| value.is_finite() && matches(labels))
+    });
+    values.reduce(|sum, value| sum + value)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -2888,6 +2888,31 @@ spec:
               observedGeneration: -1
             nullable: true
             properties:
+              brokerLoad:
+                description: >-
+                  Ready brokers whose load is above `monitoring.thresholds`, or unknown. Needs
+                  `monitoring.jmxExporter`.
+                nullable: true
+                properties:
+                  networkBusy:
+                    description: Ids of the brokers above `networkPercent`.
+                    items:
+                      format: int32
+                      type: integer
+                    type: array
+                  slowRequests:
+                    description: Ids of the brokers above `requestP99Milliseconds`.
+                    items:
+                      format: int32
+                      type: integer
+                    type: array
+                  unknown:
+                    description: Ids of the brokers whose metrics the operator can't read.
+                    items:
+                      format: int32
+                      type: integer
+                    type: array
+                type: object
               brokers:
                 description: Ready and desired brokers, for example `3/3`.
                 nullable: true

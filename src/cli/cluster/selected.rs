@@ -2,9 +2,7 @@
 
 use crate::api::ProductionKafka;
 use crate::cli::error::CommandError;
-use crate::cli::flags::{
-    KubeFlags, OutputFlag, {self},
-};
+use crate::cli::flags::{self, KubeFlags, OutputFlag};
 use crate::cli::port_forward::{PortForward, client_identity, nodes_of};
 use crate::k8s::client::Clients;
 use crate::k8s::request::bounded;

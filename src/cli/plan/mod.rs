@@ -8,16 +8,12 @@ use super::port_forward::PortForward;
 use super::{output, resource_file};
 use crate::api::ProductionKafka;
 use crate::controller::connections::Connections;
-use crate::controller::dry_run::{
-    Preview, Verdict, {self},
-};
+use crate::controller::dry_run::{self, Preview, Verdict};
 use crate::controller::watch::cache::WatchCache;
 use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::Kubernetes;
 use crate::k8s::applied_cache::AppliedCache;
-use crate::k8s::client::{
-    ClientError, {self},
-};
+use crate::k8s::client::{self, ClientError};
 use crate::model::names::ClusterKey;
 use crate::render::DEFAULT_OPERATOR_IMAGE;
 use crate::render::labels::MANAGER;

@@ -6,20 +6,14 @@ use crate::controller::cluster::certificates;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::workers::{Pods, Secrets};
-use crate::k8s::apply::{
-    HashedObject, {self},
-};
+use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::secrets;
-use crate::model::principals::{
-    Names, {self},
-};
+use crate::model::principals::{self, Names};
 use crate::model::validate::backup as validate;
 use crate::model::validate::findings::Findings;
 use crate::planner::cluster::certificates::desired::of_helper;
 use crate::planner::cluster::certificates::keys::StoredLeaf;
-use crate::planner::ready_state::{
-    ReadyState, {self},
-};
+use crate::planner::ready_state::{self, ReadyState};
 use crate::render::backup::{
     BackupInput, {self as render},
 };

@@ -6,6 +6,7 @@ use super::certificates::CertificateCache;
 use super::effective_spec::SpecCache;
 use super::listeners::ListenerCache;
 use super::render_cache::RenderedCluster;
+use super::snapshot::broker_load::LoadCache;
 use super::snapshot::consumer_lag::ConsumerLag;
 use super::snapshot::controller_log_ends::ControllerLogEnds;
 use super::snapshot::disk_usage::DiskUsage;
@@ -53,6 +54,7 @@ pub struct Observations {
     pub deleted_pvcs: BTreeSet<String>,
     pub disk_usage: DiskUsage,
     pub consumer_lag: ConsumerLag,
+    pub broker_load: LoadCache,
     /// When the first certificate expires.
     pub certificates_until: Option<Timestamp>,
     /// Pods that take long to become ready, and since when.

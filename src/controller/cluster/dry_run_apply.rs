@@ -9,9 +9,7 @@ use crate::k8s::apply;
 use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterState, Findings, ObservedListeners, Zones};
 use crate::render::input::Input;
-use crate::render::{
-    DesiredObject, ObjectKind, {self},
-};
+use crate::render::{self, DesiredObject, ObjectKind};
 use kube::core::response::StatusCause;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,13 +1,9 @@
 //! Decides which spec a reconciliation works with: the resource's own if it's valid, otherwise the last valid one. An
 //! accepted spec isn't rejected later because its environment has changed, but it is if it would lose data.
 
-use super::accepted_spec::{
-    AcceptedSpec, {self},
-};
+use super::accepted_spec::{self, AcceptedSpec};
 use super::dry_run_apply;
-use super::snapshot::validation_facts::{
-    CachedFacts, {self},
-};
+use super::snapshot::validation_facts::{self, CachedFacts};
 use super::snapshot::zones;
 use super::state::StateCache;
 use crate::api::ProductionKafka;
@@ -16,9 +12,7 @@ use crate::controller::context::Context;
 use crate::controller::events::publish_event;
 use crate::error::ReconcileError;
 use crate::model::age::is_recent;
-use crate::model::encryption_at_rest::{
-    VolumeEncryption, {self},
-};
+use crate::model::encryption_at_rest::{self, VolumeEncryption};
 use crate::model::names::ClusterKey;
 use crate::model::{Cluster, Findings, ObservedListeners, ValidationFacts, Zones, validate};
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;

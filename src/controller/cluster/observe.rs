@@ -3,9 +3,7 @@
 use super::cache::{ClusterCache, Observations};
 use super::certificates::served;
 use super::metrics;
-use super::snapshot::kafka::{
-    KafkaAccess, {self},
-};
+use super::snapshot::kafka::{self, KafkaAccess};
 use super::snapshot::{controller_log_ends, log_recovery};
 use crate::controller::context::Context;
 use crate::controller::topic::snapshot::changed_replication_factors;
@@ -80,7 +78,7 @@ pub async fn pods(context: &Context, input: &mut ClusterInput, last: &mut Observ
     input.now = context.now();
 }
 
-/// Reads disk usage and consumer lag, which are only reported.
+/// Reads disk usage, consumer lag and the load of brokers, which are only reported.
 pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Observations) {
     let (admin, capacity) = (last.admin(), input.status().and_then(|status| status.capacity.as_ref()));
     last.disk_usage.resume(capacity.and_then(|one| one.days_until_full));
@@ -93,6 +91,8 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
         metrics::lags(context, &input.resource, &last.consumer_lag);
     }
     input.snapshot.consumer_lag.clone_from(&last.consumer_lag.groups);
+    last.broker_load.follow_pods(input);
+    input.snapshot.broker_load.clone_from(&last.broker_load.brokers);
     last.certificates_until = input.snapshot.certificates.first_expiry;
     input.snapshot.volumes.usage = last.disk_usage.usage().cloned();
     input.snapshot.volumes.days_until_full = last.disk_usage.days;

@@ -3,12 +3,8 @@
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{
-    HashedObject, {self},
-};
-use crate::k8s::eviction::{
-    Removal, RemovalMethod, {self},
-};
+use crate::k8s::apply::{self, HashedObject};
+use crate::k8s::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::request;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::pod_templates::{TemplateUpdate, loses_disk, revision, update_of, with_template_of};

@@ -2,7 +2,7 @@
 
 use super::render_cache::config_maps_of;
 use super::snapshot::objects::watched;
-use crate::controller::Context;
+use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::HashedObject;

@@ -3,32 +3,22 @@
 
 use super::accepted_spec::AcceptedSpec;
 use super::cache::ClusterCache;
-use super::certificates::{
-    CertificateCache, {self},
-};
+use super::certificates::{self, CertificateCache};
 use super::effective_spec::{EffectiveSpec, SpecReview};
 use super::execute::executor::Executor;
 use super::problems::Problems;
-use super::reconcile_kafka::{
-    IDLE_INTERVAL, {self},
-};
+use super::reconcile_kafka::{self, IDLE_INTERVAL};
 use super::render_cache::{RenderedCluster, render_input};
 use super::snapshot::objects::{ask_planner, watched};
-use super::state::{
-    StateCache, {self},
-};
+use super::state::{self, StateCache};
 use super::{deletion_protection, format_permissions, listeners, notices, prune, status_writer};
 use crate::api::ProductionKafka;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::Requeue;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{
-    HashedObject, {self},
-};
-use crate::model::names::{
-    ClusterKey, {self},
-};
+use crate::k8s::apply::{self, HashedObject};
+use crate::model::names::{self, ClusterKey};
 use crate::model::{Cluster, ClusterState, Zones, validate};
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::certificates::annotations::RotationRequests;
@@ -41,9 +31,7 @@ use crate::planner::cluster::snapshot::Snapshot;
 use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::planner::cluster::snapshot::users::UsersReport;
 use crate::planner::cluster::state::{volumes_in_use, with_listeners};
-use crate::planner::cluster::status::{
-    summary, {self},
-};
+use crate::planner::cluster::status::{self, summary};
 use crate::render::ObjectKind;
 use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;

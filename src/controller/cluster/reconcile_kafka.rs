@@ -10,9 +10,7 @@ use crate::api::{ConditionType, ProductionKafkaStatus, conditions};
 use crate::controller::events::publish_event;
 use crate::controller::queue::requeue::{Requeue, retry};
 use crate::error::ReconcileError;
-use crate::k8s::apply::{
-    HashedObject, {self},
-};
+use crate::k8s::apply::{self, HashedObject};
 use crate::planner::cluster::action::{BUSY_INTERVAL, Disruption, Event, Plan};
 use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::input::ClusterInput;
@@ -87,6 +85,8 @@ pub async fn reconcile(
         };
         publish_event(context, &input.resource, kind, reason, &note).await;
     }
+    // This can take seconds, so nothing is decided after it.
+    executor.cache.observed.broker_load.refresh(context, input).await;
     // Kafka is also observed during a long wait, for example for a maintenance window.
     let again = plan.again.map_or(IDLE_INTERVAL, |again| again.min(IDLE_INTERVAL));
     Ok(ended(&problems, is_ready, again, executor.cache))

@@ -7,9 +7,7 @@ use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::status;
 use crate::planner::security_controls;
 use crate::render::input::Input;
-use crate::render::{
-    DesiredObject, ObjectKind, {self},
-};
+use crate::render::{self, DesiredObject, ObjectKind};
 use serde_json::Value;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

@@ -13,9 +13,7 @@ use crate::model::validate::facts::Claim;
 use crate::model::{Cluster, ClusterNames, ClusterState, Zones, observed_state};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, WatchedObjects};
 use crate::planner::cluster::state::{StatePlan, plan_former_listeners, plan_volumes, with_nodes};
-use crate::render::{
-    ObjectKind, {self},
-};
+use crate::render::{self, ObjectKind};
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 

@@ -4,15 +4,11 @@ use super::cache::MirrorCache;
 use crate::api::{KafkaMirror, MirrorMaker};
 use crate::connect::Worker;
 use crate::controller::context::Context;
-use crate::controller::workers::{
-    Pods, {self},
-};
+use crate::controller::workers::{self, Pods};
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::secrets;
-use crate::mirror::settings::{
-    WorkerSettings, {self},
-};
+use crate::mirror::settings::{self, WorkerSettings};
 use crate::model::validate::workers as validate;
 use crate::model::{Cluster, ports};
 use crate::planner::ready_state::ReadyState;

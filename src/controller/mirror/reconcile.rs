@@ -1,9 +1,7 @@
 //! Reconciles all `KafkaMirror`s of a cluster. A failure of one doesn't affect the others.
 
 use super::cache::{LastReport, MirrorCache, MirrorsCache};
-use super::ownership::{
-    Ownership, {self},
-};
+use super::ownership::{self, Ownership};
 use super::snapshot::MirrorSnapshot;
 use super::write_access::{still_denied, writers};
 use super::{certificate, gauges, mirror_maker, permissions, pod_settings, read_only_topics, reports, status};
@@ -15,9 +13,7 @@ use crate::controller::resource::Absence;
 use crate::controller::{internal_acls, lost_pod};
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::apply::{
-    HashedObject, {self},
-};
+use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::request;
 use crate::k8s::resource_cache::Completeness;
 use crate::mirror::report::Report;

@@ -10,7 +10,7 @@ use crate::k8s::{apply, ownership, request, secrets};
 use crate::kafka::ClientIdentity;
 use crate::model::Cluster;
 use crate::pki::{
-    AuthorityRequest, CertificateAuthority, ExistingLeaf, LeafDecision, LeafRequest, PkiError, Renewal, Usages, {self},
+    self, AuthorityRequest, CertificateAuthority, ExistingLeaf, LeafDecision, LeafRequest, PkiError, Renewal, Usages,
 };
 use crate::planner::cluster::certificates::keys::algorithm;
 use crate::render::workers::{Group, STORE, STORE_PASSWORD};

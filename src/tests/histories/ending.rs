@@ -30,6 +30,16 @@ impl World {
 
     pub async fn end(&mut self) -> Result<(), String> {
         self.settle().await?;
+        for attempt in 0.. {
+            let load = &self.simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["brokerLoad"];
+            if load.is_null() {
+                break;
+            } else if attempt == JUMPS {
+                return Err(format!("the status keeps a load that has ended: {load}"));
+            }
+            Simulation::pass_time(LONGEST_RETRY);
+            self.ticks(1).await?;
+        }
         // A ready cluster may still report a new topic, or reload a certificate.
         for ticks in [3, 10, 10, 10, 10, 10] {
             let writes = self.simulation.writes();

@@ -10,9 +10,7 @@ use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::port_forward::PortForward;
 use crate::cli::terminal::Progress;
 use crate::cli::{offline, output, plan};
-use crate::controller::dry_run::{
-    Preview, {self},
-};
+use crate::controller::dry_run::{self, Preview};
 use crate::controller::{Environment, Settings};
 use crate::k8s::request::bounded;
 use crate::render::DEFAULT_OPERATOR_IMAGE;

@@ -3,9 +3,7 @@
 use crate::api::{AuthenticationType, Listener, PodTemplate};
 use crate::cli::cluster::selected::SelectedCluster;
 use crate::model::names;
-use crate::render::labels::{
-    BROKER, ISTIO_SIDECAR, LINKERD_SIDECAR, POOL, {self},
-};
+use crate::render::labels::{self, BROKER, ISTIO_SIDECAR, LINKERD_SIDECAR, POOL};
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Container, PodSpec};
 use kube::{Resource as _, ResourceExt as _};

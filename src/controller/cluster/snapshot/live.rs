@@ -7,9 +7,7 @@ use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::eviction;
-use crate::k8s::request::{
-    bounded, {self},
-};
+use crate::k8s::request::{self, bounded};
 use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource};
 use crate::kafka::errors::ResourceConfigs;
 use crate::kafka::{KafkaAdmin, KafkaError};

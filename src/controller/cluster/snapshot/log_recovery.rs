@@ -15,6 +15,7 @@ use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::snapshot::{StartupDelay, StartupDelays};
 use crate::planner::rolling_update::Recovery;
+use crate::runtime::scrape;
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Node as WorkerNode;
 use kube::api::Api;
@@ -141,13 +142,7 @@ async fn recovery(
 
 /// Adds up the gauges of all log directories. Kafka creates them some time after its start.
 fn read(text: &str) -> Recovery {
-    let values = text.lines().filter_map(|line| {
-        let rest = line.strip_prefix(LOGS)?;
-        let value = rest.starts_with(['{', ' ']).then(|| rest.rsplit_once(' '))??.1;
-        value.trim().parse::<f64>().ok()
-    });
-    let logs = values.fold(None, |sum: Option<f64>, value| Some(sum.unwrap_or_default() + value));
-    match logs {
+    match scrape::sum(text, LOGS, |_| true) {
         Some(logs) if logs > 0.0 => Recovery::Progressing { logs_left: whole(logs) },
         Some(_) => Recovery::No,
         None => Recovery::Unknown,

@@ -1,6 +1,7 @@
 //! Reads what the reconciliation decides from: the state of Kafka, of its pods and volumes, consumer lag and log recovery.
 //! It must not change anything.
 
+pub mod broker_load;
 pub(crate) mod consumer_lag;
 pub(crate) mod controller_log_ends;
 pub(crate) mod disk_usage;

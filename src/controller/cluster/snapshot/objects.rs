@@ -1,6 +1,6 @@
 //! Reads the Kubernetes objects that the planner asks for.
 
-use crate::controller::Context;
+use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;

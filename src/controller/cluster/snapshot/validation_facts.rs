@@ -4,15 +4,11 @@
 use super::volume_claims::claims_of;
 use super::zones;
 use crate::api::ProductionKafka;
-use crate::controller::cluster::state::{
-    StateCache, {self},
-};
+use crate::controller::cluster::state::{self, StateCache};
 use crate::controller::cluster::{accepted_spec, remaining_objects};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
-use crate::k8s::request::{
-    allowed, bounded, {self},
-};
+use crate::k8s::request::{self, allowed, bounded};
 use crate::k8s::secrets;
 use crate::model::names::{ClusterKey, cluster_key};
 use crate::model::validate::facts::{AcceptedSpec, ExistingNode, StorageClassFact};

@@ -39,6 +39,7 @@ pub struct Snapshot {
     pub users: UsersReport,
     /// Lag of consumer groups in records.
     pub consumer_lag: Vec<(String, u64)>,
+    pub broker_load: BTreeMap<i32, BrokerLoad>,
     /// Times of `kubectl rollout restart`, by name of the StatefulSet.
     pub restart_requests: BTreeMap<String, Timestamp>,
     /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor.
@@ -130,4 +131,33 @@ pub struct ControllerLogEnd {
     pub log_end: i64,
     /// Offset up to which the controller knows the log to be committed.
     pub committed: i64,
+}
+
+/// The last two readings of a ready broker's metrics.
+#[derive(Clone, Debug, Default)]
+pub struct BrokerLoad {
+    /// The Kafka process that they come from.
+    pub process: Option<String>,
+    pub tried_at: Timestamp,
+    /// Attempts that have failed since the last reading.
+    pub failures: u8,
+    pub previous: Option<LoadSample>,
+    pub last: Option<LoadSample>,
+}
+
+impl BrokerLoad {
+    /// A single failure changes no status.
+    pub const fn is_unknown(&self) -> bool {
+        self.failures > 1
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct LoadSample {
+    pub at: Timestamp,
+    pub produce_p99_milliseconds: f64,
+    pub produce_requests: f64,
+    /// Bytes of clients and of replication. Only read if the spec has a limit for them.
+    pub bytes_in: Option<f64>,
+    pub bytes_out: Option<f64>,
 }

@@ -52,6 +52,8 @@ pub fn status(
         replication: None,
         // The other nodes keep their revision while one of them tries a new one.
         rollout: old.rollout.filter(|rollout| rollout.canary),
+        broker_load: None,
+        lagging_groups: Vec::new(),
         ..old
     }
 }

@@ -1,5 +1,6 @@
 //! Builds the status of a cluster from the planner's input and report.
 
+mod broker_load;
 mod capacity;
 pub mod causes;
 mod conditions;
@@ -91,6 +92,7 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
         capacity: capacity::status(input, old.and_then(|old| old.capacity.as_ref())),
         rebalance: report.rebalance.clone().or_else(|| old?.rebalance.clone()),
         lagging_groups: lag::lagging(&input.snapshot.consumer_lag, &input.resource.spec.monitoring.thresholds),
+        broker_load: broker_load::status(input),
         loggers: loggers.or(old.map(|old| &old.loggers)).cloned().unwrap_or_default(),
         ..ProductionKafkaStatus::default()
     }

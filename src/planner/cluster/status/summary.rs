@@ -58,6 +58,7 @@ pub fn summarize(
 
 /// Sets the conditions about Kafka to `Unknown`, because the operator has no spec with which it could observe it.
 pub fn forget_kafka(status: &mut ProductionKafkaStatus) {
+    (status.broker_load, status.lagging_groups) = (None, Vec::new());
     for kind in [
         ConditionType::QuorumHealthy,
         ConditionType::FullyReplicated,

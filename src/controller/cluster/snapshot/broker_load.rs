@@ -1,0 +1,144 @@
+//! Reads the latency and the traffic of brokers from their JMX exporters. They're only reported.
+
+use crate::controller::context::Context;
+use crate::model::age::is_recent;
+use crate::model::ports;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::{BrokerLoad, LoadSample};
+use crate::runtime::scrape::sum;
+use jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The exporter reads all MBeans for each request. The first reading waits as long, so that it doesn't slow down a start.
+const INTERVAL: SignedDuration = SignedDuration::from_mins(2);
+/// Brokers that one reconciliation reads. Each answer may take 1 MiB.
+const AT_ONCE: usize = 4;
+/// Time between such groups, so that exporters that don't answer delay few reconciliations.
+const PAUSE: SignedDuration = SignedDuration::from_secs(25);
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+const LATENCY: &str = "kafka_network_requestmetrics_totaltimems";
+const REQUESTS: &str = "kafka_network_requestmetrics_requests_total";
+const BYTES_IN: [&str; 2] = [
+    "kafka_server_brokertopicmetrics_bytesin_total",
+    "kafka_server_brokertopicmetrics_replicationbytesin_total",
+];
+const BYTES_OUT: [&str; 2] = [
+    "kafka_server_brokertopicmetrics_bytesout_total",
+    "kafka_server_brokertopicmetrics_replicationbytesout_total",
+];
+
+#[derive(Clone, Default)]
+pub struct LoadCache {
+    pub brokers: BTreeMap<i32, BrokerLoad>,
+    read_at: Timestamp,
+}
+
+impl LoadCache {
+    /// Keeps only the ready brokers, and forgets the readings of former processes.
+    pub fn follow_pods(&mut self, input: &ClusterInput) {
+        let mut known = std::mem::take(&mut self.brokers);
+        for node in input
+            .nodes()
+            .iter()
+            .filter(|node| node.roles.broker && input.cluster.jmx_exporter)
+        {
+            if let Some(pod) = input.pod(node).filter(|pod| pod.ready && !pod.terminating) {
+                let load = known.remove(&node.id).filter(|load| load.process == pod.process);
+                let new = || BrokerLoad {
+                    process: pod.process.clone(),
+                    tried_at: input.now,
+                    ..BrokerLoad::default()
+                };
+                self.brokers.insert(node.id, load.unwrap_or_else(new));
+            }
+        }
+    }
+
+    /// Reads the brokers that have waited longest, for the next status.
+    pub async fn refresh(&mut self, context: &Context, input: &ClusterInput) {
+        let now = context.now();
+        let mut due: Vec<_> = self.brokers.iter_mut().collect();
+        due.retain(|(_, load)| !is_recent(load.tried_at, INTERVAL, now));
+        if due.is_empty() || is_recent(self.read_at, PAUSE, now) {
+            return;
+        }
+        self.read_at = now;
+        due.sort_by_key(|(_, load)| load.tried_at);
+        let mut reads = Vec::new();
+        for (id, load) in due.into_iter().take(AT_ONCE) {
+            reads.push(async move {
+                (load.tried_at, load.failures) = (now, load.failures.saturating_add(1));
+                match read(context, input, *id).await {
+                    Some(sample) => (load.previous, load.failures) = (load.last.replace(sample), 0),
+                    None if load.is_unknown() => (load.previous, load.last) = (None, None),
+                    None => {}
+                }
+            });
+        }
+        futures::future::join_all(reads).await;
+    }
+}
+
+async fn read(context: &Context, input: &ClusterInput, id: i32) -> Option<LoadSample> {
+    let address = format!("{}:{}", input.pod(&input.node(id)?)?.host()?, ports::METRICS);
+    let path = path(input.cluster.broker_limits.network.is_some());
+    parse(
+        &context.connections.metrics(address, path, TIMEOUT).await?,
+        context.now(),
+    )
+}
+
+/// The traffic has lines for each topic, too. The exporter selects a counter by its name without `_total`.
+fn path(with_traffic: bool) -> String {
+    let traffic = BYTES_IN.into_iter().chain(BYTES_OUT).filter(|_| with_traffic);
+    let names: Vec<&str> = traffic
+        .chain([LATENCY, REQUESTS])
+        .map(|name| name.trim_end_matches("_total"))
+        .collect();
+    format!("/metrics?name[]={}", names.join("&name[]="))
+}
+
+fn parse(text: &str, at: Timestamp) -> Option<LoadSample> {
+    let is_produce = |labels: &str| labels.contains(r#"request="Produce""#);
+    let of_broker = |names: [&str; 2]| names.into_iter().map(|name| sum(text, name, str::is_empty)).sum();
+    Some(LoadSample {
+        at,
+        produce_p99_milliseconds: sum(text, LATENCY, |labels| {
+            is_produce(labels) && labels.contains(r#"quantile="0.99""#)
+        })?,
+        // Kafka creates this counter with the first request.
+        produce_requests: sum(text, REQUESTS, is_produce).unwrap_or_default(),
+        bytes_in: of_broker(BYTES_IN),
+        bytes_out: of_broker(BYTES_OUT),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn other_requests_percentiles_and_single_topics_are_left_out() {
+        let [clients, replication] = BYTES_IN;
+        let text = format!(
+            r#"{LATENCY}{{quantile="0.99",request="Produce"}} 12.5
+{LATENCY}{{quantile="0.999",request="Produce"}} 90.0
+{LATENCY}{{quantile="0.99",request="Fetch"}} 500.0
+{REQUESTS}{{request="Produce",version="12"}} 3.0
+{REQUESTS}{{request="Produce",version="13"}} 4.0
+{clients} 1.0E9
+{clients}{{topic="payments"}} 1.0E9
+{replication} 2.0E9"#
+        );
+        let expected = LoadSample {
+            produce_p99_milliseconds: 12.5,
+            produce_requests: 7.0,
+            bytes_in: Some(3e9),
+            ..LoadSample::default()
+        };
+        assert_eq!(parse(&text, expected.at), Some(expected));
+        assert_eq!(parse(&text.replace("12.5", "NaN"), expected.at), None);
+    }
+}
