@@ -23,7 +23,56 @@ fn imported(context: &Context) -> Result<()> {
         "kafka-topics.sh",
         "--create --if-not-exists --topic Import_Me --partitions 2 --config retention.ms=3600000",
     )?;
-    context.apply(&pod())?;
+    check(
+        context,
+        "yaml",
+        &[
+            "topicName: Import_Me",
+            "retention.ms: \"3600000\"",
+            "name: imported",
+            "secretName: imported-password",
+            "- Describe",
+        ],
+    )?;
+    check(
+        context,
+        "json",
+        &[r#""topicName": "Import_Me""#, r#""name": "imported""#],
+    )?;
+    context
+        .kubectl(&["-n", NAMESPACE, "delete", "pku/imported", "--grace-period=1"])
+        .map(drop)
+}
+
+fn pod(format: &str) -> String {
+    let image = operator::image_name();
+    format!(
+        "
+apiVersion: v1
+kind: Pod
+metadata: {{name: import, namespace: {NAMESPACE}}}
+spec:
+  restartPolicy: Never
+  automountServiceAccountToken: false
+  securityContext: {{runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {{type: RuntimeDefault}}}}
+  containers:
+  - name: import
+    image: {image}
+    imagePullPolicy: IfNotPresent
+    command: [/productionkafka, import, -o, {format}, --bootstrap, '{BROKER}.{CLUSTER}-nodes.{NAMESPACE}.svc:9091', --tls, /tls, --cluster, {CLUSTER}, --namespace, {NAMESPACE}]
+    resources: {{requests: {{cpu: 10m, memory: 32Mi}}, limits: {{memory: 128Mi}}}}
+    securityContext: {{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {{drop: [ALL]}}}}
+    volumeMounts:
+    - {{name: tls, mountPath: /tls, readOnly: true}}
+  volumes:
+  - {{name: tls, secret: {{secretName: {CLUSTER}-operator-tls, defaultMode: 0440}}}}
+"
+    )
+}
+
+/// The output has these parts, and the API server accepts it.
+fn check(context: &Context, format: &str, parts: &[&str]) -> Result<()> {
+    context.apply(&pod(format))?;
     let phase = || -> Result<Option<()>> {
         let phase = context.kubectl(&[
             "-n",
@@ -43,58 +92,17 @@ fn imported(context: &Context) -> Result<()> {
     context.wait_until("the command has ended", Duration::from_mins(1), phase)?;
     let text = context.kubectl(&["-n", NAMESPACE, "logs", "import"])?;
     let resources: Vec<&str> = text.lines().filter(|line| !line.starts_with("note: ")).collect();
-    let yaml = resources.join("\n");
-    for part in [
-        "topicName: Import_Me",
-        "retention.ms: \"3600000\"",
-        "name: imported",
-        "secretName: imported-password",
-        "- Describe",
-    ] {
-        ensure!(yaml.contains(part), "{part} isn't in {text}");
+    let manifests = resources.join("\n");
+    for part in parts {
+        ensure!(manifests.contains(part), "{part} isn't in {text}");
     }
     let words = [
         "sh",
         "-c",
         "kubectl apply --server-side --force-conflicts --dry-run=server -f -",
     ];
-    let said = local_cluster::exec::output_with_input(&mut context.command(&words)?, &yaml)?;
+    let said = local_cluster::exec::output_with_input(&mut context.command(&words)?, &manifests)?;
     let notes = text.lines().filter(|line| line.starts_with("note: ")).count();
     say(&format!("{} resources accepted, {notes} notes", said.lines().count()));
-    context
-        .kubectl(&[
-            "-n",
-            NAMESPACE,
-            "delete",
-            "pod/import",
-            "pku/imported",
-            "--grace-period=1",
-        ])
-        .map(drop)
-}
-
-fn pod() -> String {
-    let image = operator::image_name();
-    format!(
-        "
-apiVersion: v1
-kind: Pod
-metadata: {{name: import, namespace: {NAMESPACE}}}
-spec:
-  restartPolicy: Never
-  automountServiceAccountToken: false
-  securityContext: {{runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {{type: RuntimeDefault}}}}
-  containers:
-  - name: import
-    image: {image}
-    imagePullPolicy: IfNotPresent
-    command: [/productionkafka, import, --bootstrap, '{BROKER}.{CLUSTER}-nodes.{NAMESPACE}.svc:9091', --tls, /tls, --cluster, {CLUSTER}, --namespace, {NAMESPACE}]
-    resources: {{requests: {{cpu: 10m, memory: 32Mi}}, limits: {{memory: 128Mi}}}}
-    securityContext: {{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {{drop: [ALL]}}}}
-    volumeMounts:
-    - {{name: tls, mountPath: /tls, readOnly: true}}
-  volumes:
-  - {{name: tls, secret: {{secretName: {CLUSTER}-operator-tls, defaultMode: 0440}}}}
-"
-    )
+    context.kubectl(&["-n", NAMESPACE, "delete", "pod/import"]).map(drop)
 }

@@ -82,6 +82,8 @@ fn fail_over(sites: &Sites<'_>) -> Result<()> {
             }
             bail!("its phase is {phase}, it would lose {lost:?} records")
         })?;
+    with_json(sites, "productionkafka mirror status east", "phase", "WaitingForSource")?;
+    with_json(sites, "productionkafka mirror permissions east", "kind", "KafkaUser")?;
     let announced = format!("would lose at least {LOST} records, and everything written after");
     by_hand(
         sites,
@@ -89,7 +91,7 @@ fn fail_over(sites: &Sites<'_>) -> Result<()> {
     )?;
     let begun = Instant::now();
     let [take_over] = runbook("\n## Fail over\n")?;
-    by_hand(sites, &take_over)?;
+    with_json(sites, &take_over, "writes", "Allowed")?;
     sites::wait_writable(sites.context, &sites.west, "payments", "after-the-loss")?;
     evidence(format!(
         "the first write succeeded after {:.0} s",
@@ -134,14 +136,19 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
     sites.same_records("payments", Duration::from_mins(1))?;
     acknowledge(sites)?;
     sites::wait(sites.context, EAST, "SwitchReady", Duration::from_mins(1))?;
-    by_hand(sites, &switch)?;
+    with_json(sites, &switch, "writes", "Allowed")?;
     sites::wait_writable(sites.context, &sites.east, "payments", "after-the-return")?;
     sites.same_records("payments", Duration::from_mins(1)).map(drop)
 }
 
 /// Accepts the loss on east, after which its status no longer lists it.
 fn acknowledge(sites: &Sites<'_>) -> Result<()> {
-    by_hand(sites, &format!("productionkafka mirror acknowledge west -n {EAST}"))?;
+    with_json(
+        sites,
+        &format!("productionkafka mirror acknowledge west -n {EAST}"),
+        "writes",
+        "Denied",
+    )?;
     let mirror = sites::wait(sites.context, EAST, "Complete", Duration::from_mins(2))?;
     ensure!(
         mirror.pointer("/spec/acknowledge").is_some(),
@@ -166,7 +173,7 @@ fn runbook<const COUNT: usize>(heading: &str) -> Result<[String; COUNT]> {
 
 /// Runs a command as somebody does who has a context for each of the two clusters, and is at west. Both are namespaces here,
 /// so the contexts name them.
-fn by_hand(sites: &Sites<'_>, command: &str) -> Result<()> {
+fn output(sites: &Sites<'_>, command: &str) -> Result<String> {
     let programs = paths::repository().join("target/e2e/operator-image");
     let script = format!(
         r#"set -e
@@ -184,7 +191,20 @@ fn by_hand(sites: &Sites<'_>, command: &str) -> Result<()> {
         programs.display(),
         command.replace("-n kafka ", "")
     );
-    let told = sites.context.sh(&script).with_context(|| format!("run {command}"))?;
-    told.lines().for_each(evidence);
+    sites.context.sh(&script).with_context(|| format!("run {command}"))
+}
+
+fn by_hand(sites: &Sites<'_>, command: &str) -> Result<()> {
+    output(sites, command).map(|text| text.lines().for_each(evidence))
+}
+
+/// Runs the command with `-o json`, and checks one field of the result.
+fn with_json(sites: &Sites<'_>, command: &str, field: &str, expected: &str) -> Result<()> {
+    let text = output(sites, &format!("{command} -o json"))?;
+    let result: Value = serde_json::from_str(&text).with_context(|| format!("{command} has printed {text}"))?;
+    ensure!(
+        result.get(field).is_some_and(|value| value == expected),
+        "{command} has printed {text}"
+    );
     Ok(())
 }

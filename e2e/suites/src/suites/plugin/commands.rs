@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-const LOGIN: &str = "--bootstrap-server $BOOTSTRAP --command-config $CONFIG";
+pub const LOGIN: &str = "--bootstrap-server $BOOTSTRAP --command-config $CONFIG";
 
 pub fn topic(context: &Context, name: &str, replicas: u8) -> Result<()> {
     let spec = json!({"cluster": "orders", "partitions": 12, "replicationFactor": replicas, "config": {"min.insync.replicas": replicas.min(2)}, "deletionPolicy": "Delete"});
@@ -217,7 +217,6 @@ pub fn other_edits(plugin: &Plugin<'_>) -> Result<()> {
         )?
     );
     ensure!(certificate()? != before, "the certificate is the same");
-    plugin.expect("rebalance orders --wait --timeout 2m -o json", 0, &["\"moves\""])?;
     plugin.expect("hibernate orders --wait --timeout 4m", 0, &["all Kafka pods stop"])?;
     plugin.expect("status", 0, &["Paused (Hibernated)", "wake orders"])?;
     plugin.expect("topics orders", 1, &["no broker"])?;

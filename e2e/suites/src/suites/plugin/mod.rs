@@ -1,6 +1,8 @@
 //! Each command of the kubectl plugin on a real cluster, and the status page in a browser. The tests run in this order.
 
 pub(super) mod commands;
+mod json_output;
+mod load;
 mod page;
 mod situations;
 
@@ -41,6 +43,15 @@ fn run(context: &Context) -> Result<Report> {
             "shell writes records only with --admin, and groups shows their lag",
             || commands::shell_and_groups(plugin),
         );
+        report.test("-o json prints the result, and nothing else", || {
+            json_output::of_cluster(plugin).and_then(|()| json_output::of_files(plugin))
+        });
+        report.test("status reports a busy network and slow requests", || {
+            load::overload(plugin)
+        });
+        report.test("rebalance spreads a topic that is on one broker", || {
+            load::rebalance(plugin)
+        });
         report.test(
             "the page shows the healthy cluster, and the operator serves it too",
             || page.healthy(),
@@ -52,7 +63,7 @@ fn run(context: &Context) -> Result<Report> {
         report.test("replace gives a broker and a controller empty disks", || {
             commands::replace(plugin)
         });
-        report.test("renew, rebalance, hibernate and wake", || commands::other_edits(plugin));
+        report.test("renew, hibernate and wake", || commands::other_edits(plugin));
         report.test(
             "the page shows each situation and 100 clusters, with the role view alone",
             || page::situations(plugin),

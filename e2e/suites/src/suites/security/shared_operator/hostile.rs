@@ -2,9 +2,7 @@
 //! invalid responses to the operator.
 
 use super::fixture::NAME;
-use super::inputs::{
-    BUSY, Input, {self},
-};
+use super::inputs::{self, BUSY, Input};
 use crate::harness::client_pod::Client;
 use crate::harness::{Context, resources};
 use crate::suites::certificates::fixture::say;
