@@ -64,7 +64,7 @@ pub fn of_files(plugin: &Plugin<'_>) -> Result<()> {
             ("backup dump bucket --topic sample -o json", 0, "/key", "zstd"),
             (
                 "import strimzi -n kafka -f strimzi.yaml -o json",
-                0,
+                3,
                 "/kind",
                 "ProductionKafka",
             ),
