@@ -412,3 +412,36 @@ fn a_lost_majority_waits_for_the_decision_of_a_user() {
         simulation.assert_no_violations();
     });
 }
+
+#[test]
+fn the_restart_of_a_leader_that_is_removed_respects_pauses_and_windows() {
+    let window = json!({"cron": "0 3 * * *", "duration": "1h", "timeZone": "UTC"});
+    for (maintenance, cause) in [
+        (json!({"paused": true}), "Paused"),
+        (json!({"windows": [window]}), "MaintenanceWindowClosed"),
+    ] {
+        on_one_thread(async {
+            let mut simulation = Simulation::ready().await;
+            let mut file = simulation.file();
+            file["spec"]["nodePools"][0]["replicas"] = json!(1);
+            file["spec"]["nodePools"][0]["excludedNodeIds"] = json!([0, 1]);
+            file["spec"]["maintenance"] = maintenance;
+            let plan = simulation.plan(file.clone()).await;
+            simulation.apply(&file);
+            for _ in 0..60 {
+                simulation.tick().await;
+            }
+            assert_eq!(
+                (simulation.disruptions().len(), simulation.kafka.quorum().0.len()),
+                (0, 3)
+            );
+            let status = &simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"];
+            assert_eq!(status["cause"], cause);
+            assert_eq!(status["nextAction"], plan.holds[0].why);
+            file["spec"]["maintenance"] = json!({});
+            simulation.apply(&file);
+            until_voting(&mut simulation, &[2]).await.unwrap();
+            simulation.assert_no_violations();
+        });
+    }
+}

@@ -51,8 +51,11 @@ impl Report {
     }
 
     pub fn notices(&self) -> impl Iterator<Item = &Notice> {
-        let of_nodes = [&self.adoption, &self.decommission, &self.volumes, &self.restarts];
-        [&self.quorum, &self.recovery].into_iter().chain(of_nodes).flatten()
+        let of_nodes = [&self.adoption, &self.decommission, &self.volumes];
+        [&self.restarts, &self.quorum, &self.recovery]
+            .into_iter()
+            .chain(of_nodes)
+            .flatten()
     }
 }
 

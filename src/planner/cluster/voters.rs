@@ -7,21 +7,23 @@
 //! |---|---|
 //! | write the time of the attempt to the cluster state | written again; the next change waits until this one must have ended |
 //! | send `AddRaftVoter` or `RemoveRaftVoter`, or evict the leader's pod | Kafka rejects it, or the planner sees that it's done |
-//! | remove the time once Kafka has answered | removed when the wait is over |
+//! | remove the time once Kafka has answered | it has no effect once the wait is over |
 //! | remove a controller without a vote from the cluster state | there's nothing left to remove |
 //!
 //! While the voters are the requested ones, this sends no request and writes nothing.
 
 use super::action::{Action, Disruption, Plan};
-use super::cause::Cause;
+use super::cause::{Cause, Notice};
 use super::input::ClusterInput;
 use super::kraft_version::{self, KRAFT};
+use super::restart_input;
 use super::snapshot::kafka::{FETCH_TIMEOUT_MS, KafkaSnapshot};
 use super::state_change::StateChange;
 use crate::kafka::views::{QuorumView, ReplicaState};
-use crate::model::Node;
 use crate::model::version::METADATA;
+use crate::model::{Node, WindowState};
 use crate::planner::quorum::{self, PendingChange, PlannerInput, QuorumSnapshot, Replica, Step, VoterId};
+use crate::planner::rolling_update::{BlockedReason, ShortList};
 use std::collections::BTreeSet;
 
 /// The first `metadata.version` that supports unregistering a controller, 4.4-IV2.
@@ -62,7 +64,12 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         plan.blocks_restarts = true;
         return plan.report_quorum(Cause::QuorumChanging, "controllers without a vote are removed");
     }
-    match quorum::plan(&quorum) {
+    let step = quorum::plan(&quorum);
+    if let Some(notice) = leader_to_restart(&quorum, &step).and_then(|leader| postponed(input, leader)) {
+        plan.report.quorum = Some(notice);
+        return;
+    }
+    match step {
         Step::Settled if state.retiring.is_empty() => unregister(input, plan),
         // The status says already that Kafka can't be reached.
         Step::Hold(_) if seen.is_none() && state.retiring.is_empty() => {}
@@ -80,6 +87,41 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         }
         step @ (Step::Add(_) | Step::Remove { .. } | Step::Resign(_)) => change(input, step, plan),
     }
+}
+
+/// The active controller, if this step or the next restarts it. Waiting between the two would leave a quorum that needs both voters.
+fn leader_to_restart(quorum: &PlannerInput<'_>, step: &Step) -> Option<i32> {
+    let seen = quorum.seen?;
+    let restarts = match step {
+        Step::Resign(_) => true,
+        Step::Remove { voter, lost: false } => {
+            seen.voters.len() == 3 && voter.id != seen.leader && !quorum.wanted.contains(&seen.leader)
+        }
+        Step::Remove { .. } | Step::Add(_) | Step::Hold(_) | Step::Settled => false,
+    };
+    restarts.then_some(seen.leader)
+}
+
+/// Pauses and maintenance windows apply to the restart of the leader, as to any other.
+fn postponed(input: &ClusterInput, leader: i32) -> Option<Notice> {
+    let (policy, would) = (
+        restart_input::policy(input),
+        format!("restart the active controller {leader} to remove it"),
+    );
+    if policy.paused {
+        return Some(Cause::Paused.with(BlockedReason::Paused { would }.to_string()));
+    }
+    let WindowState::Closed { opens } = policy.window else {
+        return None;
+    };
+    let nodes = ShortList {
+        shown: vec![leader.to_string()],
+        total: 1,
+    };
+    Some(Cause::MaintenanceWindowClosed.with(format!(
+        "{}; would {would}",
+        BlockedReason::WindowClosed { nodes, opens }
+    )))
 }
 
 fn has_unready_nodes(input: &ClusterInput) -> bool {
