@@ -187,7 +187,7 @@ fn load(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> impl Iter
     );
     let busy = brokers(&load.network_busy).map(|brokers| {
         let message = format!(
-            "the network of {brokers} is more than {} % busy",
+            "the traffic of {brokers} is above {} % of capacity.broker.networkThroughput",
             limits.network_percent
         );
         Diagnosis::new(Health::Warning, "NetworkBusy", message).see(Runbook::NetworkBusy)
