@@ -1,5 +1,6 @@
 //! Checks that a plan matches what happens: each test plans a change in the simulation, applies it, and compares.
 
+use super::simulation::dry_run::planned_objects;
 use super::simulation::{CLUSTER, Simulation, on_one_thread};
 use crate::cli::plan::report::{code, text};
 use crate::controller::dry_run::{ObjectAction, Preview, Verdict};
@@ -24,53 +25,29 @@ fn objects(plan: &Preview, action: ObjectAction) -> BTreeSet<String> {
     of.map(|one| format!("{} {}", one.kind, one.name)).collect()
 }
 
-/// The operator's objects as `kind name`, and their content without status and versions.
-fn there(simulation: &Simulation) -> Vec<(String, String)> {
-    const KINDS: [(&str, &str); 9] = [
-        ("configmaps", "ConfigMap"),
-        ("secrets", "Secret"),
-        ("services", "Service"),
-        ("networkpolicies", "NetworkPolicy"),
-        ("poddisruptionbudgets", "PodDisruptionBudget"),
-        ("persistentvolumeclaims", "PersistentVolumeClaim"),
-        ("statefulsets", "StatefulSet"),
-        ("jobs", "Job"),
-        ("tlsroutes", "TLSRoute"),
-    ];
-    let state = simulation.api.state();
-    let mut all = Vec::new();
-    for (plural, kind) in KINDS {
-        for (key, object) in state.of_kind(plural) {
-            let mut said = object.clone();
-            said.as_object_mut().unwrap().remove("status");
-            let metadata = said["metadata"].as_object_mut().unwrap();
-            metadata.retain(|field, _| !matches!(field.as_str(), "resourceVersion" | "generation"));
-            all.push((format!("{kind} {}", key.name), said.to_string()));
-        }
-    }
-    all
-}
-
 /// Applies the file, waits until the operator has finished, and compares the result with the plan.
 async fn as_planned(simulation: &mut Simulation, file: &Value, plan: &Preview) {
-    let (before, taken) = (there(simulation), simulation.taken().len());
+    let (before, taken) = (simulation.object_contents(), simulation.taken().len());
     simulation.apply(file);
+    for _ in 0..2 {
+        simulation.tick().await;
+    }
+    for route in plan
+        .objects
+        .iter()
+        .filter(|one| one.kind == "TLSRoute" && one.action == ObjectAction::Create)
+    {
+        let accepted = json!({"parents": [{"conditions": [{"type": "Accepted", "status": "True"}]}]});
+        simulation.edit("tlsroutes", &route.name, |route| route["status"] = accepted);
+    }
     simulation.settle().await.unwrap();
-    let after = there(simulation);
+    // Replaced volumes are deleted by the next reconciliation.
+    Simulation::pass_time(31);
+    for _ in 0..3 {
+        simulation.tick().await;
+    }
     assert_eq!(simulation.taken().split_off(taken), restarts(plan));
-    let of = |all: &[(String, String)], name: &str| all.iter().find(|(one, _)| one == name).cloned();
-    let names = |all: &[(String, String)]| all.iter().map(|(name, _)| name.clone()).collect::<BTreeSet<_>>();
-    let created: BTreeSet<String> = names(&after).difference(&names(&before)).cloned().collect();
-    let deleted: BTreeSet<String> = names(&before).difference(&names(&after)).cloned().collect();
-    let differs = |name: &String| of(&before, name) != of(&after, name);
-    let changed: BTreeSet<String> = names(&before)
-        .intersection(&names(&after))
-        .filter(|name| differs(name))
-        .cloned()
-        .collect();
-    assert_eq!(objects(plan, ObjectAction::Create), created);
-    assert_eq!(objects(plan, ObjectAction::Delete), deleted);
-    assert_eq!(objects(plan, ObjectAction::Change), changed);
+    assert_eq!(planned_objects(plan), simulation.objects_changed_since(&before));
     let again = simulation.plan(simulation.file()).await;
     assert_eq!(again.verdict(), Verdict::Nothing, "{}", text(&again));
     simulation.assert_no_violations();
@@ -138,6 +115,20 @@ fn a_plan_contains_listener_files_and_routes() {
         let plan = simulation.plan(before.clone()).await;
         assert!(objects(&plan, ObjectAction::Delete).contains("TLSRoute orders-gate-bootstrap"));
         as_planned(&mut simulation, &before, &plan).await;
+
+        // Without pods, nothing shows that the Secrets are empty already, and no Gateway accepts the routes.
+        let mut hibernated = before;
+        hibernated["spec"]["maintenance"]["hibernated"] = json!(true);
+        hibernated["spec"]["listeners"]
+            .as_array_mut()
+            .unwrap()
+            .push(file["spec"]["listeners"][3].clone());
+        simulation.apply(&hibernated);
+        for _ in 0..40 {
+            simulation.tick().await;
+        }
+        let plan = simulation.plan(hibernated).await;
+        assert!(plan.objects.iter().all(|one| one.kind != "Secret"), "{}", text(&plan));
     });
 }
 
@@ -327,7 +318,7 @@ fn a_plan_names_added_and_removed_nodes() {
 #[test]
 fn the_plan_for_a_new_cluster_contains_no_restarts() {
     on_one_thread(async {
-        let simulation = Simulation::new(None);
+        let mut simulation = Simulation::new(None);
         let document = include_str!("../../examples/production.yaml");
         let document = document
             .split("\n---\n")
@@ -344,6 +335,11 @@ fn the_plan_for_a_new_cluster_contains_no_restarts() {
             "{told}"
         );
         assert_eq!((restarts(&plan).len(), plan.verdict()), (0, Verdict::Changes));
+        simulation.create();
+        let plan = simulation.plan(simulation.file()).await;
+        simulation.settle().await.unwrap();
+        let job = plan.objects.iter().find(|one| one.kind == "Job").unwrap();
+        assert!(simulation.get("jobs", &job.name).is_some(), "{job:?}");
     });
 }
 
@@ -473,6 +469,7 @@ fn a_removal_that_would_block_is_shown_beforehand() {
         simulation.settle().await.unwrap();
         let plan = simulation.plan(three.clone()).await;
         assert_eq!(plan.verdict(), Verdict::Held, "{}", text(&plan));
+        assert!(objects(&plan, ObjectAction::Delete).contains("StatefulSet orders-brokers-103"));
         simulation.apply(&three);
         for _ in 0..20 {
             simulation.tick().await;
@@ -482,5 +479,62 @@ fn a_removal_that_would_block_is_shown_beforehand() {
             simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"],
             plan.holds[0].why
         );
+    });
+}
+
+#[test]
+fn a_plan_names_every_volume_that_is_deleted() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        super::volumes::storage_class(&simulation, "fast");
+        let mut file = simulation.file();
+        let deleted = |plan: &Preview| text(plan).matches("- PersistentVolumeClaim").count();
+        file["spec"]["nodePools"][1]["replicas"] = json!(4);
+        simulation.apply(&file);
+        simulation.settle().await.unwrap();
+        let storage = &mut file["spec"]["nodePools"][1]["storage"];
+        storage["volumes"][0]["storageClassName"] = json!("fast");
+        assert_eq!(deleted(&simulation.plan(file.clone()).await), 0);
+        file["spec"]["nodePools"][1]["storage"]["reclaim"] = json!("Delete");
+        assert_eq!(
+            deleted(&simulation.plan(file.clone()).await),
+            0,
+            "the policy comes too late"
+        );
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["nodePools"][1]["storage"]["reclaim"] = json!("Delete");
+        });
+        simulation.settle().await.unwrap();
+        let mut paused = file.clone();
+        paused["spec"]["maintenance"]["paused"] = json!(true);
+        assert_eq!(deleted(&simulation.plan(paused).await), 4);
+        let plan = simulation.plan(file.clone()).await;
+        assert_eq!(deleted(&plan), 4, "{}", text(&plan));
+        as_planned(&mut simulation, &file, &plan).await;
+        file["spec"]["nodePools"][1]["replicas"] = json!(3);
+        let plan = simulation.plan(file.clone()).await;
+        assert_eq!(deleted(&plan), 1, "{}", text(&plan));
+        as_planned(&mut simulation, &file, &plan).await;
+    });
+}
+
+#[test]
+fn a_plan_names_the_restarts_for_a_changed_plain_password() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let users =
+            |password: &str| json!({"apiVersion": "v1", "kind": "Secret", "metadata": {}, "data": {"app": password}});
+        simulation.put("secrets", "users", users("b25lLWxvbmctcGFzc3dvcmQtb2YtYXBw"));
+        let mut file = simulation.file();
+        let authentication = json!({"type": "Plain", "plain": {"secretName": "users"}});
+        let listeners = file["spec"]["listeners"].as_array_mut().unwrap();
+        listeners.push(json!({"name": "plain", "port": 9098, "authentication": authentication}));
+        simulation.apply(&file);
+        simulation.settle().await.unwrap();
+        simulation.put("secrets", "users", users("dHdvLWxvbmctcGFzc3dvcmQtb2YtYXBw"));
+        let plan = simulation.plan(file.clone()).await;
+        assert_eq!(restarts(&plan), BROKERS);
+        Simulation::pass_time(61);
+        as_planned(&mut simulation, &file, &plan).await;
     });
 }

@@ -250,18 +250,24 @@ fn no_function_takes_several_arguments_as_a_tuple() {
 }
 
 /// The planner's results, besides the types that end in `Plan`.
-const DECISIONS: [&str; 7] = [
+const DECISIONS: [&str; 10] = [
     "Action",
     "Disruption",
     "CaAction",
     "FinalizerAction",
     "LeafAction",
+    "ObjectOutcome",
+    "RemovalAction",
+    "RestartOrder",
     "RotationAction",
     "SecretAction",
 ];
 
 /// What only a decision needs.
-const OF_DECISIONS: [&str; 6] = [
+const OF_DECISIONS: [&str; 9] = [
+    "as_served",
+    "Cause::of",
+    "volume_reclaim",
     "&mut ClusterState",
     "&mut ObservedListeners",
     "LeafDecision",
@@ -314,6 +320,20 @@ fn the_cluster_controller_and_the_dry_run_decide_nothing() {
         sources.retain(|source| source.path.starts_with(folder));
         assert_eq!(named(&sources, "controller", &OF_DECISIONS), Vec::<String>::new());
     }
+    // The dry run only describes the forecast. It doesn't look for objects, or call the planner of one subject.
+    let mut dry_run = sources();
+    dry_run.retain(|source| source.path.starts_with("controller/dry_run"));
+    let subjects = [
+        "has_child",
+        "watched.has",
+        "watched.objects",
+        "prune",
+        "decommission",
+        "listeners::files",
+        "planner::acl",
+        "user::acls",
+    ];
+    assert_eq!(named(&dry_run, "controller", &subjects), Vec::<String>::new());
     assert_eq!(
         named(&sources(), "planner", &["async ", ".await", "KafkaAdmin"]),
         Vec::<String>::new()

@@ -154,7 +154,7 @@ fn begun(simulation: &Simulation) -> usize {
     state.of_kind("statefulsets").filter(|(_, set)| is_new(set)).count()
 }
 
-fn storage_class(simulation: &Simulation, name: &str) {
+pub fn storage_class(simulation: &Simulation, name: &str) {
     let class = json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {},
         "provisioner": "x", "allowVolumeExpansion": true});
     simulation.put("storageclasses", name, class);

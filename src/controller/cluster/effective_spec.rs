@@ -1,5 +1,4 @@
-//! Decides which spec a reconciliation works with: the resource's own if it's valid, otherwise the last valid one. An
-//! accepted spec isn't rejected later because its environment has changed, but it is if it would lose data.
+//! Reads the facts for validation, and stores a valid spec. For an invalid one, it loads the last valid spec.
 
 use super::accepted_spec::{self, AcceptedSpec};
 use super::dry_run_apply;
@@ -16,42 +15,12 @@ use crate::model::encryption_at_rest::{self, VolumeEncryption};
 use crate::model::names::ClusterKey;
 use crate::model::{Cluster, Findings, ObservedListeners, ValidationFacts, Zones, validate};
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
-use crate::planner::cluster::spec::{as_accepted, zones_of};
+use crate::planner::cluster::spec::{EffectiveSpec, RejectedSpec, as_accepted, zones_of};
 use kube::runtime::events::EventType;
 use std::sync::Arc;
 
 /// A rejected resource is validated again after this time: a missing object may have been created.
 pub const RECHECK: jiff::SignedDuration = jiff::SignedDuration::from_secs(30);
-
-/// How long to wait for objects that others may still create. An issuer may need minutes for a certificate.
-const PATIENCE: jiff::SignedDuration = jiff::SignedDuration::from_mins(5);
-
-/// The spec that a reconciliation works with.
-#[derive(Clone, Debug)]
-pub struct EffectiveSpec {
-    pub cluster: Arc<Cluster>,
-    /// Zones of the existing nodes, and zones that new nodes can run in.
-    pub zones: Zones,
-}
-
-/// A generation of the resource that validation rejected.
-#[derive(Clone, Debug)]
-pub struct RejectedSpec {
-    pub generation: i64,
-    pub findings: Findings,
-    at: jiff::Timestamp,
-    /// When this generation was first rejected.
-    since: jiff::Timestamp,
-    /// The last valid spec, which the cluster keeps in the meantime. `None` if no spec was ever valid.
-    pub instead: Option<EffectiveSpec>,
-}
-
-impl RejectedSpec {
-    /// Whether only objects are missing that others may still create, so that nobody has to correct the resource yet.
-    pub fn awaits(&self, now: jiff::Timestamp) -> bool {
-        self.findings.are_awaited() && is_recent(self.since, PATIENCE, now)
-    }
-}
 
 /// What is remembered of a resource's spec.
 #[derive(Clone, Default)]

@@ -4,36 +4,28 @@ use super::snapshot::volume_claims;
 use super::state::{self, StateCache};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
-use crate::model::{Cluster, ClusterState, names};
+use crate::model::{ClusterState, names};
+use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::quorum_bootstrap::permitted;
-use crate::planner::cluster::snapshot::pod::KafkaPod;
 use std::collections::BTreeSet;
 
 /// Records the volumes of controllers and permits their pods to format them. Returns the controllers whose volume isn't
 /// the first one: their pods don't get the list of initial voters.
 pub async fn permit_format(
     context: &Context,
-    cluster: &Cluster,
-    state: ClusterState,
-    pods: &[KafkaPod],
+    input: &mut ClusterInput,
     cache: &mut StateCache,
-) -> Result<(ClusterState, BTreeSet<i32>), ReconcileError> {
-    let (wanted, withheld) = observe(context, cluster, &state, pods).await?;
-    let state = if wanted == state {
-        state
-    } else {
-        state::commit(context, cluster, cache, wanted).await?
-    };
-    Ok((state, withheld))
+) -> Result<BTreeSet<i32>, ReconcileError> {
+    let (wanted, withheld) = observe(context, input).await?;
+    if wanted != input.state {
+        input.state = state::commit(context, &input.cluster, cache, wanted).await?;
+    }
+    Ok(withheld)
 }
 
 /// Returns the cluster state to save, and the controllers that don't get the list of initial voters.
-pub async fn observe(
-    context: &Context,
-    cluster: &Cluster,
-    state: &ClusterState,
-    pods: &[KafkaPod],
-) -> Result<(ClusterState, BTreeSet<i32>), ReconcileError> {
+pub async fn observe(context: &Context, input: &ClusterInput) -> Result<(ClusterState, BTreeSet<i32>), ReconcileError> {
+    let (cluster, state, pods) = (&input.cluster, &input.state, &input.snapshot.pods);
     if state.bootstrapped || pods.is_empty() {
         return Ok((state.clone(), BTreeSet::new()));
     }

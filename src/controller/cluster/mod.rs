@@ -11,7 +11,6 @@ pub mod format_permissions;
 pub(crate) mod handle;
 pub mod listeners;
 pub mod metrics;
-pub(crate) mod notices;
 pub(crate) mod observe;
 pub(crate) mod pod_templates;
 pub(crate) mod problems;

@@ -4,16 +4,40 @@ use super::cache::{ClusterCache, Observations};
 use super::certificates::served;
 use super::metrics;
 use super::snapshot::kafka::{self, KafkaAccess};
+use super::snapshot::objects::ask_planner;
 use super::snapshot::{controller_log_ends, log_recovery};
+use crate::api::ProductionKafka;
 use crate::controller::context::Context;
 use crate::controller::topic::snapshot::changed_replication_factors;
+use crate::error::ReconcileError;
 use crate::model::names::cluster_key;
+use crate::model::{Cluster, ClusterState};
 use crate::planner::cluster::certificates::annotations::RotationRequests;
 use crate::planner::cluster::certificates::bundle::ClusterCertificates;
+use crate::planner::cluster::hibernation;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::plan::first_input;
 use crate::planner::cluster::restart_input::unreadable_request;
+use crate::planner::cluster::snapshot::objects::WatchedObjects;
 use crate::planner::cluster::snapshot::{CertificateSnapshot, ServedCertificates};
 use crate::render::{ObjectKind, labels};
+use std::sync::Arc;
+
+/// The planner's input before listeners and certificates are known.
+pub async fn begin(
+    context: &Context,
+    resource: ProductionKafka,
+    spec: Arc<Cluster>,
+    state: ClusterState,
+    watched: &WatchedObjects,
+) -> Result<ClusterInput, ReconcileError> {
+    let mut input = first_input(resource, spec, state, watched, context.now());
+    input.snapshot.volumes.lost = ask_planner(context, &input.cluster, |live| {
+        hibernation::lost_volumes(&input, watched, live)
+    })
+    .await?;
+    Ok(input)
+}
 
 /// Adds what the watch caches and the Secrets say. Sends no request.
 pub fn cached(context: &Context, input: &mut ClusterInput, certs: Option<&ClusterCertificates>) {
@@ -22,10 +46,13 @@ pub fn cached(context: &Context, input: &mut ClusterInput, certs: Option<&Cluste
     for (object, meta) in context.objects.children_of(&key) {
         if object.kind == ObjectKind::PersistentVolumeClaim {
             let is_delete = |(name, value): &(String, String)| name == labels::RECLAIM && value == "Delete";
-            let may_delete = context.settings.may_delete_volumes && meta.annotations.iter().any(is_delete);
-            snapshot.volumes.claims.insert(object.name, may_delete);
+            snapshot
+                .volumes
+                .claims
+                .insert(object.name, meta.annotations.iter().any(is_delete));
         }
     }
+    snapshot.volumes.may_delete = context.settings.may_delete_volumes;
     snapshot.volumes.deleted = context.objects.leaving_claims(&key);
     for listener in &input.cluster.listeners {
         let service = names.bootstrap_service(&listener.name);

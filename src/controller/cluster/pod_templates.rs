@@ -7,7 +7,9 @@ use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::request;
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::pod_templates::{TemplateUpdate, loses_disk, revision, update_of, with_template_of};
+use crate::planner::cluster::pod_templates::{
+    RestartOrder, TemplateUpdate, restart_order, revision, update_of, with_template_of,
+};
 use crate::render::DesiredObject;
 use kube::core::DynamicObject;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -68,7 +70,6 @@ pub struct NodeRestart<'a> {
     pub pod: &'a str,
     pub uid: &'a str,
     pub evict: bool,
-    /// The pod's Kafka process doesn't run, so Kubernetes replaces the pod at once.
     pub is_repair: bool,
 }
 
@@ -84,18 +85,23 @@ impl NodeRestart<'_> {
         } else {
             RemovalMethod::Delete
         };
-        let Some(change) = change else {
-            return Ok(self.remove(how).await?.refusal());
-        };
-        if !self.is_repair && loses_disk(&change.live.data, &change.object.body) {
-            // The template gets an empty volume only once the pod is stopping, which takes seconds. If the operator fails
-            // in between, the next pod has the previous volume and restarts again.
-            let removal = self.remove(how).await?;
-            if matches!(removal, Removal::Done) {
-                change.make().await?;
+        let order = change
+            .as_ref()
+            .and_then(|change| restart_order(&change.live, &change.object, self.is_repair));
+        match order.zip(change) {
+            None => Ok(self.remove(how).await?.refusal()),
+            Some((RestartOrder::TemplateFirst, change)) => self.template_first(&change, how).await,
+            Some((RestartOrder::PodFirst, change)) => {
+                let removal = self.remove(how).await?;
+                if matches!(removal, Removal::Done) {
+                    change.make().await?;
+                }
+                Ok(removal.refusal())
             }
-            return Ok(removal.refusal());
         }
+    }
+
+    async fn template_first(&self, change: &Change<'_>, how: RemovalMethod) -> Result<Option<String>, ReconcileError> {
         if self.evict {
             // A webhook may not support dry runs. In that case only the eviction itself shows the answer.
             match self.remove(RemovalMethod::DryRun).await {
@@ -127,7 +133,7 @@ struct Change<'a> {
 }
 
 impl<'a> Change<'a> {
-    /// Reads the StatefulSet live. Returns `None` if it has the template already or doesn't exist.
+    /// Reads the StatefulSet live. Returns `None` if it doesn't exist.
     async fn of(
         context: &'a Context,
         namespace: &str,
@@ -136,7 +142,6 @@ impl<'a> Change<'a> {
         let key = desired.key(namespace);
         let live = request::get(context, &key).await?;
         let object = desired.object()?;
-        let live = live.filter(|live| revision(&live.data) != revision(&object.body));
         Ok(live.map(|live| Self {
             context,
             key,

@@ -1,6 +1,7 @@
 //! Errors that don't end a reconciliation: one rejected object doesn't stop the other steps.
 
 use crate::error::ReconcileError;
+use crate::planner::cluster::cause::{Cause, Notice};
 
 /// The reconciliation ends after this many calls to the API server have timed out. Each takes 10 s, and a reconciliation
 /// has 2 minutes.
@@ -43,6 +44,13 @@ impl Problems {
 
     pub fn first(&self) -> Option<&ReconcileError> {
         self.first.as_ref()
+    }
+}
+
+pub fn notice_of(error: &ReconcileError) -> Notice {
+    match error {
+        ReconcileError::IdentityLost { .. } => Cause::IdentityLost.with(error.chain()),
+        _ => Cause::Failing.with(error.chain()),
     }
 }
 

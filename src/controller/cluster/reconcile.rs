@@ -4,14 +4,13 @@
 use super::accepted_spec::AcceptedSpec;
 use super::cache::ClusterCache;
 use super::certificates::{self, CertificateCache};
-use super::effective_spec::{EffectiveSpec, SpecReview};
+use super::effective_spec::SpecReview;
 use super::execute::executor::Executor;
-use super::problems::Problems;
-use super::reconcile_kafka::{self, IDLE_INTERVAL};
+use super::problems::{Problems, notice_of};
 use super::render_cache::{RenderedCluster, render_input};
-use super::snapshot::objects::{ask_planner, watched};
+use super::snapshot::objects::watched;
 use super::state::{self, StateCache};
-use super::{deletion_protection, format_permissions, listeners, notices, prune, status_writer};
+use super::{deletion_protection, format_permissions, listeners, observe, prune, reconcile_kafka, status_writer};
 use crate::api::ProductionKafka;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::Requeue;
@@ -20,22 +19,20 @@ use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
 use crate::model::names::{self, ClusterKey};
 use crate::model::{Cluster, ClusterState, Zones, validate};
+use crate::planner::cluster::action::IDLE_INTERVAL;
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::certificates::annotations::RotationRequests;
 use crate::planner::cluster::deletion_protection::{is_deletion_blocked, is_managed};
-use crate::planner::cluster::hibernation;
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::observed_state::as_served;
 use crate::planner::cluster::pod_templates::postponed;
-use crate::planner::cluster::snapshot::Snapshot;
-use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::planner::cluster::snapshot::users::UsersReport;
-use crate::planner::cluster::state::{volumes_in_use, with_listeners};
+use crate::planner::cluster::spec;
+use crate::planner::cluster::spec::EffectiveSpec;
+use crate::planner::cluster::state::with_listeners;
 use crate::planner::cluster::status::{self, summary};
 use crate::render::ObjectKind;
 use crate::runtime::metrics::Outcome;
 use kube::ResourceExt;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -89,7 +86,7 @@ pub async fn reconcile(
         ..ended
     });
     if let Err(error) = &result
-        && let Err(second) = write_last_status(context, resource, cache, Some(notices::of_error(error))).await
+        && let Err(second) = write_last_status(context, resource, cache, Some(notice_of(error))).await
     {
         tracing::warn!(error = %second.chain(), "can't write the status");
     }
@@ -145,26 +142,8 @@ async fn reconcile_objects(
     let mut problems = Problems::default();
     let state = next_state(context, &cluster, &zones, cache, &mut problems).await?;
     let watched = watched(context, key);
-    let hibernation = hibernation::stage_of(
-        &cluster,
-        &state,
-        &watched.pods,
-        &cache.observed.deleted_pvcs,
-        context.now(),
-    );
-    let cluster = as_served(hibernation::rendered_as(cluster, &hibernation), &state, &watched.pods);
-    let view = KubernetesView {
-        cluster: &cluster,
-        state: &state,
-        watched: &watched,
-        now: context.now(),
-    };
-    // While no pod needs them, deleted PVCs aren't created again, so that a person can restore them under their names.
-    let lost = if hibernation.is_resting() {
-        ask_planner(context, &cluster, |live| volumes_in_use::lost(view, live)).await?
-    } else {
-        BTreeSet::new()
-    };
+    let mut input = observe::begin(context, with_last_status(resource, cache), cluster, state, &watched).await?;
+    let view = input.view(&watched);
 
     let addresses = listeners::ensure(context, view, &mut cache.listeners).await;
     let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
@@ -179,24 +158,8 @@ async fn reconcile_objects(
     if certs.missing > 0 {
         return create_certificates(context, resource, certs.missing, cache).await;
     }
-    let (state, withheld) =
-        format_permissions::permit_format(context, &cluster, state, &watched.pods, &mut cache.state).await?;
-
-    let snapshot = Snapshot {
-        pods: watched.pods,
-        addresses,
-        users: users.clone(),
-        hibernation,
-        ..Snapshot::default()
-    };
-    let mut input = ClusterInput::new(
-        with_last_status(resource, cache),
-        cluster,
-        state,
-        snapshot,
-        context.now(),
-    );
-    input.snapshot.volumes.lost = lost;
+    let withheld = format_permissions::permit_format(context, &mut input, &mut cache.state).await?;
+    (input.snapshot.addresses, input.snapshot.users, input.now) = (addresses, users.clone(), context.now());
     let rendered = RenderedCluster::of(
         &render_input(&input, &context.settings, &certs.running.serials, &withheld),
         cache.rendered.take(),
@@ -293,7 +256,7 @@ async fn write_last_status(
 ) -> Result<(), ReconcileError> {
     let resource = with_last_status(resource, cache);
     let mut status = resource.status.clone().unwrap_or_default();
-    let mut notices = notices::of_resource(&resource, &cache.spec, context.now());
+    let mut notices = spec::notices(&resource, cache.spec.refused.as_ref(), context.now());
     match notice {
         Some(notice) => notices.push(notice),
         None => summary::forget_kafka(&mut status),
@@ -332,6 +295,7 @@ async fn apply_objects(
     snapshot.failed_controls.clone_from(&rendered.failed_controls);
     snapshot.volumes.encryption.clone_from(&cache.spec.at_rest);
     snapshot.invalid_requests.clone_from(&cache.status.invalid_requests);
+    snapshot.is_spec_rejected = cache.spec.refused.is_some();
     snapshot.finalizer_failed = cache.status.finalizer_failed;
     Ok(())
 }

@@ -2,28 +2,24 @@
 
 use super::cache::ClusterCache;
 use super::execute::executor::Executor;
-use super::problems::Problems;
+use super::problems::{Problems, notice_of};
 use super::snapshot::consumer_lag::ConsumerLag;
 use super::snapshot::live::LiveReader;
-use super::{execute, notices, observe, status_writer};
+use super::{execute, observe, status_writer};
 use crate::api::{ConditionType, ProductionKafkaStatus, conditions};
 use crate::controller::events::publish_event;
 use crate::controller::queue::requeue::{Requeue, retry};
 use crate::error::ReconcileError;
 use crate::k8s::apply::{self, HashedObject};
-use crate::planner::cluster::action::{BUSY_INTERVAL, Disruption, Event, Plan};
+use crate::planner::cluster::action::{Disruption, Event, Plan};
 use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::plan::{confirm_restart, plan};
+use crate::planner::cluster::plan::{confirm_restart, next_interval, plan};
 use crate::planner::cluster::snapshot::live::LiveState;
-use crate::planner::cluster::status;
-use crate::planner::hibernation::Stage;
+use crate::planner::cluster::{spec, status};
 use crate::runtime::metrics::Outcome;
 use kube::runtime::events::EventType;
 use std::time::Duration;
-
-/// Interval between reconciliations of a healthy cluster.
-pub const IDLE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Observes, plans, executes the actions, writes the status, and then executes the disruption that it names.
 pub async fn reconcile(
@@ -54,13 +50,7 @@ pub async fn reconcile(
 
     let status = status_with_budgets(executor, &mut problems).await?;
     let is_ready = conditions::is_true(&status.conditions, ConditionType::Ready);
-    // A rejected spec makes the resource unready, although the cluster may be healthy.
-    let is_only_rejected = executor.cache.spec.refused.is_some() && executor.input.is_settled();
-    let is_idle = executor.input.snapshot.hibernation == Stage::Hibernated
-        || (is_ready || is_only_rejected) && conditions::is_true(&status.conditions, ConditionType::FullyReplicated);
-    if executor.is_busy || !is_idle && plan.again.is_none() {
-        plan.again_in(BUSY_INTERVAL);
-    }
+    let again = next_interval(&executor.input, &plan, &status, executor.is_busy);
     if let Some(disruption) = plan.disruption {
         if status_writer::write_intent(context, &executor.input.resource, executor.cache, status).await? {
             Box::pin(execute::disruption::execute(executor, disruption)).await?;
@@ -87,8 +77,6 @@ pub async fn reconcile(
     }
     // This can take seconds, so nothing is decided after it.
     executor.cache.observed.broker_load.refresh(context, input).await;
-    // Kafka is also observed during a long wait, for example for a maintenance window.
-    let again = plan.again.map_or(IDLE_INTERVAL, |again| again.min(IDLE_INTERVAL));
     Ok(ended(&problems, is_ready, again, executor.cache))
 }
 
@@ -135,7 +123,7 @@ async fn status_with_budgets(
     problems: &mut Problems,
 ) -> Result<ProductionKafkaStatus, ReconcileError> {
     let (input, names) = (&executor.input, &executor.input.cluster.names);
-    let mut notices = notices::of_resource(&input.resource, &executor.cache.spec, input.now);
+    let mut notices = spec::notices(&input.resource, executor.cache.spec.refused.as_ref(), input.now);
     let status = status::status(input, notices.clone());
     if !input.snapshot.hibernation.is_resting() {
         let budgets = status::budgets(input, Some(&status)).into_iter();
@@ -146,7 +134,7 @@ async fn status_with_budgets(
         return Ok(status);
     };
     tracing::warn!(namespace = %names.namespace, name = %names.cluster, problem = error.chain(), "one step failed; continuing with the others");
-    notices.push(notices::of_error(error));
+    notices.push(notice_of(error));
     Ok(status::status(input, notices))
 }
 

@@ -4,11 +4,11 @@ use crate::controller::context::Settings;
 use crate::k8s::apply::HashedObject;
 use crate::model::{Cluster, ClusterState, ObservedListeners};
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::pod_templates::config_maps_of;
 use crate::planner::cluster::status;
 use crate::planner::security_controls;
 use crate::render::input::Input;
 use crate::render::{self, DesiredObject, ObjectKind};
-use serde_json::Value;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -111,13 +111,6 @@ impl RenderedCluster {
                     .is_ok_and(|set| config_maps_of(&set.body).any(|name| missing.contains(name)))
         })
     }
-}
-
-/// The ConfigMaps that the pod template of a StatefulSet mounts.
-pub fn config_maps_of(set: &Value) -> impl Iterator<Item = &str> {
-    let volumes = set.pointer("/spec/template/spec/volumes").and_then(Value::as_array);
-    let volumes = volumes.into_iter().flatten();
-    volumes.filter_map(|volume| volume.pointer("/configMap/name")?.as_str())
 }
 
 fn revision(set: &DesiredObject) -> Option<(String, String)> {

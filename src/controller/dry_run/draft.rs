@@ -1,12 +1,15 @@
 //! The input of a dry run.
 
+use crate::controller::cluster::listeners::ListenerForecast;
 use crate::controller::cluster::render_cache::{RenderedCluster, render_input};
 use crate::controller::context::Context;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::model::validate::facts::ValidationFacts;
 use crate::planner::cluster::certificates::forecast::CertificateForecast;
 use crate::planner::cluster::input::ClusterInput;
-use crate::render::{DesiredObject, ObjectKind};
+use crate::planner::cluster::snapshot::objects::WatchedObjects;
+use crate::render::ObjectKind;
+use crate::render::input::Input;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -17,7 +20,8 @@ pub struct Draft<'a> {
     pub validation_facts: ValidationFacts,
     /// `None`: there's no permission to read the Secrets.
     pub certificates: Option<CertificateForecast>,
-    pub listener_secrets: Vec<DesiredObject>,
+    pub listeners: ListenerForecast,
+    pub watched: WatchedObjects,
     pub withheld: BTreeSet<i32>,
     /// The settings of the operator that runs the cluster.
     pub settings: crate::controller::context::Settings,
@@ -28,9 +32,17 @@ impl Draft<'_> {
         ObjectKey::new(kind, &self.input.cluster.names.namespace, name)
     }
 
+    pub fn render_input<'a>(&'a self, input: &'a ClusterInput) -> Input<'a> {
+        render_input(
+            input,
+            &self.settings,
+            &input.snapshot.certificates.nodes.serials,
+            &self.withheld,
+        )
+    }
+
     pub fn render(&self, input: &ClusterInput) -> Arc<RenderedCluster> {
-        let serials = &input.snapshot.certificates.nodes.serials;
-        RenderedCluster::of(&render_input(input, &self.settings, serials, &self.withheld), None)
+        RenderedCluster::of(&self.render_input(input), None)
     }
 
     /// Whether the node has no StatefulSet yet.

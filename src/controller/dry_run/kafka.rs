@@ -1,14 +1,14 @@
 //! Observes Kafka as the operator does. If it can't be reached from here, the status is used instead, and the preview says so.
 
 use super::Preview;
-use crate::api::{ProductionKafkaStatus, RolloutPhase, RolloutStatus};
+use crate::api::ProductionKafkaStatus;
 use crate::controller::cluster::cache::ClusterCache;
 use crate::controller::cluster::observe;
 use crate::controller::cluster::snapshot::kafka::KafkaAccess;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
-use crate::planner::cluster::cause::{Cause, Effect};
 use crate::planner::cluster::certificates::bundle::ClusterCertificates;
+use crate::planner::cluster::forecast::blocks_in;
 use crate::planner::cluster::input::ClusterInput;
 use jiff::Timestamp;
 use std::time::Duration;
@@ -55,17 +55,7 @@ pub fn add_status(input: &ClusterInput, why: &str, preview: &mut Preview) {
          dynamic settings and moves of replicas aren't listed"
         ),
     );
-    // The forecast knows pauses and maintenance windows from the resource.
-    let cause = Cause::of(&status);
-    let is_waiting = |rollout: &RolloutStatus| {
-        rollout.phase != RolloutPhase::Paused && cause != Some(Cause::MaintenanceWindowClosed)
-    };
-    let restarts = status.rollout.filter(is_waiting).unwrap_or_default().blocked_by;
-    let mut blocks = [restarts, status.rebalance.unwrap_or_default().blocked_by].concat();
-    if blocks.is_empty() && cause.is_some_and(|cause| cause.is_wait() && cause.properties().effect != Effect::Rests) {
-        blocks.extend(status.next_action);
-    }
-    for why in blocks {
+    for why in blocks_in(status) {
         preview.hold(why);
     }
 }

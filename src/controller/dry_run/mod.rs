@@ -9,6 +9,7 @@ pub(crate) mod draft;
 mod kafka;
 mod live;
 mod nodes;
+mod notes;
 mod objects;
 mod removed;
 mod restarts;
@@ -29,14 +30,9 @@ use crate::k8s::request::allowed;
 use crate::model::names::ClusterKey;
 use crate::model::{Cluster, Finding, ValidationFacts, validate};
 use crate::planner::cluster::certificates::annotations::RotationRequests;
-use crate::planner::cluster::deletion_protection::is_deletion_blocked;
+use crate::planner::cluster::deletion_protection::{is_deletion_blocked, is_managed};
 use crate::planner::cluster::forecast::{self, Forecast, Scenario};
-use crate::planner::cluster::hibernation;
-use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::observed_state::as_served;
-use crate::planner::cluster::snapshot::Snapshot;
 use crate::planner::cluster::snapshot::live::Read;
-use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::spec::zones_of;
 use draft::Draft;
@@ -75,7 +71,7 @@ pub async fn draft_with_restart(
         let note =
             "the resource was deleted, but deletionProtection keeps the cluster: the operator manages it as before";
         preview.notes.push(note.to_owned());
-    } else if resource.metadata.deletion_timestamp.is_some() {
+    } else if !is_managed(&resource) {
         preview.hold("the resource is being deleted, so nothing is changed any more");
     }
     let cluster = match validate(&resource, &facts) {
@@ -110,9 +106,6 @@ pub async fn draft_with_restart(
     Ok(preview)
 }
 
-const LISTENERS_CHANGE: &str = "a listener changes: users' Secrets get its address once every broker has it, and a former address \
-    stays for spec.maintenance.listenerOverlap";
-
 fn problem(finding: Finding) -> Problem {
     Problem {
         path: finding.path,
@@ -128,37 +121,24 @@ async fn prepare<'a>(
     facts: ValidationFacts,
     settings: Settings,
 ) -> Result<Draft<'a>, ReconcileError> {
-    let key = ClusterKey::of(&resource);
-    let (watched, deleted) = (watched(context, &key), context.objects.leaving_claims(&key));
+    let watched = watched(context, &ClusterKey::of(&resource));
     let zones = zones_of(&resource, &facts);
     let state = state::next(context, spec, &zones, &facts.claims, facts.state.clone()).await?;
-    let hibernation = hibernation::stage_of(spec, &state, &watched.pods, &deleted, context.now());
-    let cluster = as_served(
-        hibernation::rendered_as(Arc::clone(spec), &hibernation),
-        &state,
-        &watched.pods,
-    );
-    let (state, withheld) = format_permissions::observe(context, &cluster, &state, &watched.pods).await?;
-    let view = KubernetesView {
-        cluster: &cluster,
-        state: &state,
-        watched: &watched,
-        now: context.now(),
-    };
-    let listeners::ListenerForecast { addresses, secrets } = listeners::observe(context, view).await?;
-    let certificates =
-        allowed(certificates::observe(context, view, &addresses, RotationRequests::of(&resource)).await)?;
+    let mut input = observe::begin(context, resource, Arc::clone(spec), state, &watched).await?;
+    let (view, requests) = (input.view(&watched), RotationRequests::of(&input.resource));
+    let listeners = listeners::observe(context, view).await?;
+    let certificates = allowed(certificates::observe(context, view, &listeners.addresses, requests).await)?;
+    let (state, withheld) = format_permissions::observe(context, &input).await?;
+    (input.state, input.snapshot.addresses) = (state, listeners.addresses.clone());
     let serial = |pod: &KafkaPod| Some((pod.node_id?, pod.certificate.clone()?));
-    let mut snapshot = Snapshot::default();
-    snapshot.certificates.nodes.serials = watched.pods.iter().filter_map(serial).collect();
-    (snapshot.pods, snapshot.addresses, snapshot.hibernation) = (watched.pods, addresses, hibernation);
-    let input = ClusterInput::new(resource, cluster, state, snapshot, context.now());
+    input.snapshot.certificates.nodes.serials = watched.pods.iter().filter_map(serial).collect();
     Ok(Draft {
         context,
         input,
         validation_facts: facts,
         certificates,
-        listener_secrets: secrets,
+        listeners,
+        watched,
         withheld,
         settings,
     })
@@ -192,26 +172,20 @@ async fn fill(
     let mut reader = LiveReader::new(context, cache.observed.admin(), &rendered.stateful_sets);
     let (mut forecast, mut problems) = (Forecast::default(), Problems::default());
     forecast.reads = [Read::Pods, Read::Kafka].into();
+    let mut end = draft.input.clone();
     while reader.read(&forecast.reads, &mut draft.input, &mut problems).await? {
-        let nodes = draft.input.nodes().into_iter().map(|node| node.id);
-        let rotates = draft.certificates.as_ref().is_some_and(|one| one.replaces_cluster_ca);
         let scenario = Scenario {
             spec,
-            new_nodes: nodes
-                .filter(|id| draft.is_new(*id) || draft.input.snapshot.pods.is_empty())
-                .collect(),
-            certificate_rounds: if rotates { 3 } else { 0 },
+            existing_nodes: draft.validation_facts.existing.iter().map(|node| node.id).collect(),
+            certificates: draft.certificates.as_ref(),
             revisions: &|input| draft.render(input).revisions.clone(),
         };
-        forecast = forecast::forecast(draft.input.clone(), &scenario);
+        end.clone_from(&draft.input);
+        forecast = forecast::forecast(&mut end, &scenario);
         // The dry run of a pod needs the permission to create one.
         forecast.reads.retain(|read| !matches!(read, Read::Replacement { .. }));
     }
     problems.into_result()?;
-    preview.notes.extend(hibernation_note(&draft.input).map(str::to_owned));
-    if draft.input.state.observed.listeners.is_changing() {
-        preview.notes.push(LISTENERS_CHANGE.to_owned());
-    }
     nodes::describe(draft, &forecast, preview);
     restarts::PodComparison {
         draft,
@@ -227,24 +201,6 @@ async fn fill(
         of_pods.chain(&mut preview.settings),
         &draft.input.resource.spec.tuning.config,
     );
-    objects::describe(draft, &rendered, preview).await
-}
-
-fn hibernation_note(input: &ClusterInput) -> Option<&'static str> {
-    match (
-        input.cluster.maintenance.hibernated,
-        input.status().and_then(hibernation::stopped_since),
-    ) {
-        (true, None) => Some(
-            "the cluster hibernates: all Kafka pods stop, the brokers first; volumes, certificates, addresses, users and \
-             topics are kept",
-        ),
-        (true, Some(_)) => {
-            Some("the cluster stays hibernated: changes of its nodes take effect when Kafka starts again")
-        }
-        (false, Some(_)) => {
-            Some("the hibernation ends: all Kafka nodes start at once, as the resource describes them now")
-        }
-        (false, None) => None,
-    }
+    notes::describe(draft, &forecast, preview);
+    objects::describe(draft, &end, preview).await
 }

@@ -20,13 +20,13 @@ use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply;
 use crate::kafka::acls::AclBinding;
 use crate::model::names::ClusterKey;
-use crate::model::{ClusterNames, ports};
+use crate::model::ports;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{AclDocument, fence};
 use crate::planner::ready_state::ReadyState;
 use crate::render::{self, ObjectKind};
 use kube::ResourceExt;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -327,27 +327,6 @@ fn children(context: &Context, handle: &ClusterHandle, hash: &str, texts: &[Stri
         .collect();
     let image = &context.settings.operator_image;
     render::acl_job(&handle.cluster, image, &bootstrap.join(","), hash, texts)
-}
-
-/// Names of the documents and of the Job with the first ACLs of a new cluster.
-pub fn first(names: &ClusterNames, users: &[Arc<KafkaUser>]) -> Vec<(ObjectKind, String)> {
-    let bindings = |user: &KafkaUser| bindings_of(user, &name_of(user));
-    let all = users
-        .iter()
-        .map(|user| (format!("User:{}", name_of(user)), bindings(user)));
-    let all: BTreeMap<String, BTreeSet<AclBinding>> = all.filter(|(_, bindings)| !bindings.is_empty()).collect();
-    if all.is_empty() {
-        return Vec::new();
-    }
-    let grants: Vec<PrincipalAcls> = all
-        .iter()
-        .map(|(principal, bindings)| PrincipalAcls::of(principal, bindings))
-        .collect();
-    let documents = AclDocument::split(&grants, |grant| all.get(&grant.principal).cloned().unwrap_or_default());
-    let count = documents.len();
-    let hash = AclDocument::hash_of_all(documents);
-    let maps = (0..count).map(|index| (ObjectKind::ConfigMap, names.acl_document(&hash, index)));
-    maps.chain([(ObjectKind::Job, names.acl_job(&hash))]).collect()
 }
 
 /// Deletes finished Jobs and their documents, but none of the Jobs that are known to run. Returns `false` if another Job

@@ -2,7 +2,7 @@
 
 pub(crate) mod acl_job_permissions;
 pub(crate) mod acl_job_state;
-pub mod acls;
+mod acls;
 pub mod cache;
 mod certificate;
 pub(crate) mod change;

@@ -25,7 +25,11 @@ pub enum Action {
     SetLogLevels(BTreeMap<i32, Levels>),
     /// Alter settings that the brokers apply without a restart.
     AlterBrokerConfig(Vec<ConfigOp>),
-    RaiseFeatureLevel(Raise),
+    RaiseFeatureLevel {
+        raise: Raise,
+        /// If Kafka rejects the level, register removed controllers again.
+        may_register: bool,
+    },
     /// Delete a PVC that the node doesn't use any more.
     DeleteVolume {
         node: i32,
@@ -86,13 +90,16 @@ pub struct Plan {
     pub events: Vec<Event>,
     pub report: Report,
     /// When to plan again, if something is in progress.
-    pub again: Option<Duration>,
+    pub(super) again: Option<Duration>,
     /// The voters change, so no pod may restart.
     pub(super) blocks_restarts: bool,
 }
 
 /// Interval between reconciliations while something is in progress.
-pub const BUSY_INTERVAL: Duration = Duration::from_secs(2);
+pub(super) const BUSY_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Interval between reconciliations of a healthy cluster.
+pub const IDLE_INTERVAL: Duration = Duration::from_secs(30);
 
 impl Plan {
     pub(super) fn after(input: &ClusterInput) -> Self {
@@ -102,7 +109,7 @@ impl Plan {
         }
     }
 
-    pub fn again_in(&mut self, interval: Duration) {
+    pub(super) fn again_in(&mut self, interval: Duration) {
         self.again = Some(self.again.map_or(interval, |again| again.min(interval)));
     }
 

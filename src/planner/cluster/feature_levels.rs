@@ -1,14 +1,27 @@
 //! Raises the finalized feature levels to those of the version when the planner decides so: one feature in each
 //! reconciliation, validated by Kafka first. If Kafka rejects a level, its error message is reported and the level is
 //! tried again later.
+//!
+//! Before `metadata.version` 33, Kafka keeps the registrations of removed controllers, and raises no level that one of them didn't
+//! support. The operator then registers them again with the levels of the running controllers, as if they had been upgraded. It must
+//! not change the registration of a controller that runs or votes.
 
 use super::action::{Action, BUSY_INTERVAL, Plan};
 use super::hibernation;
 use super::input::ClusterInput;
 use crate::api::UpgradeStatus;
 use crate::api::conditions::rfc3339;
+use crate::kafka::views::{ControllerRegistration, VoterEndpoint};
+use crate::kafka::{BrokerState, FeatureLevels};
+use crate::model::age::is_recent;
 use crate::planner::feature_levels::{Decision, FeatureLevelInput, Raise, decide};
+use crate::render::CONTROLLER_LISTENER;
 use jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeMap;
+
+/// Minimum time between two registrations of removed controllers for the same level. They don't help if Kafka rejects
+/// the level for another reason.
+const RENEW_AGAIN: SignedDuration = SignedDuration::from_mins(10);
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let (cluster, version) = (&input.cluster, input.cluster.version.to_string());
@@ -63,8 +76,40 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             "spec.upgrade.finalize is Manual: raise it with kafka-features.sh, or choose Automatic",
         ),
         Decision::Raise(raise) => {
-            plan.actions.push(Action::RaiseFeatureLevel(raise.clone()));
+            let last = input.report.refused_level.as_ref();
+            plan.actions.push(Action::RaiseFeatureLevel {
+                raise: raise.clone(),
+                may_register: last
+                    .is_none_or(|last| last.request != raise || !is_recent(last.asked, RENEW_AGAIN, input.now)),
+            });
             status(Some(raise), "being raised")
         }
     };
+}
+
+/// The new registrations of those `registered` controllers that were removed. `features`: what the running ones support.
+pub fn plan_registrations(
+    input: &ClusterInput,
+    mut registered: Vec<BrokerState>,
+    features: &BTreeMap<String, FeatureLevels>,
+) -> Vec<ControllerRegistration> {
+    let Some(quorum) = input.quorum() else {
+        return Vec::new();
+    };
+    registered.retain(|one| {
+        !input.state.controllers.contains(&one.id) && quorum.voters.iter().all(|voter| voter.id != one.id)
+    });
+    registered.iter().map(|one| registration(one, features)).collect()
+}
+
+fn registration(one: &BrokerState, features: &BTreeMap<String, FeatureLevels>) -> ControllerRegistration {
+    ControllerRegistration {
+        id: one.id,
+        listeners: vec![VoterEndpoint {
+            name: CONTROLLER_LISTENER.to_owned(),
+            host: one.host.clone(),
+            port: u16::try_from(one.port).unwrap_or_default(),
+        }],
+        features: features.clone(),
+    }
 }

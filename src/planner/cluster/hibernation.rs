@@ -3,7 +3,10 @@
 //! requests.
 
 use super::cause::Cause;
+use super::input::ClusterInput;
+use super::snapshot::objects::{ObjectReads, Undecided, WatchedObjects};
 use super::snapshot::pod::KafkaPod;
+use super::state::volumes_in_use;
 use crate::api::{ConditionType, ProductionKafkaStatus};
 use crate::model::age::is_recent;
 use crate::model::{Cluster, ClusterState};
@@ -14,7 +17,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Decides how far the cluster is on its way into hibernation.
-pub fn stage_of(
+pub(super) fn stage_of(
     cluster: &Cluster,
     state: &ClusterState,
     pods: &[KafkaPod],
@@ -41,7 +44,7 @@ pub fn stage_of(
 }
 
 /// The cluster to render: as long as its pods must not stop, it isn't hibernated.
-pub fn rendered_as(cluster: Arc<Cluster>, stage: &Stage) -> Arc<Cluster> {
+pub(super) fn rendered_as(cluster: Arc<Cluster>, stage: &Stage) -> Arc<Cluster> {
     if !matches!(stage, Stage::Blocked(_)) {
         return cluster;
     }
@@ -58,4 +61,16 @@ pub fn stopped_since(status: &ProductionKafkaStatus) -> Option<jiff::Timestamp> 
         .find(|one| one.is(ConditionType::QuorumHealthy))?;
     let is_resting = [Cause::Hibernating.reason(), Cause::Hibernated.reason()].contains(&quorum.reason.as_str());
     quorum.last_transition_time.parse().ok().filter(|_| is_resting)
+}
+
+/// While no pod needs them, deleted PVCs aren't created again, so that a person can restore them under their names.
+pub fn lost_volumes(
+    input: &ClusterInput,
+    watched: &WatchedObjects,
+    live: &ObjectReads,
+) -> Result<BTreeSet<String>, Undecided> {
+    if !input.snapshot.hibernation.is_resting() {
+        return Ok(BTreeSet::new());
+    }
+    volumes_in_use::lost(input.view(watched), live)
 }

@@ -4,6 +4,7 @@ use super::report::Report;
 use super::snapshot::Snapshot;
 use super::snapshot::kafka::KafkaSnapshot;
 use super::snapshot::live::LiveState;
+use super::snapshot::objects::{KubernetesView, WatchedObjects};
 use super::snapshot::pod::KafkaPod;
 use crate::api::{ProductionKafka, ProductionKafkaStatus};
 use crate::kafka::Target;
@@ -47,6 +48,15 @@ impl ClusterInput {
             live: LiveState::default(),
             report: Report::default(),
             now,
+        }
+    }
+
+    pub fn view<'a>(&'a self, watched: &'a WatchedObjects) -> KubernetesView<'a> {
+        KubernetesView {
+            cluster: &self.cluster,
+            state: &self.state,
+            watched,
+            now: self.now,
         }
     }
 

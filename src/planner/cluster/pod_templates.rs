@@ -116,8 +116,27 @@ impl TemplateUpdate {
     }
 }
 
+/// Which of the two writes of a restart comes first.
+pub enum RestartOrder {
+    TemplateFirst,
+    /// The template gets an empty volume only once the pod is stopping, which takes seconds. If the operator fails in between, the
+    /// next pod has the previous volume and restarts again.
+    PodFirst,
+}
+
+/// `None` if the StatefulSet has the template already. In a repair, Kafka doesn't run, so Kubernetes replaces the pod at once.
+pub fn restart_order(live: &DynamicObject, wanted: &DesiredObject, is_repair: bool) -> Option<RestartOrder> {
+    if revision(&live.data) == revision(&wanted.body) {
+        None
+    } else if !is_repair && loses_disk(&live.data, &wanted.body) {
+        Some(RestartOrder::PodFirst)
+    } else {
+        Some(RestartOrder::TemplateFirst)
+    }
+}
+
 /// Whether the next pod would start without a volume that the last one had. Only the rolling update may do that.
-pub fn loses_disk(live: &Value, wanted: &Value) -> bool {
+fn loses_disk(live: &Value, wanted: &Value) -> bool {
     let claims = |set: &Value| -> Vec<Value> {
         let volumes = set.pointer("/spec/template/spec/volumes").and_then(Value::as_array);
         let volumes = volumes.into_iter().flatten();
@@ -177,6 +196,13 @@ pub fn postponed(input: &ClusterInput, exists: impl Fn(&str) -> bool) -> BTreeMa
     };
     let entry = |node: &Node<'_>| Some((node.names.stateful_set.clone(), why(node)?));
     input.nodes().iter().filter_map(entry).collect()
+}
+
+/// The ConfigMaps that the pod template of a StatefulSet mounts.
+pub fn config_maps_of(set: &Value) -> impl Iterator<Item = &str> {
+    let volumes = set.pointer("/spec/template/spec/volumes").and_then(Value::as_array);
+    let volumes = volumes.into_iter().flatten();
+    volumes.filter_map(|volume| volume.pointer("/configMap/name")?.as_str())
 }
 
 #[cfg(test)]

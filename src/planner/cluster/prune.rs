@@ -1,7 +1,8 @@
 //! Decides what becomes of the objects that the resource doesn't need. Only those are deleted that have the cluster's label and
 //! are owned by exactly this resource, and never StatefulSets, Secrets or volumes.
 
-use super::snapshot::objects::{WatchedObject, WatchedObjects};
+use super::pod_templates::config_maps_of;
+use super::snapshot::objects::{ObjectReads, Undecided, WatchedObject, WatchedObjects};
 use crate::model::{Cluster, ClusterNames};
 use crate::render::ObjectKind;
 use crate::render::ObjectKind::{ConfigMap, NetworkPolicy, PersistentVolumeClaim, PodDisruptionBudget, Service};
@@ -11,9 +12,6 @@ pub struct PruneInput<'a> {
     pub cluster: &'a Cluster,
     pub watched: &'a WatchedObjects,
     pub desired: BTreeSet<(ObjectKind, &'a str)>,
-    /// ConfigMaps that the next pods would mount, once they were read. A template that waits for its restart may name another
-    /// one than its pod does.
-    pub in_templates: Option<BTreeSet<String>>,
 }
 
 #[derive(Default)]
@@ -22,11 +20,9 @@ pub struct PrunePlan<'a> {
     /// PVCs that no node uses, and that need the annotations which keep Argo CD from deleting them. All other objects without an
     /// owner are rendered with these.
     pub annotate: Vec<&'a WatchedObject>,
-    /// More could be deleted if the templates were read.
-    pub needs_templates: bool,
 }
 
-pub fn plan_pruning<'a>(input: &PruneInput<'a>) -> PrunePlan<'a> {
+pub fn plan_pruning<'a>(input: &PruneInput<'a>, live: &ObjectReads) -> Result<PrunePlan<'a>, Undecided> {
     let (cluster, watched, mut plan) = (input.cluster, input.watched, PrunePlan::default());
     let objects = watched.objects.iter();
     for object in objects.filter(|object| !input.desired.contains(&(object.kind, &object.name))) {
@@ -40,15 +36,21 @@ pub fn plan_pruning<'a>(input: &PruneInput<'a>) -> PrunePlan<'a> {
             Service | NetworkPolicy | PodDisruptionBudget => plan.delete.push(object),
             // The reconciliation of users runs at the same time, and deletes these with their Job.
             ConfigMap if ClusterNames::is_acl_document(&cluster.names.cluster, &object.name) => {}
-            ConfigMap if !watched.may_need(|pod| pod.config_maps.contains(&object.name)) => match &input.in_templates {
-                Some(names) if names.contains(&object.name) => {}
-                Some(_) => plan.delete.push(object),
-                None => plan.needs_templates = true,
-            },
+            ConfigMap if !watched.may_need(|pod| pod.config_maps.contains(&object.name)) => {
+                // A template that waits for its restart may name another ConfigMap than its pod does.
+                let sets = live.stateful_sets.as_ref().ok_or(Undecided::NeedsStatefulSets)?;
+                if sets
+                    .iter()
+                    .flat_map(|set| config_maps_of(&set.data))
+                    .all(|name| name != object.name)
+                {
+                    plan.delete.push(object);
+                }
+            }
             _ => {}
         }
     }
-    plan
+    Ok(plan)
 }
 
 #[cfg(test)]
@@ -57,7 +59,7 @@ mod tests {
     use crate::model::validate::tests::valid_cluster;
     use crate::planner::cluster::snapshot::pod::KafkaPod;
 
-    fn deleted(pod: &str, in_templates: Option<&str>) -> Vec<String> {
+    fn deleted(pod: &str, in_template: &str) -> Vec<String> {
         let cluster = valid_cluster();
         let own = Some(cluster.uid.as_str());
         let objects = [
@@ -94,9 +96,15 @@ mod tests {
                 objects: objects.into(),
             },
             desired: [(ConfigMap, "wanted")].into(),
-            in_templates: in_templates.map(|name| [name.to_owned()].into()),
         };
-        plan_pruning(&input)
+        let volumes = serde_json::json!([{"configMap": {"name": in_template}}]);
+        let set = serde_json::json!([{"metadata": {}, "spec": {"template": {"spec": {"volumes": volumes}}}}]);
+        let live = ObjectReads {
+            stateful_sets: serde_json::from_value(set).unwrap(),
+            ..ObjectReads::default()
+        };
+        plan_pruning(&input, &live)
+            .unwrap()
             .delete
             .iter()
             .map(|object| object.name.clone())
@@ -105,12 +113,12 @@ mod tests {
 
     #[test]
     fn only_owned_unwanted_and_unused_objects_are_deleted() {
-        assert_eq!(deleted("node-0", Some("wanted")), ["old", "old-service"]);
+        assert_eq!(deleted("node-0", "wanted"), ["old", "old-service"]);
     }
 
     #[test]
     fn a_config_map_stays_while_a_future_pod_may_mount_it() {
-        for (pod, in_templates) in [("node-0", Some("old")), ("node-0", None), ("another-0", Some("wanted"))] {
+        for (pod, in_templates) in [("node-0", "old"), ("another-0", "wanted")] {
             assert_eq!(deleted(pod, in_templates), ["old-service"], "{pod} {in_templates:?}");
         }
     }

@@ -12,7 +12,6 @@
 
 use super::action::{Action, Plan};
 use super::input::ClusterInput;
-use crate::api::Reclaim;
 use crate::model::{Node, NodeNames, NodeVolume, NodeVolumes};
 use crate::planner::rolling_update::{KafkaView, Partition};
 use crate::render::labels;
@@ -21,10 +20,10 @@ use kube::core::DynamicObject;
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let mut replaced = Vec::new();
-    for node in input.nodes().iter().filter(|node| !node.roles.controller) {
-        let known = input.state.disks.get(&node.id).into_iter();
-        let claims = known.flat_map(|known| former(&node.names, known));
-        let claims = claims.filter(|claim| input.snapshot.volumes.claims.get(claim) == Some(&true));
+    for node in &input.nodes() {
+        let claims = of_replaced(input, node)
+            .into_iter()
+            .filter(|claim| is_deletable(input, claim));
         replaced.extend(claims.map(|claim| Action::DeleteVolume { node: node.id, claim }));
     }
     let is_safe = |kafka: &KafkaView| kafka.partitions.iter().all(is_whole);
@@ -35,7 +34,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
 
 /// The PVCs to delete with a node. Previous volumes of controllers are kept: a controller only gets a new volume when a lost
 /// quorum is recovered, and the previous one may have the only copy of the metadata that was abandoned.
-pub fn of_removed(input: &ClusterInput, id: i32, names: &NodeNames) -> Vec<String> {
+pub(super) fn of_removed(input: &ClusterInput, id: i32, names: &NodeNames) -> Vec<String> {
     let mut pools = input.cluster.pools.iter();
     let is_controller = pools.any(|pool| pool.roles.controller && input.state.pool_of(id) == Some(&pool.name));
     match input.state.disks.get(&id) {
@@ -45,17 +44,15 @@ pub fn of_removed(input: &ClusterInput, id: i32, names: &NodeNames) -> Vec<Strin
     }
 }
 
-/// The PVCs that will be deleted with a node. Those that it uses get the pool's present policy before that.
-pub fn of_leaving(input: &ClusterInput, node: &Node<'_>) -> Vec<String> {
-    let mut claims = of_removed(input, node.id, &node.names);
-    claims.retain(|claim| {
-        if node.disks.iter().any(|disk| disk.claim == *claim) {
-            node.pool.reclaim == Reclaim::Delete
-        } else {
-            input.snapshot.volumes.claims.get(claim) == Some(&true)
-        }
-    });
-    claims
+/// The PVCs to delete once the new volumes of a broker have all its replicas.
+pub(super) fn of_replaced(input: &ClusterInput, node: &Node<'_>) -> Vec<String> {
+    let known = input.state.disks.get(&node.id).filter(|_| !node.roles.controller);
+    known.map(|known| former(&node.names, known)).unwrap_or_default()
+}
+
+/// According to the watch cache.
+pub(super) fn is_deletable(input: &ClusterInput, claim: &str) -> bool {
+    input.snapshot.volumes.may_delete && input.snapshot.volumes.claims.get(claim) == Some(&true)
 }
 
 /// Names of the PVCs that a node used earlier and doesn't use any more.
@@ -93,7 +90,7 @@ fn is_whole(partition: &Partition) -> bool {
 }
 
 /// Whether the PVC belongs to the operator and to this node, and has the annotation `Delete`.
-pub fn may_reclaim(live: &DynamicObject, id: i32) -> bool {
+pub(super) fn may_reclaim(live: &DynamicObject, id: i32) -> bool {
     let label = |name: &str| live.labels().get(name).map(String::as_str);
     label(labels::MANAGED_BY) == Some(labels::OPERATOR)
         && label(labels::NODE_ID) == Some(id.to_string().as_str())

@@ -25,6 +25,17 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     }
 }
 
+/// The replacements that follow once nothing blocks them, after the names of StorageClasses are saved. Only for the forecast.
+pub(super) fn remaining(input: &ClusterInput) -> Plan {
+    let (candidates, mut plan) = (candidates(input), Plan::default());
+    if classes_differ(input, &candidates, &mut plan) {
+        for node in &candidates {
+            replace(node, assigned(input, node).replaced(&node.pool.volumes), &mut plan);
+        }
+    }
+    plan
+}
+
 /// Brokers whose volumes differ from the resource, sorted by id. Nodes with the controller role are left out.
 pub fn candidates(input: &ClusterInput) -> Vec<Node<'_>> {
     let mut nodes = input.nodes();

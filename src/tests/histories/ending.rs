@@ -3,6 +3,7 @@
 
 use super::events::ResourceEvent;
 use super::world::{MTLS_USER, SCRAM_USER, World};
+use crate::cli::plan::report::text;
 use crate::tests::simulation::{CLUSTER, Simulation};
 use serde_json::{Value, json};
 
@@ -63,6 +64,10 @@ impl World {
             .stay_quiet()
             .await
             .map_err(|writes| format!("not idle: {writes}"))?;
+        let plan = self.simulation.plan(self.simulation.file()).await;
+        if !plan.objects.is_empty() {
+            return Err(format!("the operator is idle, but plan prints {}", text(&plan)));
+        }
         super::connect::check(&self.simulation)?;
         self.checker().at_the_end(&self.simulation)
     }

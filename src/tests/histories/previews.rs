@@ -4,10 +4,11 @@
 
 use super::events::Event;
 use super::themes::{self, Start};
-use super::world::World;
+use super::world::{MTLS_USER, SCRAM_USER, World};
 use super::{number, runner};
 use crate::cli::plan::report::text;
 use crate::controller::dry_run::{Preview, VoterAction};
+use crate::tests::simulation::dry_run::planned_objects;
 use crate::tests::simulation::on_one_thread;
 use proptest::collection::vec;
 use proptest::strategy::{Strategy, ValueTree};
@@ -76,13 +77,38 @@ async fn executed(world: &mut World) -> Result<Changes, String> {
     })
 }
 
-async fn play(edits: &[Vec<Event>], all: &mut Vec<Changes>) -> Result<(), String> {
+/// Leaves out what a plan doesn't know: the objects of users, and the hash of a configuration with a future address.
+fn comparable(mut objects: BTreeSet<String>, preview: &Preview) -> BTreeSet<String> {
+    objects.retain(|one| {
+        [SCRAM_USER, MTLS_USER, "orders-acl-"]
+            .iter()
+            .all(|name| !one.contains(name))
+    });
+    // A pod keeps the list of controllers that it has started with, so its ConfigMap depends on timing.
+    let starts_pods =
+        !preview.restarts.is_empty() || preview.nodes.iter().any(|one| one.change.contains("added as Broker"));
+    if starts_pods && !preview.voters.is_empty() {
+        objects.retain(|one| !one.contains("-config-"));
+    }
+    let lacks_addresses = preview
+        .notes
+        .iter()
+        .any(|note| note.contains("yet to assign addresses"));
+    let without_hash = |one: &String| match one.split_once("-config-") {
+        Some((start, _)) if lacks_addresses && one.starts_with("Create") => start.to_owned(),
+        _ => one.clone(),
+    };
+    objects.iter().map(without_hash).collect()
+}
+
+async fn play(edits: &[Vec<Event>], reclaim: &str, all: &mut Vec<Changes>) -> Result<(), String> {
     let mut world = World::new(Start {
         is_early: false,
         names_digests: false,
         binds_at_once: false,
     })
     .await;
+    Box::pin(world.happen(&Event::Edit("nodePools/1/storage/reclaim", reclaim.into()))).await?;
     executed(&mut world).await?;
     for events in edits {
         let before = world.spec.clone();
@@ -96,6 +122,7 @@ async fn play(edits: &[Vec<Event>], all: &mut Vec<Changes>) -> Result<(), String
             world.write_spec();
             continue;
         }
+        let objects = world.simulation.object_contents();
         let (previewed, executed) = (
             previewed(&preview),
             executed(&mut world).await.map_err(|why| format!("{events:?}: {why}"))?,
@@ -105,6 +132,19 @@ async fn play(edits: &[Vec<Event>], all: &mut Vec<Changes>) -> Result<(), String
                 "{events:?}\npreviewed {previewed:?}\nexecuted  {executed:?}\n{}",
                 text(&preview)
             ));
+        }
+        if executed.blocks.is_empty() {
+            let (planned, done) = (
+                comparable(planned_objects(&preview), &preview),
+                comparable(world.simulation.objects_changed_since(&objects), &preview),
+            );
+            if planned != done {
+                return Err(format!(
+                    "{events:?}\nonly previewed {:?}\nonly executed  {:?}",
+                    &planned - &done,
+                    &done - &planned
+                ));
+            }
         }
         all.push(executed);
     }
@@ -121,7 +161,8 @@ fn the_operator_does_what_plan_has_printed() {
             .new_tree(&mut runner(case))
             .unwrap()
             .current();
-        if let Err(difference) = on_one_thread(Box::pin(play(&edits, &mut all))) {
+        let reclaim = if case % 2 == 0 { "Retain" } else { "Delete" };
+        if let Err(difference) = on_one_thread(Box::pin(play(&edits, reclaim, &mut all))) {
             println!("PREVIEW={case} {difference}");
             failures += 1;
         }

@@ -7,6 +7,7 @@ use crate::cli::plan::context;
 use crate::controller::dry_run::{Preview, draft};
 use crate::controller::{Environment, Settings};
 use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 impl Simulation {
@@ -44,6 +45,47 @@ impl Simulation {
         plan
     }
 
+    /// The operator's objects as `kind name`, and their content without status and versions.
+    pub fn object_contents(&self) -> BTreeMap<String, String> {
+        const KINDS: [(&str, &str); 9] = [
+            ("configmaps", "ConfigMap"),
+            ("secrets", "Secret"),
+            ("services", "Service"),
+            ("networkpolicies", "NetworkPolicy"),
+            ("poddisruptionbudgets", "PodDisruptionBudget"),
+            ("persistentvolumeclaims", "PersistentVolumeClaim"),
+            ("statefulsets", "StatefulSet"),
+            ("jobs", "Job"),
+            ("tlsroutes", "TLSRoute"),
+        ];
+        let state = self.api.state();
+        let mut all = BTreeMap::new();
+        for (plural, kind) in KINDS {
+            for (key, object) in state.of_kind(plural) {
+                let mut content = object.clone();
+                content.as_object_mut().unwrap().remove("status");
+                let metadata = content["metadata"].as_object_mut().unwrap();
+                // These are changed and changed back while a listener moves.
+                if !matches!(kind, "Service" | "NetworkPolicy") {
+                    metadata.retain(|field, _| !matches!(field.as_str(), "resourceVersion" | "generation"));
+                }
+                all.insert(format!("{kind} {}", key.name), content.to_string());
+            }
+        }
+        all
+    }
+
+    /// What has happened to the objects, in the form of [`planned_objects`].
+    pub fn objects_changed_since(&self, before: &BTreeMap<String, String>) -> BTreeSet<String> {
+        let after = self.object_contents();
+        let change = |name: &String| match (before.get(name), after.get(name)) {
+            (None, _) => Some(format!("Create {name}")),
+            (_, None) => Some(format!("Delete {name}")),
+            (old, new) => (old != new).then(|| format!("Change {name}")),
+        };
+        before.keys().chain(after.keys()).filter_map(change).collect()
+    }
+
     /// Applies a resource that was planned.
     pub fn apply(&self, file: &Value) {
         self.edit(CLUSTER.0, CLUSTER.1, |resource| {
@@ -53,4 +95,12 @@ impl Simulation {
             }
         });
     }
+}
+
+/// Each as `action kind name`.
+pub fn planned_objects(plan: &Preview) -> BTreeSet<String> {
+    plan.objects
+        .iter()
+        .map(|one| format!("{:?} {} {}", one.action, one.kind, one.name))
+        .collect()
 }

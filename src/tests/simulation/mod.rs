@@ -6,7 +6,7 @@ mod apiserver;
 pub mod clock;
 mod connect;
 mod driver;
-mod dry_run;
+pub mod dry_run;
 mod end_state;
 mod faults;
 mod helper_pods;

@@ -180,8 +180,8 @@ async fn write(
 ) -> Result<(), ReconcileError> {
     let names = &cluster.names;
     let own = [names.cluster_ca(), names.clients_ca()];
-    let is_authority = |desired: &&HashedObject| certs.is_changing() && own.contains(&desired.name);
-    let (first, rest): (Vec<&HashedObject>, Vec<&HashedObject>) = all.iter().partition(is_authority);
+    let is_ca = |desired: &&HashedObject| certs.is_changing() && own.contains(&desired.name);
+    let (first, rest): (Vec<&HashedObject>, Vec<&HashedObject>) = all.iter().partition(is_ca);
     for stage in [first, rest] {
         let work: Vec<_> = stage
             .into_iter()

@@ -1,91 +1,58 @@
 //! Removes empty brokers from the cluster: those that the cluster state lists in `drained`. This can't be undone, and
 //! each step is repeated until it's observed to be complete.
-//!
-//! Kafka only changes the configuration of a broker that is registered, and a running broker registers again. So the
-//! pod is deleted first, then the broker's configuration, then its registration. Its volumes are deleted last, if the
-//! pool had `storage.reclaim: Delete`.
 
 use super::executor::Executor;
-use crate::controller::context::Context;
+use crate::controller::cluster::snapshot::objects::{ask_planner, watched};
 use crate::error::{ReconcileError, in_kafka};
-use crate::k8s::applied_cache::ObjectKey;
-use crate::k8s::{apply, request};
+use crate::k8s::apply;
 use crate::kafka::configs::{ConfigChange, ConfigOp, ConfigResource, ConfigSource};
 use crate::kafka::{ErrorCode, KafkaAdmin, KafkaError};
+use crate::model::names::cluster_key;
 use crate::model::version::METADATA;
+use crate::planner::cluster::decommission::{Deletion, RemovalAction, plan_removal, plan_volume_deletion};
 use crate::planner::cluster::state_change::StateChange;
-use crate::planner::cluster::volume_reclaim;
-use crate::planner::cluster::volume_reclaim::may_reclaim;
 use crate::planner::reassignment::config_changes;
-use crate::render::ObjectKind;
-use kube::ResourceExt;
-use kube::core::DynamicObject;
 use std::collections::BTreeSet;
 
 /// Takes one step for each node.
 pub async fn remove(executor: &mut Executor<'_>, nodes: BTreeSet<i32>) -> Result<(), ReconcileError> {
-    let mut removed = BTreeSet::new();
+    let (context, input, mut removed) = (executor.context, &executor.input, BTreeSet::new());
+    let watched = watched(context, &cluster_key(&input.cluster.names));
     for id in nodes {
-        executor.context.ensure_leader()?;
-        if is_removed(executor, id).await? {
+        context.ensure_leader()?;
+        let action = ask_planner(context, &input.cluster, |live| plan_removal(input, id, &watched, live)).await?;
+        if execute(executor, id, action).await? {
             removed.insert(id);
         }
     }
     executor.save(StateChange::NodesRemoved(removed)).await
 }
 
-async fn is_removed(executor: &Executor<'_>, id: i32) -> Result<bool, ReconcileError> {
-    let (context, input) = (executor.context, &executor.input);
-    let (Some(pool), Some(kafka)) = (input.state.pool_of(id), &input.live.kafka) else {
-        return Ok(false);
-    };
-    let (names, registration) = (input.cluster.names.node(pool, id), kafka.brokers.get(&id));
-    let is_owned = |live: &DynamicObject| live.owner_references().iter().any(|one| one.uid == input.cluster.uid);
-    let set = executor.key(ObjectKind::StatefulSet, &names.stateful_set);
-    if delete(context, &set, is_owned).await?
-        || input.snapshot.pods.iter().any(|pod| pod.name == names.pod)
-        || request::pod_exists(context, names.namespace(), &names.pod).await?
-        || registration.is_some_and(|broker| !broker.fenced)
-    {
-        return Ok(false);
-    }
-    if registration.is_some() {
-        unregister(id, input.level(METADATA), &*executor.admin()?).await?;
-        return Ok(false);
-    }
-    for secret in [&names.tls_secret, &names.server_tls_secret] {
-        if delete(context, &executor.key(ObjectKind::Secret, secret), is_owned).await? {
-            return Ok(false);
+pub async fn delete_volume(executor: &Executor<'_>, claim: String, node: i32) -> Result<(), ReconcileError> {
+    let (input, claims) = (&executor.input, [claim]);
+    let action = ask_planner(executor.context, &input.cluster, |live| {
+        plan_volume_deletion(input, node, &claims, live)
+    })
+    .await?;
+    execute(executor, node, action).await.map(drop)
+}
+
+/// Returns whether the removal is complete.
+async fn execute(executor: &Executor<'_>, node: i32, action: RemovalAction) -> Result<bool, ReconcileError> {
+    match action {
+        RemovalAction::Delete(objects) => {
+            for Deletion { kind, name, uid } in objects {
+                tracing::info!(kind = kind.as_str(), name, "deleting an object that no node uses");
+                apply::delete(executor.context, &executor.key(kind, &name), &uid).await?;
+            }
         }
+        RemovalAction::UnregisterBroker => {
+            unregister(node, executor.input.level(METADATA), &*executor.admin()?).await?;
+        }
+        RemovalAction::Wait => {}
+        RemovalAction::Finish => return Ok(true),
     }
-    // As long as the watch cache has the StatefulSet, the node would count as an existing one and be decommissioned again.
-    let mut exists = context.objects.has_child(&set);
-    for claim in volume_reclaim::of_removed(input, id, &names) {
-        exists |= delete_volume(executor, &claim, id).await?;
-    }
-    Ok(!exists)
-}
-
-/// Returns true while a PVC exists that may be deleted.
-pub async fn delete_volume(executor: &Executor<'_>, claim: &str, node: i32) -> Result<bool, ReconcileError> {
-    let (context, key) = (executor.context, executor.key(ObjectKind::PersistentVolumeClaim, claim));
-    Ok(context.settings.may_delete_volumes && delete(context, &key, |live| may_reclaim(live, node)).await?)
-}
-
-/// Returns true while the object exists and `may_delete` accepts it.
-async fn delete(
-    context: &Context,
-    key: &ObjectKey,
-    may_delete: impl Fn(&DynamicObject) -> bool,
-) -> Result<bool, ReconcileError> {
-    let Some(live) = request::get(context, key).await?.filter(may_delete) else {
-        return Ok(false);
-    };
-    if live.metadata.deletion_timestamp.is_none() {
-        tracing::info!(kind = key.kind.as_str(), name = %key.name, "deleting an object that no node uses");
-        apply::delete(context, key, &live.uid().unwrap_or_default()).await?;
-    }
-    Ok(true)
+    Ok(false)
 }
 
 pub async fn unregister_controllers(executor: &mut Executor<'_>, ids: BTreeSet<i32>) -> Result<(), ReconcileError> {

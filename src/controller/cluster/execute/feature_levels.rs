@@ -1,32 +1,20 @@
 //! Raises feature levels, each after Kafka has validated it.
-//!
-//! Before `metadata.version` 33, Kafka keeps the registrations of removed controllers, and raises no level that one of them didn't
-//! support. The operator then registers them again with the levels of the running controllers, as if they had been upgraded. It must
-//! not change the registration of a controller that runs or votes.
 
 use super::executor::{Executor, first_error};
 use crate::api::conditions;
 use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::features::{FeatureChange, FeatureUpgrade};
-use crate::kafka::views::{ControllerRegistration, VoterEndpoint};
-use crate::kafka::{BrokerState, FeatureLevels, KafkaAdmin, KafkaError, Target};
-use crate::model::age::is_recent;
+use crate::kafka::{KafkaAdmin, KafkaError, Target};
 use crate::model::version::METADATA;
 use crate::planner::cluster::cause::Cause;
+use crate::planner::cluster::feature_levels::plan_registrations;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::kraft_version::KRAFT;
 use crate::planner::cluster::refusal::Refusal;
 use crate::planner::cluster::state_change::StateChange;
 use crate::planner::feature_levels::Raise;
-use crate::render::CONTROLLER_LISTENER;
-use jiff::SignedDuration;
-use std::collections::BTreeMap;
 
-/// Minimum time between two registrations of removed controllers for the same level. They don't help if Kafka rejects
-/// the level for another reason.
-const RENEW_AGAIN: SignedDuration = SignedDuration::from_mins(10);
-
-pub async fn raise(executor: &mut Executor<'_>, raise: Raise) -> Result<(), ReconcileError> {
+pub async fn raise(executor: &mut Executor<'_>, raise: Raise, may_register: bool) -> Result<(), ReconcileError> {
     let (admin, now) = (executor.admin()?, executor.context.now());
     let mut refusal = update(&*admin, raise.feature, raise.to, true).await?;
     if refusal.is_none() {
@@ -39,8 +27,7 @@ pub async fn raise(executor: &mut Executor<'_>, raise: Raise) -> Result<(), Reco
     let (mut message, mut is_progress) = ("raised".to_owned(), true);
     if let Some(why) = refusal {
         (message, is_progress) = (conditions::bounded(&format!("Kafka rejects it: {why}")), false);
-        let last = input.report.refused_level.as_ref();
-        if last.is_none_or(|last| last.request != raise || !is_recent(last.asked, RENEW_AGAIN, now)) {
+        if may_register {
             is_progress = register_again(&*admin, input)
                 .await
                 .map_err(in_kafka("renew the registration of controllers that have left"))?;
@@ -87,28 +74,13 @@ async fn update(
 
 /// Returns whether there were removed controllers.
 async fn register_again(admin: &dyn KafkaAdmin, input: &ClusterInput) -> Result<bool, KafkaError> {
-    let Some(quorum) = input.quorum() else { return Ok(false) };
-    let mut removed = admin.describe_controllers(Target::Controllers).await?.brokers;
+    let registered = admin.describe_controllers(Target::Controllers).await?.brokers;
     let features = admin.describe_features(Target::Controllers).await?.supported;
-    removed.retain(|one| {
-        !input.state.controllers.contains(&one.id) && quorum.voters.iter().all(|voter| voter.id != one.id)
-    });
+    let removed = plan_registrations(input, registered, &features);
     for one in &removed {
-        admin.register_controller(registration(one, &features)).await?;
+        admin.register_controller(one.clone()).await?;
         tracing::info!(cluster = %input.cluster.names.cluster, controller = one.id, "registered a removed controller again, so that \
              it no longer blocks feature levels");
     }
     Ok(!removed.is_empty())
-}
-
-fn registration(one: &BrokerState, features: &BTreeMap<String, FeatureLevels>) -> ControllerRegistration {
-    ControllerRegistration {
-        id: one.id,
-        listeners: vec![VoterEndpoint {
-            name: CONTROLLER_LISTENER.to_owned(),
-            host: one.host.clone(),
-            port: u16::try_from(one.port).unwrap_or_default(),
-        }],
-        features: features.clone(),
-    }
 }

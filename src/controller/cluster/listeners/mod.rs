@@ -1,7 +1,7 @@
 //! Reads what Kubernetes has assigned to the listeners, and writes the routes and Secrets that they need.
 
 mod node_addresses;
-pub(crate) mod tls_routes;
+mod tls_routes;
 
 use super::snapshot::objects::ask_planner;
 use crate::controller::context::Context;
@@ -19,6 +19,7 @@ use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::render;
 use crate::render::{DesiredObject, ObjectKind};
 use jiff::Timestamp;
+use kube::core::DynamicObject;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What is remembered between reconciliations.
@@ -65,6 +66,7 @@ pub struct ListenerForecast {
     pub addresses: ObservedListeners,
     /// Empty without the permission to read Secrets.
     pub secrets: Vec<DesiredObject>,
+    pub routes: Vec<DynamicObject>,
 }
 
 /// The same without writes, for `plan`.
@@ -73,8 +75,10 @@ pub async fn observe(context: &Context, view: KubernetesView<'_>) -> Result<List
     cache.read_services(context, view).await?;
     request::allowed(cache.files(context, view).await)?;
     request::allowed(cache.delegation_key(context, view).await)?;
-    let routes = tls_routes::observe(context, view.cluster, view.state).await?;
-    cache.snapshot.accepted_routes = routes.map(|plan| plan.accepted);
+    let routes = tls_routes::list(context, view.cluster).await?;
+    cache.snapshot.accepted_routes = routes
+        .clone()
+        .map(|live| tls_routes::compare(view.cluster, view.state, live).accepted);
     let addresses = cache.next_addresses(context, view).await?;
     let files = cache
         .snapshot
@@ -87,6 +91,7 @@ pub async fn observe(context: &Context, view: KubernetesView<'_>) -> Result<List
     Ok(ListenerForecast {
         addresses,
         secrets: files.into_iter().chain(key).collect(),
+        routes: routes.unwrap_or_default(),
     })
 }
 
@@ -119,8 +124,8 @@ impl ListenerCache {
     async fn files(&mut self, context: &Context, view: KubernetesView<'_>) -> Result<SecretAction, ReconcileError> {
         let (known, read_at) = (self.snapshot.files.as_ref(), self.files_read_at);
         let plan = ask_planner(context, view.cluster, |live| plan_files(view, known, read_at, live)).await?;
-        if let Some(secret) = plan.missing {
-            tracing::warn!(secret, "the Secret of a listener is missing; brokers keep their files");
+        if let Some(warning) = plan.missing {
+            tracing::warn!(cluster = %view.cluster.names.cluster, "{warning}");
         }
         (self.snapshot.files, self.files_read_at) = (plan.action.data().cloned(), plan.read_at);
         Ok(plan.action)

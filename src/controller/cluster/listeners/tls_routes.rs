@@ -2,18 +2,16 @@
 //! Kubernetes clusters don't have this kind. They're listed regularly while a listener needs them, and once per process to
 //! delete those of former listeners.
 
+use crate::controller::cluster::snapshot::objects;
 use crate::controller::context::Context;
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
-use crate::k8s::request;
 use crate::model::{Cluster, ClusterState};
 use crate::planner::cluster::listeners::tls_routes::{RoutePlan, plan_routes};
-use crate::render::labels::CLUSTER as CLUSTER_LABEL;
 use crate::render::{self, ObjectKind};
 use jiff::Timestamp;
 use kube::ResourceExt;
-use kube::api::ListParams;
 use kube::core::DynamicObject;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -60,7 +58,7 @@ pub async fn ensure(
     if known.is_current(&wanted, context.now()) {
         return Ok(Some(known.accepted.clone()));
     }
-    let Some(mut plan) = observe(context, cluster, state).await? else {
+    let Some(mut plan) = list(context, cluster).await?.map(|live| compare(cluster, state, live)) else {
         known.looked = wanted.is_empty().then(|| context.now());
         known.wanted = wanted;
         return Ok(None);
@@ -82,22 +80,14 @@ pub async fn ensure(
     Ok(Some(known.accepted.clone()))
 }
 
-/// Returns what has to change, or `None` if Kubernetes doesn't have this kind.
-pub async fn observe(
-    context: &Context,
-    cluster: &Cluster,
-    state: &ClusterState,
-) -> Result<Option<RoutePlan>, ReconcileError> {
-    let live = list(context, cluster).await?;
-    Ok(live.map(|live| plan_routes(cluster, render::routes(cluster, state), live, apply::is_as_wanted)))
+pub fn compare(cluster: &Cluster, state: &ClusterState, live: Vec<DynamicObject>) -> RoutePlan {
+    plan_routes(cluster, render::routes(cluster, state), live, apply::is_as_wanted)
 }
 
-async fn list(context: &Context, cluster: &Cluster) -> Result<Option<Vec<DynamicObject>>, ReconcileError> {
-    let namespace = &cluster.names.namespace;
-    let api = request::api(context, ObjectKind::TLSRoute, namespace);
-    let parameters = ListParams::default().labels(&format!("{CLUSTER_LABEL}={}", cluster.names.cluster));
-    match request::bounded("list", "TLSRoute", namespace, "", api.list(&parameters)).await {
-        Ok(list) => Ok(Some(list.items)),
+/// `None` if Kubernetes doesn't have this kind.
+pub async fn list(context: &Context, cluster: &Cluster) -> Result<Option<Vec<DynamicObject>>, ReconcileError> {
+    match objects::list(context, cluster, ObjectKind::TLSRoute).await {
+        Ok(routes) => Ok(Some(routes)),
         // An installation may leave out the permission for TLSRoutes. Then there are none.
         Err(error) if error.is_unknown_kind() || error.category() == ErrorCategory::Forbidden => Ok(None),
         Err(error) => Err(error),

@@ -9,6 +9,7 @@ use crate::model::age::is_recent;
 use crate::model::ports;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::ControllerLogEnd;
+use crate::runtime::scrape;
 use jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 
@@ -66,10 +67,7 @@ fn read(id: i32, text: &str) -> Option<ControllerLogEnd> {
 
 #[expect(clippy::cast_possible_truncation, reason = "offsets and epochs are whole numbers")]
 fn gauge(text: &str, name: &str) -> Option<i64> {
-    let value = text
-        .lines()
-        .find_map(|line| line.strip_prefix(PREFIX)?.strip_prefix(name)?.strip_prefix(' '))?;
-    value.trim().parse::<f64>().ok().map(|value| value as i64)
+    scrape::sum(text, &format!("{PREFIX}{name}"), str::is_empty).map(|value| value as i64)
 }
 
 #[cfg(test)]

@@ -7,6 +7,9 @@ use crate::k8s::request;
 use crate::model::Cluster;
 use crate::model::names::ClusterKey;
 use crate::planner::cluster::snapshot::objects::{ObjectReads, Undecided, WatchedObject, WatchedObjects};
+use crate::render::{ObjectKind, labels};
+use kube::api::ListParams;
+use kube::core::DynamicObject;
 
 pub fn watched(context: &Context, key: &ClusterKey) -> WatchedObjects {
     let objects = context
@@ -44,6 +47,13 @@ pub async fn ask_planner<T>(
                 let object = request::get(context, &ObjectKey::new(kind, namespace, &name)).await?;
                 live.objects.insert((kind, name), object);
             }
+            Undecided::NeedsPod(name) => {
+                let exists = request::pod_exists(context, namespace, &name).await?;
+                live.pods.insert(name, exists);
+            }
+            Undecided::NeedsStatefulSets => {
+                live.stateful_sets = Some(list(context, cluster, ObjectKind::StatefulSet).await?);
+            }
             Undecided::NeedsRandomText => live.random_text = Some(context.random_text()?),
             Undecided::InvalidSecret { name, problem } => {
                 return Err(ReconcileError::Content {
@@ -55,4 +65,20 @@ pub async fn ask_planner<T>(
             }
         }
     }
+}
+
+/// The live objects with the cluster's label.
+pub async fn list(
+    context: &Context,
+    cluster: &Cluster,
+    kind: ObjectKind,
+) -> Result<Vec<DynamicObject>, ReconcileError> {
+    let namespace = &cluster.names.namespace;
+    let api = request::api(context, kind, namespace);
+    let parameters = ListParams::default().labels(&format!("{}={}", labels::CLUSTER, cluster.names.cluster));
+    Ok(
+        request::bounded("list", kind.as_str(), namespace, "", api.list(&parameters))
+            .await?
+            .items,
+    )
 }

@@ -264,7 +264,7 @@ pub(crate) mod tests {
     use crate::pki::KeyAlgorithm;
 
     /// Created nine hours after the Unix epoch, valid for 1,000 hours.
-    pub fn authority(name: &str) -> CertificateAuthority {
+    pub fn new_ca(name: &str) -> CertificateAuthority {
         let request = AuthorityRequest {
             common_name: name.into(),
             organisation: None,
@@ -289,8 +289,8 @@ pub(crate) mod tests {
     #[test]
     fn the_secret_of_a_ca_is_read_as_written_at_every_stage_of_a_rotation() {
         let since = jiff::Timestamp::UNIX_EPOCH + jiff::SignedDuration::from_hours(20);
-        let alone = CaRotation::alone(authority("a"));
-        let both = alone.clone().begun(authority("b"), since, Some(since));
+        let alone = CaRotation::alone(new_ca("a"));
+        let both = alone.clone().begun(new_ca("b"), since, Some(since));
         let switched = both.clone().switched(since);
         let finished = switched.clone().finished();
         let stages = [
@@ -309,8 +309,8 @@ pub(crate) mod tests {
 
     #[test]
     fn a_next_ca_from_somebody_else_is_used_only_once() {
-        let given = authority("given");
-        let mut data = texts(&CaRotation::alone(authority("a")));
+        let given = new_ca("given");
+        let mut data = texts(&CaRotation::alone(new_ca("a")));
         let next = texts(&CaRotation::alone(given.clone()));
         data.insert("next.crt".into(), next["ca.crt"].clone());
         data.insert("next.key".into(), next["ca.key"].clone());

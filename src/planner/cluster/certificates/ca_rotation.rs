@@ -199,7 +199,7 @@ pub fn report_rotations(view: KubernetesView<'_>, certs: &mut ClusterCertificate
 }
 
 /// Returns what a CA rotation waits for, as a sentence. `None` if there is no rotation.
-fn waits_for(authority: &StoredCa, role: CaRole, cluster: &Cluster, now: Timestamp) -> Option<String> {
+fn waits_for(ca: &StoredCa, role: CaRole, cluster: &Cluster, now: Timestamp) -> Option<String> {
     let (what, overlap) = (role.name(), Overlap::of(role, cluster));
     let waits = |since: Timestamp, time: Duration, then: &str, lacks: &str| {
         let due = since.checked_add(time).unwrap_or(Timestamp::MAX);
@@ -209,7 +209,7 @@ fn waits_for(authority: &StoredCa, role: CaRole, cluster: &Cluster, now: Timesta
             format!("{then} once {lacks}")
         }
     };
-    Some(match &authority.rotation()?.beside {
+    Some(match &ca.rotation()?.beside {
         Some(OtherCa::Next { since, .. }) => format!(
             "the {what} CA is being replaced, both are trusted; the new one signs {}",
             waits(*since, overlap.before, "from then on,", "every node trusts both")

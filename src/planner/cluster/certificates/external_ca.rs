@@ -35,19 +35,19 @@ fn parse(data: &SecretData, now: Timestamp) -> Result<CertificateAuthority, Stri
     } else {
         format!("{chain}\n{root}")
     };
-    let authority = CertificateAuthority::from_pem(&all, text("tls.key"))
+    let ca = CertificateAuthority::from_pem(&all, text("tls.key"))
         .map_err(|error| format!("has no usable CA in tls.crt and tls.key: {error}"))?;
-    let end = authority.facts().not_after;
+    let end = ca.facts().not_after;
     if end <= now {
         return Err(format!("has a CA that expired at {end}: replace it"));
     }
-    Ok(authority)
+    Ok(ca)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::planner::cluster::certificates::ca::tests::authority;
+    use crate::planner::cluster::certificates::ca::tests::new_ca;
     use std::collections::BTreeMap;
 
     fn at(hours: i64) -> Timestamp {
@@ -61,7 +61,7 @@ mod tests {
 
     #[test]
     fn the_root_certificate_is_added_only_once() {
-        let (own, root) = (authority("own"), authority("root"));
+        let (own, root) = (new_ca("own"), new_ca("root"));
         let count = |ca: &str| {
             let data = data(&[
                 ("tls.crt", own.cert_pem()),
@@ -79,7 +79,7 @@ mod tests {
 
     #[test]
     fn an_unusable_ca_is_reported() {
-        let (own, other) = (authority("own"), authority("other"));
+        let (own, other) = (new_ca("own"), new_ca("other"));
         let say = |cert: &str, key: &str, hours: i64| {
             let data = data(&[("tls.crt", cert), ("tls.key", key)]);
             parse(&data, at(hours)).unwrap_err()

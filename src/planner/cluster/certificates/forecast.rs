@@ -1,15 +1,14 @@
 //! Describes the decisions on certificates for `productionkafka plan`, without generating a key.
 
-use super::bundle::{CertificateInputs, ClusterCertificates, secrets_of};
+use super::bundle::{CertificateInputs, ClusterCertificates};
 use super::ca::{CaAction, CaRole, plan_ca};
 use super::ca_rotation::{RotationAction, RotationPlan, ServedEverywhere, plan_rotation};
 use super::desired::{DesiredCertificate, Layout};
 use super::keys::StoredLeaf;
 use super::leaf::{LeafAction, plan_leaf};
-use crate::model::{Cluster, ClusterNames, ClusterState};
+use crate::model::ClusterNames;
 use crate::pki::IssueReason;
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided};
-use crate::render::DesiredObject;
 use std::collections::BTreeMap;
 
 /// Placeholder for the serial number of a certificate that isn't issued yet.
@@ -42,8 +41,8 @@ pub fn forecast_certificates(
     let (Some(CaAction::Use(cluster_ca)), Some(CaAction::Use(clients_ca))) =
         (ca(CaRole::Cluster)?, ca(CaRole::Clients)?)
     else {
-        let authorities = [names.cluster_ca(), names.clients_ca(), names.cluster_ca_cert()].into_iter();
-        let all = authorities.chain(wanted.iter().map(|wanted| wanted.secret.clone()));
+        let cas = [names.cluster_ca(), names.clients_ca(), names.cluster_ca_cert()].into_iter();
+        let all = cas.chain(wanted.iter().map(|wanted| wanted.secret.clone()));
         forecast.due = all.map(|secret| (secret, IssueReason::Missing)).collect();
         return Ok(forecast);
     };
@@ -77,13 +76,6 @@ pub fn forecast_certificates(
 }
 
 impl CertificateForecast {
-    /// The Secrets that wouldn't change.
-    pub fn kept(&self, cluster: &Cluster, state: &ClusterState) -> Vec<DesiredObject> {
-        let all = self.certs.iter().flat_map(|certs| secrets_of(cluster, state, certs));
-        all.filter(|secret| self.due.iter().all(|(name, _)| *name != secret.name))
-            .collect()
-    }
-
     fn unless_blocked<T>(
         &mut self,
         names: &ClusterNames,

@@ -2,16 +2,18 @@
 //! It must not decide anything itself.
 
 mod model;
+pub mod objects;
 
 use super::action::{Action, Disruption, Plan};
-use super::cause::Cause;
+use super::cause::{Cause, Effect};
+use super::certificates::forecast::CertificateForecast;
 use super::input::ClusterInput;
 use super::observed_state::as_served;
 use super::snapshot::live::Read;
 use super::state_change::StateChange;
 use super::status::causes;
 use super::{plan, restart_input, restarts, volumes};
-use crate::api::RolloutPhase;
+use crate::api::{ProductionKafkaStatus, RolloutPhase, RolloutStatus};
 use crate::kafka::configs::ConfigOp;
 use crate::model::Cluster;
 use crate::model::version::METADATA;
@@ -24,6 +26,9 @@ use std::sync::Arc;
 
 /// With more moves left than this, they are made at once instead of in batches: each batch needs another plan.
 const MOVES_IN_BATCHES: usize = 200;
+
+/// A rotation of the cluster CA changes the Secret of each node: to trust the new CA, to use it, and to drop the former one.
+const ROTATION_ROUNDS: usize = 3;
 
 /// Each list is in the order in which it happens.
 #[derive(Default)]
@@ -41,6 +46,8 @@ pub struct Forecast {
     pub volumes: Vec<i32>,
     pub levels: Vec<Raise>,
     pub blocks: Vec<Block>,
+    /// Kubernetes has yet to assign addresses, so the model has placeholders.
+    pub assumes_addresses: bool,
 }
 
 #[derive(PartialEq)]
@@ -55,14 +62,14 @@ pub struct Block {
 pub struct Scenario<'a> {
     /// The cluster without former listeners.
     pub spec: &'a Arc<Cluster>,
-    /// Nodes that get their first pod, or start after a hibernation.
-    pub new_nodes: BTreeSet<i32>,
-    /// How often all nodes get a new certificate for the rotation of the cluster CA.
-    pub certificate_rounds: usize,
+    /// Nodes that have a StatefulSet.
+    pub existing_nodes: BTreeSet<i32>,
+    pub certificates: Option<&'a CertificateForecast>,
     pub revisions: &'a dyn Fn(&ClusterInput) -> BTreeMap<String, String>,
 }
 
-pub fn forecast(mut input: ClusterInput, scenario: &Scenario<'_>) -> Forecast {
+/// Leaves `input` as the cluster is in the end.
+pub fn forecast(input: &mut ClusterInput, scenario: &Scenario<'_>) -> Forecast {
     let mut forecast = Forecast::default();
     if !input.state.bootstrapped && input.snapshot.pods.is_empty() {
         return forecast;
@@ -73,9 +80,10 @@ pub fn forecast(mut input: ClusterInput, scenario: &Scenario<'_>) -> Forecast {
         Some(why) if input.status().and_then(Cause::of) == Some(Cause::AddressPending) => {
             forecast.block(None, Cause::AddressPending.with(why).to_string());
         }
-        _ => model::assign_addresses(&mut input),
+        _ if input.snapshot.hibernation.is_resting() => {}
+        _ => forecast.assumes_addresses = model::assign_addresses(input),
     }
-    input.revisions = (scenario.revisions)(&input);
+    input.revisions = (scenario.revisions)(input);
     let is_assumed = input.kafka().is_none();
     let moving = input
         .live
@@ -84,25 +92,28 @@ pub fn forecast(mut input: ClusterInput, scenario: &Scenario<'_>) -> Forecast {
         .flat_map(|kafka| &kafka.partitions)
         .filter(|one| one.reassigning);
     let moving: BTreeSet<i32> = moving.flat_map(|one| one.replicas.clone()).collect();
-    model::complete(&mut input, &scenario.new_nodes);
-    forecast.volumes = volumes::candidates(&input).iter().map(|node| node.id).collect();
-    let mut certificate_rounds = 0..scenario.certificate_rounds;
-    model::issue_certificates(&mut input, certificate_rounds.next());
+    // The wait after an unanswered change of voters ends, but its time stays in the cluster state.
+    let attempt = input.state.voting.take();
+    model::complete(input, &scenario.existing_nodes);
+    forecast.volumes = volumes::candidates(input).iter().map(|node| node.id).collect();
+    let rotates = scenario.certificates.is_some_and(|one| one.replaces_cluster_ca);
+    let mut certificate_rounds = 0..if rotates { ROTATION_ROUNDS } else { 0 };
+    model::issue_certificates(input, certificate_rounds.next());
     for rounds_left in (0..5 * MOVES_IN_BATCHES + 10 * input.nodes().len()).rev() {
         if rounds_left == 0 {
             forecast.block(None, "the change has too many steps to list them all".to_owned());
         }
         let state = input.state.clone();
-        if !forecast.apply(plan::plan(&input), &mut input)
-            && !forecast.roll(&mut input)
-            && !model::end_listener_overlap(&mut input, scenario.spec)
-            && !model::issue_certificates(&mut input, certificate_rounds.next())
+        if !forecast.apply(plan::plan(input), input)
+            && !forecast.roll(input)
+            && !model::end_listener_overlap(input, scenario.spec)
+            && !model::issue_certificates(input, certificate_rounds.next())
         {
             break;
         }
         if input.state != state {
             input.cluster = as_served(Arc::clone(scenario.spec), &input.state, &input.snapshot.pods);
-            input.revisions = (scenario.revisions)(&input);
+            input.revisions = (scenario.revisions)(input);
         }
     }
     let waits = |restart: &Restart| restart.pods.iter().any(|pod| moving.contains(&pod.node));
@@ -115,14 +126,35 @@ pub fn forecast(mut input: ClusterInput, scenario: &Scenario<'_>) -> Forecast {
             .with("a recovery of the quorum is requested; check it with `productionkafka quorum`");
     }
     input.report.restarts = None;
-    let mut notices = causes::of_changes(&input);
+    let mut notices = causes::of_changes(input);
     notices.sort_by_key(|notice| notice.cause);
     notices.retain(|notice| notice.cause != Cause::Rebalancing || input.state.leaving.is_empty());
     for notice in notices {
         forecast.block(None, notice.to_string());
     }
-    forecast.levels = levels(&input, &forecast);
+    forecast.levels = levels(input, &forecast);
+    // What a blocked change will delete must be no surprise later.
+    for _ in 0..2 {
+        forecast.apply(volumes::remaining(input), input);
+    }
+    model::pass_blocks(input, scenario.spec);
+    input.state.voting = attempt;
     forecast
+}
+
+/// What blocked changes when the operator last reached Kafka.
+pub fn blocks_in(status: ProductionKafkaStatus) -> Vec<String> {
+    // The forecast knows pauses and maintenance windows from the resource.
+    let cause = Cause::of(&status);
+    let is_waiting = |rollout: &RolloutStatus| {
+        rollout.phase != RolloutPhase::Paused && cause != Some(Cause::MaintenanceWindowClosed)
+    };
+    let restarts = status.rollout.filter(is_waiting).unwrap_or_default().blocked_by;
+    let mut blocks = [restarts, status.rebalance.unwrap_or_default().blocked_by].concat();
+    if blocks.is_empty() && cause.is_some_and(|cause| cause.is_wait() && cause.properties().effect != Effect::Rests) {
+        blocks.extend(status.next_action);
+    }
+    blocks
 }
 
 impl Forecast {
@@ -176,7 +208,7 @@ impl Forecast {
             // No other decision depends on these.
             Action::ReloadCertificates(_)
             | Action::SetLogLevels(_)
-            | Action::RaiseFeatureLevel(_)
+            | Action::RaiseFeatureLevel { .. }
             | Action::DeleteVolume { .. } => return false,
         }
         true

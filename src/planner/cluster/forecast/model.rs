@@ -1,11 +1,14 @@
 //! How Kubernetes and Kafka answer an action in a forecast: it succeeds at once.
 
+use crate::api::Reclaim;
 use crate::kafka::views::{FeaturesView, PartitionsView, QuorumView, ReplicaState};
 use crate::model::version::METADATA;
 use crate::model::{Cluster, ListenerAddress};
 use crate::planner::cluster::action::{Plan, ReplicaMoves};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::kraft_version::KRAFT;
+use crate::planner::cluster::listeners::addresses::by_routes;
+use crate::planner::cluster::observed_state::as_served;
 use crate::planner::cluster::restart_input;
 use crate::planner::cluster::snapshot::kafka::{FETCH_TIMEOUT_MS, KafkaSnapshot};
 use crate::planner::cluster::snapshot::live::{LivePod, ReplicaSnapshot};
@@ -14,6 +17,7 @@ use crate::planner::cluster::state_change::StateChange;
 use crate::planner::quorum::Step;
 use crate::planner::reassignment::{self, BrokerState, PartitionId};
 use crate::planner::rolling_update::{self, Phase, SimulatedUpdate, Voter};
+use crate::render;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,16 +25,25 @@ use std::time::Duration;
 
 /// Starts the new nodes, and lets what Kafka is doing come to its end. If Kafka can't be reached, it is assumed to be healthy, and to
 /// have no partitions.
-pub fn complete(input: &mut ClusterInput, new_nodes: &BTreeSet<i32>) {
+pub fn complete(input: &mut ClusterInput, existing_nodes: &BTreeSet<i32>) {
+    let is_stopped = input.snapshot.pods.is_empty();
     let is_assumed = input.kafka().is_none();
     if is_assumed {
         input.snapshot.kafka = Some(Arc::new(from_status(input)));
         input.live.kafka = Some(rolling_update::unseen(&[], None, input.now));
         input.live.replicas = Some(Ok(ReplicaSnapshot::default()));
     }
-    input.state.voting = None;
+    for node in input.cluster.nodes(&input.state) {
+        // A PVC that is going to be replaced isn't written any more.
+        for disk in node.disks.iter().filter(|disk| disk.size.is_some()) {
+            if let Some(is_delete) = input.snapshot.volumes.claims.get_mut(&disk.claim) {
+                *is_delete = node.pool.reclaim == Reclaim::Delete;
+            }
+        }
+    }
     for node in restart_input::nodes(input, &mut Plan::default()) {
-        if new_nodes.contains(&node.id) {
+        let is_new = is_stopped || !existing_nodes.contains(&node.id);
+        if is_new {
             let phase = Phase::Ready {
                 since: Timestamp::UNIX_EPOCH,
                 restarts: 0,
@@ -46,7 +59,7 @@ pub fn complete(input: &mut ClusterInput, new_nodes: &BTreeSet<i32>) {
                 },
             );
         }
-        if is_assumed || new_nodes.contains(&node.id) {
+        if is_assumed || is_new {
             register(input, &node);
         }
     }
@@ -62,17 +75,26 @@ pub fn complete(input: &mut ClusterInput, new_nodes: &BTreeSet<i32>) {
     }
 }
 
-/// Gives brokers the addresses that they wait for. Their values aren't known yet.
-pub fn assign_addresses(input: &mut ClusterInput) {
-    let (cluster, addresses) = (&input.cluster, &mut input.snapshot.addresses.brokers);
-    let former = std::mem::take(&mut input.snapshot.addresses.former);
-    addresses.retain(|key, _| !former.contains(key));
+/// Gives brokers the addresses that they wait for. Returns whether some of them are placeholders.
+pub fn assign_addresses(input: &mut ClusterInput) -> bool {
+    let (cluster, addresses) = (&input.cluster, &mut input.snapshot.addresses);
+    let former = std::mem::take(&mut addresses.former);
+    addresses.brokers.retain(|key, _| !former.contains(key));
+    let routes = render::routes(cluster, &input.state)
+        .into_iter()
+        .map(|route| route.name);
+    by_routes(addresses, cluster, &input.state, Some(routes.collect()));
+    let known = addresses.brokers.len();
     for node in cluster.nodes(&input.state).iter().filter(|node| node.roles.broker) {
         for listener in cluster.listeners.iter().filter(|listener| listener.is_exposed()) {
             let (key, host) = ((listener.name.clone(), node.id), Some("unknown".to_owned()));
-            addresses.entry(key).or_insert(ListenerAddress { host, port: 0 });
+            addresses
+                .brokers
+                .entry(key)
+                .or_insert(ListenerAddress { host, port: 0 });
         }
     }
+    addresses.brokers.len() > known
 }
 
 fn from_status(input: &ClusterInput) -> KafkaSnapshot {
@@ -291,4 +313,18 @@ pub fn issue_certificates(input: &mut ClusterInput, round: Option<usize>) -> boo
         *serial = format!("rotation {round}");
     }
     true
+}
+
+/// Lets removals and the hibernation happen although they are blocked.
+pub fn pass_blocks(input: &mut ClusterInput, spec: &Arc<Cluster>) {
+    let state = &mut input.state;
+    StateChange::ControllersRetired(state.retiring.clone()).apply(state, spec);
+    StateChange::BrokersDrained(state.leaving.clone()).apply(state, spec);
+    StateChange::NodesRemoved(state.drained.clone()).apply(state, spec);
+    input.cluster = as_served(Arc::clone(spec), state, &input.snapshot.pods);
+    let nodes: BTreeSet<i32> = input.nodes().iter().map(|node| node.id).collect();
+    input
+        .snapshot
+        .pods
+        .retain(|pod| pod.node_id.is_none_or(|id| nodes.contains(&id)));
 }

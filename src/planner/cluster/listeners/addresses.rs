@@ -126,7 +126,7 @@ fn by_services(view: KubernetesView<'_>, snapshot: &ListenerSnapshot) -> Observe
 }
 
 /// Adds the addresses of the TLSRoutes that the Gateway has accepted.
-fn by_routes(
+pub fn by_routes(
     addresses: &mut ObservedListeners,
     cluster: &Cluster,
     state: &ClusterState,

@@ -8,14 +8,20 @@ use crate::secret::SecretData;
 
 const KEY: &str = "delegation.token.secret.key";
 
+/// `None` if the Secret is needed. That is known without reading it.
+pub fn if_unneeded(view: KubernetesView<'_>) -> Option<SecretAction> {
+    let is_off = view.cluster.security.delegation_tokens.is_none();
+    is_off.then(|| SecretAction::unneeded(view.watched, |pod| pod.delegation_key.is_some()))
+}
+
 /// Keeps the `known` or the stored key. A new one makes all existing tokens invalid.
 pub fn plan_delegation_key(
     view: KubernetesView<'_>,
     known: Option<&SecretData>,
     live: &ObjectReads,
 ) -> Result<SecretAction, Undecided> {
-    if view.cluster.security.delegation_tokens.is_none() {
-        return Ok(SecretAction::unneeded(view.watched, |pod| pod.delegation_key.is_some()));
+    if let Some(action) = if_unneeded(view) {
+        return Ok(action);
     }
     if let Some(known) = known {
         return Ok(SecretAction::Write(known.clone()));

@@ -32,7 +32,7 @@ pub struct FilesPlan {
     pub action: SecretAction,
     /// When the users' Secrets were read.
     pub read_at: Timestamp,
-    /// A user's Secret that is missing. Brokers keep their files.
+    /// A warning that a user's Secret is missing.
     pub missing: Option<String>,
 }
 
@@ -90,6 +90,11 @@ pub fn any(cluster: &Cluster) -> bool {
     !sources(cluster).is_empty()
 }
 
+/// `None` if the Secret is needed. That is known without reading it.
+pub fn if_unneeded(view: KubernetesView<'_>) -> Option<SecretAction> {
+    (!any(view.cluster)).then(|| SecretAction::unneeded(view.watched, |pod| pod.listener_files.is_some()))
+}
+
 /// Decides the content of the brokers' Secret. `known` is the last one, from the users' Secrets as they were at `read_at`.
 pub fn plan_files(
     view: KubernetesView<'_>,
@@ -103,10 +108,8 @@ pub fn plan_files(
         read_at: view.now,
         missing: None,
     };
-    if !any(cluster) {
-        return Ok(plan(SecretAction::unneeded(view.watched, |pod| {
-            pod.listener_files.is_some()
-        })));
+    if let Some(action) = if_unneeded(view) {
+        return Ok(plan(action));
     }
     let before = match known.cloned() {
         Some(data) if is_recent(read_at, READ_INTERVAL, view.now) && fits(cluster, &data) => {
@@ -124,7 +127,10 @@ pub fn plan_files(
             let before = before.filter(|before| fits(cluster, before));
             let before = before.ok_or_else(|| invalid_secret(source.secret(), "it's gone"))?;
             return Ok(FilesPlan {
-                missing: Some(source.secret().to_owned()),
+                missing: Some(format!(
+                    "Secret {} of listener {listener} is missing; brokers keep their files",
+                    source.secret()
+                )),
                 ..plan(SecretAction::Write(before))
             });
         };
@@ -185,12 +191,11 @@ impl ListenerFiles {
                 sections.push_str(&section(listener, found));
             }
             Source::Certificate(_) => {
-                let [chain, key, authority] = CERTIFICATE_KEYS.map(text);
+                let [chain, key, ca] = CERTIFICATE_KEYS.map(text);
                 let file = format!("{}\n{}\n", key.trim_end(), chain.trim_end());
                 self.files.insert(certificate_file(listener), file);
-                if !authority.is_empty() {
-                    self.files
-                        .insert(format!("{AUTHORITY}{listener}"), authority.to_owned());
+                if !ca.is_empty() {
+                    self.files.insert(format!("{AUTHORITY}{listener}"), ca.to_owned());
                 }
             }
             Source::Mounted(secret, keys) => {

@@ -13,7 +13,7 @@ pub enum SecretAction {
 }
 
 impl SecretAction {
-    pub fn unneeded(watched: &WatchedObjects, mounts: impl Fn(&KafkaPod) -> bool) -> Self {
+    pub(super) fn unneeded(watched: &WatchedObjects, mounts: impl Fn(&KafkaPod) -> bool) -> Self {
         if watched.may_need(mounts) {
             Self::Keep
         } else {

@@ -57,6 +57,8 @@ pub struct Snapshot {
     pub finalizer_failed: bool,
     /// Some object isn't as it was rendered.
     pub apply_failed: bool,
+    /// The cluster runs with the last valid spec.
+    pub is_spec_rejected: bool,
 }
 
 #[derive(Clone, Default)]
@@ -93,7 +95,9 @@ pub struct ServedCertificate {
 /// All keys are names of PVCs.
 #[derive(Clone, Default)]
 pub struct VolumeSnapshot {
-    /// The PVCs in the watch cache, and whether the operator may delete each once no node uses it.
+    /// The installation permits the operator to delete PVCs.
+    pub may_delete: bool,
+    /// The PVCs in the watch cache, and whether each has the reclaim policy `Delete`.
     pub claims: BTreeMap<String, bool>,
     /// They are being deleted, and still exist.
     pub deleted: BTreeSet<String>,

@@ -23,6 +23,7 @@ pub struct WatchedObjects {
     pub objects: Vec<WatchedObject>,
 }
 
+#[derive(Clone)]
 pub struct WatchedObject {
     pub kind: ObjectKind,
     pub name: String,
@@ -63,6 +64,9 @@ pub enum Undecided {
         kind: ObjectKind,
         name: String,
     },
+    /// Whether this pod exists.
+    NeedsPod(String),
+    NeedsStatefulSets,
     NeedsRandomText,
     /// Only a person can correct this.
     InvalidSecret {
@@ -76,6 +80,8 @@ pub enum Undecided {
 pub struct ObjectReads {
     /// `None`: the object doesn't exist.
     pub objects: BTreeMap<(ObjectKind, String), Option<DynamicObject>>,
+    pub pods: BTreeMap<String, bool>,
+    pub stateful_sets: Option<Vec<DynamicObject>>,
     pub random_text: Option<String>,
 }
 
@@ -90,6 +96,13 @@ impl ObjectReads {
         Ok(self
             .get(ObjectKind::Secret, name)?
             .map(|secret| SecretData::decoded(&secret.data)))
+    }
+
+    pub fn has_pod(&self, name: &str) -> Result<bool, Undecided> {
+        self.pods
+            .get(name)
+            .copied()
+            .ok_or_else(|| Undecided::NeedsPod(name.to_owned()))
     }
 
     pub fn random_text(&self) -> Result<String, Undecided> {

@@ -1,5 +1,6 @@
 //! Decides the cluster state that the objects are rendered from: node ids, zones, volumes, and the listeners that stay open.
 
+pub mod lost;
 pub mod unbound_volumes;
 pub mod volumes_in_use;
 

@@ -117,13 +117,13 @@ fn listeners(cluster: &Cluster, records: &ListenerRecords, addresses: &ObservedL
             bootstrap_servers: records
                 .address_before(listener)
                 .unwrap_or_else(|| render::bootstrap_servers(cluster, listener, addresses)),
-            certificate_authority: authority(cluster, listener, addresses),
+            certificate_authority: ca_secret(cluster, listener, addresses),
         })
         .collect()
 }
 
 /// Name of the Secret whose `ca.crt` clients of the listener must trust.
-fn authority(cluster: &Cluster, listener: &ClientListener, addresses: &ObservedListeners) -> String {
+fn ca_secret(cluster: &Cluster, listener: &ClientListener, addresses: &ObservedListeners) -> String {
     let own = listener.certificate.clone();
     own.filter(|_| addresses.authorities.contains_key(&listener.name))
         .unwrap_or_else(|| cluster.names.cluster_ca_cert())
