@@ -65,6 +65,23 @@ fn the_plan_for_an_unchanged_cluster_is_empty() {
 }
 
 #[test]
+fn an_unanswered_change_of_voters_long_ago_is_no_change() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation.edit("configmaps", "orders-identity", |map| {
+            let mut state: Value = serde_json::from_str(map["data"]["identity.json"].as_str().unwrap()).unwrap();
+            state["voting"] = json!("2026-01-01T00:00:00Z");
+            map["data"]["identity.json"] = json!(state.to_string());
+        });
+        simulation.settle().await.unwrap();
+        assert_eq!(
+            text(&simulation.plan(simulation.file()).await),
+            "kafka/orders: nothing would change\n"
+        );
+    });
+}
+
+#[test]
 fn a_static_setting_restarts_the_planned_pods_in_the_planned_order() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
