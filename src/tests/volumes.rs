@@ -472,3 +472,28 @@ fn pvcs_without_a_volume_can_be_corrected() {
         simulation.assert_no_violations();
     });
 }
+
+/// A PVC that is going to be replaced keeps its annotation `Delete`.
+#[test]
+fn no_volume_is_deleted_if_the_same_edit_sets_retain() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        storage_class(&simulation, "fast");
+        let (mut deletes, mut retains) = (simulation.file(), simulation.file());
+        deletes["spec"]["nodePools"][1]["replicas"] = json!(4);
+        deletes["spec"]["nodePools"][1]["storage"]["reclaim"] = json!("Delete");
+        retains["spec"]["nodePools"][1]["storage"]["volumes"][0]["storageClassName"] = json!("fast");
+        for file in [deletes, retains] {
+            simulation.apply(&file);
+            simulation.settle().await.unwrap();
+        }
+        simulation.stay_quiet().await.unwrap();
+        assert_eq!(begun(&simulation), 3);
+        let is_kept = |id| {
+            simulation
+                .get(CLAIMS, &format!("data-0-orders-brokers-{id}-0"))
+                .is_some()
+        };
+        assert_eq!([100, 101, 102, 103].map(is_kept), [true; 4]);
+    });
+}

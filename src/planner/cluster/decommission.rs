@@ -150,7 +150,8 @@ mod tests {
 
     /// The next step for broker 102, of which only these things are left.
     fn next(left: &[&str]) -> String {
-        let (cluster, now) = (valid_cluster(), jiff::Timestamp::UNIX_EPOCH);
+        let (mut cluster, now) = (valid_cluster(), jiff::Timestamp::UNIX_EPOCH);
+        cluster.pools[1].reclaim = crate::api::Reclaim::Delete;
         let resource = json!({"metadata": {}, "spec": {"version": "4.3.1", "nodePools": [], "listeners": []}});
         let (resource, state) = (serde_json::from_value(resource).unwrap(), identity_of(&cluster));
         let mut input = ClusterInput::new(resource, cluster.into(), state, Snapshot::default(), now);

@@ -1,6 +1,6 @@
 //! Deletes volumes that no Kafka node uses any more, if their pool had `storage.reclaim: Delete` while they were in
 //! use. The PVC has an annotation with this policy, so a volume that was kept on purpose is still kept when the policy
-//! changes later.
+//! changes later. The pool must still have that policy, too: a PVC that is going to be replaced keeps its annotation.
 //!
 //! There are two cases:
 //! - A broker was decommissioned. `decommission` calls this when the broker's pod and registration are gone.
@@ -12,6 +12,7 @@
 
 use super::action::{Action, Plan};
 use super::input::ClusterInput;
+use crate::api::Reclaim;
 use crate::model::{Node, NodeNames, NodeVolume, NodeVolumes};
 use crate::planner::rolling_update::{KafkaView, Partition};
 use crate::render::labels;
@@ -35,18 +36,26 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
 /// The PVCs to delete with a node. Previous volumes of controllers are kept: a controller only gets a new volume when a lost
 /// quorum is recovered, and the previous one may have the only copy of the metadata that was abandoned.
 pub(super) fn of_removed(input: &ClusterInput, id: i32, names: &NodeNames) -> Vec<String> {
-    let mut pools = input.cluster.pools.iter();
-    let is_controller = pools.any(|pool| pool.roles.controller && input.state.pool_of(id) == Some(&pool.name));
-    match input.state.disks.get(&id) {
-        Some(known) if is_controller => current(names, known),
-        Some(known) => all(names, known),
-        None => Vec::new(),
+    let pool = input
+        .cluster
+        .pools
+        .iter()
+        .find(|pool| input.state.pool_of(id) == Some(&pool.name));
+    match (input.state.disks.get(&id), pool) {
+        (_, Some(pool)) if pool.reclaim == Reclaim::Retain => Vec::new(),
+        (Some(known), Some(pool)) if pool.roles.controller => current(names, known),
+        (Some(known), _) => all(names, known),
+        (None, _) => Vec::new(),
     }
 }
 
 /// The PVCs to delete once the new volumes of a broker have all its replicas.
 pub(super) fn of_replaced(input: &ClusterInput, node: &Node<'_>) -> Vec<String> {
-    let known = input.state.disks.get(&node.id).filter(|_| !node.roles.controller);
+    let known = input
+        .state
+        .disks
+        .get(&node.id)
+        .filter(|_| !node.roles.controller && node.pool.reclaim == Reclaim::Delete);
     known.map(|known| former(&node.names, known)).unwrap_or_default()
 }
 

@@ -87,9 +87,21 @@ fn more(context: &Context) -> Result<()> {
     directories(context, 2)
 }
 
+/// The same edit goes back to `Retain`, so the PVCs must stay.
 fn less(context: &Context) -> Result<()> {
-    rolled(context, "fewer-disks", &json!({"volumes": [{"size": "2Gi"}]}))?;
-    directories(context, 1)
+    install::operator(context, "rbac: {deleteVolumes: true}\n")?;
+    let two = json!({"volumes": [{"size": "2Gi"}, {"size": "1Gi"}], "reclaim": "Delete"});
+    settled(context, brokers(context, &json!({"storage": two}))?)?;
+    let before = claims(context)?;
+    rolled(
+        context,
+        "fewer-disks",
+        &json!({"volumes": [{"size": "2Gi"}], "reclaim": "Retain"}),
+    )?;
+    directories(context, 1)?;
+    let after = claims(context)?;
+    ensure!(after == before, "PVCs: {after:?}, before {before:?}");
+    Ok(())
 }
 
 /// Checks the number of log directories of each broker with Kafka's own tool, and that none has failed.
