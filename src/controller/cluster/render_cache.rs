@@ -4,11 +4,11 @@ use crate::controller::context::Settings;
 use crate::k8s::apply::HashedObject;
 use crate::model::{Cluster, ClusterState, ObservedListeners};
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::pod_templates::config_maps_of;
+use crate::planner::cluster::pod_templates::{config_maps_of, revision};
 use crate::planner::cluster::status;
 use crate::planner::security_controls;
 use crate::render::input::Input;
-use crate::render::{self, DesiredObject, ObjectKind};
+use crate::render::{self, ObjectKind};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -44,7 +44,10 @@ impl RenderedCluster {
     fn new(input: &Input<'_>) -> Self {
         let objects = render::desired_objects(input);
         let failed_controls = status::of_objects(&objects.iter().collect::<Vec<_>>());
-        let revisions = objects.iter().filter_map(revision).collect();
+        let revisions = objects
+            .iter()
+            .filter_map(|set| Some((set.name.clone(), revision(&set.body)?.to_owned())))
+            .collect();
         let (stateful_sets, before): (Vec<HashedObject>, Vec<HashedObject>) = HashedObject::compressed(&objects)
             .into_iter()
             .partition(|object| object.kind == ObjectKind::StatefulSet);
@@ -111,12 +114,6 @@ impl RenderedCluster {
                     .is_ok_and(|set| config_maps_of(&set.body).any(|name| missing.contains(name)))
         })
     }
-}
-
-fn revision(set: &DesiredObject) -> Option<(String, String)> {
-    let annotations = set.body.pointer("/spec/template/metadata/annotations")?;
-    let revision = annotations.get(render::labels::REVISION)?.as_str()?;
-    Some((set.name.clone(), revision.to_owned()))
 }
 
 /// `certificates`: the serial number of each node's certificate.

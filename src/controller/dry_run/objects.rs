@@ -32,7 +32,7 @@ pub async fn describe(draft: &Draft<'_>, end: &ClusterInput, preview: &mut Previ
         watched: &draft.watched,
         routes: &draft.listeners.routes,
         certificates: draft.certificates.as_ref(),
-        acls: draft.context.stores.users_of(&start.cluster).iter().map(acls).collect(),
+        acls: &|| draft.context.stores.users_of(&start.cluster).iter().map(acls).collect(),
         render: &|input| {
             let mut objects = render::desired_objects(&draft.render_input(input));
             objects.extend(draft.listeners.secrets.iter().chain([&accepted]).cloned());

@@ -24,6 +24,10 @@ pub struct PrunePlan<'a> {
 
 pub fn plan_pruning<'a>(input: &PruneInput<'a>, live: &ObjectReads) -> Result<PrunePlan<'a>, Undecided> {
     let (cluster, watched, mut plan) = (input.cluster, input.watched, PrunePlan::default());
+    let in_templates: Option<BTreeSet<&str>> = live
+        .stateful_sets
+        .as_ref()
+        .map(|sets| sets.iter().flat_map(|set| config_maps_of(&set.data)).collect());
     let objects = watched.objects.iter();
     for object in objects.filter(|object| !input.desired.contains(&(object.kind, &object.name))) {
         match object.kind {
@@ -38,12 +42,8 @@ pub fn plan_pruning<'a>(input: &PruneInput<'a>, live: &ObjectReads) -> Result<Pr
             ConfigMap if ClusterNames::is_acl_document(&cluster.names.cluster, &object.name) => {}
             ConfigMap if !watched.may_need(|pod| pod.config_maps.contains(&object.name)) => {
                 // A template that waits for its restart may name another ConfigMap than its pod does.
-                let sets = live.stateful_sets.as_ref().ok_or(Undecided::NeedsStatefulSets)?;
-                if sets
-                    .iter()
-                    .flat_map(|set| config_maps_of(&set.data))
-                    .all(|name| name != object.name)
-                {
+                let in_templates = in_templates.as_ref().ok_or(Undecided::NeedsStatefulSets)?;
+                if !in_templates.contains(object.name.as_str()) {
                     plan.delete.push(object);
                 }
             }
@@ -97,6 +97,14 @@ mod tests {
             },
             desired: [(ConfigMap, "wanted")].into(),
         };
+        let unread = plan_pruning(&input, &ObjectReads::default());
+        assert!(
+            unread
+                .iter()
+                .flat_map(|plan| &plan.delete)
+                .all(|object| object.kind != ConfigMap),
+            "no ConfigMap is deleted before the templates are read"
+        );
         let volumes = serde_json::json!([{"configMap": {"name": in_template}}]);
         let set = serde_json::json!([{"metadata": {}, "spec": {"template": {"spec": {"volumes": volumes}}}}]);
         let live = ObjectReads {

@@ -133,7 +133,7 @@ pub fn forecast(input: &mut ClusterInput, scenario: &Scenario<'_>) -> Forecast {
         forecast.block(None, notice.to_string());
     }
     forecast.levels = levels(input, &forecast);
-    // What a blocked change will delete must be no surprise later.
+    // What a blocked change will delete must be no surprise later. The first plan may only save names of StorageClasses.
     for _ in 0..2 {
         forecast.apply(volumes::remaining(input), input);
     }

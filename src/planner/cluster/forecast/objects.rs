@@ -46,7 +46,7 @@ pub struct ObjectScenario<'a> {
     pub routes: &'a [DynamicObject],
     pub certificates: Option<&'a CertificateForecast>,
     /// The ACLs of the KafkaUsers, by principal.
-    pub acls: BTreeMap<String, BTreeSet<AclBinding>>,
+    pub acls: &'a dyn Fn() -> BTreeMap<String, BTreeSet<AclBinding>>,
     pub render: &'a dyn Fn(&ClusterInput) -> Vec<DesiredObject>,
 }
 
@@ -180,7 +180,7 @@ fn first_acls(scenario: &ObjectScenario<'_>, outcomes: &mut ObjectOutcomes) {
     if scenario.stored_state.is_some() {
         return;
     }
-    let (names, acls, mut kafka) = (&scenario.end.cluster.names, &scenario.acls, AclState::default());
+    let (names, acls, mut kafka) = (&scenario.end.cluster.names, (scenario.acls)(), AclState::default());
     kafka.seen(&[]);
     let wanted: Vec<_> = acls
         .iter()
