@@ -246,13 +246,13 @@ fn the_released_interface_is_kept() {
     let folder = root().join("src/tests/released/interfaces");
     if std::env::var_os("RECORD_INTERFACE").is_some() {
         let text = serde_json::to_string_pretty(&json!({"lists": lists(), "schemas": schemas()})).unwrap();
-        std::fs::write(folder.join(concat!(env!("CARGO_PKG_VERSION"), ".json")), text + "\n").unwrap();
+        super::record(&folder, &(text + "\n")).expect("each release needs a version of its own");
     }
     let files: Vec<_> = std::fs::read_dir(folder)
         .unwrap()
         .map(|file| file.unwrap().path())
         .collect();
-    assert!(files.len() >= 2, "a release is missing: {files:?}");
+    assert!(files.len() >= 3, "a release is missing: {files:?}");
     for file in files {
         is_kept(&serde_json::from_str(&std::fs::read_to_string(file).unwrap()).unwrap());
     }

@@ -49,9 +49,8 @@ fn kept(simulation: &Simulation) -> BTreeMap<String, Value> {
 fn clusters_of_earlier_releases_keep_all_their_data() {
     on_one_thread(async {
         if std::env::var_os("RECORD_INTERFACE").is_some() {
-            let file = folder().join(format!("{}.json", env!("CARGO_PKG_VERSION")));
-            std::fs::create_dir_all(folder()).unwrap();
-            std::fs::write(file, Simulation::ready().await.store()).unwrap();
+            super::record(&folder(), &Simulation::ready().await.store())
+                .expect("each release needs a version of its own");
         }
         let files: Vec<PathBuf> = std::fs::read_dir(folder())
             .unwrap()
@@ -65,7 +64,19 @@ fn clusters_of_earlier_releases_keep_all_their_data() {
 }
 
 #[test]
-fn the_upgrade_from_the_last_release_restarts_no_pod_and_keeps_the_names_of_certificates() {
+fn the_upgrade_from_the_last_release_restarts_no_pod() {
+    on_one_thread(async {
+        let stored = std::fs::read_to_string(folder().join("0.2.0+d667b2b9.json")).unwrap();
+        let mut simulation = Simulation::open(&stored);
+
+        simulation.settle().await.unwrap();
+        simulation.stay_quiet().await.unwrap();
+        assert_eq!(simulation.disruptions(), BTreeMap::new());
+    });
+}
+
+#[test]
+fn the_upgrade_from_the_second_release_restarts_no_pod_and_keeps_the_names_of_certificates() {
     on_one_thread(async {
         let mut simulation = Simulation::open(&std::fs::read_to_string(folder().join("0.2.0.json")).unwrap());
         let names = |simulation: &Simulation| {

@@ -60,6 +60,7 @@ pub const ALL: &[Suite] = &[
     readme::SUITE,
     release::SUITE,
     tour::SUITE,
+    tour::UPGRADE,
     ledger::SUITE,
     smoke::SUITE,
     access::SUITE,

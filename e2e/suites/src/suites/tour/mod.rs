@@ -15,7 +15,7 @@ use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, diagnosis, resources};
 use anyhow::{Context as _, Result, ensure};
 use application::Application;
-use local_cluster::versions::{DEFAULT_KAFKA, LAST_RELEASE};
+use local_cluster::versions::{DEFAULT_KAFKA, LAST_RELEASE, SECOND_RELEASE};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -30,6 +30,25 @@ pub const SUITE: Suite = Suite {
     bench: None,
 };
 
+pub const UPGRADE: Suite = Suite {
+    name: "upgrade",
+    about: "the upgrade from the second release, which accepted stacked CAs",
+    run: upgrade_with_stacked_cas,
+    ..SUITE
+};
+
+fn upgrade_with_stacked_cas(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip("the upgrade", "needs the images of the local cluster");
+        return Ok(report);
+    }
+
+    resources::clean(context, NAMESPACE)?;
+    start(context, &mut report, SECOND_RELEASE)?;
+    resources::end(context, NAMESPACE, report)
+}
+
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     if context.audit.is_none() {
@@ -37,7 +56,7 @@ fn run(context: &Context) -> Result<Report> {
         return Ok(report);
     }
     resources::clean(context, NAMESPACE)?;
-    if start(context, &mut report)? {
+    if start(context, &mut report, LAST_RELEASE)? {
         let application = Application::start(context)?;
         report.test("manifests as people write them take effect without a restart", || {
             manifests::take_effect(context, &application)
@@ -97,13 +116,14 @@ fn run(context: &Context) -> Result<Report> {
     Ok(report)
 }
 
-/// Starts the cluster with the last release, which accepts stacked CAs, and upgrades the operator.
-fn start(context: &Context, report: &mut Report) -> Result<bool> {
+/// Starts the cluster with the release of this commit, and upgrades the operator.
+fn start(context: &Context, report: &mut Report, release: &str) -> Result<bool> {
+    let has_stacked_cas = release == SECOND_RELEASE;
     context.restricted_namespace(NAMESPACE)?;
     let mut is_released = false;
     let is_up = report.setup("three controllers and three brokers are Ready", || {
         context.apply(&external_ca::stacked(NAMESPACE, "upper", "lower")?.to_string())?;
-        is_released = released_operator::start(context, LAST_RELEASE, &manifest(CLUSTER, true)?)?;
+        is_released = released_operator::start(context, release, &manifest(CLUSTER, has_stacked_cas)?)?;
         if is_released {
             Ok(())
         } else {
@@ -118,7 +138,7 @@ fn start(context: &Context, report: &mut Report) -> Result<bool> {
         return Ok(is_up);
     }
     let is_upgraded = report.setup(
-        "helm upgrade from the last release keeps pods, identity, passwords, CAs and records",
+        "helm upgrade from a release keeps pods, identity, passwords, CAs and records",
         || {
             let before = pod_history::pods(context)?;
             released_operator::upgrade(context)?;
@@ -126,10 +146,12 @@ fn start(context: &Context, report: &mut Report) -> Result<bool> {
             Ok(())
         },
     );
-    report.test(
-        "stacked CAs are reported for a running cluster, and rejected for a new one",
-        || stacked_cas(context),
-    );
+    if has_stacked_cas {
+        report.test(
+            "stacked CAs are reported for a running cluster, and rejected for a new one",
+            || stacked_cas(context),
+        );
+    }
     Ok(is_upgraded)
 }
 
