@@ -1,4 +1,4 @@
-# A tag such as v0.2.0 publishes a release: image, charts, command line, install.yaml and notes. `cargo e2e release` does
+# A tag such as v0.3.0 publishes a release: image, charts, command line, install.yaml and notes. `cargo e2e release` does
 # the work. To see the files before you push a tag, run it on your computer without --push.
 name: release
 
@@ -10,6 +10,7 @@ permissions:
   contents: read
 
 env:
+  PRODUCTIONKAFKA_COMMIT: ${{ github.sha }}
   IMAGE: ghcr.io/${{ github.repository_owner }}/productionkafka-operator
 
 jobs:

@@ -1,6 +1,6 @@
 # syntax=docker/dockerfile:1
 # The operator's image: one static binary and the JMX exporter that Kafka nodes load. Build from the root of the checkout:
-#   docker build -f images/operator/Dockerfile -t localhost/productionkafka/operator:0.2.0 .
+#   docker build -f images/operator/Dockerfile -t localhost/productionkafka/operator:0.3.0 .
 # Add --platform linux/amd64 or linux/arm64 for other nodes than this computer. The compiler runs without emulation.
 FROM --platform=$BUILDPLATFORM rust:1.95.0-bookworm AS build
 ARG BUILDARCH
@@ -9,6 +9,8 @@ RUN [ "$TARGETARCH" = "$BUILDARCH" ] \
  || { apt-get update && apt-get install --yes --no-install-recommends "crossbuild-essential-$TARGETARCH"; }
 WORKDIR /source
 COPY . .
+# Shown by --version and in the metric build_info.
+ARG PRODUCTIONKAFKA_COMMIT
 # Static, because the binary also runs inside the Kafka image, whatever libc that has. Packed relocations save 2.5 MB
 # of the binary and of its memory; they need glibc 2.36.
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked --mount=type=cache,target=/source/target,sharing=locked \

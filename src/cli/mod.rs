@@ -35,7 +35,7 @@ pub mod yaml;
 
 /// Runs hardened Apache Kafka clusters on Kubernetes.
 #[derive(Debug, Parser)]
-#[command(name = "productionkafka", version, about)]
+#[command(name = "productionkafka", version = crate::runtime::version::VERSION.as_str(), about)]
 struct Cli {
     #[command(subcommand)]
     command: Command,

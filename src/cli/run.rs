@@ -24,6 +24,7 @@ use crate::runtime::metrics::Metrics;
 use crate::runtime::server::{AdminServer, Health, Heartbeat, ServerError};
 use crate::runtime::shutdown::Shutdown;
 use crate::runtime::telemetry::{self, LogFormat, TelemetryError, print_error};
+use crate::runtime::version::VERSION;
 use kube::runtime::events::{Recorder, Reporter};
 use std::net::SocketAddr;
 use std::process::ExitCode;
@@ -126,7 +127,7 @@ async fn operate(args: Args) -> Result<(), RunError> {
     // Kubernetes and Kafka connections share one TLS provider. Fails if it's already installed, which is harmless.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let shutdown = Shutdown::on_signals().map_err(RunError::Signals)?;
-    let (health, metrics) = (Health::default(), Metrics::new(env!("CARGO_PKG_VERSION")));
+    let (health, metrics) = (Health::default(), Metrics::new(VERSION.as_str()));
     let server = AdminServer::bind(args.http_address).await?;
     let heartbeat = health.heartbeat("queue", Duration::from_mins(5));
     let synced = health.readiness_gate("watches");
@@ -146,7 +147,7 @@ async fn operate(args: Args) -> Result<(), RunError> {
         () = stores.wait_ready() => synced.set(true),
         () = shutdown.requested() => return Ok(()),
     }
-    tracing::info!(version = env!("CARGO_PKG_VERSION"), "watches are complete");
+    tracing::info!(version = VERSION.as_str(), "watches are complete");
     if let Some(address) = args.status_page_address {
         let stores = Arc::clone(&stores);
         let overview = Box::new(move || Overview::of(&stores.observed(), jiff::Timestamp::now()));

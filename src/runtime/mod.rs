@@ -11,3 +11,4 @@ pub mod scrape;
 pub mod server;
 pub mod shutdown;
 pub mod telemetry;
+pub(crate) mod version;

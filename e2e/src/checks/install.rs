@@ -37,7 +37,10 @@ pub fn from_git() -> Result<()> {
             .current_dir(&empty),
     )?;
     let expected = concat!("productionkafka ", env!("CARGO_PKG_VERSION"));
-    ensure!(said.trim() == expected, "the program says {said:?}, not {expected:?}");
+    ensure!(
+        said.trim().split('+').next() == Some(expected),
+        "the program says {said:?}, not {expected:?}"
+    );
     Ok(())
 }
 

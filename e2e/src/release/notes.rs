@@ -2,6 +2,7 @@
 
 use super::artifacts::{Registry, VERSION};
 use anyhow::{Context as _, Result};
+use local_cluster::versions::LAST_RELEASE;
 use local_cluster::{exec, paths};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -24,17 +25,16 @@ pub fn write(registry: &Registry, to: &Path) -> Result<()> {
         "HEAD",
         "--sort=-version:refname",
     ])?);
-    let subjects = match &last {
-        Some(tag) => git(&[
-            "log",
-            "--no-merges",
-            "--reverse",
-            "--format=%s",
-            &format!("{tag}..HEAD"),
-        ])?,
-        None => String::new(),
-    };
-    let changes = changes(last.as_deref(), &subjects);
+    // The first releases have no tags.
+    let last = last.unwrap_or_else(|| format!("{LAST_RELEASE:.8}"));
+    let subjects = git(&[
+        "log",
+        "--no-merges",
+        "--reverse",
+        "--format=%s",
+        &format!("{last}..HEAD"),
+    ])?;
+    let changes = changes(&last, &subjects);
     fs::write(to.join("notes.md"), installation(registry) + &changes).context("write notes.md")
 }
 
@@ -68,10 +68,7 @@ The image `{image}:{VERSION}` and the charts are signed with cosign. `image.txt`
 }
 
 /// The subjects of the commits, grouped by area.
-fn changes(last: Option<&str>, subjects: &str) -> String {
-    let Some(last) = last else {
-        return "This is the first release.\n".to_owned();
-    };
+fn changes(last: &str, subjects: &str) -> String {
     let mut areas: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for subject in subjects.lines().take(MOST) {
         let (area, change) = split(subject);
@@ -120,7 +117,7 @@ mod tests {
     #[test]
     fn changes_are_grouped_by_area_and_escaped() {
         let subjects = "users: keep <x>\ncharts: allow three replicas\nusers: renew a_b\na subject without any area: it stays whole";
-        let text = changes(Some("v0.1.0"), subjects);
+        let text = changes("v0.1.0", subjects);
         let expected = "## Changes since v0.1.0
 
 **charts**
@@ -141,7 +138,7 @@ mod tests {
 
     #[test]
     fn long_lists_end_with_the_number_of_other_commits() {
-        let text = changes(Some("v0.1.0"), &"tests: one more\n".repeat(MOST + 7));
+        let text = changes("v0.1.0", &"tests: one more\n".repeat(MOST + 7));
         assert_eq!(text.matches("- one more").count(), MOST);
         assert!(text.ends_with("And 7 more commits.\n"));
     }
@@ -153,6 +150,5 @@ mod tests {
             Some("v0.0.9")
         );
         assert_eq!(last_release(&format!("v{VERSION}\n")), None);
-        assert_eq!(changes(None, ""), "This is the first release.\n");
     }
 }
