@@ -36,6 +36,11 @@ impl<'a> Admin<'a> {
         })
     }
 
+    /// Connects through other brokers, given as `host:port,host:port`.
+    pub fn set_bootstrap(&mut self, servers: String) {
+        self.bootstrap = servers;
+    }
+
     /// Runs one of Kafka's scripts and returns its standard output.
     pub fn tool(&self, tool: &str, arguments: &str) -> Result<String> {
         let connect = format!("--bootstrap-server {} --command-config {PROPERTIES}", self.bootstrap);

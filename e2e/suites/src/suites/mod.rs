@@ -3,8 +3,10 @@
 mod access;
 mod backup;
 mod certificates;
+mod chaos;
 mod connect;
 mod disaster;
+mod incidents;
 mod ledger;
 mod local_cluster;
 mod mirror;
@@ -69,6 +71,8 @@ pub const ALL: &[Suite] = &[
     observability::SUITE,
     rolling_updates::SUITE,
     quorum::SUITE,
+    incidents::SUITE,
+    chaos::SUITE,
     plugin::SUITE,
     mirror::SUITE,
     mirror_faults::SUITE,

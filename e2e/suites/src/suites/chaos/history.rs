@@ -1,0 +1,70 @@
+//! Generates the events of a history from its seed.
+
+use std::time::Duration;
+
+const EVENTS: usize = 8;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Event {
+    /// Adds a fourth broker and requests a rebalance, or takes that back.
+    ToggleScaleOut,
+    /// Changes the brokers' memory, or takes that back.
+    ToggleMemory,
+    Kill(i32),
+    KillAllBrokers,
+    KillController,
+    KillOperator,
+    Freeze(i32),
+    /// An eviction, as `kubectl drain` sends it.
+    Drain(i32),
+    LoseVolume {
+        broker: i32,
+        volume: u8,
+    },
+    FillVolume {
+        broker: i32,
+        volume: u8,
+    },
+    /// Frozen brokers continue, and full volumes have room again.
+    EndFaults,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub struct Step {
+    pub event: Event,
+    pub pause: Duration,
+}
+
+pub fn generate(seed: u64) -> Vec<Step> {
+    let mut steps = Vec::new();
+    let mut has_lost_volume = false;
+    for index in 0..EVENTS {
+        let draw = |purpose: &str, choices: u8| {
+            let digest = local_cluster::digest::hex(format!("{seed} {index} {purpose}").as_bytes());
+            u8::from_str_radix(digest.get(..2).unwrap_or_default(), 16).unwrap_or_default() % choices
+        };
+        let broker = 100 + i32::from(draw("broker", 3));
+        let volume = draw("volume", 2);
+
+        let event = match draw("event", 16) {
+            0..=2 => Event::ToggleScaleOut,
+            3 => Event::ToggleMemory,
+            4 => Event::KillAllBrokers,
+            5 => Event::KillController,
+            6 => Event::KillOperator,
+            7..=8 => Event::Freeze(broker),
+            9 => Event::Drain(broker),
+            10 => Event::FillVolume { broker, volume },
+            11 => Event::EndFaults,
+            // Each acknowledged record is on two volumes. With one lost volume, all of them must survive.
+            12..=14 if !has_lost_volume => {
+                has_lost_volume = true;
+                Event::LoseVolume { broker, volume }
+            }
+            _ => Event::Kill(broker),
+        };
+        let pause = Duration::from_secs(draw("pause", 25).into());
+        steps.push(Step { event, pause });
+    }
+    steps
+}

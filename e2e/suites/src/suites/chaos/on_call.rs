@@ -1,0 +1,39 @@
+//! The person on call, who does only what the status says.
+
+use crate::suites::incidents::fixture::TestCluster;
+use anyhow::{Result, ensure};
+use std::time::{Duration, Instant};
+
+/// The kubelet waits up to five minutes before it starts a crashed container again, and a rolling update may follow.
+const TIMEOUT: Duration = Duration::from_mins(12);
+/// How long the status must stay the same before it counts.
+const STEADY: Duration = Duration::from_secs(15);
+
+/// Returns once nothing is left but to acknowledge a loss.
+pub fn repair(cluster: &TestCluster<'_>) -> Result<()> {
+    let mut last_action = String::new();
+    let mut since = Instant::now();
+    cluster.context.wait_until("the cluster is healthy", TIMEOUT, || {
+        let action = cluster.status("nextAction")?;
+        if action != last_action {
+            last_action.clone_from(&action);
+            since = Instant::now();
+        }
+        ensure!(since.elapsed() > STEADY, "{action}");
+
+        if ["Settled", "DataLost"].contains(&cluster.status("cause")?.as_str()) {
+            return Ok(Some(()));
+        }
+        since = Instant::now();
+        println!("          status: {action:.240}");
+        if let Some(command) = action
+            .split('`')
+            .find(|part| part.starts_with("kubectl productionkafka "))
+        {
+            let confirmation = if command.contains(" elect ") { " --yes" } else { "" };
+            println!("          running {command}{confirmation}");
+            cluster.plugin.sh(&format!("{command}{confirmation}"))?;
+        }
+        anyhow::bail!("{action}")
+    })
+}

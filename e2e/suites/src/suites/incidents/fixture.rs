@@ -1,0 +1,252 @@
+//! A Kafka cluster whose brokers have bounded volumes, and the faults that can happen to it.
+
+use crate::harness::kafka_tools::Admin;
+use crate::harness::plugin::Plugin;
+use crate::harness::{Context, Processes, diagnosis, resources};
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+pub const NAMESPACE: &str = "incidents";
+pub const CLUSTER: &str = "orders";
+pub const BROKERS: [i32; 3] = [100, 101, 102];
+pub const TIMEOUT: Duration = Duration::from_mins(3);
+
+pub struct TestCluster<'a> {
+    pub context: &'a Context,
+    pub admin: Admin<'a>,
+    pub plugin: Plugin<'a>,
+}
+
+pub fn pod(broker: i32) -> String {
+    format!("{CLUSTER}-brokers-{broker}-0")
+}
+
+pub fn address(broker: i32) -> String {
+    format!("{}.{CLUSTER}-nodes.{NAMESPACE}.svc:9091", pod(broker))
+}
+
+pub fn broker_pool(name: &str, replicas: i32, sizes: &[&str]) -> Value {
+    let volumes: Vec<Value> = sizes
+        .iter()
+        .map(|size| json!({"size": size, "storageClassName": "bounded"}))
+        .collect();
+    let mut pool = resources::pool(name, "Broker", replicas);
+    // Bounded volumes are in memory, and count towards the limit of the container that writes them.
+    resources::merge(
+        &mut pool,
+        &json!({"storage": {"volumes": volumes}, "resources": {"limits": {"memory": "3Gi"}}}),
+    );
+    pool
+}
+
+impl<'a> TestCluster<'a> {
+    /// Replaces the cluster of the last test.
+    pub fn start(context: &'a Context, brokers: i32, sizes: &[&str]) -> Result<Self> {
+        let manifest = json!({
+            "apiVersion": "productionkafka.dev/v1alpha1",
+            "kind": "ProductionKafka",
+            "metadata": {"name": CLUSTER, "namespace": NAMESPACE},
+            "spec": {
+                "nodePools": [resources::pool("controllers", "Controller", 1), broker_pool("brokers", brokers, sizes)],
+                "highAvailability": {"replicationFactor": brokers, "minInSyncReplicas": brokers.min(2)},
+                "maintenance": {"singleReplicaPartitions": "Restart"},
+                "listeners": [{"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}}],
+                "tuning": {"jvm": {"options": ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]}},
+            },
+        });
+        resources::clean(context, NAMESPACE)?;
+        resources::start(context, NAMESPACE, (CLUSTER, &manifest.to_string()), 2 * TIMEOUT)?;
+
+        let mut admin = Admin::start(context, NAMESPACE, CLUSTER, &pod(100))?;
+        admin.set_bootstrap(BROKERS.map(address).join(","));
+        let plugin = Plugin::install(context, NAMESPACE)?;
+        Ok(Self { context, admin, plugin })
+    }
+
+    pub fn kubectl(&self, words: &[&str]) -> Result<String> {
+        self.context.kubectl(&[&["-n", NAMESPACE], words].concat())
+    }
+
+    pub fn field(&self, object: &str, path: &str) -> Result<String> {
+        self.kubectl(&["get", object, "-o", &format!("jsonpath={{{path}}}")])
+    }
+
+    pub fn resource(&self) -> Result<Value> {
+        self.context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])
+    }
+
+    pub fn status(&self, path: &str) -> Result<String> {
+        self.field("pk/orders", &format!(".status.{path}"))
+    }
+
+    /// Sets fields of the spec in one edit. The keys of `fields` are their paths.
+    pub fn edit(&self, fields: &Value) -> Result<()> {
+        let fields = fields.as_object().context("the fields are an object")?;
+        let patch: Value = fields
+            .iter()
+            .map(|(path, value)| json!({"op": "add", "path": format!("/spec/{path}"), "value": value}))
+            .collect();
+        self.kubectl(&["patch", "pk", CLUSTER, "--type=json", "-p", &patch.to_string()])
+            .map(drop)
+    }
+
+    pub fn annotate(&self, object: &str, name: &str, value: &str) -> Result<()> {
+        self.kubectl(&[
+            "annotate",
+            "--overwrite",
+            object,
+            &format!("productionkafka.dev/{name}={value}"),
+        ])
+        .map(drop)
+    }
+
+    /// Sets an annotation of the cluster to the present time.
+    pub fn request(&self, name: &str) -> Result<()> {
+        self.annotate("pk/orders", name, &format!("{:.0}", jiff::Timestamp::now()))
+    }
+
+    pub fn throttle(&self, rate: &str) -> Result<()> {
+        self.annotate("pk/orders", "rebalance-throttle", rate)
+    }
+
+    /// Waits until a field of the status contains `text`.
+    pub fn wait_status(&self, path: &str, text: &str) -> Result<()> {
+        self.context
+            .wait_until(&format!("status.{path} has {text:?}"), TIMEOUT, || {
+                let value = self.status(path)?;
+                ensure!(value.contains(text), "it is {value:?}; {}", self.status("nextAction")?);
+                println!("          {path}: {value}");
+                Ok(Some(()))
+            })
+    }
+
+    pub fn ensure_settled(&self) -> Result<()> {
+        let resource = self.resource()?;
+        let is_current = resource.pointer("/status/observedGeneration") == resource.pointer("/metadata/generation");
+        let is_settled = resource.pointer("/status/cause") == Some(&json!("Settled"));
+        ensure!(is_current && is_settled, "{}", diagnosis::summary(&resource));
+        Ok(())
+    }
+
+    pub fn settle(&self) -> Result<()> {
+        self.context
+            .wait_until("the cluster is settled", TIMEOUT, || self.ensure_settled().map(Some))
+    }
+
+    /// `assignment` is as for `kafka-topics.sh`: `100:101,101:102` are two partitions with two replicas each.
+    pub fn create_topic(&self, topic: &str, assignment: &str, min_in_sync: u8) -> Result<()> {
+        let config = format!("--config min.insync.replicas={min_in_sync} --config segment.bytes=16777216");
+        self.admin
+            .tool(
+                "kafka-topics.sh",
+                &format!("--create --topic {topic} --replica-assignment {assignment} {config}"),
+            )
+            .map(drop)
+    }
+
+    pub fn delete_topic(&self, topic: &str) -> Result<()> {
+        self.admin
+            .tool("kafka-topics.sh", &format!("--delete --topic {topic}"))
+            .map(drop)
+    }
+
+    /// Writes uncompressed records of 10 kB with `acks=all`.
+    pub fn write(&self, topic: &str, records: u32) -> Result<()> {
+        let printed = self.produce(topic, records, "--throughput -1")?;
+        ensure!(printed.contains(&format!("{records} records sent")), "{printed}");
+        Ok(())
+    }
+
+    pub fn produce(&self, topic: &str, records: u32, options: &str) -> Result<String> {
+        let settings = "--record-size 10000 --command-property acks=all batch.size=500000";
+        self.admin.tool(
+            "kafka-producer-perf-test.sh",
+            &format!("--topic {topic} --num-records {records} {settings} {options}"),
+        )
+    }
+
+    /// The number of records that Kafka's consumer reads.
+    pub fn count(&self, topic: &str) -> Result<u32> {
+        let options = "--from-beginning --timeout-ms 12000 --formatter-property print.value=false --formatter-property print.offset=true";
+        let printed = self.admin.tool(
+            "kafka-console-consumer.sh",
+            &format!("--topic {topic} {options} 2>/dev/null | wc -l"),
+        )?;
+        Ok(printed.trim().parse()?)
+    }
+
+    pub fn expect_records(&self, topic: &str, expected: u32) -> Result<()> {
+        let found = self.count(topic)?;
+        ensure!(
+            found == expected,
+            "{found} of {expected} records of {topic} are readable"
+        );
+        Ok(())
+    }
+
+    pub fn process(&self, broker: i32) -> Result<Processes<'a>> {
+        Processes::of(self.context, NAMESPACE, &[&pod(broker)])
+    }
+
+    /// Stops the process, and waits until its session of 9 s has ended.
+    pub fn freeze(&self, broker: i32) -> Result<Processes<'a>> {
+        let mut process = self.process(broker)?;
+        process.stop()?;
+        std::thread::sleep(Duration::from_secs(13));
+        Ok(process)
+    }
+
+    pub fn claim(&self, broker: i32, volume: u8) -> Result<String> {
+        let path = format!(".spec.volumes[?(@.name==\"data-{volume}\")].persistentVolumeClaim.claimName");
+        Ok(format!("pvc/{}", self.field(&format!("pod/{}", pod(broker)), &path)?))
+    }
+
+    pub fn volume_path(&self, broker: i32, volume: u8) -> Result<String> {
+        let name = self.field(&self.claim(broker, volume)?, ".spec.volumeName")?;
+        let path = self.field(&format!("pv/{name}"), ".spec.local.path")?;
+        ensure!(
+            path.contains("/volumes/"),
+            "volume {volume} of broker {broker} isn't bound"
+        );
+        Ok(path)
+    }
+
+    /// Runs a shell command in the root of a broker's volume.
+    pub fn in_volume(&self, broker: i32, volume: u8, line: &str) -> Result<String> {
+        self.context
+            .sh(&format!("cd '{}' && ({line})", self.volume_path(broker, volume)?))
+    }
+
+    /// Deletes PVCs, and then their pod without a clean shutdown.
+    pub fn lose_volumes(&self, broker: i32, volumes: &[u8]) -> Result<()> {
+        for volume in volumes {
+            self.kubectl(&["delete", &self.claim(broker, *volume)?, "--wait=false"])?;
+        }
+        self.kill_pod(broker)
+    }
+
+    pub fn kill_pod(&self, broker: i32) -> Result<()> {
+        self.kubectl(&["delete", "pod", &pod(broker), "--grace-period=1"])
+            .map(drop)
+    }
+
+    pub fn pod_uid(&self, broker: i32) -> Result<String> {
+        self.field(&format!("pod/{}", pod(broker)), ".metadata.uid")
+    }
+
+    pub fn wait_replaced(&self, broker: i32, uid: &str) -> Result<()> {
+        self.context
+            .wait_until(&format!("broker {broker} has a new pod"), TIMEOUT, || {
+                ensure!(self.pod_uid(broker)? != uid, "{}", self.status("nextAction")?);
+                Ok(Some(()))
+            })
+    }
+
+    /// Does what `restart --node` does, and waits for the new pod.
+    pub fn restart(&self, broker: i32) -> Result<()> {
+        let uid = self.pod_uid(broker)?;
+        self.annotate(&format!("pod/{}", pod(broker)), "restart", "true")?;
+        self.wait_replaced(broker, &uid)
+    }
+}

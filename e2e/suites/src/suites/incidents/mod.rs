@@ -1,0 +1,108 @@
+//! Incidents on brokers that hold data. Kafka's own tools write and count the records.
+
+pub(super) mod fixture;
+mod kafka_rules;
+mod lost_volumes;
+mod moves;
+mod repairs;
+mod single_broker;
+
+use crate::harness::suite::Suite;
+use crate::harness::{Context, Report, resources};
+use anyhow::Result;
+use fixture::{NAMESPACE, TestCluster};
+use local_cluster::versions::DEFAULT_KAFKA;
+
+pub const SUITE: Suite = Suite {
+    name: "incidents",
+    about: "lost and full volumes, stalled moves and failing brokers, with records",
+    nodes: 1,
+    kafka: &[DEFAULT_KAFKA],
+    operator: true,
+    namespaces: &[NAMESPACE],
+    run,
+    bench: None,
+};
+
+type Test = fn(&mut TestCluster<'_>) -> Result<()>;
+
+const WITH_THREE_BROKERS: &[(&str, Test)] = &[
+    (
+        "an empty broker doesn't erase the intact replicas",
+        lost_volumes::empty_last_leader,
+    ),
+    (
+        "an older snapshot doesn't erase newer records, and a loss is reported",
+        lost_volumes::older_snapshot,
+    ),
+    (
+        "one lost volume of two costs no record of the other",
+        lost_volumes::one_of_two,
+    ),
+    (
+        "a move allows drains and restarts, and a reverted scale-out ends",
+        moves::reverted_scale_out,
+    ),
+    (
+        "two brokers with failed volumes are both restarted",
+        repairs::two_failed_volumes,
+    ),
+    (
+        "a broker that hangs is reported, and restarts although it has voted for itself",
+        repairs::hanging_broker,
+    ),
+    (
+        "a canary that crashes later halts the rolling update",
+        repairs::crashing_canary,
+    ),
+    ("Kafka follows the same rules as the simulation", kafka_rules::agree),
+    (
+        "a copy that falls behind is reported, and a cancelled one ends",
+        moves::falling_behind,
+    ),
+    (
+        "fewer brokers with a lower replication factor",
+        moves::lower_replication_factor,
+    ),
+];
+
+const WITH_ONE_BROKER: &[(&str, Test)] = &[
+    ("Kafka's tools run in a broker's pod", single_broker::tools),
+    (
+        "a full volume is critical, and the runbook frees it",
+        single_broker::full_volume,
+    ),
+    (
+        "a move doesn't fill the smaller of two volumes",
+        single_broker::unequal_volumes,
+    ),
+];
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip("incidents", "they need the processes and volumes of the local cluster");
+        return Ok(report);
+    }
+
+    run_each(&mut report, WITH_THREE_BROKERS, || {
+        TestCluster::start(context, 3, &["1Gi", "1Gi"])
+    });
+    run_each(&mut report, WITH_ONE_BROKER, || {
+        TestCluster::start(context, 1, &["1Gi"])
+    });
+    resources::end(context, NAMESPACE, report)
+}
+
+/// Tests share a cluster until one of them fails.
+fn run_each<'a>(report: &mut Report, tests: &[(&str, Test)], start: impl Fn() -> Result<TestCluster<'a>>) {
+    let mut healthy = None;
+    for (name, test) in tests {
+        report.test(name, || {
+            let mut cluster = healthy.take().map_or_else(&start, Ok)?;
+            test(&mut cluster)?;
+            healthy = Some(cluster);
+            Ok(())
+        });
+    }
+}

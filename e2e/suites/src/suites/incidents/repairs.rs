@@ -1,0 +1,61 @@
+//! Brokers that fail, and the restarts that repair them.
+
+use super::fixture::{TestCluster, pod};
+use anyhow::{Result, ensure};
+use serde_json::json;
+
+pub fn two_failed_volumes(cluster: &mut TestCluster<'_>) -> Result<()> {
+    // A new cluster, because the two brokers must share no partition.
+    *cluster = TestCluster::start(cluster.context, 3, &["1Gi", "1Gi"])?;
+    cluster.create_topic("spread", "100:101,100:101,100:102,100:102", 1)?;
+    cluster.write("spread", 1000)?;
+
+    for broker in [101, 102] {
+        cluster.in_volume(broker, 1, "chmod 000 kafka-log")?;
+    }
+    cluster.wait_status("brokers", "1/3")?;
+    for broker in [101, 102] {
+        cluster.in_volume(broker, 1, "chmod 770 kafka-log")?;
+    }
+
+    cluster.restart(101)?;
+    cluster.restart(102)?;
+    cluster.settle()?;
+    cluster.expect_records("spread", 1000)?;
+    cluster.delete_topic("spread")
+}
+
+pub fn hanging_broker(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _process = cluster.freeze(100)?;
+    let advice = cluster
+        .wait_status("nextAction", "--node 100")
+        .inspect_err(|error| println!("          {error}"));
+
+    // This is what a controller stores when it loses an election.
+    let file = "kafka-log/__cluster_metadata-0/quorum-state";
+    cluster.in_volume(
+        100,
+        0,
+        &format!("sed -i 's/\"votedId\":-1/\"votedId\":100/' {file} && grep votedId.:100 {file}"),
+    )?;
+    cluster.restart(100)?;
+    cluster.settle()?;
+    advice
+}
+
+pub fn crashing_canary(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let second = cluster.pod_uid(101)?;
+    let third = cluster.pod_uid(102)?;
+    cluster.edit(&json!({"nodePools/1/resources/limits/memory": "2900Mi"}))?;
+    cluster.wait_replaced(101, &second)?;
+
+    cluster.process(100)?.kill()?;
+    cluster.wait_status("rollout.phase", "Halted")?;
+    cluster.wait_status("nextAction", "node 100")?;
+    cluster.wait_status("brokers", "3/3")?;
+
+    cluster.edit(&json!({"nodePools/1/resources/limits/memory": "3Gi"}))?;
+    cluster.settle()?;
+    ensure!(cluster.pod_uid(102)? == third, "{} was restarted", pod(102));
+    Ok(())
+}

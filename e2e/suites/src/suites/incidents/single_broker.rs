@@ -1,0 +1,62 @@
+//! A broker that has the only copy of its records.
+
+use super::fixture::{CLUSTER, NAMESPACE, TestCluster, broker_pool, pod};
+use anyhow::{Result, ensure};
+use serde_json::json;
+
+fn exec(cluster: &TestCluster<'_>, line: &str) -> Result<String> {
+    cluster.kubectl(&["exec", &pod(100), "-c", "kafka", "--", "sh", "-c", line])
+}
+
+pub fn tools(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let segment = "/var/lib/kafka/data-0/kafka-log/__cluster_metadata-0/00000000000000000000.log";
+    let dump = exec(cluster, &format!("/opt/kafka/bin/kafka-dump-log.sh --files {segment}"))?;
+    ensure!(dump.contains("baseOffset: 0"), "{dump}");
+
+    let server = exec(cluster, "kill -QUIT 1; sleep 2; cat /proc/1/cmdline")?;
+    ensure!(server.contains("-javaagent") && server.contains("-Xms"), "{server}");
+    ensure!(
+        cluster.kubectl(&["logs", &pod(100)])?.contains("Full thread dump"),
+        "the log has no thread dump"
+    );
+    Ok(())
+}
+
+pub fn full_volume(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("precious", "100", 1)?;
+    cluster.create_topic("clicks", "100", 1)?;
+    cluster.write("precious", 100)?;
+    cluster.write("clicks", 20_000)?;
+
+    cluster.in_volume(100, 0, "head -c 2G /dev/zero >ballast 2>/dev/null || true")?;
+    cluster.wait_status("brokers", "0/1")?;
+    cluster
+        .plugin
+        .eventually("status orders", 3, &["Critical", "is full"])?;
+    cluster.wait_status("nextAction", "is full")?;
+
+    let trim = "/opt/productionkafka/productionkafka node-init trim --topic clicks --keep 20Mi";
+    println!("{}", exec(cluster, trim)?);
+    exec(cluster, &format!("{trim} --yes"))?;
+    cluster.wait_status("brokers", "1/1")?;
+    cluster.expect_records("precious", 100)?;
+    let newest = cluster.count("clicks")?;
+    ensure!((2000..4000).contains(&newest), "{newest} records of 10 kB are left");
+
+    cluster.in_volume(100, 0, "rm ballast")?;
+    cluster.settle()
+}
+
+pub fn unequal_volumes(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("wide", &["100"; 8].join(","), 1)?;
+    for _ in 0..2 {
+        cluster.write("wide", 35_000)?;
+    }
+
+    cluster.edit(&json!({"nodePools/1/replicas": 0, "nodePools/-": broker_pool("unequal", 1, &["2Gi", "256Mi"])}))?;
+    cluster.settle()?;
+    cluster
+        .admin
+        .set_bootstrap(format!("{CLUSTER}-unequal-200-0.{CLUSTER}-nodes.{NAMESPACE}.svc:9091"));
+    cluster.expect_records("wide", 70_000)
+}
