@@ -8,7 +8,7 @@ use super::configs::{ConfigChange, ConfigEntry, ConfigOp, ConfigQuery, ConfigRes
 use super::endpoint::Target;
 use super::errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
-use super::partition::{LogDir, Reassignment, TopicPartition};
+use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::topic_id::TopicId;
 use super::views::{
@@ -171,6 +171,20 @@ pub trait KafkaAdmin: Send + Sync {
         leaders: BTreeMap<i32, Vec<TopicPartition>>,
     ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>>;
 
+    /// The high watermarks of partitions that this broker leads, with its leader epochs.
+    fn high_watermarks(&self, leader: i32, _partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {
+        no_endpoint(leader)
+    }
+
+    /// The offsets at which these epochs end in the leader's logs, or -1 for an epoch that it doesn't know.
+    fn epoch_ends(
+        &self,
+        leader: i32,
+        _epochs: BTreeMap<TopicPartition, i32>,
+    ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>> {
+        no_endpoint(leader)
+    }
+
     /// Moves replicas of one broker to other log dirs of the same broker, given by path.
     fn alter_replica_log_dirs(
         &self,
@@ -222,6 +236,11 @@ pub trait KafkaAdmin: Send + Sync {
 
     /// Removes the registration of a stopped broker. A running broker would register again.
     fn unregister_broker(&self, broker_id: i32) -> AdminFuture<'_, ()>;
+}
+
+fn no_endpoint<'a, T>(broker: i32) -> AdminFuture<'a, T> {
+    let target = Target::Node(broker);
+    async move { Err(KafkaError::NoEndpoint { target }) }.boxed()
 }
 
 fn min_in_sync(entries: &[ConfigEntry]) -> Result<usize, BrokerError> {

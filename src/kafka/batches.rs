@@ -11,6 +11,7 @@ use super::errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ResourceConfig
 use super::partition::{LogDir, TopicPartition};
 use super::views::{NewPartitions, NewTopic, PartitionsView};
 use super::wire;
+use super::wire::reassignments::ElectionType;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
@@ -178,21 +179,38 @@ impl KafkaClient {
     /// Elects the preferred leaders of these partitions; `None` means all partitions.
     pub(crate) async fn elect(
         &self,
+        election: ElectionType,
         partitions: Option<Vec<TopicPartition>>,
     ) -> Result<Outcomes<TopicPartition>, KafkaError> {
         let timeout_ms = self.broker_timeout_ms();
         let Some(partitions) = partitions else {
             let partitions = None;
-            let api = wire::reassignments::ElectPreferred { partitions, timeout_ms };
+            let api = wire::reassignments::ElectLeaders {
+                election,
+                partitions,
+                timeout_ms,
+            };
             return self.caller.call(Target::Brokers, api).await;
         };
         let mut outcomes = Outcomes::new();
         for batch in partitions.chunks(ELECTION_BATCH) {
             let partitions = Some(batch.to_vec());
-            let api = wire::reassignments::ElectPreferred { partitions, timeout_ms };
+            let api = wire::reassignments::ElectLeaders {
+                election,
+                partitions,
+                timeout_ms,
+            };
             outcomes.extend(self.caller.call(Target::Brokers, api).await?);
         }
         Ok(outcomes)
+    }
+
+    /// Gives partitions without a leader the first of their replicas that runs. Records that it doesn't have are lost.
+    pub async fn elect_unclean_leaders(
+        &self,
+        partitions: Vec<TopicPartition>,
+    ) -> Result<Outcomes<TopicPartition>, KafkaError> {
+        self.elect(ElectionType::Unclean, Some(partitions)).await
     }
 
     /// Asks all brokers at the same time, so that unreachable brokers delay the result by only one deadline.

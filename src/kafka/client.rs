@@ -13,7 +13,7 @@ use super::endpoint::{Endpoints, Target};
 use super::errors::{KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
 use super::log::Layout;
-use super::partition::{LogDir, Reassignment, TopicPartition};
+use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::response_memory::ResponseBudget;
 use super::topic_id::TopicId;
@@ -262,7 +262,8 @@ impl KafkaAdmin for KafkaClient {
         &self,
         partitions: Option<Vec<TopicPartition>>,
     ) -> AdminFuture<'_, Outcomes<TopicPartition>> {
-        self.elect(partitions).boxed()
+        self.elect(wire::reassignments::ElectionType::Preferred, partitions)
+            .boxed()
     }
 
     fn alter_partition_reassignments(
@@ -293,6 +294,21 @@ impl KafkaAdmin for KafkaClient {
         leaders: BTreeMap<i32, Vec<TopicPartition>>,
     ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>> {
         self.known_ends(leaders).map(Ok).boxed()
+    }
+
+    fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {
+        let query = wire::log_ends::OffsetQuery::HighWatermark;
+        async move { self.list_ends(leader, query, &partitions).await }.boxed()
+    }
+
+    fn epoch_ends(
+        &self,
+        leader: i32,
+        epochs: BTreeMap<TopicPartition, i32>,
+    ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>> {
+        self.caller
+            .call(Target::Node(leader), wire::log_ends::EpochEnds { epochs })
+            .boxed()
     }
 
     fn alter_replica_log_dirs(

@@ -2,6 +2,7 @@
 //!
 //! A partition is always identified by topic name and number. This module does no I/O.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use super::errors::BrokerError;
@@ -63,3 +64,25 @@ pub struct LogDirReplica {
     /// Whether this copy will replace the one in another log dir of the same broker when it has caught up.
     pub future: bool,
 }
+
+/// The end of a log. Of two replicas, the greater one has the newer records: a longer log of an earlier epoch ends with
+/// records that were never acknowledged (KIP-966).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct LogEnd {
+    /// -1 if it is unknown.
+    pub epoch: i32,
+    pub offset: i64,
+}
+
+pub type LogEnds = BTreeMap<TopicPartition, LogEnd>;
+
+/// What one replica has, whether it leads or not.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ReplicaLog {
+    pub end: LogEnd,
+    /// The replica knows that the records before this offset were acknowledged.
+    pub high_watermark: i64,
+}
+
+/// By partition and broker. Replicas that don't answer are missing.
+pub type ReplicaLogs = BTreeMap<TopicPartition, BTreeMap<i32, ReplicaLog>>;

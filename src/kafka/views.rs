@@ -103,10 +103,27 @@ pub struct PartitionState {
     pub isr: Vec<i32>,
     /// Eligible leader replicas (KIP-966); `None` if the request that was used doesn't report them.
     pub elr: Option<Vec<i32>>,
+    /// The last leader of a partition without one. Kafka elects it once no replica is eligible, whatever records it has.
+    /// It is only reported together with `elr`.
+    pub last_leader: Option<i32>,
     /// Assigned brokers whose replica is offline.
     pub offline: Vec<i32>,
     /// Whether the topic is one of Kafka's own (`__consumer_offsets`, …).
     pub internal: bool,
+}
+
+impl PartitionState {
+    pub fn id(&self) -> TopicPartition {
+        TopicPartition::new(self.topic.as_str(), self.partition)
+    }
+
+    /// The broker that led a partition before it went offline. Without eligible leader replicas, it stays in the ISR.
+    pub fn waits_for(&self) -> Option<i32> {
+        if self.leader.is_some() {
+            return None;
+        }
+        self.last_leader.or(self.isr.first().copied())
+    }
 }
 
 /// The cluster's finalized feature levels, and the levels that the answering node supports.

@@ -112,6 +112,7 @@ mod tests {
             replicas: vec![100, 101, 102],
             isr: isr.into(),
             elr: None,
+            last_leader: None,
             offline: Vec::new(),
             internal: false,
         };

@@ -162,6 +162,7 @@ async fn partitions_without_a_leader_and_topics_with_errors_are_reported() {
         replicas: vec![100, 101],
         isr: vec![101],
         elr: None,
+        last_leader: None,
         offline: vec![101],
         internal: false,
     };

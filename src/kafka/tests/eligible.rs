@@ -70,6 +70,7 @@ async fn all_pages_are_read() {
         replicas: vec![100, 101],
         isr: vec![100],
         elr: Some(vec![101]),
+        last_leader: None,
         offline: vec![101],
         internal: false,
     };

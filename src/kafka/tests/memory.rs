@@ -226,7 +226,7 @@ fn no_response_takes_much_more_memory_than_its_bytes() {
             filter: QuotaFilter::default(),
         }),
         read(|| wire::reassignments::ListReassignments { timeout_ms }),
-        read(|| wire::reassignments::ElectPreferred {
+        read(|| wire::reassignments::ElectLeaders {
             partitions: None,
             timeout_ms,
         }),

@@ -9,6 +9,7 @@ pub(crate) mod features;
 pub(crate) mod groups;
 pub(crate) mod layout;
 pub(crate) mod log_dirs;
+pub(crate) mod log_ends;
 pub(crate) mod logs;
 pub(crate) mod partitions;
 pub(crate) mod positions;

@@ -89,6 +89,7 @@ fn partition(name: &str, topic: &MetadataResponseTopic, partition: &MetadataResp
         replicas: ids(&partition.replica_nodes),
         isr: ids(&partition.isr_nodes),
         elr: None,
+        last_leader: None,
         offline: ids(&partition.offline_replicas),
         internal: topic.is_internal,
     }
@@ -178,6 +179,7 @@ fn eligible(
                 .map(ids)
                 .unwrap_or_default(),
         ),
+        last_leader: partition.last_known_elr.iter().flatten().find_map(|id| known(*id)),
         offline: ids(&partition.offline_replicas),
         internal: topic.is_internal,
     }

@@ -30,7 +30,14 @@ pub(crate) struct ListReassignments {
     pub timeout_ms: i32,
 }
 
-pub(crate) struct ElectPreferred {
+#[derive(Clone, Copy)]
+pub(crate) enum ElectionType {
+    Preferred = 0,
+    Unclean = 1,
+}
+
+pub(crate) struct ElectLeaders {
+    pub election: ElectionType,
     /// `None` means all partitions.
     pub partitions: Option<Vec<TopicPartition>>,
     pub timeout_ms: i32,
@@ -125,13 +132,12 @@ fn reassignment(partition: &OngoingPartitionReassignment) -> Reassignment {
     }
 }
 
-impl Api for ElectPreferred {
+impl Api for ElectLeaders {
     const NAME: &'static str = "ElectLeaders";
     const REPEAT: Repeat = Repeat::Safe;
     type Request = ElectLeadersRequest;
     type Output = Outcomes<TopicPartition>;
 
-    /// The election type is not set, because its default is "preferred".
     fn request(&self, _version: i16) -> Result<ElectLeadersRequest, ProtocolFault> {
         let topics = self.partitions.as_ref().map(|partitions| {
             let entry = |(topic, partitions): (&str, Vec<i32>)| {
@@ -142,6 +148,7 @@ impl Api for ElectPreferred {
             by_topic(partitions).into_iter().map(entry).collect()
         });
         Ok(ElectLeadersRequest::default()
+            .with_election_type(self.election as i8)
             .with_topic_partitions(topics)
             .with_timeout_ms(self.timeout_ms))
     }

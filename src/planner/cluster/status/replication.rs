@@ -60,6 +60,7 @@ mod tests {
             replicas: replicas.to_vec(),
             isr: isr.to_vec(),
             elr: None,
+            last_leader: None,
             offline: Vec::new(),
             internal: false,
         }

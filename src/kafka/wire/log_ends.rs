@@ -1,0 +1,143 @@
+//! `ListOffsets` with leader epochs, and `OffsetForLeaderEpoch` (KIP-320). Partitions with an error are left out.
+
+use super::groups::{Edge, LogOffsets};
+use super::{entries_by_topic, topic_name};
+use crate::kafka::call::{Api, Refusal, Repeat};
+use crate::kafka::errors::ProtocolFault;
+use crate::kafka::partition::{LogEnd, LogEnds, TopicPartition};
+use crate::kafka::sizes::check_names;
+use kafka_protocol::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
+use kafka_protocol::messages::{
+    BrokerId, ListOffsetsRequest, ListOffsetsResponse, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
+};
+use std::collections::BTreeMap;
+
+const CONSUMER: BrokerId = BrokerId(-1);
+/// With this replica id, followers answer too, and don't stop at the high watermark.
+const DEBUGGING: BrokerId = BrokerId(-2);
+const MAX_TIMESTAMP: i64 = -3;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum OffsetQuery {
+    /// Of the leader, with its epoch.
+    HighWatermark,
+    /// Of any replica. The epoch says nothing about its records.
+    LogEnd,
+    /// The record of any replica with the largest timestamp, with the epoch in which it was written.
+    NewestRecord,
+}
+
+pub(crate) struct ListEnds {
+    pub query: OffsetQuery,
+    pub partitions: Vec<TopicPartition>,
+    pub timeout_ms: i32,
+}
+
+/// Asks a leader at which offset an earlier epoch ends in its log.
+pub(crate) struct EpochEnds {
+    pub epochs: BTreeMap<TopicPartition, i32>,
+}
+
+impl Api for ListEnds {
+    const NAME: &'static str = "ListOffsets";
+    const REPEAT: Repeat = Repeat::Safe;
+    type Request = ListOffsetsRequest;
+    type Output = LogEnds;
+
+    fn request(&self, version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
+        let of_leader = LogOffsets {
+            edge: Edge::End,
+            partitions: self.partitions.clone(),
+            timeout_ms: self.timeout_ms,
+        };
+        let mut request = of_leader.request(version)?;
+
+        if self.query != OffsetQuery::HighWatermark {
+            request.replica_id = DEBUGGING;
+        }
+        if self.query == OffsetQuery::NewestRecord {
+            for partition in request.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
+                partition.timestamp = MAX_TIMESTAMP;
+            }
+        }
+        Ok(request)
+    }
+
+    fn read(&self, response: ListOffsetsResponse) -> Result<LogEnds, Refusal> {
+        check_names(
+            response
+                .topics
+                .iter()
+                .map(|topic| (&topic.name.0, topic.partitions.len())),
+        )?;
+
+        let mut ends = LogEnds::new();
+        for topic in &response.topics {
+            for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
+                let end = LogEnd {
+                    epoch: partition.leader_epoch,
+                    offset: partition.offset,
+                };
+                ends.insert(
+                    TopicPartition::new(topic.name.to_string(), partition.partition_index),
+                    end,
+                );
+            }
+        }
+        Ok(self.partitions.iter().filter_map(|id| ends.remove_entry(id)).collect())
+    }
+
+    fn throttle_ms(response: &ListOffsetsResponse) -> i32 {
+        response.throttle_time_ms
+    }
+}
+
+impl Api for EpochEnds {
+    const NAME: &'static str = "OffsetForLeaderEpoch";
+    const REPEAT: Repeat = Repeat::Safe;
+    type Request = OffsetForLeaderEpochRequest;
+    type Output = BTreeMap<TopicPartition, i64>;
+
+    fn request(&self, _version: i16) -> Result<OffsetForLeaderEpochRequest, ProtocolFault> {
+        let entries = self.epochs.iter().map(|(id, epoch)| {
+            (
+                id,
+                OffsetForLeaderPartition::default()
+                    .with_partition(id.partition)
+                    .with_leader_epoch(*epoch),
+            )
+        });
+        let topics = entries_by_topic(entries).into_iter().map(|(topic, partitions)| {
+            OffsetForLeaderTopic::default()
+                .with_topic(topic_name(topic))
+                .with_partitions(partitions)
+        });
+        Ok(OffsetForLeaderEpochRequest::default()
+            .with_replica_id(CONSUMER)
+            .with_topics(topics.collect()))
+    }
+
+    fn read(&self, response: OffsetForLeaderEpochResponse) -> Result<Self::Output, Refusal> {
+        check_names(
+            response
+                .topics
+                .iter()
+                .map(|topic| (&topic.topic.0, topic.partitions.len())),
+        )?;
+
+        let mut ends = BTreeMap::new();
+        for topic in &response.topics {
+            for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
+                ends.insert(
+                    TopicPartition::new(topic.topic.to_string(), partition.partition),
+                    partition.end_offset,
+                );
+            }
+        }
+        Ok(ends)
+    }
+
+    fn throttle_ms(response: &OffsetForLeaderEpochResponse) -> i32 {
+        response.throttle_time_ms
+    }
+}
