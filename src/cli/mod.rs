@@ -199,7 +199,7 @@ fn dispatch(chosen: Command) -> ExitCode {
         Command::Verify(args) => block_on(false, verify::run(args)),
         Command::AclSync(args) => block_on(false, acl_sync::run(args)),
         Command::MirrorCopy(args) => block_on(true, mirror_copy::run(args)),
-        Command::NodeInit(args) => block_on(false, async { exit(node_init::run(args).await) }),
+        Command::NodeInit(args) => block_on(false, init_node(args)),
         Command::NodeTuning(args) => block_on(false, node_tuning::run(args)),
         Command::Probe(args) => block_on(false, probe::run(args)),
         Command::WorkerProbe(args) => block_on(false, worker_probe::run(args)),
@@ -238,5 +238,12 @@ fn block_on(threads: bool, future: impl Future<Output = ExitCode>) -> ExitCode {
             eprintln!("productionkafka: start a runtime: {error}");
             ExitCode::FAILURE
         }
+    }
+}
+
+async fn init_node(args: node_init::Args) -> ExitCode {
+    match node_init::run(args).await {
+        Err(node_init::NodeInitError::StartBlocked(_)) => crate::model::start_check::BLOCKED_EXIT_CODE.into(),
+        result => exit(result),
     }
 }

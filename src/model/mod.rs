@@ -28,6 +28,7 @@ pub mod properties;
 pub mod quantities;
 pub mod remaining_objects;
 pub mod similar_names;
+pub mod start_check;
 pub mod validate;
 pub mod version;
 pub mod volumes;

@@ -6,7 +6,7 @@
 use super::NodeVolume;
 use super::listener_changes::ListenerRecords;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Key in the ConfigMap of the cluster state.
 pub const KEY: &str = "observed.json";
@@ -23,6 +23,22 @@ pub struct ObservedState {
     pub volumes_in_use: BTreeMap<i32, Vec<NodeVolume>>,
     /// The listeners that clients may use.
     pub listeners: ListenerRecords,
+    /// The PVCs with which each broker was last ready.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub served_claims: BTreeMap<i32, Vec<ServedClaim>>,
+    /// Brokers with a PVC that was created again since then, empty or from a snapshot.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub recreated_claims: BTreeSet<i32>,
+    /// Brokers that a user has allowed to start although other replicas may lose records.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub loss_accepted: BTreeSet<i32>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServedClaim {
+    pub generation: u32,
+    /// Only the end of the uid, so that the ConfigMap has room for thousands.
+    pub uid: String,
 }
 
 /// A rolling update that has halted, until its node is healthy again.

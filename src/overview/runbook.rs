@@ -14,6 +14,7 @@ pub enum Runbook {
     Deletion,
     Disaster,
     DiskFull,
+    LostReplicas,
     Mirror,
     NetworkBusy,
     OperatorDown,

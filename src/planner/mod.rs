@@ -5,6 +5,7 @@
 pub mod acl;
 pub(crate) mod broker_config;
 pub(crate) mod broker_config_difference;
+pub mod broker_start;
 pub mod capacity;
 pub mod cluster;
 pub mod credential_rotation;

@@ -80,6 +80,7 @@ pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
         .collect();
     children.push(startup_config::config_map(
         input.cluster,
+        crate::model::start_check::StartCheck::of(input.cluster, input.state).as_ref(),
         &input.addresses.node_addresses,
     ));
     children.extend(services::services(input.cluster, input.state));

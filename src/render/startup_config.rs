@@ -10,6 +10,7 @@
 use super::labels::{self, Component};
 use super::server_properties::cleaner_buffer;
 use super::{DesiredObject, ObjectKind};
+use crate::model::start_check::{self, StartCheck};
 use crate::model::{Cluster, dynamic_config, properties};
 use k8s_openapi::api::core::v1::ConfigMap;
 use std::collections::BTreeMap;
@@ -24,7 +25,11 @@ const CLEANERS: &str = "log.cleaner.threads";
 /// Each cleaner thread needs more than this number of bytes of the buffer, or Kafka doesn't start.
 const CLEANER_MIB: u64 = 1 << 20;
 
-pub(super) fn config_map(cluster: &Cluster, node_addresses: &BTreeMap<String, String>) -> DesiredObject {
+pub(super) fn config_map(
+    cluster: &Cluster,
+    check: Option<&StartCheck>,
+    node_addresses: &BTreeMap<String, String>,
+) -> DesiredObject {
     let mut data = BTreeMap::from([(FILE.to_owned(), properties::text(&values(cluster)))]);
     if !node_addresses.is_empty() {
         data.insert(
@@ -32,6 +37,13 @@ pub(super) fn config_map(cluster: &Cluster, node_addresses: &BTreeMap<String, St
             serde_json::to_string(node_addresses).unwrap_or_default(),
         );
     }
+    if let Some(check) = check {
+        data.insert(
+            start_check::FILE.to_owned(),
+            serde_json::to_string(check).unwrap_or_default(),
+        );
+    }
+
     let name = cluster.names.starting();
     let object = ConfigMap {
         metadata: labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Node)),
@@ -71,7 +83,7 @@ mod tests {
     fn text(config: &[(&str, &str)]) -> String {
         let mut cluster = valid_cluster();
         cluster.config = config.iter().map(|(k, v)| ((*k).into(), (*v).into())).collect();
-        let map = config_map(&cluster, &BTreeMap::new()).body;
+        let map = config_map(&cluster, None, &BTreeMap::new()).body;
         map["data"][FILE].as_str().unwrap().to_owned()
     }
 

@@ -44,6 +44,10 @@ pub enum NodeInitError {
     },
     #[error("{0}")]
     Refused(Box<FormatRejection>),
+    #[error("{0}")]
+    StartBlocked(String),
+    #[error("connect to the other brokers")]
+    Certificate(#[source] Box<dyn std::error::Error + Send + Sync>),
     #[error("make this controller the only voter")]
     SoleVoter(#[from] crate::unsafe_recovery::sole_voter::SoleVoterError),
     #[error(

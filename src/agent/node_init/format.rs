@@ -123,11 +123,15 @@ fn uuid_of(text: &str) -> Option<uuid::Uuid> {
     uuid::Uuid::from_slice(&bytes).ok()
 }
 
+pub(super) fn read_config(file: &Path) -> Result<NodeConfig, NodeInitError> {
+    let path = || file.to_owned();
+    let text = fs::read_to_string(file).map_err(|source| NodeInitError::ReadConfig { path: path(), source })?;
+    NodeConfig::from_properties(&Properties::parse(&text))
+        .map_err(|source| NodeInitError::Config { path: path(), source })
+}
+
 fn gather(args: &FormatArgs) -> Result<Facts, NodeInitError> {
-    let path = || args.config.clone();
-    let text = fs::read_to_string(&args.config).map_err(|source| NodeInitError::ReadConfig { path: path(), source })?;
-    let config = NodeConfig::from_properties(&Properties::parse(&text))
-        .map_err(|source| NodeInitError::Config { path: path(), source })?;
+    let config = read_config(&args.config)?;
     Ok(Facts {
         node_id: args.node_id,
         cluster_id: args.cluster_id.clone(),

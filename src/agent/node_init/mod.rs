@@ -21,6 +21,9 @@ mod log_directories;
 mod node_address;
 mod prepare;
 mod properties;
+mod replica_check;
+mod segments;
+mod start;
 mod storage_tool;
 #[cfg(test)]
 mod tests;
@@ -46,6 +49,9 @@ pub async fn run(args: Args) -> Result<(), NodeInitError> {
     match args.command {
         Command::Prepare(args) => prepare::run(&args),
         Command::Format(args) => format::run(&args).await,
-        Command::Configure(args) => configure::run(&args).await,
+        Command::Configure(args) => {
+            configure::run(&args).await?;
+            start::wait(&args).await
+        }
     }
 }

@@ -63,17 +63,22 @@ pub(crate) async fn read(path: &Path) -> Result<Vec<u8>, ProbeError> {
     })
 }
 
-pub(crate) async fn client(args: &Args, endpoint: Endpoint) -> Result<KafkaClient, ProbeError> {
-    let pem = read(&args.tls.join("node.pem")).await?;
+/// Mutual TLS with the node's certificate in this directory.
+pub(crate) async fn transport(dir: &Path) -> Result<Transport, ProbeError> {
+    let pem = read(&dir.join("node.pem")).await?;
     let identity = ClientIdentity {
-        ca: read(&args.tls.join("cluster-ca.crt")).await?,
+        ca: read(&dir.join("cluster-ca.crt")).await?,
         key: Secret::new(pem.clone()),
         chain: pem,
     };
     let config = identity.client_config().map_err(|source| ProbeError::Tls {
-        dir: args.tls.clone(),
+        dir: dir.to_owned(),
         source,
     })?;
+    Ok(Transport::Tls(config))
+}
+
+pub(crate) async fn client(args: &Args, endpoint: Endpoint) -> Result<KafkaClient, ProbeError> {
     let options = ClientOptions {
         client_id: "productionkafka-probe".to_owned(),
         call_timeout: GREETING_LIMIT,
@@ -87,7 +92,7 @@ pub(crate) async fn client(args: &Args, endpoint: Endpoint) -> Result<KafkaClien
         brokers: vec![endpoint.clone()],
         controllers: vec![endpoint],
     };
-    Ok(KafkaClient::new(Transport::Tls(config), endpoints, options))
+    Ok(KafkaClient::new(transport(&args.tls).await?, endpoints, options))
 }
 
 /// The node's id and roles.

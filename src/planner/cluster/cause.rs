@@ -64,12 +64,15 @@ pub enum Cause {
     /// A broker has no address for a listener yet.
     /// Check the events of its Service.
     AddressPending,
-    /// Restarted nodes aren't ready and in sync yet.
-    /// Wait.
-    Rolling,
     /// A node can't run.
     /// Fix the cause that the message quotes.
     NodesFailing,
+    /// A broker doesn't start, because other replicas would lose records, or its volume is full.
+    /// See [lost replicas](runbooks/lost-replicas.md) or [full disks](runbooks/disk-full.md).
+    StartBlocked,
+    /// Restarted nodes aren't ready and in sync yet.
+    /// Wait.
+    Rolling,
     /// Kubernetes rejects the pod of a node.
     /// Change the quota or policy that the message quotes.
     PodRejected,
@@ -80,7 +83,7 @@ pub enum Cause {
     /// Check network policies and certificates.
     KafkaNotObserved,
     /// Partitions have no leader.
-    /// Start the brokers that have their replicas.
+    /// Start the brokers that have their replicas, or [elect others](runbooks/lost-replicas.md).
     PartitionsOffline,
     /// The Service of a listener has no ready endpoint.
     /// Check the labels and the readiness of the brokers' pods.
@@ -206,7 +209,9 @@ impl Cause {
             | Self::KafkaNotObserved
             | Self::PartitionsOffline
             | Self::ListenerUnreachable => row(WAIT, Effect::None, UNREADY),
-            Self::QuorumLost | Self::NodesFailing | Self::PodRejected => row(FIX, Effect::None, UNREADY),
+            Self::QuorumLost | Self::NodesFailing | Self::StartBlocked | Self::PodRejected => {
+                row(FIX, Effect::None, UNREADY)
+            }
             Self::RolloutHalted => row(FIX, Effect::Stalls, READY),
             Self::EvictionBlocked
             | Self::BrokersUnknown

@@ -2,6 +2,7 @@
 //!
 //! This module must not decide whether a failing pod stops a rolling update: the planner does.
 
+use crate::model::start_check::BLOCKED_EXIT_CODE;
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, PodStatus};
 
 /// Waiting reasons of a container that is still starting normally.
@@ -39,6 +40,21 @@ pub fn unstartable(status: &PodStatus) -> bool {
         before.is_none() && reason.is_some_and(|reason| !ON_ITS_WAY.contains(&reason))
     };
     all(status).any(never_ran)
+}
+
+/// Why the check before the start of Kafka waits. The container ends once with the reason, and then checks again and again.
+pub fn start_blocked(status: &PodStatus) -> Option<String> {
+    let mut containers = status.container_statuses.iter().flatten();
+    let kafka = containers.find(|container| container.name == "kafka")?;
+    let ended = kafka
+        .state
+        .iter()
+        .chain(&kafka.last_state)
+        .find_map(|state| state.terminated.as_ref())?;
+    if kafka.started == Some(true) || ended.exit_code != i32::from(BLOCKED_EXIT_CODE) {
+        return None;
+    }
+    Some(ended.message.as_ref()?.chars().take(500).collect())
 }
 
 /// Whether the container has just ended, and that isn't part of a crash loop.

@@ -1,6 +1,7 @@
 //! What decisions need to know about a Kafka pod, taken from the watch. The rest of the pod isn't remembered.
 
 use super::container_status;
+use crate::model::start_check::ACCEPT_DATA_LOSS;
 use crate::model::version::KAFKA_VERSION;
 use crate::render::{LISTENERS, labels};
 use k8s_openapi::api::core::v1::{ContainerState, Pod, PodSpec, PodStatus};
@@ -60,6 +61,9 @@ pub struct KafkaPod {
     pub trouble: Option<String>,
     /// Kubernetes can't start one of its containers, for example because the image doesn't exist.
     pub unstartable: bool,
+    /// Why the pod's own check doesn't let Kafka start.
+    pub start_blocked: Option<String>,
+    pub accepts_data_loss: bool,
 }
 
 impl KafkaPod {
@@ -106,6 +110,8 @@ impl KafkaPod {
             waiting: status.and_then(unscheduled).filter(|why| is_on_its_way(why)),
             trouble: status.and_then(trouble),
             unstartable: status.is_some_and(container_status::unstartable),
+            start_blocked: status.and_then(container_status::start_blocked),
+            accepts_data_loss: annotation(ACCEPT_DATA_LOSS).is_some_and(|value| value == "true"),
         }
     }
 

@@ -61,6 +61,11 @@ fn phase(pod: &Pod, lost: Option<String>, recovery: Recovery, created: Timestamp
         .flatten()
         .find(|status| status.name == KAFKA);
     let running = kafka.and_then(|status| Some((status, status.state.as_ref()?.running.as_ref()?)));
+    if !matches!(recovery, Recovery::Progressing { .. }) && container_status::start_blocked(status).is_some() {
+        // The revision isn't the cause, so this pod neither halts a rolling update nor is replaced by one.
+        return Phase::Starting { since: now, recovery };
+    }
+
     match running {
         Some((container, running)) => match ready_since(status) {
             Some(since) => Phase::Ready {

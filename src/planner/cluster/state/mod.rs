@@ -1,6 +1,7 @@
 //! Decides the cluster state that the objects are rendered from: node ids, zones, volumes, and the listeners that stay open.
 
 pub mod lost;
+mod served_claims;
 pub mod unbound_volumes;
 pub mod volumes_in_use;
 
@@ -53,6 +54,7 @@ pub fn plan_volumes(view: KubernetesView<'_>, claims: &[Claim], live: &ObjectRea
     let mut state = view.state.clone();
     let mut notes = unbound_volumes::replace(view.cluster, &mut state, claims, live)?;
     notes.extend(volumes_in_use::follow(view.cluster, &mut state, view.watched, live)?);
+    served_claims::follow(view.cluster, &mut state, view.watched);
     Ok(StatePlan { state, notes })
 }
 

@@ -1,7 +1,7 @@
 //! Finds all causes that apply to a cluster. Their order doesn't matter here.
 
 use super::verdict::Verdict;
-use super::{capacity, conditions, quorum, upgradeable};
+use super::{capacity, conditions, nodes, quorum, upgradeable};
 use crate::api::{
     ConditionStatus, NodePhase, NodeStatus, ProductionKafkaStatus, RebalancePhase, RebalanceStatus, RolloutPhase,
 };
@@ -135,7 +135,10 @@ fn of_quorum(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Not
 fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {
     let restarting = restarting(input, status);
     let is_down = |node: &&NodeStatus| node.phase != NodePhase::Running && !restarting.contains(&node.id);
+    let pod_of = |node: &NodeStatus| input.snapshot.pods.iter().find(|pod| pod.name == node.pod);
+    let is_blocked = |pod| nodes::start_blocked(input, pod).is_some();
     let cause = |node: &NodeStatus| match (node.phase, input.snapshot.delays.get(&node.pod)) {
+        (NodePhase::Failing, _) if pod_of(node).is_some_and(is_blocked) => Cause::StartBlocked,
         (NodePhase::Failing, _) => Cause::NodesFailing,
         (NodePhase::Missing, Some(delay)) if delay.rejected.is_some() => Cause::PodRejected,
         _ => Cause::NodesStarting,

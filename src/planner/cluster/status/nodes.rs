@@ -85,6 +85,9 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
             None => (NodePhase::Pending, Some("the pod is being deleted".into())),
         };
     }
+    if let Some(why) = start_blocked(input, pod) {
+        return (NodePhase::Failing, Some(why.clone()));
+    }
     if !pod.running {
         if let Some(trouble) = &pod.trouble {
             return (NodePhase::Failing, Some(with_zone(trouble, node, pod)));
@@ -117,6 +120,14 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
         .and_then(|settings| settings.rejected_by(node.id));
     let message = leaving.map(|disk| restart_input::deleted_claim_message(&disk.claim));
     (NodePhase::Running, message.or(settings.map(str::to_owned)))
+}
+
+/// The pod keeps the message until Kafka has started, but a log recovery shows that the block has ended.
+pub(super) fn start_blocked<'a>(input: &ClusterInput, pod: &'a KafkaPod) -> Option<&'a String> {
+    match input.snapshot.delays.get(&pod.name).map(|delay| delay.recovery) {
+        Some(Recovery::Progressing { .. }) => None,
+        _ => pod.start_blocked.as_ref(),
+    }
 }
 
 /// Why a pod doesn't run yet. If it waits for its volume for longer than usual, the scheduler doesn't say why there is no

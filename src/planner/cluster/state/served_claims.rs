@@ -1,0 +1,69 @@
+//! Notices PVCs that were created again. A broker can see that a volume is empty, but not that it is an older snapshot.
+
+use crate::model::observed_state::ServedClaim;
+use crate::model::{Cluster, ClusterState, Node};
+use crate::planner::cluster::snapshot::objects::WatchedObjects;
+use crate::render::ObjectKind;
+use std::collections::{BTreeMap, BTreeSet};
+
+const UID_CHARACTERS: usize = 12;
+
+pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObjects) {
+    let claims = watched.of_kind(ObjectKind::PersistentVolumeClaim);
+    let uids: BTreeMap<&str, &str> = claims.map(|claim| (claim.name.as_str(), claim.uid.as_str())).collect();
+
+    let mut served = BTreeMap::new();
+    let mut recreated = BTreeMap::new();
+    let mut loss_accepted = BTreeSet::new();
+    for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
+        let pod = watched.pod(node).filter(|pod| !pod.terminating);
+        if pod.is_some_and(|pod| pod.accepts_data_loss && pod.start_blocked.is_some()) {
+            loss_accepted.insert(node.id);
+        }
+
+        let current = current_claims(node, state, &uids);
+        let assigned = node.disks.iter().map(|disk| &disk.claim);
+        if pod.is_some_and(|pod| pod.ready && pod.claims.iter().eq(assigned))
+            && let Some(current) = current
+        {
+            served.insert(node.id, current);
+        } else if let Some(before) = state.observed.served_claims.get(&node.id) {
+            if let Some(current) = current
+                && is_recreated(before, &current)
+            {
+                recreated.insert(node.id, current);
+            }
+            served.insert(node.id, before.clone());
+        }
+    }
+
+    // After a restore of all brokers, none has newer records that the others could wait for.
+    if recreated.len() == served.len() {
+        served = std::mem::take(&mut recreated);
+    }
+    state.observed.served_claims = served;
+    state.observed.recreated_claims = recreated.into_keys().collect();
+    state.observed.loss_accepted = loss_accepted;
+}
+
+/// `None` while one of them is missing.
+fn current_claims(node: &Node<'_>, state: &ClusterState, uids: &BTreeMap<&str, &str>) -> Option<Vec<ServedClaim>> {
+    let mut claims = Vec::new();
+    for (mounted, volume) in node.disks.iter().zip(&state.disks.get(&node.id)?.disks) {
+        let uid = uids.get(mounted.claim.as_str())?;
+        let uid = uid.get(uid.len().saturating_sub(UID_CHARACTERS)..)?.to_owned();
+        claims.push(ServedClaim {
+            generation: volume.generation,
+            uid,
+        });
+    }
+    Some(claims)
+}
+
+/// A PVC of another generation is one that the operator has created, and is empty.
+fn is_recreated(before: &[ServedClaim], current: &[ServedClaim]) -> bool {
+    before
+        .iter()
+        .zip(current)
+        .any(|(before, current)| before.generation == current.generation && before.uid != current.uid)
+}
