@@ -69,6 +69,8 @@ enum Command {
     Renew(EditArgs),
     /// Give a node empty volumes, if the other nodes have all its data.
     Replace(cluster::replace::Args),
+    /// Compare the replicas of offline partitions, and elect those with the most records.
+    Elect(cluster::elect::Args),
     /// Run Kafka's own tools in a temporary pod, as a temporary user.
     Shell(cluster::shell::Args),
     /// Write an archive for support, with resources, events and logs, and without Secrets.
@@ -175,6 +177,7 @@ fn dispatch(chosen: Command) -> ExitCode {
         Command::Groups(args) => finish(cluster::groups::run(args)),
         Command::Logs(args) => finish(cluster::logs::run(args)),
         Command::Replace(args) => finish(cluster::replace::run(args)),
+        Command::Elect(args) => finish(cluster::elect::run(args)),
         Command::Shell(args) => finish(cluster::shell::run(args)),
         Command::Report(args) => finish(cluster::report::run(args)),
         Command::Completion(args) => print(completion::script(&args, command())),

@@ -53,6 +53,7 @@ pub fn first_step(runbook: Runbook, status: &ProductionKafkaStatus) -> Option<St
     Some(match runbook {
         Runbook::BrokerFailure => format!("logs --node {}", down?.id),
         Runbook::UnderReplicatedPartitions => "topics --under-replicated".into(),
+        Runbook::LostReplicas => "elect".into(),
         Runbook::QuorumLoss => "quorum".into(),
         Runbook::ConsumerLag => "groups --lagging".into(),
         Runbook::DiskFull => "topics".into(),

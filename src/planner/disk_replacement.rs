@@ -18,7 +18,7 @@ pub struct DiskReplacement<'a> {
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum ReplacementObstacle {
     #[error(
-        "no other broker has all records of partition {0}, so they would be lost: start its other replicas, or raise the replication factor"
+        "no other broker has all records of partition {0}, so they would be lost: if it is offline, run `elect`; otherwise wait for its other replicas, or raise the replication factor"
     )]
     OnlyCopy(String),
     #[error(

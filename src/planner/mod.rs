@@ -24,3 +24,4 @@ pub mod security_controls;
 pub mod teams;
 pub mod topic;
 pub mod topic_config;
+pub mod unclean_election;

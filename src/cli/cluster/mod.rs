@@ -1,6 +1,7 @@
 //! The commands that inspect and operate one running `ProductionKafka`, with the caller's own permissions.
 
 pub mod edit;
+pub mod elect;
 pub mod groups;
 pub mod logs;
 pub mod replace;

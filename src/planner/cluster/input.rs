@@ -94,6 +94,13 @@ impl ClusterInput {
             && !self.snapshot.addresses.missing(&self.cluster, &self.state).is_empty()
     }
 
+    /// A command of the kubectl plugin for this cluster, as messages quote it.
+    pub fn command(&self, subcommand: &str, flags: &str) -> String {
+        let names = &self.cluster.names;
+        let line = format!("{subcommand} {} -n {} {flags}", names.cluster, names.namespace);
+        format!("`kubectl productionkafka {}`", line.trim_end())
+    }
+
     pub fn annotation(&self, name: &str) -> Option<&str> {
         self.resource.annotations().get(name).map(String::as_str)
     }

@@ -83,20 +83,27 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
     let all = [
         of_quorum(input, status),
         of_nodes(input, status),
-        of_partitions(status),
+        of_partitions(input, status),
         capacity::full_volumes(input),
     ];
     all.into_iter().flatten().chain(others).collect()
 }
 
-fn of_partitions(status: &ProductionKafkaStatus) -> Option<Notice> {
+fn of_partitions(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {
     let cause = match &status.replication {
         None => Cause::KafkaNotObserved,
         Some(partitions) if partitions.offline > 0 => Cause::PartitionsOffline,
         Some(partitions) if partitions.under_replicated > 0 => Cause::UnderReplicated,
         Some(_) => return None,
     };
-    Some(cause.with(conditions::fully_replicated(status.replication.as_ref()).message))
+    let message = conditions::fully_replicated(status.replication.as_ref()).message;
+    if cause == Cause::PartitionsOffline {
+        return Some(cause.with(format!(
+            "{message}; {} shows what they wait for",
+            input.command("elect", "")
+        )));
+    }
+    Some(cause.with(message))
 }
 
 fn of_quorum(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {

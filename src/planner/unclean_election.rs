@@ -1,0 +1,143 @@
+//! Chooses the next leader of a partition that has no in-sync replica left.
+
+use super::broker_start::WaitingReplicas;
+use crate::kafka::{PartitionState, ReplicaLogs};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+pub struct ElectionInput {
+    pub running: ReplicaLogs,
+    /// What the brokers whose start is blocked have on their volumes.
+    pub waiting: BTreeMap<i32, WaitingReplicas>,
+    /// Brokers whose records the user abandons.
+    pub abandoned: BTreeSet<i32>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "action", rename_all = "camelCase")]
+pub enum Election {
+    Elect {
+        broker: i32,
+    },
+    /// The last leader has its records, and only other partitions keep it from starting.
+    NotNeeded {
+        broker: i32,
+    },
+    /// This broker doesn't run, and may have more records than those that do.
+    WaitFor {
+        broker: i32,
+    },
+    /// Kafka would elect the last leader whatever is requested, and it has fewer records than another replica.
+    RestartFirst {
+        broker: i32,
+    },
+    NoReplicaRuns,
+}
+
+impl ElectionInput {
+    pub fn end_offset(&self, partition: &PartitionState, broker: i32) -> Option<i64> {
+        let id = partition.id();
+        match self.running.get(&id).and_then(|logs| logs.get(&broker)) {
+            Some(log) => Some(log.end.offset),
+            None => Some(self.waiting.get(&broker)?.get(&id.to_string())?.end_offset),
+        }
+    }
+
+    pub fn choose(&self, partition: &PartitionState) -> Election {
+        let id = partition.id();
+        let last_leader = partition.waits_for();
+        if let Some(broker) = last_leader
+            && !self.abandoned.contains(&broker)
+            && let Some(replica) = self
+                .waiting
+                .get(&broker)
+                .and_then(|replicas| replicas.get(&id.to_string()))
+            && !replica.blocks_start
+        {
+            return Election::NotNeeded { broker };
+        }
+
+        let running = self.running.get(&id).cloned().unwrap_or_default();
+        let Some((&best, log)) = running
+            .iter()
+            .max_by_key(|(broker, log)| (log.end, Some(**broker) == last_leader))
+        else {
+            return Election::NoReplicaRuns;
+        };
+
+        let mut stopped = partition
+            .replicas
+            .iter()
+            .filter(|broker| !running.contains_key(broker) && !self.abandoned.contains(broker));
+        if let Some(&broker) = stopped.find(|broker| {
+            self.end_offset(partition, **broker)
+                .is_none_or(|end| end > log.end.offset)
+        }) {
+            return Election::WaitFor { broker };
+        }
+
+        let has_eligible = partition.elr.as_ref().is_some_and(|elr| !elr.is_empty());
+        match last_leader {
+            Some(broker) if broker != best && running.contains_key(&broker) && !has_eligible => {
+                Election::RestartFirst { broker }
+            }
+            _ => Election::Elect { broker: best },
+        }
+    }
+}
+
+/// An unclean election takes the first replica that runs, so the chosen one has to be the first.
+pub fn with_first(replicas: &[i32], leader: i32) -> Vec<i32> {
+    let mut replicas = replicas.to_vec();
+    replicas.sort_by_key(|broker| *broker != leader);
+    replicas
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::planner::broker_start::WaitingReplica;
+    use crate::planner::broker_start::tests::{logs, offline};
+
+    #[test]
+    fn the_newest_log_is_elected_unless_a_stopped_broker_may_have_more() {
+        let waiting = |end_offset, blocks_start| {
+            [(
+                1,
+                [(
+                    "a-0".to_owned(),
+                    WaitingReplica {
+                        end_offset,
+                        blocks_start,
+                    },
+                )]
+                .into(),
+            )]
+            .into()
+        };
+        let both = [(2, 4, 100), (3, 4, 50)];
+
+        for (running, waiting, abandoned, expected) in [
+            (&both[..], waiting(0, true), vec![], Election::Elect { broker: 2 }),
+            (
+                &[(2, 4, 100), (3, 5, 90)],
+                waiting(0, true),
+                vec![],
+                Election::Elect { broker: 3 },
+            ),
+            (&both, waiting(110, false), vec![], Election::NotNeeded { broker: 1 }),
+            (&both[1..], waiting(0, true), vec![], Election::WaitFor { broker: 2 }),
+            (&both[1..], waiting(60, true), vec![2], Election::WaitFor { broker: 1 }),
+            (&both, BTreeMap::new(), vec![], Election::WaitFor { broker: 1 }),
+            (&both, BTreeMap::new(), vec![1], Election::Elect { broker: 2 }),
+            (&[], BTreeMap::new(), vec![1], Election::NoReplicaRuns),
+        ] {
+            let input = ElectionInput {
+                running: logs(running),
+                waiting,
+                abandoned: abandoned.into_iter().collect(),
+            };
+            assert_eq!(input.choose(&offline()), expected, "{running:?}");
+        }
+    }
+}
