@@ -19,6 +19,7 @@ mod format_decision;
 mod kernel_limits;
 mod log_directories;
 mod node_address;
+mod own_vote;
 mod prepare;
 mod properties;
 mod replica_check;
@@ -51,7 +52,7 @@ pub async fn run(args: Args) -> Result<(), NodeInitError> {
         Command::Format(args) => format::run(&args).await,
         Command::Configure(args) => {
             configure::run(&args).await?;
-            start::wait(&args).await
+            start::prepare(&args).await
         }
     }
 }

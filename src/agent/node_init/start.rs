@@ -4,8 +4,10 @@
 //! checking, because in a crash loop the kubelet would delay the start by up to five minutes.
 
 use super::args::ConfigureArgs;
+use super::log_directories::METADATA_PARTITION;
+use super::properties::NodeConfig;
 use super::replica_check::{self, Comparison, ReplicaCheck};
-use super::{NodeInitError, format};
+use super::{NodeInitError, format, own_vote};
 use crate::model::start_check::{self, StartCheck};
 use crate::planner::broker_start::{REPORT_PREFIX, StartObstacle};
 use std::fs;
@@ -30,11 +32,18 @@ struct Block {
     details: String,
 }
 
-pub async fn wait(args: &ConfigureArgs) -> Result<(), NodeInitError> {
+pub async fn prepare(args: &ConfigureArgs) -> Result<(), NodeInitError> {
     let config = format::read_config(&args.to)?;
     // Only brokers have this file.
-    let Some(starting) = &args.starting else { return Ok(()) };
+    if let Some(starting) = &args.starting {
+        wait(args, &config, starting).await?;
+    }
 
+    let path = config.metadata_directory.join(METADATA_PARTITION);
+    own_vote::clear(&path, config.node_id).map_err(|source| NodeInitError::WriteConfig { path, source })
+}
+
+async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Result<(), NodeInitError> {
     // The pod's temporary volume outlives the container.
     let marker = args.to.with_file_name("start-blocked");
     let reported: Option<BlockReason> = fs::read_to_string(&marker).ok().and_then(|text| text.parse().ok());
@@ -45,7 +54,7 @@ pub async fn wait(args: &ConfigureArgs) -> Result<(), NodeInitError> {
         let cluster = read_start_check(&starting.with_file_name(start_check::FILE))?;
         let check = ReplicaCheck {
             broker: config.node_id.cast_signed(),
-            config: &config,
+            config,
             cluster: &cluster,
             was_behind,
             attempt,
