@@ -106,6 +106,11 @@ pub fn duration(text: &DurationText) -> Option<Duration> {
         .map(Duration::from_secs)
 }
 
+/// Like [`bytes`], for a text that isn't a field of a resource.
+pub fn parse_bytes(text: &str) -> Option<u64> {
+    bytes(&Quantity(text.to_owned()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

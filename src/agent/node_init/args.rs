@@ -76,6 +76,33 @@ pub struct ConfigureArgs {
     pub to: PathBuf,
 }
 
+#[derive(Clone, Debug, Parser)]
+pub struct TrimArgs {
+    /// The topic whose oldest records are deleted.
+    #[arg(long, value_parser = application_topic)]
+    pub topic: String,
+    /// How much of each partition stays at least, for example 1Gi.
+    #[arg(long, value_parser = size, value_name = "SIZE")]
+    pub keep: u64,
+    /// Delete. Without it, the command only shows what it would delete.
+    #[arg(long)]
+    pub yes: bool,
+    /// The broker's configuration.
+    #[arg(long, default_value = "/etc/kafka/operator/server.properties")]
+    pub config: PathBuf,
+}
+
+fn application_topic(name: &str) -> Result<String, &'static str> {
+    if name.starts_with("__") {
+        return Err("the oldest records of an internal topic are still needed");
+    }
+    Ok(name.to_owned())
+}
+
+fn size(text: &str) -> Result<u64, &'static str> {
+    crate::model::quantities::parse_bytes(text).ok_or("write a size such as 500Mi")
+}
+
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     let duration: jiff::SignedDuration = text.parse().map_err(|error: jiff::Error| error.to_string())?;
     Duration::try_from(duration).map_err(|_| "the duration is negative".to_owned())

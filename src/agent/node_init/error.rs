@@ -48,6 +48,14 @@ pub enum NodeInitError {
     StartBlocked(String),
     #[error("connect to the other brokers")]
     Certificate(#[source] Box<dyn std::error::Error + Send + Sync>),
+    #[error("no full volume has older segments of topic {topic} than --keep asks for; on other volumes, use retention")]
+    NothingToTrim { topic: String },
+    #[error("delete segments in {path}")]
+    Trim {
+        path: PathBuf,
+        #[source]
+        source: std::io::Error,
+    },
     #[error("make this controller the only voter")]
     SoleVoter(#[from] crate::unsafe_recovery::sole_voter::SoleVoterError),
     #[error(

@@ -5,7 +5,7 @@
 //! node. It passes no directory ids except those of the initial voters. A controller that lost its disk never becomes a
 //! voter this way (see `format_decision`). `configure` runs in the Kafka container before each start of Kafka.
 
-use args::{ConfigureArgs, FormatArgs, PrepareArgs};
+use args::{ConfigureArgs, FormatArgs, PrepareArgs, TrimArgs};
 use clap::Subcommand;
 pub use error::NodeInitError;
 
@@ -28,6 +28,7 @@ mod start;
 mod storage_tool;
 #[cfg(test)]
 mod tests;
+mod trim;
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct Args {
@@ -43,12 +44,15 @@ enum Command {
     Format(Box<FormatArgs>),
     /// Write the configuration that Kafka starts with, if its files are those that the pod was created for.
     Configure(ConfigureArgs),
+    /// Delete the oldest segments of one topic from the full volumes of this broker.
+    Trim(TrimArgs),
 }
 
 /// Runs one step. If `format` fails, the error is also written to the termination log.
 pub async fn run(args: Args) -> Result<(), NodeInitError> {
     match args.command {
         Command::Prepare(args) => prepare::run(&args),
+        Command::Trim(args) => trim::run(&args),
         Command::Format(args) => format::run(&args).await,
         Command::Configure(args) => {
             configure::run(&args).await?;

@@ -7,7 +7,7 @@ use super::args::ConfigureArgs;
 use super::log_directories::METADATA_PARTITION;
 use super::properties::NodeConfig;
 use super::replica_check::{self, Comparison, ReplicaCheck};
-use super::{NodeInitError, format, own_vote};
+use super::{NodeInitError, format, own_vote, trim};
 use crate::model::start_check::{self, StartCheck};
 use crate::planner::broker_start::{REPORT_PREFIX, StartObstacle};
 use std::fs;
@@ -22,6 +22,7 @@ const TERMINATION_LOG: &str = "/dev/termination-log";
 
 #[derive(Clone, Copy, PartialEq, Eq, strum::Display, strum::EnumString)]
 enum BlockReason {
+    VolumeFull,
     FewerRecords,
     OtherBrokers,
 }
@@ -76,6 +77,18 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
 }
 
 async fn find_block(check: &ReplicaCheck<'_>) -> Result<Option<Block>, NodeInitError> {
+    // Kafka can run without its other volumes, but not without this one.
+    let directory = &check.config.metadata_directory;
+    if trim::is_full(directory) {
+        return Ok(Some(Block {
+            reason: BlockReason::VolumeFull,
+            message: format!(
+                "{} is full; enlarge the volume, or see docs/runbooks/disk-full.md",
+                directory.display()
+            ),
+            details: String::new(),
+        }));
+    }
     if !check.cluster.applies_to(check.broker) {
         return Ok(None);
     }

@@ -2,7 +2,7 @@
 //! after the cluster as if it weren't there.
 
 use super::findings::Findings;
-use crate::api::{ProductionKafka, Quantity, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS};
+use crate::api::{ProductionKafka, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS};
 use crate::model::quantities;
 use kube::ResourceExt;
 
@@ -55,5 +55,5 @@ fn path(name: &str) -> String {
 
 /// Parses a throttle, in bytes per second.
 pub fn throttle(text: &str) -> Option<u64> {
-    quantities::bytes(&Quantity(text.to_owned()))
+    quantities::parse_bytes(text)
 }
