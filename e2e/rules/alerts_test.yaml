@@ -504,3 +504,16 @@ tests:
         summary: backup stuck of kafka/orders is missing records
         description: Records expired before they were saved, or an object is damaged. status.problems names them.
         runbook_url: RUNBOOKS/backup.md
+- interval: 1m
+  input_series:
+  - series: 'productionkafka_cluster_data_lost{namespace="kafka",name="orders"}'
+    values: 1x10
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaDataLost
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, name: orders}
+      exp_annotations:
+        summary: kafka/orders has lost records
+        description: status.dataLoss names the partitions and offsets.
+        runbook_url: RUNBOOKS/lost-replicas.md

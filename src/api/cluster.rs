@@ -98,6 +98,9 @@ pub const REBALANCE_THROTTLE: &str = "productionkafka.dev/rebalance-throttle";
 /// start. Every node restarts twice.
 pub const RESERVE_PRINCIPALS: &str = "productionkafka.dev/reserve-principals";
 
+/// Annotation with a time. Losses that the operator has noticed until then leave the status.
+pub const ACKNOWLEDGE_DATA_LOSS: &str = "productionkafka.dev/acknowledge-data-loss";
+
 /// Of new clusters.
 pub fn default_version() -> String {
     "4.4.0".into()

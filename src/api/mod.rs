@@ -34,7 +34,8 @@ pub use availability::{HighAvailability, Rack};
 pub use backup::{BackupPods, KafkaBackup, KafkaBackupSpec, KafkaBackupStatus, ObjectStorage};
 pub use capacity::{BrokerLimits, Capacity, Workload};
 pub use cluster::{
-    ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS, default_version,
+    ACKNOWLEDGE_DATA_LOSS, ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS,
+    default_version,
 };
 pub use conditions::ConditionType;
 pub use connect::{
@@ -70,10 +71,10 @@ pub use security::{
     NetworkPolicySettings, Security, Tls, TlsVersion,
 };
 pub use status::{
-    AnsweredRestart, BrokerLoadStatus, CapacityStatus, Condition, ConditionStatus, LaggingGroup, ListenerStatus,
-    ObserverStatus, PartitionProblem, ProductionKafkaStatus, QuorumStatus, RebalanceGoal, RebalancePhase,
-    RebalanceStatus, ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus, TopicShare,
-    UpgradeStatus, VoterStatus,
+    AnsweredRestart, BrokerLoadStatus, CapacityStatus, Condition, ConditionStatus, DataLossStatus, LaggingGroup,
+    ListenerStatus, ObserverStatus, PartitionProblem, ProductionKafkaStatus, QuorumStatus, RebalanceGoal,
+    RebalancePhase, RebalanceStatus, ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus,
+    TopicShare, UpgradeStatus, VoterStatus,
 };
 pub use team::{Team, TeamResource};
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};

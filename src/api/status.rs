@@ -53,6 +53,8 @@ pub struct ProductionKafkaStatus {
     pub lagging_groups: Vec<LaggingGroup>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broker_load: Option<BrokerLoadStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_loss: Option<DataLossStatus>,
     /// Loggers whose levels the operator has set.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub loggers: Vec<String>,
@@ -78,6 +80,16 @@ impl ProductionKafkaStatus {
         let (ready, desired) = self.brokers.as_ref().filter(|_| self.omits_nodes())?.split_once('/')?;
         Some([ready.parse().ok()?, desired.parse().ok()?])
     }
+}
+
+/// The last loss of records or topics, until it is acknowledged.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct DataLossStatus {
+    /// When the operator noticed it (RFC 3339).
+    pub noticed_at: String,
+    /// What is lost at least.
+    pub message: String,
 }
 
 /// A standard condition (`metav1.Condition`).

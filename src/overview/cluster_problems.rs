@@ -27,6 +27,14 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         all.extend(unmet(ConditionType::FullyReplicated, Runbook::UnderReplicatedPartitions).filter(|_| !is_explained));
         all.extend(unmet(ConditionType::CertificatesValid, Runbook::CertificateExpiry));
         all.extend(unmet(ConditionType::CapacitySufficient, Runbook::DiskFull));
+        if cause != Some(Cause::DataLost) {
+            all.extend(
+                status
+                    .data_loss
+                    .iter()
+                    .map(|loss| of_cause(Cause::DataLost, &loss.message)),
+            );
+        }
         all.extend(filling_disk(resource, status));
         all.extend(load(resource, status));
         all.extend(lag(status));
@@ -53,7 +61,7 @@ pub fn first_step(runbook: Runbook, status: &ProductionKafkaStatus) -> Option<St
     Some(match runbook {
         Runbook::BrokerFailure => format!("logs --node {}", down?.id),
         Runbook::UnderReplicatedPartitions => "topics --under-replicated".into(),
-        Runbook::LostReplicas => "elect".into(),
+        Runbook::LostReplicas if status.replication.as_ref()?.offline > 0 => "elect".into(),
         Runbook::QuorumLoss => "quorum".into(),
         Runbook::ConsumerLag => "groups --lagging".into(),
         Runbook::DiskFull => "topics".into(),
@@ -88,7 +96,7 @@ fn of_cause(cause: Cause, message: &str) -> Diagnosis {
     match cause {
         C::QuorumLost | C::NoLeader | C::QuorumRecovering => is(Health::Critical).see(Runbook::QuorumLoss),
         C::PartitionsOffline => is(Health::Critical).see(Runbook::UnderReplicatedPartitions),
-        C::StartBlocked => is(Health::Critical).see(Runbook::LostReplicas),
+        C::StartBlocked | C::DataLost => is(Health::Critical).see(Runbook::LostReplicas),
         C::AuthorityLost => is(Health::Critical).see(Runbook::CertificateExpiry),
         C::IdentityLost | C::VolumesLost => is(Health::Critical).see(Runbook::Deletion),
         C::ListenerUnreachable => is(Health::Critical).see(Runbook::BrokerFailure),

@@ -194,6 +194,14 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.name }} was deleted, and is held"
       description: "Deletion protection holds it and Kafka runs on. The condition DeletionHeld says what lets it go."
       runbook_url: RUNBOOKS/deletion.md
+  - alert: KafkaDataLost
+    expr: productionkafka_cluster_data_lost == 1
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.name }} has lost records"
+      description: "status.dataLoss names the partitions and offsets."
+      runbook_url: RUNBOOKS/lost-replicas.md
   - alert: KafkaVolumeBeingDeleted
     expr: productionkafka_cluster_leaving_volumes > 0
     for: 5m

@@ -10,6 +10,7 @@ use super::snapshot::broker_load::LoadCache;
 use super::snapshot::consumer_lag::ConsumerLag;
 use super::snapshot::controller_log_ends::ControllerLogEnds;
 use super::snapshot::disk_usage::DiskUsage;
+use super::snapshot::high_watermarks::HighWatermarks;
 use super::snapshot::kafka::CachedClient;
 use super::snapshot::pending_resizes::Resizes;
 use super::snapshot::restart_requests::RestartRequests;
@@ -54,6 +55,7 @@ pub struct Observations {
     pub deleted_pvcs: BTreeSet<String>,
     pub disk_usage: DiskUsage,
     pub consumer_lag: ConsumerLag,
+    pub high_watermarks: HighWatermarks,
     pub broker_load: LoadCache,
     /// When the first certificate expires.
     pub certificates_until: Option<Timestamp>,

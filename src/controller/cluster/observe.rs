@@ -118,6 +118,8 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
         metrics::lags(context, &input.resource, &last.consumer_lag);
     }
     input.snapshot.consumer_lag.clone_from(&last.consumer_lag.groups);
+    last.high_watermarks.observe(admin.as_deref(), input).await;
+    input.snapshot.data_loss.clone_from(&last.high_watermarks.loss);
     last.broker_load.follow_pods(input);
     input.snapshot.broker_load.clone_from(&last.broker_load.brokers);
     last.certificates_until = input.snapshot.certificates.first_expiry;

@@ -111,6 +111,19 @@ async fn events(
     old: Option<&ProductionKafkaStatus>,
     new: &ProductionKafkaStatus,
 ) {
+    if let Some(loss) = &new.data_loss
+        && old.is_none_or(|old| old.data_loss != new.data_loss)
+    {
+        publish_event(
+            context,
+            resource,
+            EventType::Warning,
+            Cause::DataLost.reason(),
+            &loss.message,
+        )
+        .await;
+    }
+
     let rolls = new
         .rollout
         .as_ref()

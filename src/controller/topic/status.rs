@@ -5,6 +5,7 @@ use super::cache::TopicsCache;
 use super::reconciliation::{CHUNK, Reconciliation};
 use crate::api::{KafkaTopic, KafkaTopicStatus, TeamResource};
 use crate::controller::context::Context;
+use crate::controller::events::publish_event_of;
 use crate::controller::queue::requeue::SOON;
 use crate::controller::resource;
 use crate::error::ReconcileError;
@@ -12,6 +13,8 @@ use crate::k8s::{bulk, resource_status};
 use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::topic::{ExistingTopic, name_of};
 use crate::planner::topic_config;
+use kube::Resource as _;
+use kube::runtime::events::EventType;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,9 +39,33 @@ pub async fn write_all(
 ) -> Vec<(StatusUpdate, Result<(), ReconcileError>)> {
     let tasks = statuses.into_iter().map(|status| async move {
         let written = resource_status::write_status(context, status.topic.as_ref(), &status.status).await;
+        if written.is_ok() {
+            report_lost_topic(context, &status).await;
+        }
         (status, written)
     });
     bulk::send(tasks.collect()).await
+}
+
+/// The operator creates a missing topic again, and the resource is ready within seconds. Only the id shows the loss.
+async fn report_lost_topic(context: &Context, update: &StatusUpdate) {
+    let before = update.topic.status.as_ref().and_then(|status| status.topic_id.as_ref());
+    if let Some(id) = before
+        && before != update.status.topic_id.as_ref()
+    {
+        let note = format!(
+            "topic {} with the id {id} was deleted or lost, with all its records",
+            name_of(&update.topic)
+        );
+        publish_event_of(
+            context,
+            &update.topic.object_ref(&()),
+            EventType::Warning,
+            "TopicLost",
+            &note,
+        )
+        .await;
+    }
 }
 
 /// Writes the statuses that have changed, a limited number of them.

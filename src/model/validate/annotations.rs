@@ -2,7 +2,7 @@
 //! after the cluster as if it weren't there.
 
 use super::findings::Findings;
-use crate::api::{ProductionKafka, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS};
+use crate::api::{ACKNOWLEDGE_DATA_LOSS, ProductionKafka, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS};
 use crate::model::quantities;
 use kube::ResourceExt;
 
@@ -11,11 +11,13 @@ const SLOWEST: u64 = 1024 * 1024;
 
 pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
     let given = |key: &str| resource.annotations().get(key);
-    if let Some(text) = given(REBALANCE).filter(|text| text.parse::<jiff::Timestamp>().is_err()) {
-        findings.add(
-            path(REBALANCE),
-            format!("{text:?} isn't a time: write the time of the request, for example 2026-11-23T12:00:00Z"),
-        );
+    for name in [REBALANCE, ACKNOWLEDGE_DATA_LOSS] {
+        if let Some(text) = given(name).filter(|text| text.parse::<jiff::Timestamp>().is_err()) {
+            findings.add(
+                path(name),
+                format!("{text:?} isn't a time: write the time of the request, for example 2026-11-23T12:00:00Z"),
+            );
+        }
     }
     let too_slow = |text: &&String| throttle(text).is_none_or(|rate| rate < SLOWEST);
     if let Some(text) = given(REBALANCE_THROTTLE).filter(too_slow) {

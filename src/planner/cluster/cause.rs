@@ -142,6 +142,9 @@ pub enum Cause {
     /// A listener's former address is still open.
     /// Move clients to the new one.
     ListenerChanging,
+    /// Kafka has lost records or topics.
+    /// Tell their owners, and [acknowledge it](runbooks/lost-replicas.md#after-a-loss).
+    DataLost,
     /// The resource was deleted, and deletion protection keeps it.
     /// See [deletion](deletion-and-adoption.md#protection).
     DeletionHeld,
@@ -230,7 +233,7 @@ impl Cause {
                 row(WAIT, Effect::None, READY)
             }
             Self::VolumeDeleted | Self::Settled => row(ACT, Effect::None, READY),
-            Self::VolumeFull => row(FIX, Effect::None, READY),
+            Self::VolumeFull | Self::DataLost => row(FIX, Effect::None, READY),
             Self::AclsFailing => row(RETRY, Effect::None, READY),
         }
     }

@@ -31,6 +31,8 @@ pub struct ClusterReport {
     pub stalled: bool,
     /// The resource was deleted, and deletion protection blocks the deletion (condition `DeletionHeld`).
     pub deletion_held: bool,
+    /// Kafka has lost records, and nobody has acknowledged that.
+    pub data_lost: bool,
     /// PVCs that are being deleted.
     pub leaving_volumes: u64,
     /// The condition `CertificatesValid`; `None`: unknown.
@@ -90,7 +92,7 @@ pub struct Thresholds {
 type Read = fn(&ClusterReport) -> Option<u64>;
 
 /// Name after the prefix `productionkafka_`, help text, and source of the value.
-const GAUGES: [(&str, &str, Read); 34] = [
+const GAUGES: [(&str, &str, Read); 35] = [
     (
         "cluster_hibernated",
         "1 if no Kafka pod should run (spec.maintenance.hibernated)",
@@ -106,6 +108,11 @@ const GAUGES: [(&str, &str, Read); 34] = [
         "cluster_stalled",
         "1 if the resource must be corrected (condition Stalled)",
         |report| Some(u64::from(report.stalled)),
+    ),
+    (
+        "cluster_data_lost",
+        "1 from a loss of records until it is acknowledged (status.dataLoss)",
+        |report| Some(u64::from(report.data_lost)),
     ),
     (
         "cluster_deletion_held",

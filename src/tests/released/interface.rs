@@ -160,6 +160,7 @@ fn report(some: Option<u64>) -> ClusterReport {
         ready: true,
         stalled: true,
         deletion_held: true,
+        data_lost: true,
         leaving_volumes: 1,
         certificates_valid: Some(true),
         capacity_sufficient: Some(true),

@@ -5,6 +5,7 @@ pub mod broker_load;
 pub(crate) mod consumer_lag;
 pub(crate) mod controller_log_ends;
 pub(crate) mod disk_usage;
+pub mod high_watermarks;
 pub mod kafka;
 pub mod live;
 pub(crate) mod log_recovery;

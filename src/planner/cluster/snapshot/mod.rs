@@ -39,6 +39,8 @@ pub struct Snapshot {
     pub users: UsersReport,
     /// Lag of consumer groups in records.
     pub consumer_lag: Vec<(String, u64)>,
+    /// A loss that the status doesn't have yet.
+    pub data_loss: Option<crate::api::DataLossStatus>,
     pub broker_load: BTreeMap<i32, BrokerLoad>,
     /// Times of `kubectl rollout restart`, by name of the StatefulSet.
     pub restart_requests: BTreeMap<String, Timestamp>,

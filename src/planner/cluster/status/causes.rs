@@ -1,7 +1,7 @@
 //! Finds all causes that apply to a cluster. Their order doesn't matter here.
 
 use super::verdict::Verdict;
-use super::{capacity, conditions, nodes, quorum, upgradeable};
+use super::{capacity, conditions, data_loss, nodes, quorum, upgradeable};
 use crate::api::{
     ConditionStatus, NodePhase, NodeStatus, ProductionKafkaStatus, RebalancePhase, RebalanceStatus, RolloutPhase,
 };
@@ -78,6 +78,7 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         (Cause::ImageOfAnotherVersion, upgradeable::held_by_image(input)),
         (Cause::VolumeDeleted, deleted),
         (Cause::AclsFailing, acls),
+        (Cause::DataLost, status.data_loss.as_ref().map(data_loss::advice)),
         (Cause::ListenerChanging, listener),
     ]);
     let all = [

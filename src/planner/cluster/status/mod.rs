@@ -4,6 +4,7 @@ mod broker_load;
 mod capacity;
 pub mod causes;
 mod conditions;
+mod data_loss;
 mod hibernation;
 mod lag;
 mod nodes;
@@ -92,6 +93,7 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
         capacity: capacity::status(input, old.and_then(|old| old.capacity.as_ref())),
         rebalance: report.rebalance.clone().or_else(|| old?.rebalance.clone()),
         lagging_groups: lag::lagging(&input.snapshot.consumer_lag, &input.resource.spec.monitoring.thresholds),
+        data_loss: data_loss::status(input),
         broker_load: broker_load::status(input),
         loggers: loggers.or(old.map(|old| &old.loggers)).cloned().unwrap_or_default(),
         ..ProductionKafkaStatus::default()
