@@ -51,6 +51,9 @@ pub struct ProductionKafkaStatus {
     /// Consumer groups whose lag is above `monitoring.thresholds`, at most 10. The metrics have the exact lag.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lagging_groups: Vec<LaggingGroup>,
+    /// Why `laggingGroups` may be incomplete or old.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lag_unknown: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broker_load: Option<BrokerLoadStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -171,6 +171,15 @@ pub trait KafkaAdmin: Send + Sync {
         leaders: BTreeMap<i32, Vec<TopicPartition>>,
     ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>>;
 
+    /// The lag of each group that this broker coordinates. It is `None` if `ends` is missing one of the group's partitions.
+    fn group_lags<'a>(
+        &'a self,
+        coordinator: i32,
+        _ends: &'a LogEnds,
+    ) -> AdminFuture<'a, BTreeMap<String, Option<u64>>> {
+        no_endpoint(coordinator)
+    }
+
     /// The high watermarks of partitions that this broker leads, with its leader epochs.
     fn high_watermarks(&self, leader: i32, _partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {
         no_endpoint(leader)

@@ -296,6 +296,10 @@ impl KafkaAdmin for KafkaClient {
         self.known_ends(leaders).map(Ok).boxed()
     }
 
+    fn group_lags<'a>(&'a self, coordinator: i32, ends: &'a LogEnds) -> AdminFuture<'a, BTreeMap<String, Option<u64>>> {
+        self.lags_at(Target::Node(coordinator), ends).boxed()
+    }
+
     fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {
         let query = wire::log_ends::OffsetQuery::HighWatermark;
         async move { self.list_ends(leader, query, &partitions).await }.boxed()

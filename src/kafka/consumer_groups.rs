@@ -6,6 +6,8 @@
 
 use super::client::KafkaClient;
 use super::endpoint::Target;
+use super::errors::KafkaError;
+use super::partition::LogEnds;
 use super::partition::TopicPartition;
 use super::sizes::EntryCount;
 use super::views::CommittedOffsets;
@@ -27,11 +29,9 @@ impl KafkaClient {
 
     async fn committed_at(&self, coordinator: Target, listed: &Arc<EntryCount>) -> CommittedOffsets {
         let mut all = CommittedOffsets::new();
-        let Ok(groups) = self.caller.call(coordinator, ListGroups).await else {
+        let Ok(groups) = self.committing_groups(coordinator).await else {
             return all;
         };
-        let groups = groups.into_iter().filter(|group| !group.is_share);
-        let groups: Vec<String> = groups.map(|group| group.name).collect();
         for batch in groups.chunks(GROUPS) {
             let api = FetchOffsets {
                 groups: batch.to_vec(),
@@ -44,6 +44,34 @@ impl KafkaClient {
         all
     }
 
+    async fn committing_groups(&self, coordinator: Target) -> Result<Vec<String>, KafkaError> {
+        let groups = self.caller.call(coordinator, ListGroups).await?.into_iter();
+        Ok(groups.filter(|group| !group.is_share).map(|group| group.name).collect())
+    }
+
+    /// Each answer is summed at once, so the memory doesn't grow with the number of offsets.
+    pub(crate) async fn lags_at(
+        &self,
+        coordinator: Target,
+        ends: &LogEnds,
+    ) -> Result<BTreeMap<String, Option<u64>>, KafkaError> {
+        let mut lags = BTreeMap::new();
+        for batch in self.committing_groups(coordinator).await?.chunks(GROUPS) {
+            let api = FetchOffsets {
+                groups: batch.to_vec(),
+                listed: Arc::default(),
+            };
+            let committed = self.caller.call(coordinator, api).await?;
+            for group in batch {
+                let offsets = committed.get(group);
+                if offsets.is_none_or(|offsets| !offsets.is_empty()) {
+                    lags.insert(group.clone(), offsets.and_then(|offsets| lag(offsets, ends)));
+                }
+            }
+        }
+        Ok(lags)
+    }
+
     /// The end offsets of partitions, by their leaders. Offsets that a leader doesn't report are missing.
     pub(crate) async fn known_ends(
         &self,
@@ -52,5 +80,30 @@ impl KafkaClient {
         let ends = self.log_offsets(Edge::End, &leaders).await.into_iter();
         ends.filter_map(|(id, end)| Some((id, end.ok().filter(|end| *end >= 0)?)))
             .collect()
+    }
+}
+
+/// Without the end of one partition, the sum would be too small, and the group would seem to catch up.
+fn lag(offsets: &BTreeMap<TopicPartition, i64>, ends: &LogEnds) -> Option<u64> {
+    offsets.iter().try_fold(0_u64, |sum, (partition, offset)| {
+        let behind = ends.get(partition)?.offset.saturating_sub(*offset);
+        Some(sum.saturating_add(behind.max(0).unsigned_abs()))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lag_is_the_sum_over_all_partitions_or_unknown() {
+        let at = |partition, offset| (TopicPartition::new("a", partition), offset);
+        let ends = [at(0, 100), at(1, 20)]
+            .map(|(id, offset)| (id, crate::kafka::LogEnd { epoch: 0, offset }))
+            .into();
+
+        assert_eq!(lag(&[at(0, 10), at(1, 5)].into(), &ends), Some(105));
+        assert_eq!(lag(&[at(1, 25)].into(), &ends), Some(0));
+        assert_eq!(lag(&[at(0, 10), at(2, 1)].into(), &ends), None);
     }
 }

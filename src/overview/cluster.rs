@@ -198,6 +198,13 @@ fn consumers(status: &ProductionKafkaStatus) -> Option<Fact> {
         .lagging_groups
         .iter()
         .map(|one| format!("{}: more than {} records", one.group, number(one.more_than)));
+    if let Some(why) = &status.lag_unknown {
+        return Some(Fact::new(
+            Topic::Consumers,
+            "unknown",
+            [why.clone()].into_iter().chain(groups),
+        ));
+    }
     (groups.len() > 0).then(|| Fact::new(Topic::Consumers, "behind", groups))
 }
 

@@ -3,6 +3,7 @@
 use super::cache::{ClusterCache, Observations};
 use super::certificates::served;
 use super::metrics;
+use super::snapshot::consumer_lag::ConsumerLag;
 use super::snapshot::kafka::{self, KafkaAccess};
 use super::snapshot::objects::ask_planner;
 use super::snapshot::{controller_log_ends, log_recovery};
@@ -10,6 +11,7 @@ use crate::api::ProductionKafka;
 use crate::controller::context::Context;
 use crate::controller::topic::snapshot::changed_replication_factors;
 use crate::error::ReconcileError;
+use crate::kafka::LogEnds;
 use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterState};
 use crate::planner::cluster::certificates::annotations::RotationRequests;
@@ -105,24 +107,37 @@ pub async fn pods(context: &Context, input: &mut ClusterInput, last: &mut Observ
     input.now = context.now();
 }
 
-/// Reads disk usage, consumer lag and the load of brokers, which are only reported.
-pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Observations) {
+/// Adds disk usage, losses, consumer lag and the load of brokers, which are only reported. Returns the high watermarks if
+/// they were read just now.
+pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Observations) -> Option<LogEnds> {
     let (admin, capacity) = (last.admin(), input.status().and_then(|status| status.capacity.as_ref()));
     last.disk_usage.resume(capacity.and_then(|one| one.days_until_full));
     last.disk_usage.observe(context, admin.as_deref(), input.kafka()).await;
-    if last
-        .consumer_lag
-        .observe(context, admin.as_deref(), input.kafka())
-        .await
-    {
+    if input.partitions().is_none() {
+        last.consumer_lag = ConsumerLag::default();
         metrics::lags(context, &input.resource, &last.consumer_lag);
     }
     input.snapshot.consumer_lag.clone_from(&last.consumer_lag.groups);
-    last.high_watermarks.observe(admin.as_deref(), input).await;
+    input
+        .snapshot
+        .consumer_lag_problem
+        .clone_from(&last.consumer_lag.problem);
+
+    let ends = last.high_watermarks.observe(admin.as_deref(), input).await;
     input.snapshot.data_loss.clone_from(&last.high_watermarks.loss);
     last.broker_load.follow_pods(input);
     input.snapshot.broker_load.clone_from(&last.broker_load.brokers);
     last.certificates_until = input.snapshot.certificates.first_expiry;
     input.snapshot.volumes.usage = last.disk_usage.usage().cloned();
     input.snapshot.volumes.days_until_full = last.disk_usage.days;
+    ends
+}
+
+/// Reads the lag for the metrics and the next status.
+pub async fn consumer_lag(context: &Context, input: &ClusterInput, last: &mut Observations, ends: &LogEnds) {
+    if let Some((admin, kafka)) = last.admin().zip(input.kafka())
+        && last.consumer_lag.observe(&*admin, kafka, ends).await
+    {
+        metrics::lags(context, &input.resource, &last.consumer_lag);
+    }
 }

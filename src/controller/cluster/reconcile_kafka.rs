@@ -3,7 +3,6 @@
 use super::cache::ClusterCache;
 use super::execute::executor::Executor;
 use super::problems::{Problems, notice_of};
-use super::snapshot::consumer_lag::ConsumerLag;
 use super::snapshot::live::LiveReader;
 use super::{execute, observe, status_writer};
 use crate::api::{ConditionType, ProductionKafkaStatus, conditions};
@@ -32,12 +31,11 @@ pub async fn reconcile(
     if input.snapshot.hibernation.is_resting() {
         // Users and topics wait without these two.
         (cache.observed.client, cache.observed.kafka) = (None, None);
-        cache.observed.consumer_lag = ConsumerLag::default();
     } else {
         observe::kafka(context, input, certs, cache).await;
         observe::pods(context, input, &mut cache.observed).await;
     }
-    observe::usage(context, input, &mut cache.observed).await;
+    let high_watermarks = observe::usage(context, input, &mut cache.observed).await;
 
     let mut plan = decide(executor, plan, &mut problems).await?;
     if act(executor, &mut plan, &mut problems).await? && matches!(plan.disruption, Some(Disruption::RestartPods { .. }))
@@ -75,7 +73,10 @@ pub async fn reconcile(
         };
         publish_event(context, &input.resource, kind, reason, &note).await;
     }
-    // This can take seconds, so nothing is decided after it.
+    // These can take seconds, so nothing is decided after them.
+    if let Some(ends) = &high_watermarks {
+        observe::consumer_lag(context, input, &mut executor.cache.observed, ends).await;
+    }
     executor.cache.observed.broker_load.refresh(context, input).await;
     Ok(ended(&problems, is_ready, again, executor.cache))
 }

@@ -1,17 +1,22 @@
 //! Reads the lag of each consumer group: the number of records between its committed offsets and the ends of the logs,
 //! summed over all partitions. It's read twice a minute for the metrics and the status. Nothing is decided from it.
 
-use crate::controller::context::Context;
-use crate::kafka::views::{CommittedOffsets, PartitionsView};
-use crate::kafka::{KafkaAdmin, TopicPartition};
+use crate::kafka::{KafkaAdmin, LogEnds};
 use crate::model::age::is_recent;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
-use std::collections::{BTreeMap, BTreeSet};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
 
-const EVERY: SignedDuration = SignedDuration::from_secs(25);
+const INTERVAL: SignedDuration = SignedDuration::from_secs(20);
+/// For all groups of one coordinator. The cluster's next reconciliation waits for it.
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// Number of groups that are reported, those with the largest lag first: a metric must not have too many label values.
 const NAMED: usize = 100;
+
+type CoordinatorAnswer = Result<BTreeMap<String, Option<u64>>, String>;
 
 /// The last result.
 #[derive(Clone, Debug, Default)]
@@ -19,97 +24,94 @@ pub struct ConsumerLag {
     at: Option<Timestamp>,
     /// Lag of each group in records, the largest first.
     pub groups: Vec<(String, u64)>,
+    has_failed: bool,
+    /// Why `groups` is incomplete or old. A single failure changes no status.
+    pub problem: Option<String>,
 }
 
 impl ConsumerLag {
     /// Asks the unfenced brokers if the last result is outdated. Returns whether the result was updated.
-    pub async fn observe(
-        &mut self,
-        context: &Context,
-        admin: Option<&dyn KafkaAdmin>,
-        kafka: Option<&KafkaSnapshot>,
-    ) -> bool {
-        let now = context.now();
-        if self.at.is_some_and(|at| is_recent(at, EVERY, now)) {
+    pub async fn observe(&mut self, admin: &dyn KafkaAdmin, kafka: &KafkaSnapshot, ends: &LogEnds) -> bool {
+        if self.at.is_some_and(|at| is_recent(at, INTERVAL, kafka.at)) {
             return false;
         }
-        let view = kafka.and_then(|kafka| kafka.partitions.as_ref());
-        let serving: Vec<i32> = kafka.iter().flat_map(|kafka| kafka.all_serving()).collect();
-        let (Some(admin), Some(view), false) = (admin, view, serving.is_empty()) else {
-            self.groups.clear();
-            return true;
-        };
-        self.at = Some(now);
-        let committed = admin.committed_offsets(serving).await.unwrap_or_default();
-        let ends = admin.end_offsets(leaders(&committed, view)).await.unwrap_or_default();
-        self.groups = lags(&committed, &ends);
+        self.at = Some(kafka.at);
+
+        let requests: Vec<_> = kafka.all_serving().map(|broker| ask(admin, broker, ends)).collect();
+        let mut answers = join_all(requests).await;
+        let mut partitions = kafka.partitions.iter().flat_map(|view| &view.partitions);
+        if partitions.any(|partition| partition.topic == "__consumer_offsets" && partition.leader.is_none()) {
+            answers.push(Err("a partition of __consumer_offsets has no leader".to_owned()));
+        }
+        self.update(answers);
         true
     }
-}
 
-/// Partitions that any group reads, by the broker that leads them.
-fn leaders(committed: &CommittedOffsets, view: &PartitionsView) -> BTreeMap<i32, Vec<TopicPartition>> {
-    let read: BTreeSet<&TopicPartition> = committed.values().flat_map(BTreeMap::keys).collect();
-    let mut leaders: BTreeMap<i32, Vec<TopicPartition>> = BTreeMap::new();
-    for one in &view.partitions {
-        let partition = TopicPartition::new(one.topic.clone(), one.partition);
-        if let Some(leader) = one.leader.filter(|_| read.contains(&partition)) {
-            leaders.entry(leader).or_default().push(partition);
+    /// A group that can't be read keeps its last lag, so that a failure doesn't end its alert.
+    fn update(&mut self, answers: Vec<CoordinatorAnswer>) {
+        let last: BTreeMap<String, u64> = self.groups.drain(..).collect();
+        let mut problem = answers.iter().find_map(|answer| answer.as_ref().err()).cloned();
+        let mut lags = if problem.is_some() {
+            last.clone()
+        } else {
+            BTreeMap::new()
+        };
+
+        for (group, lag) in answers.into_iter().flatten().flatten() {
+            if lag.is_none() {
+                problem.get_or_insert_with(|| format!("the offsets of group {group:.249} can't be read"));
+            }
+            if let Some(lag) = lag.or_else(|| last.get(&group).copied()) {
+                lags.insert(group, lag);
+            }
         }
+
+        self.groups = lags.into_iter().collect();
+        self.groups.sort_by_key(|(_, lag)| Reverse(*lag));
+        self.groups.truncate(NAMED);
+        self.groups.shrink_to_fit();
+
+        let has_failed_before = std::mem::replace(&mut self.has_failed, problem.is_some());
+        self.problem = if has_failed_before { problem } else { None };
     }
-    leaders
 }
 
-/// Lag of each group. A group is left out if the end of one of its partitions is unknown: the sum would be too small, and
-/// the group would seem to catch up.
-fn lags(committed: &CommittedOffsets, ends: &BTreeMap<TopicPartition, i64>) -> Vec<(String, u64)> {
-    let lag = |offsets: &BTreeMap<TopicPartition, i64>| {
-        let behind = offsets.iter().map(|(partition, offset)| {
-            let end = ends.get(partition)?;
-            u64::try_from(end.saturating_sub(*offset).max(0)).ok()
-        });
-        behind.sum::<Option<u64>>()
+async fn ask(admin: &dyn KafkaAdmin, broker: i32, ends: &LogEnds) -> CoordinatorAnswer {
+    let cause = match tokio::time::timeout(TIMEOUT, admin.group_lags(broker, ends)).await {
+        Ok(Ok(lags)) => return Ok(lags),
+        Ok(Err(error)) => error.explain(),
+        Err(_) => format!("no answer within {} s", TIMEOUT.as_secs()),
     };
-    let with_offsets = committed.iter().filter(|(_, offsets)| !offsets.is_empty());
-    let mut all: Vec<(String, u64)> = with_offsets
-        .filter_map(|(group, offsets)| Some((group.clone(), lag(offsets)?)))
-        .collect();
-    all.sort_by(|(one, few), (other, many)| many.cmp(few).then(one.cmp(other)));
-    all.truncate(NAMED);
-    all
+    Err(format!("broker {broker} doesn't report its groups: {cause:.300}"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn at(topic: &str, partition: i32, offset: i64) -> (TopicPartition, i64) {
-        (TopicPartition::new(topic, partition), offset)
-    }
-
     #[test]
-    fn a_lag_is_the_sum_over_all_partitions_or_is_not_reported() {
-        let committed = CommittedOffsets::from([
-            ("slow".to_owned(), [at("a", 0, 10), at("a", 1, 5)].into()),
-            ("fast".to_owned(), [at("a", 0, 100)].into()),
-            ("unknown".to_owned(), [at("a", 0, 10), at("gone", 0, 1)].into()),
-            ("ahead".to_owned(), [at("a", 1, 25)].into()),
-            ("new".to_owned(), BTreeMap::new()),
-        ]);
-        let ends = BTreeMap::from([at("a", 0, 100), at("a", 1, 20)]);
-        let named = |name: &str, lag| (name.to_owned(), lag);
-        assert_eq!(
-            lags(&committed, &ends),
-            [named("slow", 105), named("ahead", 0), named("fast", 0)]
-        );
+    fn a_failed_request_keeps_the_last_lag_and_is_reported() {
+        let mut lag = ConsumerLag::default();
+        lag.update(vec![Ok([("slow".into(), Some(105))].into())]);
+        lag.update(vec![Ok([("slow".into(), None)].into())]);
+        assert_eq!(lag.problem, None);
+
+        lag.update(vec![Err("timeout".into()), Ok([("fast".into(), Some(0))].into())]);
+        assert_eq!(lag.groups, [("slow".to_owned(), 105), ("fast".to_owned(), 0)]);
+        assert_eq!(lag.problem.as_deref(), Some("timeout"));
+
+        lag.update(vec![Ok(BTreeMap::new())]);
+        assert!(lag.groups.is_empty() && lag.problem.is_none());
     }
 
     #[test]
     fn only_the_groups_with_the_largest_lag_are_reported() {
-        let one = |index: i64| (format!("g{index}"), [at("a", 0, index)].into());
-        let committed: CommittedOffsets = (0..300).map(one).collect();
-        let all = lags(&committed, &BTreeMap::from([at("a", 0, 1_000)]));
-        assert_eq!(all.len(), NAMED);
-        assert_eq!(all[0], ("g0".to_owned(), 1_000));
+        let mut lag = ConsumerLag::default();
+        lag.update(vec![Ok((0..300)
+            .map(|index| (format!("g{index}"), Some(index)))
+            .collect())]);
+
+        assert_eq!(lag.groups.len(), NAMED);
+        assert_eq!(lag.groups[0], ("g299".to_owned(), 299));
     }
 }

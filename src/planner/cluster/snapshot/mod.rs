@@ -39,6 +39,7 @@ pub struct Snapshot {
     pub users: UsersReport,
     /// Lag of consumer groups in records.
     pub consumer_lag: Vec<(String, u64)>,
+    pub consumer_lag_problem: Option<String>,
     /// A loss that the status doesn't have yet.
     pub data_loss: Option<crate::api::DataLossStatus>,
     pub broker_load: BTreeMap<i32, BrokerLoad>,
