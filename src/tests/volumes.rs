@@ -497,3 +497,25 @@ fn no_volume_is_deleted_if_the_same_edit_sets_retain() {
         assert_eq!([100, 101, 102, 103].map(is_kept), [true; 4]);
     });
 }
+
+#[test]
+fn retain_also_counts_in_a_rejected_edit() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        storage_class(&simulation, "fast");
+        let mut file = simulation.file();
+        file["spec"]["nodePools"][1]["storage"]["reclaim"] = json!("Delete");
+        simulation.apply(&file);
+        simulation.settle().await.unwrap();
+
+        file["spec"]["nodePools"][1]["storage"]["volumes"][0]["storageClassName"] = json!("fast");
+        simulation.apply(&file);
+        assert!(simulation.until(|simulation| begun(simulation) == 1).await);
+        file["spec"]["nodePools"][1]["storage"]["reclaim"] = json!("Retain");
+        file["spec"]["listeners"][0]["port"] = json!(80);
+        simulation.apply(&file);
+
+        assert!(simulation.until(|simulation| begun(simulation) == 3).await);
+        assert!(simulation.get(CLAIMS, "data-0-orders-brokers-100-0").is_some());
+    });
+}

@@ -13,7 +13,7 @@
 use super::action::{Action, Plan};
 use super::input::ClusterInput;
 use crate::api::Reclaim;
-use crate::model::{Node, NodeNames, NodeVolume, NodeVolumes};
+use crate::model::{Node, NodeNames, NodeVolume, NodeVolumes, Pool};
 use crate::planner::rolling_update::{KafkaView, Partition};
 use crate::render::labels;
 use kube::ResourceExt;
@@ -42,10 +42,11 @@ pub(super) fn of_removed(input: &ClusterInput, id: i32, names: &NodeNames) -> Ve
         .iter()
         .find(|pool| input.state.pool_of(id) == Some(&pool.name));
     match (input.state.disks.get(&id), pool) {
-        (_, Some(pool)) if pool.reclaim == Reclaim::Retain => Vec::new(),
+        (_, Some(pool)) if !deletes_volumes(input, pool) => Vec::new(),
         (Some(known), Some(pool)) if pool.roles.controller => current(names, known),
-        (Some(known), _) => all(names, known),
-        (None, _) => Vec::new(),
+        (Some(known), Some(_)) => all(names, known),
+        // The last policy of a pool that has left the spec is unknown.
+        (None, _) | (_, None) => Vec::new(),
     }
 }
 
@@ -55,8 +56,19 @@ pub(super) fn of_replaced(input: &ClusterInput, node: &Node<'_>) -> Vec<String> 
         .state
         .disks
         .get(&node.id)
-        .filter(|_| !node.roles.controller && node.pool.reclaim == Reclaim::Delete);
+        .filter(|_| !node.roles.controller && deletes_volumes(input, node.pool));
     known.map(|known| former(&node.names, known)).unwrap_or_default()
+}
+
+/// `Retain` also counts in an edit that is rejected for another field.
+fn deletes_volumes(input: &ClusterInput, pool: &Pool) -> bool {
+    let mut edited = input
+        .resource
+        .spec
+        .node_pools
+        .iter()
+        .filter(|edited| edited.name == pool.name);
+    pool.reclaim == Reclaim::Delete && edited.all(|edited| edited.storage.reclaim == Reclaim::Delete)
 }
 
 /// According to the watch cache.
