@@ -46,6 +46,36 @@ pub trait KafkaAdmin: Send + Sync {
     /// this request get the one of [`Self::partitions`] instead.
     fn partitions_with_elr(&self) -> AdminFuture<'_, PartitionsView>;
 
+    /// Like [`Self::partitions`], but without the replicas that a reassignment is still copying. As in Kafka's own metric,
+    /// they don't make a partition under-replicated (KIP-352).
+    fn partitions_without_copies(&self) -> AdminFuture<'_, PartitionsView> {
+        async {
+            let mut view = self.partitions().await?;
+            if view
+                .partitions
+                .iter()
+                .all(|partition| partition.isr.len() == partition.replicas.len())
+            {
+                return Ok(view);
+            }
+
+            // Only the controller knows them. Without it, too much under-replication is reported rather than nothing.
+            let moves = self.list_partition_reassignments().await;
+            let moves = moves
+                .inspect_err(|error| tracing::debug!(%error, "can't list reassignments"))
+                .unwrap_or_default();
+            for partition in &mut view.partitions {
+                if let Some(reassignment) = moves.get(&partition.id()) {
+                    partition
+                        .replicas
+                        .retain(|id| partition.isr.contains(id) || !reassignment.adding.contains(id));
+                }
+            }
+            Ok(view)
+        }
+        .boxed()
+    }
+
     /// The effective configuration of each resource. The request for `Broker(id)` goes to that broker, all others to
     /// any broker.
     fn query_configs(&self, resources: Vec<ConfigResource>, query: ConfigQuery) -> AdminFuture<'_, ResourceConfigs>;

@@ -46,7 +46,7 @@ struct Partition<'a> {
 pub async fn run(args: Args) -> CommandResult {
     let progress = Progress::start("asking Kafka");
     let kafka = SelectedCluster::open(&args.cluster).await?.kafka().await?;
-    let mut view = kafka.partitions().await?;
+    let mut view = kafka.partitions_without_copies().await?;
     view.partitions
         .sort_by(|one, other| (&one.topic, one.partition).cmp(&(&other.topic, other.partition)));
     let (items, text) = if args.under_replicated {

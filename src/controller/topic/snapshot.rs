@@ -58,7 +58,10 @@ impl TopicsSnapshot {
             learnt = true;
         }
         if is_older(self.at, if pending { PENDING } else { GOOD }, now) {
-            let view = admin.partitions().await.map_err(in_kafka("read the topics"))?;
+            let view = admin
+                .partitions_without_copies()
+                .await
+                .map_err(in_kafka("read the topics"))?;
             self.take_in(&view.partitions, now);
             learnt = true;
         }

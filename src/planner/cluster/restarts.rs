@@ -117,7 +117,7 @@ fn is_checked(input: &ClusterInput, restart: &Restart, plan: &mut Plan) -> bool 
 
 /// The PodDisruptionBudgets allow no eviction unless this is known.
 fn is_in_sync(input: &ClusterInput, node: &rolling_update::Node) -> bool {
-    let lags = |one: &rolling_update::Partition| one.replicas.contains(&node.id) && !one.isr.contains(&node.id);
+    let lags = |partition: &rolling_update::Partition| partition.lagging().any(|id| id == node.id);
     let kafka = input.live.kafka.as_ref();
     node.is_ready() && kafka.is_some_and(|kafka| kafka.complete && !kafka.partitions.iter().any(lags))
 }

@@ -166,6 +166,7 @@ mod tests {
                 elr: Vec::new(),
                 min_isr: 1,
                 reassigning: false,
+                adding: Vec::new(),
             };
             assert_eq!(is_whole(&partition), expected, "{partition:?}");
         }

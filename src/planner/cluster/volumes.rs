@@ -160,6 +160,7 @@ mod tests {
             elr: Vec::new(),
             min_isr: 1,
             reassigning: false,
+            adding: Vec::new(),
         }
     }
 

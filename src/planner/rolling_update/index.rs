@@ -88,8 +88,8 @@ fn health(input: &PlannerInput<'_>, kafka: &KafkaView) -> BTreeMap<i32, BlockedR
         }
     }
     for partition in &kafka.partitions {
-        for id in partition.replicas.iter().filter(|id| !partition.isr.contains(id)) {
-            if let Some(partitions) = lagging.get_mut(id) {
+        for id in partition.lagging() {
+            if let Some(partitions) = lagging.get_mut(&id) {
                 partitions.push(|| partition.name());
             }
         }

@@ -94,12 +94,22 @@ pub struct Partition {
     pub min_isr: usize,
     pub leader: Option<i32>,
     pub reassigning: bool,
+    /// Replicas that the reassignment adds.
+    pub adding: Vec<i32>,
 }
 
 impl Partition {
     /// `topic-partition`, as Kafka's tools write it.
     pub fn name(&self) -> String {
         format!("{}-{}", self.topic, self.partition)
+    }
+
+    /// Replicas that should be in sync and aren't. Those that a reassignment is still copying don't count.
+    pub(crate) fn lagging(&self) -> impl Iterator<Item = i32> {
+        self.replicas
+            .iter()
+            .copied()
+            .filter(|id| !self.isr.contains(id) && !self.adding.contains(id))
     }
 
     /// In-sync replicas needed for a write with `acks=all`.

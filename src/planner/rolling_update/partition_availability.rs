@@ -49,8 +49,8 @@ impl Losses {
         if partition.reassigning {
             self.moving.push(|| partition.name());
         }
-        if partition.replicas.len() <= required {
-            let full = partition.replicas.iter().all(|id| partition.isr.contains(id));
+        if partition.replicas.len().saturating_sub(partition.adding.len()) <= required {
+            let full = partition.lagging().next().is_none();
             let one = partition.isr.len() - left <= 1;
             if matches!(
                 spare,

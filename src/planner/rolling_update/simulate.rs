@@ -256,6 +256,7 @@ fn make_healthy(view: &mut KafkaView, nodes: &[Node]) {
     for partition in &mut view.partitions {
         catch_up(partition, |_| true);
         partition.reassigning = false;
+        partition.adding.clear();
     }
 }
 

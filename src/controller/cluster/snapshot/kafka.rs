@@ -71,7 +71,8 @@ impl KafkaAccess {
             kafka.leaderless = is_leaderless(admin, &self.controllers).await;
         }
         if self.brokers_up && kafka.quorum.is_some() {
-            let (brokers, partitions) = futures::future::join(admin.describe_cluster(true), admin.partitions()).await;
+            let (brokers, partitions) =
+                futures::future::join(admin.describe_cluster(true), admin.partitions_without_copies()).await;
             kafka.brokers = keep(brokers, &mut kafka.problem);
             kafka.partitions = keep(partitions, &mut kafka.problem);
             kafka.failed_dirs = failed_dirs(admin, &kafka).await;

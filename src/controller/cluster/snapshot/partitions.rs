@@ -95,8 +95,8 @@ fn whole(taken_at: Timestamp, answers: Answers) -> KafkaView {
             .and_then(|minimums| minimums.get(&state.topic)?.as_ref().ok());
         complete &= minimum.is_some();
         let at = TopicPartition::new(state.topic.as_str(), state.partition);
-        let reassigning = moving.as_ref().is_ok_and(|moving| moving.contains_key(&at));
-        all.push(partition(state, minimum.copied().unwrap_or(usize::MAX), reassigning));
+        let reassignment = moving.as_ref().ok().and_then(|moving| moving.get(&at));
+        all.push(partition(state, minimum.copied().unwrap_or(usize::MAX), reassignment));
     }
     KafkaView {
         taken_at,
@@ -107,7 +107,7 @@ fn whole(taken_at: Timestamp, answers: Answers) -> KafkaView {
     }
 }
 
-fn partition(state: PartitionState, min_isr: usize, reassigning: bool) -> Partition {
+fn partition(state: PartitionState, min_isr: usize, reassignment: Option<&Reassignment>) -> Partition {
     Partition {
         topic: state.topic,
         partition: state.partition,
@@ -116,7 +116,8 @@ fn partition(state: PartitionState, min_isr: usize, reassigning: bool) -> Partit
         elr: state.elr.unwrap_or_default(),
         min_isr,
         leader: state.leader,
-        reassigning,
+        reassigning: reassignment.is_some(),
+        adding: reassignment.map(|ongoing| ongoing.adding.clone()).unwrap_or_default(),
     }
 }
 

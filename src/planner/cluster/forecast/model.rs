@@ -268,6 +268,7 @@ fn place(input: &mut ClusterInput, targets: &BTreeMap<PartitionId, Vec<i32>>) {
     for one in input.live.kafka.iter_mut().flat_map(|view| &mut view.partitions) {
         if let Some(target) = set(&one.topic, one.partition, &mut one.replicas, &mut one.isr) {
             (one.leader, one.reassigning) = (target.first().copied(), false);
+            one.adding.clear();
         }
     }
     if let Some(Ok(replicas)) = &mut input.live.replicas {

@@ -89,6 +89,7 @@ pub fn partition(number: i32, replicas: &[i32], min_isr: usize) -> Partition {
         min_isr,
         leader: replicas.first().copied(),
         reassigning: false,
+        adding: Vec::new(),
     }
 }
 
