@@ -5,9 +5,18 @@ use super::placement::{Infeasible, Obstacle, PartitionPlacement, Placement};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-/// Places large partitions first, so that small ones fill the gaps.
 pub(crate) fn drain(placement: &mut Placement<'_>, leaving: &BTreeSet<i32>, rules: Rules) -> BTreeSet<Infeasible> {
-    let affected = |slot: &PartitionPlacement<'_>| slot.to.iter().any(|id| leaving.contains(id));
+    drain_where(placement, leaving, rules, |_| true)
+}
+
+/// Places large partitions first, so that small ones fill the gaps.
+pub(crate) fn drain_where(
+    placement: &mut Placement<'_>,
+    leaving: &BTreeSet<i32>,
+    rules: Rules,
+    is_selected: fn(&PartitionPlacement<'_>) -> bool,
+) -> BTreeSet<Infeasible> {
+    let affected = |slot: &PartitionPlacement<'_>| is_selected(slot) && slot.to.iter().any(|id| leaving.contains(id));
     let mut order: Vec<(Reverse<u64>, usize)> = placement
         .slots
         .iter()

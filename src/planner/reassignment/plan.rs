@@ -1,6 +1,6 @@
 //! A plan: all moves that are left to reach a goal, or the reasons why it can't be reached.
 
-use super::input::{Goal, PartitionId, PlannerInput, Rules};
+use super::input::{BrokerState, Goal, PartitionId, PlannerInput, Rules};
 use super::placement::{Infeasible, PartitionPlacement, Placement};
 use super::{balance, drain, replication_factor};
 use std::collections::BTreeSet;
@@ -92,7 +92,17 @@ pub fn plan(input: &PlannerInput, goal: &Goal, rules: Rules) -> Result<Plan, Vec
             let set = |(topic, replicas): (&String, &usize)| {
                 replication_factor::set_replication_factor(&mut placement, topic, *replicas)
             };
-            topics.iter().flat_map(set).collect()
+            let findings = topics.iter().flat_map(set).collect();
+
+            // Kafka rejects a target with a cordoned broker, even one that has the replica. If no other broker can take it,
+            // the drain reports that.
+            let draining = input
+                .brokers
+                .iter()
+                .filter(|broker| broker.state == BrokerState::Draining);
+            let draining = draining.map(|broker| broker.id).collect();
+            drain::drain_where(&mut placement, &draining, rules, |slot| slot.to.len() < slot.from.len());
+            findings
         }
     };
     if findings.is_empty() {

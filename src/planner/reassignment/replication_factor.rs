@@ -62,7 +62,7 @@ fn resized(placement: &Placement<'_>, slot: &PartitionPlacement<'_>, replicas: u
 }
 
 /// The replica to remove first: one that is out of sync, then one on a broker that gets no new replicas, then one with most
-/// other replicas in its rack, then the one on the fullest broker. The preferred leader stays unless it is out of sync.
+/// other replicas in its rack, then the one on the fullest broker. Among equals, the preferred leader stays.
 fn surplus(placement: &Placement<'_>, slot: &PartitionPlacement<'_>, replicas: &[i32]) -> Option<usize> {
     let rank = |position: usize| {
         let id = replicas.get(position).copied().unwrap_or_default();
@@ -70,8 +70,8 @@ fn surplus(placement: &Placement<'_>, slot: &PartitionPlacement<'_>, replicas: &
         let seat = placement.seats.get(&id);
         (
             !in_sync,
-            position != 0,
             !seat.is_some_and(|seat| seat.open),
+            position != 0,
             placement.sharing(id, replicas),
             seat.map_or(u64::MAX, |seat| seat.bytes),
             position,
