@@ -394,6 +394,9 @@ pub struct RebalanceStatus {
     /// Brokers that are being decommissioned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub leaving: Vec<i32>,
+    /// Partitions that the operator is moving now, at most 200.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub partitions: Vec<String>,
     /// Copied bytes in percent. 100 only if none are left.
     pub percent: i32,
     /// Replicas to copy in all.

@@ -64,7 +64,7 @@ enum Command {
     /// Start a hibernated cluster.
     Wake(EditArgs),
     /// Spread the replicas evenly over the brokers.
-    Rebalance(EditArgs),
+    Rebalance(edit::RebalanceArgs),
     /// Renew the certificates of client listeners, without a restart.
     Renew(EditArgs),
     /// Give a node empty volumes, if the other nodes have all its data.
@@ -171,7 +171,8 @@ fn dispatch(chosen: Command) -> ExitCode {
         Command::Resume(args) => request(Request::Resume, args),
         Command::Hibernate(args) => request(Request::Hibernate, args),
         Command::Wake(args) => request(Request::Wake, args),
-        Command::Rebalance(args) => request(Request::Rebalance, args),
+        Command::Rebalance(args) if args.cancel => request(Request::CancelRebalance, args.edit),
+        Command::Rebalance(args) => request(Request::Rebalance, args.edit),
         Command::Renew(args) => request(Request::Renew, args),
         Command::Topics(args) => finish(cluster::topics::run(args)),
         Command::Groups(args) => finish(cluster::groups::run(args)),

@@ -136,6 +136,16 @@ pub struct MountedVolume {
 }
 
 impl Cluster {
+    /// How full the operator's own copies may make a volume: below the critical alert, and with a tenth free in any case.
+    pub fn max_fill_percent(&self) -> u64 {
+        self.thresholds
+            .disk_critical_percent
+            .saturating_sub(1)
+            .clamp(0, 90)
+            .unsigned_abs()
+            .into()
+    }
+
     /// Some brokers as `host:port`, for the operator's other pods.
     pub fn internal_bootstrap(&self, state: &ClusterState) -> Vec<String> {
         let nodes = self.nodes(state);

@@ -66,6 +66,9 @@ pub struct ReplicaMoves {
     pub progress: reassignment::status::Step,
     /// Cordons or throttles. They are set first.
     pub settings: Vec<Vec<ConfigChange>>,
+    pub cancellations: Vec<reassignment::PartitionId>,
+    /// Where the brokers create the replicas of `batch`.
+    pub log_dirs: reassignment::admission::TargetLogDirs,
     /// The moves to begin now.
     pub batch: Vec<Move>,
     /// These moves and all later ones.

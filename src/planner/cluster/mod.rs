@@ -24,6 +24,7 @@ pub mod pod_templates;
 pub mod prune;
 pub mod quorum_bootstrap;
 pub mod reassignment;
+mod reassignment_batch;
 pub mod refusal;
 pub mod report;
 pub mod restart_input;

@@ -6,6 +6,7 @@
 //! |------------------------------------------------------------|-----------------------------|
 //! | record the start in the status                             | the status is the same      |
 //! | cordon the brokers that are being decommissioned           | observed, not set again     |
+//! | cancel moves that are futile or not wanted any more        | observed, not sent again    |
 //! | set throttles for the ongoing moves and the next batch     | observed, not set again     |
 //! | request the batch                                          | in progress, not planned    |
 //! | remove throttles that aren't needed                        | observed, not removed again |
@@ -15,27 +16,16 @@
 
 use super::action::{Action, BUSY_INTERVAL, Plan, ReplicaMoves};
 use super::input::ClusterInput;
+use super::reassignment_batch;
 use super::snapshot::live::{Read, ReplicaSnapshot};
-use crate::api::{REBALANCE, REBALANCE_THROTTLE, RebalanceGoal, RebalancePhase};
+use crate::api::{REBALANCE, RebalanceGoal, RebalancePhase};
 use crate::kafka::internal_topics::is_internal;
 use crate::kafka::views::{PartitionState, PartitionsView};
-use crate::model::validate;
 use crate::model::version::METADATA;
+use crate::planner::reassignment::cancellation::{self, CancellationPolicy};
 use crate::planner::reassignment::status::{self, Step};
-use crate::planner::reassignment::{
-    self, Goal, Limits, Rules, config_changes, goal, needed_throttle, next_batch, throttle_changes, under_way,
-};
-use std::collections::BTreeMap;
-
-/// Throttle of each broker for sending and for receiving moved replicas, in bytes per second, unless the resource sets
-/// another one.
-const RATE: u64 = 50 << 20;
-
-/// Maximum that is copied at the same time.
-const AT_ONCE: Limits = Limits {
-    partitions: 20,
-    bytes: 100 << 30,
-};
+use crate::planner::reassignment::{config_changes, goal};
+use std::collections::{BTreeMap, BTreeSet};
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let last = input.status().and_then(|status| status.rebalance.as_ref());
@@ -46,6 +36,20 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let Some(mut goal) = goal::requested_goal(request, !factors.is_empty(), &input.state, last, input.now) else {
         return;
     };
+
+    // Moves that nobody asks for any more are cancelled before another goal begins.
+    let own = last.map(|last| last.partitions.clone()).unwrap_or_default();
+    let is_withdrawn = !own.is_empty()
+        && input.state.leaving.is_empty()
+        && last.is_some_and(|last| match last.goal {
+            RebalanceGoal::Spread => goal.request.is_none(),
+            RebalanceGoal::Drain => true,
+            RebalanceGoal::ReplicationFactor => false,
+        });
+    if is_withdrawn {
+        goal.goal = None;
+    }
+
     // No broker can be drained while a topic has more replicas than there will be brokers. A partition also has more while it is
     // moved, so this counts only once the moves can't go on.
     let is_blocked =
@@ -61,7 +65,12 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     }
     let mut moves = ReplicaMoves {
         goal,
-        progress: Step::default(),
+        progress: Step {
+            partitions: own,
+            ..Step::default()
+        },
+        cancellations: Vec::new(),
+        log_dirs: BTreeMap::new(),
         settings: Vec::new(),
         batch: Vec::new(),
         remaining: Vec::new(),
@@ -73,8 +82,9 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     match plan.read(Read::Replicas, input.live.replicas.as_ref()) {
         Some(Ok(replicas)) => {
             cordon(input, replicas, &mut moves);
-            if moves.settings.is_empty() && moves.progress.blocked.is_empty() {
-                choose_batch(input, replicas, factors, &mut moves);
+            cancel(replicas, is_withdrawn, &mut moves);
+            if moves.settings.is_empty() && moves.cancellations.is_empty() && moves.progress.blocked.is_empty() {
+                reassignment_batch::choose(input, replicas, factors, &mut moves, &mut plan.report);
             }
         }
         Some(Err(error)) => moves.progress.blocked.push(error.clone()),
@@ -89,7 +99,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             .extend((!empty.is_empty()).then_some(Action::ReleaseBrokers(empty)));
     }
     plan.report.rebalance = Some(status::stands(&moves.goal, &moves.progress, last, input.now));
-    if !moves.settings.is_empty() || !moves.batch.is_empty() {
+    if !moves.settings.is_empty() || !moves.batch.is_empty() || !moves.cancellations.is_empty() {
         plan.push(Action::MoveReplicas(Box::new(moves)));
     }
 }
@@ -130,48 +140,14 @@ fn cordon(input: &ClusterInput, replicas: &ReplicaSnapshot, moves: &mut ReplicaM
     moves.settings.extend((!changes.is_empty()).then_some(changes));
 }
 
-fn choose_batch(
-    input: &ClusterInput,
-    replicas: &ReplicaSnapshot,
-    factors: BTreeMap<String, usize>,
-    moves: &mut ReplicaMoves,
-) {
-    let goal = moves.goal.goal.map(|goal| match goal {
-        RebalanceGoal::Spread => Goal::Spread,
-        RebalanceGoal::Drain => Goal::Drain(moves.goal.leaving.clone()),
-        RebalanceGoal::ReplicationFactor => Goal::ReplicationFactors(factors),
-    });
-    let (progress, placement) = (&mut moves.progress, &replicas.input);
-    let blocked = &mut progress.blocked;
-    let planned = goal.map(|goal| reassignment::plan(placement, &goal, Rules::default()));
-    let planned = planned
-        .transpose()
-        .inspect_err(|findings| blocked.extend(findings.iter().map(ToString::to_string)));
-    let planned = planned.ok().flatten().unwrap_or_default();
-    progress.left = blocked
-        .is_empty()
-        .then(|| [planned.work(), under_way(placement)].into_iter().sum());
-    // Such a broker may be back soon, and its partitions already have one in-sync replica fewer.
-    let absent = staying(input).filter(|id| !replicas.up.contains(id));
-    blocked.extend(absent.map(|id| format!("broker {id} doesn't serve")));
-    let mut batch = next_batch(&planned, placement, AT_ONCE);
-    batch.retain(|_| blocked.is_empty());
-    let rate = input.annotation(REBALANCE_THROTTLE).and_then(validate::throttle);
-    let mut throttle = needed_throttle(placement, &batch, rate.unwrap_or(RATE));
-    throttle.brokers.retain(|id, _| replicas.up.contains(id));
-    let changes = throttle_changes(&replicas.throttle, &throttle);
-    let without_source = planned.held.iter();
-    blocked.extend(without_source.map(|id| format!("no in-sync replica of {id} is available")));
-    let is_done = planned.is_empty() && placement.ongoing.is_empty();
-    if is_done && replicas.left > 0 {
-        blocked.push(format!(
-            "{} replicas are still on the disks of brokers that are being decommissioned",
-            replicas.left
-        ));
-    }
-    progress.moving |= !batch.is_empty();
-    progress.over = is_done && changes.is_empty() && blocked.is_empty();
-    moves.settings = config_changes::requests(&changes);
-    moves.batch = batch.into_iter().cloned().collect();
-    moves.remaining = planned.moves;
+fn cancel(replicas: &ReplicaSnapshot, is_withdrawn: bool, moves: &mut ReplicaMoves) {
+    let ongoing: BTreeSet<String> = replicas.input.ongoing.keys().map(ToString::to_string).collect();
+    moves.progress.partitions.retain(|name| ongoing.contains(name));
+
+    let policy = CancellationPolicy {
+        leaving: &moves.goal.leaving,
+        own: &moves.progress.partitions,
+        is_withdrawn,
+    };
+    moves.cancellations = cancellation::to_cancel(&replicas.input, &policy);
 }

@@ -7,6 +7,8 @@ use crate::api::{RebalanceStatus, RolloutStatus, UpgradeStatus};
 use crate::planner::feature_levels::Raise;
 use crate::planner::log_levels::Levels;
 use crate::planner::quorum::Step;
+use crate::planner::reassignment::PartitionId;
+use crate::planner::reassignment::stalls::CopySample;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,6 +28,9 @@ pub struct Report {
     /// Names of the reasons that block the rolling update, so that each event is published once.
     pub blocked_by: Vec<&'static str>,
     pub rebalance: Option<RebalanceStatus>,
+    /// The least that was left to copy to each broker.
+    pub copies: BTreeMap<i32, CopySample>,
+    pub rejected_moves: BTreeMap<PartitionId, RejectedMove>,
     pub upgrade: Option<UpgradeStatus>,
     pub broker_config: Option<BrokerConfigState>,
     pub log_levels: Option<LogLevels>,
@@ -38,6 +43,13 @@ pub struct Report {
     pub refused_deletion: Option<Refusal<String>>,
     /// A feature level for which removed controllers were registered again.
     pub refused_level: Option<Refusal<Raise>>,
+}
+
+/// Such a move is left out for a while, so that it doesn't take the place of others.
+#[derive(Clone)]
+pub struct RejectedMove {
+    pub at: Timestamp,
+    pub message: String,
 }
 
 impl Report {

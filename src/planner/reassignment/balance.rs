@@ -1,4 +1,4 @@
-//! Balances the brokers: first replicas, then bytes, then preferred leaders, from the fullest broker to the emptiest.
+//! Balances the brokers: first full disks, then replicas, bytes and preferred leaders, from the fullest to the emptiest.
 //!
 //! Each step reduces the sum of squares of the balanced measure, a later step never undoes an earlier one, and a
 //! broker that gives replicas away doesn't get any in the same plan. So carrying out any part of a plan is progress,
@@ -25,10 +25,54 @@ struct Trade {
 }
 
 pub(crate) fn balance(placement: &mut Placement<'_>, rules: Rules) {
-    if even_replicas(placement, rules) || even_bytes(placement, rules) {
+    limit_capacities(placement);
+    if relieve_full_brokers(placement) || even_replicas(placement, rules) || even_bytes(placement, rules) {
         return;
     }
     even_leaders(placement, rules);
+}
+
+/// Share of its capacity up to which a rebalance fills any broker. By default, that is just below the disk warning.
+const COMFORTABLE_PERCENT: u128 = 80;
+/// In a fuller cluster, brokers are filled up to this far above the mean.
+const ABOVE_MEAN_PERCENT: u128 = 5;
+
+/// Equal bytes would fill small brokers. Moves don't change the mean, so each plan has the same limits.
+fn limit_capacities(placement: &mut Placement<'_>) {
+    let capacity: u128 = placement
+        .open()
+        .filter_map(|(_, seat)| seat.capacity)
+        .map(u128::from)
+        .sum();
+    let mean = u128::from(placement.totals().1) * 100 / capacity.max(1);
+    let percent = (mean + ABOVE_MEAN_PERCENT).clamp(COMFORTABLE_PERCENT, 100);
+
+    for capacity in placement.seats.values_mut().filter_map(|seat| seat.capacity.as_mut()) {
+        *capacity = u64::try_from(u128::from(*capacity) * percent / 100).unwrap_or(*capacity);
+    }
+}
+
+/// Moves replicas from brokers above their limit to brokers that stay below theirs.
+fn relieve_full_brokers(placement: &mut Placement<'_>) -> bool {
+    let excess: Measure = |seat| seat.capacity.map_or(0, |limit| seat.bytes.saturating_sub(limit));
+    let mut candidates = None;
+    trade(placement, excess, 0, |placement, giver, taker| {
+        let candidates = candidates.get_or_insert_with(|| candidates::by_broker(placement));
+        let size = Size {
+            wanted: placement.seats.get(&giver).map_or(0, excess),
+            allowed: 1..u64::MAX,
+        };
+        hand_over(placement, candidates, giver, taker, |replicas, may_go| {
+            closest_of_all(replicas, &size, may_go)
+        })
+    })
+}
+
+fn closest_of_all(replicas: &Replicas, size: &Size, may_go: &dyn Fn(usize) -> bool) -> Option<CandidateReplica> {
+    [false, true]
+        .into_iter()
+        .filter_map(|leads| replicas.closest(leads, size, may_go))
+        .min()
 }
 
 /// Tolerated difference between two brokers.
@@ -130,8 +174,7 @@ fn even_bytes(placement: &mut Placement<'_>, rules: Rules) -> bool {
             allowed: 1..difference,
         };
         hand_over(placement, candidates, giver, taker, |replicas, may_go| {
-            let both = [false, true].map(|leads| replicas.closest(leads, &size, may_go));
-            both.into_iter().flatten().min()
+            closest_of_all(replicas, &size, may_go)
         })
     })
 }

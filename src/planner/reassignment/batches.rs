@@ -1,6 +1,6 @@
 //! Chooses the next moves to begin: as many as the limits allow beside ongoing reassignments.
 
-use super::input::{Partition, PlannerInput};
+use super::input::PlannerInput;
 use super::plan::{Move, Plan};
 
 /// How much may be copied at the same time, including reassignments that others requested.
@@ -12,13 +12,12 @@ pub struct Limits {
     pub bytes: u64,
 }
 
-/// The moves that may begin now. A partition that is already moving waits, unless it moves to a broker where the plan
-/// doesn't want it.
+/// The moves that may begin now. A partition that is already moving waits.
 pub fn next_batch<'a>(plan: &'a Plan, input: &PlannerInput, limits: Limits) -> Vec<&'a Move> {
-    let (mut partitions, mut bytes) = in_flight(plan, input);
+    let (mut partitions, mut bytes) = in_flight(input);
     let mut batch = Vec::new();
     for next in &plan.moves {
-        if input.ongoing.contains_key(&next.id) && !overrides(next, input) {
+        if input.ongoing.contains_key(&next.id) {
             continue;
         }
         let work = next.work().bytes;
@@ -32,23 +31,11 @@ pub fn next_batch<'a>(plan: &'a Plan, input: &PlannerInput, limits: Limits) -> V
     batch
 }
 
-/// Whether the ongoing reassignment adds a replica to a broker that shouldn't have it, e.g. because that broker is
-/// being drained.
-fn overrides(next: &Move, input: &PlannerInput) -> bool {
-    let ongoing = input.ongoing.get(&next.id);
-    ongoing.is_some_and(|ongoing| ongoing.adding.iter().any(|id| !next.to.contains(id)))
-}
-
-/// Partitions and bytes that are still being copied, without those that the plan redirects.
-fn in_flight(plan: &Plan, input: &PlannerInput) -> (usize, u64) {
-    let redirected = |partition: &Partition| {
-        let position = plan.moves.binary_search_by(|next| next.id.cmp(&partition.id)).ok();
-        let next = position.and_then(|position| plan.moves.get(position));
-        next.is_some_and(|next| overrides(next, input))
-    };
+/// Partitions and bytes that are still being copied.
+fn in_flight(input: &PlannerInput) -> (usize, u64) {
     let copies = input.partitions.iter().filter_map(|partition| {
         let adding = input.ongoing.get(&partition.id)?.adding.len() as u64;
-        (adding > 0 && !redirected(partition)).then(|| adding.saturating_mul(partition.bytes))
+        (adding > 0).then(|| adding.saturating_mul(partition.bytes))
     });
     copies.fold((0, 0), |(partitions, sum), bytes: u64| {
         (partitions + 1, sum.saturating_add(bytes))

@@ -1,5 +1,6 @@
 //! Input of the planner: brokers, partitions, ongoing reassignments, and the goal.
 
+use crate::kafka::TopicPartition;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -7,6 +8,18 @@ use std::fmt;
 pub struct PartitionId {
     pub topic: String,
     pub partition: i32,
+}
+
+impl From<TopicPartition> for PartitionId {
+    fn from(TopicPartition { topic, partition }: TopicPartition) -> Self {
+        Self { topic, partition }
+    }
+}
+
+impl From<&PartitionId> for TopicPartition {
+    fn from(id: &PartitionId) -> Self {
+        Self::new(id.topic.as_str(), id.partition)
+    }
 }
 
 impl fmt::Display for PartitionId {
@@ -47,6 +60,13 @@ pub struct Partition {
     pub bytes: u64,
 }
 
+impl Partition {
+    /// The first replica that is in sync.
+    pub fn likely_leader(&self) -> Option<i32> {
+        self.replicas.iter().copied().find(|id| self.isr.contains(id))
+    }
+}
+
 /// An ongoing reassignment, whoever requested it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OngoingReassignment {
@@ -60,6 +80,26 @@ pub struct PlannerInput {
     pub brokers: Vec<Broker>,
     pub partitions: Vec<Partition>,
     pub ongoing: BTreeMap<PartitionId, OngoingReassignment>,
+    /// The directories that accept replicas. A broker without an entry has no known limit.
+    pub log_dirs: BTreeMap<i32, Vec<LogDirSpace>>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct LogDirSpace {
+    pub path: String,
+    /// Bytes that moves may still write there.
+    pub free: u64,
+    /// Present sizes of the replicas there whose partitions are being reassigned.
+    pub moving: BTreeMap<PartitionId, u64>,
+}
+
+/// A replica that a reassignment is adding, and that isn't in sync yet.
+pub struct ReplicaCopy<'a> {
+    pub partition: &'a Partition,
+    pub broker: i32,
+    /// `None` until the broker has created the replica.
+    pub log_dir: Option<&'a LogDirSpace>,
+    pub bytes_left: u64,
 }
 
 /// What a plan should achieve.
@@ -93,6 +133,44 @@ impl Default for Rules {
 }
 
 impl PlannerInput {
+    pub fn copies(&self) -> Vec<ReplicaCopy<'_>> {
+        let mut copies = Vec::new();
+        for partition in &self.partitions {
+            let Some(ongoing) = self.ongoing.get(&partition.id) else {
+                continue;
+            };
+            for &broker in ongoing.adding.iter().filter(|id| !partition.isr.contains(id)) {
+                let log_dir = self
+                    .log_dirs
+                    .get(&broker)
+                    .into_iter()
+                    .flatten()
+                    .find(|dir| dir.moving.contains_key(&partition.id));
+                let copied = log_dir.and_then(|dir| dir.moving.get(&partition.id)).unwrap_or(&0);
+                copies.push(ReplicaCopy {
+                    partition,
+                    broker,
+                    log_dir,
+                    bytes_left: partition.bytes.saturating_sub(*copied),
+                });
+            }
+        }
+        copies
+    }
+
+    /// Replicas that should be in sync and aren't.
+    pub fn lagging(&self, partition: &Partition) -> impl Iterator<Item = i32> {
+        let adding = self
+            .ongoing
+            .get(&partition.id)
+            .map_or(&[][..], |ongoing| &ongoing.adding);
+        partition
+            .replicas
+            .iter()
+            .copied()
+            .filter(|id| !partition.isr.contains(id) && !adding.contains(id))
+    }
+
     /// The partition's replicas once its ongoing reassignment, if any, is complete.
     pub fn target(&self, partition: &Partition) -> Vec<i32> {
         let removing = self.ongoing.get(&partition.id).map(|ongoing| &ongoing.removing);

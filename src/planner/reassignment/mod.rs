@@ -5,8 +5,10 @@
 //! completely, the whole plan is rejected. Kafka removes a replica only after its replacement is in sync, and no
 //! request made here bypasses that.
 
+pub(crate) mod admission;
 mod balance;
 mod batches;
+pub(crate) mod cancellation;
 mod candidates;
 pub mod config_changes;
 mod drain;
@@ -16,13 +18,16 @@ mod placement;
 mod plan;
 mod progress;
 mod replication_factor;
+pub(crate) mod stalls;
 pub(crate) mod status;
 #[cfg(test)]
 mod tests;
 mod throttle;
 
 pub use batches::{Limits, next_batch};
-pub use input::{Broker, BrokerState, Goal, OngoingReassignment, Partition, PartitionId, PlannerInput, Rules};
+pub use input::{
+    Broker, BrokerState, Goal, LogDirSpace, OngoingReassignment, Partition, PartitionId, PlannerInput, Rules,
+};
 pub use placement::Infeasible;
 pub use plan::{Move, Plan, Work, plan};
 pub use progress::{Progress, Sample, progress, under_way};

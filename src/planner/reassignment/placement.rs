@@ -15,7 +15,9 @@ pub(crate) struct BrokerLoad {
     /// May get new replicas.
     pub open: bool,
     runs: bool,
-    capacity: Option<u64>,
+    pub capacity: Option<u64>,
+    /// A replica must fit into one log directory.
+    largest_replica: Option<u64>,
     pub replicas: u64,
     pub bytes: u64,
     /// Number of partitions whose preferred leader it is.
@@ -26,6 +28,7 @@ impl BrokerLoad {
     fn has_room(&self, bytes: u64) -> bool {
         self.capacity
             .is_none_or(|limit| self.bytes.saturating_add(bytes) <= limit)
+            && self.largest_replica.is_none_or(|largest| bytes <= largest)
     }
 }
 
@@ -77,6 +80,10 @@ impl<'a> Placement<'a> {
                 open: broker.state == BrokerState::Serving && !closed.contains(&broker.id),
                 runs: broker.state != BrokerState::Down,
                 capacity: broker.capacity_bytes,
+                largest_replica: input
+                    .log_dirs
+                    .get(&broker.id)
+                    .map(|dirs| dirs.iter().map(|dir| dir.free).max().unwrap_or(0)),
                 replicas: 0,
                 bytes: 0,
                 leaders: 0,
@@ -266,8 +273,8 @@ pub enum Infeasible {
         racks: usize,
     },
     #[error(
-        "no other broker has room for a replica of topic {topic} ({bytes} bytes), because a tenth of each volume must \
-         stay free; enlarge the volumes or add a broker"
+        "no other broker has room for a replica of topic {topic} ({bytes} bytes), because volumes must stay below \
+         diskCriticalPercent; enlarge the volumes or add a broker"
     )]
     NoRoom { topic: String, bytes: u64 },
     #[error("there is no topic {topic}")]

@@ -26,16 +26,16 @@ pub struct Progress {
     pub remaining_time: Option<Duration>,
 }
 
-/// What Kafka is copying now.
+/// What is left of the replicas that Kafka is copying now.
 pub fn under_way(input: &PlannerInput) -> Work {
-    let copies = input.partitions.iter().filter_map(|partition| {
-        let replicas = input.ongoing.get(&partition.id)?.adding.len() as u64;
-        Some(Work {
-            replicas,
-            bytes: replicas.saturating_mul(partition.bytes),
+    input
+        .copies()
+        .iter()
+        .map(|copy| Work {
+            replicas: 1,
+            bytes: copy.bytes_left,
         })
-    });
-    copies.sum()
+        .sum()
 }
 
 /// `remaining` is the work of the plan and of what is [`under_way`]. If it has grown beyond `total`, it becomes the total.

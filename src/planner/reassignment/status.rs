@@ -16,6 +16,8 @@ pub struct Step {
     pub blocked: Vec<String>,
     pub moving: bool,
     pub over: bool,
+    /// Partitions whose moves the operator has begun.
+    pub partitions: Vec<String>,
     /// Brokers that are being decommissioned, or whose cordon isn't removed yet.
     pub leaving: BTreeSet<i32>,
 }
@@ -37,6 +39,7 @@ pub fn begun(asked: &RequestedGoal, last: Option<&RebalanceStatus>, now: Timesta
         since: rfc3339(now),
         answered: last.and_then(|last| last.answered.clone()),
         leaving,
+        partitions: open.map(|last| last.partitions.clone()).unwrap_or_default(),
         ..RebalanceStatus::default()
     }
 }
@@ -54,6 +57,7 @@ pub fn stands(asked: &RequestedGoal, step: &Step, last: Option<&RebalanceStatus>
         finished: step.over.then(|| rfc3339(now)),
         answered: answered.or_else(|| last.and_then(|last| last.answered.clone())),
         leaving: step.leaving.iter().copied().filter(|_| !step.over).collect(),
+        partitions: step.partitions.clone(),
         blocked_by: reasons(&step.blocked),
         ..RebalanceStatus::default()
     };
@@ -87,6 +91,17 @@ fn count(mut status: RebalanceStatus, step: &Step, same: Option<&RebalanceStatus
     status.bytes_left = signed(left.bytes);
     let foreseen = current.remaining_time.filter(|_| step.moving && !step.over);
     status.expected = foreseen.and_then(|remaining| expected(now, remaining));
+
+    // The bytes change with every reading, and each change is a write.
+    if let Some(last) = same
+        && last.phase == RebalancePhase::Moving
+        && status.phase == last.phase
+        && status.percent == last.percent
+        && status.replicas_left == last.replicas_left
+    {
+        status.bytes_total = last.bytes_total;
+        status.bytes_left = last.bytes_left;
+    }
     status
 }
 

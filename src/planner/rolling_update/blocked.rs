@@ -162,6 +162,8 @@ pub enum BlockedReason {
 }
 
 impl BlockedReason {
+    pub const REASSIGNING: &str = "Reassigning";
+
     /// Stable name for events and metrics.
     pub const fn name(&self) -> &'static str {
         match self {
@@ -187,7 +189,7 @@ impl BlockedReason {
             Self::LastReplica { .. } => "LastEligibleReplica",
             Self::SingleReplica { .. } => "SingleReplica",
             Self::DiskReplaced { .. } => "DiskReplaced",
-            Self::Reassigning { .. } => "Reassigning",
+            Self::Reassigning { .. } => Self::REASSIGNING,
             Self::Majority { .. } => "WouldBreakMajority",
             Self::ActiveLast { .. } => "ActiveControllerLast",
             Self::OneController { .. } => "OneControllerAtATime",

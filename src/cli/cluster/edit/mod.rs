@@ -51,6 +51,15 @@ pub struct RestartArgs {
     pub edit: EditArgs,
 }
 
+#[derive(Debug, clap::Args)]
+pub struct RebalanceArgs {
+    /// Withdraw the request, and cancel the moves that it has begun.
+    #[arg(long)]
+    pub cancel: bool,
+    #[command(flatten)]
+    pub edit: EditArgs,
+}
+
 pub async fn run(request: Request, args: EditArgs) -> CommandResult {
     let (cluster, format) = (SelectedCluster::open(&args.cluster).await?, args.cluster.output);
     let now = Timestamp::from_second(Timestamp::now().as_second()).unwrap_or_default();

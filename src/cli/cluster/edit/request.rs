@@ -22,6 +22,8 @@ pub enum Request {
     Wake,
     #[strum(to_string = "spread the replicas evenly")]
     Rebalance,
+    #[strum(to_string = "cancel the rebalance; replicas that have moved stay where they are")]
+    CancelRebalance,
     #[strum(to_string = "renew the certificates of client listeners, of the operator and of ACL Jobs")]
     Renew,
 }
@@ -42,6 +44,7 @@ impl Request {
         match self {
             Self::Restart | Self::RestartNode(_) => annotation(RESTART),
             Self::Rebalance => annotation(REBALANCE),
+            Self::CancelRebalance => json!({"metadata": {"annotations": {REBALANCE: null}}}),
             Self::Renew => annotation(RENEW),
             Self::Pause | Self::Resume => maintenance("paused", self == Self::Pause),
             Self::Hibernate | Self::Wake => maintenance("hibernated", self == Self::Hibernate),

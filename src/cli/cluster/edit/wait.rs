@@ -2,7 +2,7 @@
 
 use super::request::Request;
 use crate::api::conditions::is_true;
-use crate::api::{ConditionType, ProductionKafkaStatus, RolloutPhase};
+use crate::api::{ConditionType, ProductionKafkaStatus, RebalanceGoal, RebalancePhase, RolloutPhase};
 use crate::cli::cluster::selected::SelectedCluster;
 use crate::cli::error::CommandError;
 use crate::cli::terminal::Progress;
@@ -77,6 +77,10 @@ async fn state(before: &SelectedCluster, request: Request, at: Timestamp) -> Res
                 .and_then(|moves| moves.answered.as_ref()?.parse().ok())
                 >= Some(at)
         }
+        Request::CancelRebalance => status
+            .rebalance
+            .as_ref()
+            .is_none_or(|moves| moves.phase == RebalancePhase::Finished || moves.goal != RebalanceGoal::Spread),
         Request::Renew => {
             has_reason(status, ConditionType::CertificatesValid, "Current") && last_renewal(&now).await? >= Some(at)
         }

@@ -3,23 +3,40 @@
 use super::executor::Executor;
 use crate::api::RebalanceGoal;
 use crate::error::ReconcileError;
-use crate::kafka::{KafkaAdmin, KafkaError, TopicPartition};
+use crate::kafka::{BrokerError, ErrorCode, KafkaAdmin, KafkaError, Outcomes, TopicPartition};
 use crate::planner::cluster::action::ReplicaMoves;
-use crate::planner::reassignment::{Move, status};
+use crate::planner::cluster::report::RejectedMove;
+use crate::planner::reassignment::status;
+use std::collections::BTreeMap;
 
 pub async fn move_replicas(executor: &mut Executor<'_>, mut moves: ReplicaMoves) -> Result<(), ReconcileError> {
-    match send(&*executor.admin()?, &moves).await {
+    let mut rejected = BTreeMap::new();
+    match send(&*executor.admin()?, &moves, &mut rejected).await {
         Ok(refused) => moves.progress.blocked.extend(refused),
         Err(error) => (moves.progress.blocked, moves.progress.moving) = (vec![error.explain()], false),
     }
+
     let input = &mut executor.input;
+    for (id, error) in rejected {
+        let message = format!("{id}: {error}");
+        moves.progress.blocked.push(message.clone());
+        input
+            .report
+            .rejected_moves
+            .insert(id.into(), RejectedMove { at: input.now, message });
+    }
+
     let last = input.status().and_then(|status| status.rebalance.as_ref());
     input.report.rebalance = Some(status::stands(&moves.goal, &moves.progress, last, input.now));
     Ok(())
 }
 
-/// Stops when Kafka rejects a change, and returns its messages.
-async fn send(admin: &dyn KafkaAdmin, moves: &ReplicaMoves) -> Result<Vec<String>, KafkaError> {
+/// Stops when Kafka rejects a setting, and returns its messages. A rejected partition doesn't stop the others.
+async fn send(
+    admin: &dyn KafkaAdmin,
+    moves: &ReplicaMoves,
+    rejected: &mut BTreeMap<TopicPartition, BrokerError>,
+) -> Result<Vec<String>, KafkaError> {
     for changes in &moves.settings {
         tracing::info!(?changes, "changing settings of a rebalance");
         let outcomes = admin.incremental_alter_configs(changes.clone(), false).await?;
@@ -28,13 +45,39 @@ async fn send(admin: &dyn KafkaAdmin, moves: &ReplicaMoves) -> Result<Vec<String
             return Ok(outcomes.into_iter().filter_map(refusal).collect());
         }
     }
-    if moves.batch.is_empty() {
-        return Ok(Vec::new());
+
+    for (broker, paths) in &moves.log_dirs {
+        let paths = paths.iter().map(|(id, path)| (id.into(), path.clone())).collect();
+        // The broker has no such replica yet, and says so. It remembers the directory all the same (KIP-113).
+        let outcomes = admin.alter_replica_log_dirs(*broker, paths).await?;
+        rejected.extend(errors(outcomes, ErrorCode::REPLICA_NOT_AVAILABLE));
     }
-    tracing::info!(partitions = moves.batch.len(), "ordering reassignments");
-    let target = |Move { id, to, .. }: &Move| (TopicPartition::new(id.topic.clone(), id.partition), Some(to.clone()));
-    let resizes = moves.goal.goal == Some(RebalanceGoal::ReplicationFactor);
-    let outcomes = admin.alter_partition_reassignments(moves.batch.iter().map(target).collect(), resizes);
-    let refusal = |(id, outcome): (_, Result<(), _>)| Some(format!("{id}: {}", outcome.err()?));
-    Ok(outcomes.await?.into_iter().filter_map(refusal).collect())
+
+    let mut targets: BTreeMap<_, _> = moves
+        .batch
+        .iter()
+        .map(|next| (TopicPartition::from(&next.id), Some(next.to.clone())))
+        .collect();
+    targets.retain(|id, _| !rejected.contains_key(id));
+    targets.extend(moves.cancellations.iter().map(|id| (id.into(), None)));
+    if !targets.is_empty() {
+        tracing::info!(
+            begun = moves.batch.len(),
+            cancelled = moves.cancellations.len(),
+            "changing reassignments"
+        );
+        let resizes = moves.goal.goal == Some(RebalanceGoal::ReplicationFactor);
+        let outcomes = admin.alter_partition_reassignments(targets, resizes).await?;
+        rejected.extend(errors(outcomes, ErrorCode::NO_REASSIGNMENT_IN_PROGRESS));
+    }
+    Ok(Vec::new())
+}
+
+fn errors(
+    outcomes: Outcomes<TopicPartition>,
+    harmless: ErrorCode,
+) -> impl Iterator<Item = (TopicPartition, BrokerError)> {
+    outcomes
+        .into_iter()
+        .filter_map(move |(id, outcome)| Some((id, outcome.err().filter(|error| error.code != harmless)?)))
 }

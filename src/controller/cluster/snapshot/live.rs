@@ -91,6 +91,7 @@ impl<'a> LiveReader<'a> {
                     admin,
                     &(&input.state.leaving | &input.state.drained),
                     &input.state.drained,
+                    cluster.max_fill_percent(),
                 )
                 .await;
                 input.live.replicas = Some(replicas.map_err(|error| error.explain()));

@@ -2,12 +2,12 @@
 //! differ, the partitions have changed in the meantime and the result can't be used.
 
 use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource, ConfigSource};
-use crate::kafka::errors::KafkaError;
+use crate::kafka::errors::{ErrorCode, KafkaError};
 use crate::kafka::{ClusterView, KafkaAdmin, LogDir, PartitionsView, Reassignment, TopicPartition};
 use crate::planner::cluster::snapshot::live::ReplicaSnapshot;
 use crate::planner::reassignment::config_changes::{self, CORDONED};
 use crate::planner::reassignment::{
-    Broker, BrokerState, OngoingReassignment, Partition, PartitionId, PlannerInput, Throttle, ThrottleTarget,
+    Broker, BrokerState, LogDirSpace, OngoingReassignment, Partition, PlannerInput, Throttle, ThrottleTarget,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,16 +18,15 @@ struct ExcludedBrokers<'a> {
     leaving: &'a BTreeSet<i32>,
 }
 
-/// Divisor of a volume's size: reassignments leave a tenth of each volume free.
-const SPARE: u64 = 10;
-
 type LogDirs = BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>;
 
-/// Reads everything. Brokers in `removed` aren't asked: they're being shut down.
+/// Reads everything. Brokers in `removed` aren't asked: they're being shut down. Moves may fill volumes up to
+/// `max_percent`.
 pub async fn observe(
     admin: &dyn KafkaAdmin,
     leaving: &BTreeSet<i32>,
     removed: &BTreeSet<i32>,
+    max_percent: u64,
 ) -> Result<ReplicaSnapshot, KafkaError> {
     let ongoing = admin.list_partition_reassignments().await?;
     let (cluster, partitions) = futures::future::try_join(admin.describe_cluster(true), admin.partitions()).await?;
@@ -53,23 +52,44 @@ pub async fn observe(
     for (resource, entries) in configs {
         match entries {
             Ok(entries) => settings.extend(entries.into_iter().map(|entry| (resource.clone(), entry))),
-            // For example, a topic that is being deleted has no configuration.
+            // The topic was deleted a moment ago.
+            Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
             Err(error) => unknown.push(format!("the configuration of {resource:?} can't be read: {error}")),
         }
     }
     let cordoned = cordoned(&settings);
+    let excluded = ExcludedBrokers {
+        cordoned: &cordoned,
+        leaving,
+    };
+    let mut input = input(&cluster, &partitions, &ongoing, &dirs, excluded);
+    for broker in &mut input.brokers {
+        let Some(Ok(dirs)) = dirs.get(&broker.id) else { continue };
+        let open = dirs
+            .iter()
+            .filter(|dir| dir.error.is_none() && !is_cordoned(&settings, broker.id, &dir.path));
+        let Some(spaces) = open
+            .map(|dir| space(dir, &ongoing, max_percent))
+            .collect::<Option<Vec<_>>>()
+        else {
+            continue;
+        };
+
+        let stored = dirs
+            .iter()
+            .flat_map(|dir| &dir.replicas)
+            .map(|replica| bytes(replica.size_bytes));
+        broker.capacity_bytes = Some(
+            stored
+                .chain(spaces.iter().map(|space| space.free))
+                .fold(0, u64::saturating_add),
+        );
+        input.log_dirs.insert(broker.id, spaces);
+    }
+
     Ok(ReplicaSnapshot {
         left: held(&dirs, leaving),
-        input: input(
-            &cluster,
-            &partitions,
-            &ongoing,
-            &dirs,
-            ExcludedBrokers {
-                cordoned: &cordoned,
-                leaving,
-            },
-        ),
+        input,
         throttle: set(&settings),
         up,
         cordoned,
@@ -143,24 +163,25 @@ fn input(
         (_, _, true) => BrokerState::Cordoned,
         _ => BrokerState::Serving,
     };
-    let dirs_of = |id: i32| dirs.get(&id).and_then(|dirs| dirs.as_ref().ok());
+
     let brokers = cluster.brokers.iter().map(|broker| Broker {
         id: broker.id,
         rack: broker.rack.clone(),
         state: state(broker.id, broker.fenced),
-        capacity_bytes: dirs_of(broker.id).and_then(|dirs| capacity(dirs)),
+        capacity_bytes: None,
     });
     let moving = ongoing.iter().map(|(id, one)| {
         let ongoing = OngoingReassignment {
             adding: one.adding.clone(),
             removing: one.removing.clone(),
         };
-        (named(id), ongoing)
+        (id.clone().into(), ongoing)
     });
     PlannerInput {
         brokers: brokers.collect(),
         partitions: sized(partitions, &sizes(dirs)),
         ongoing: moving.collect(),
+        log_dirs: BTreeMap::new(),
     }
 }
 
@@ -169,7 +190,7 @@ fn sized(partitions: &PartitionsView, sizes: &BTreeMap<TopicPartition, u64>) -> 
         let id = TopicPartition::new(one.topic.clone(), one.partition);
         Partition {
             bytes: sizes.get(&id).copied().unwrap_or_default(),
-            id: named(&id),
+            id: id.into(),
             replicas: one.replicas.clone(),
             isr: one.isr.clone(),
         }
@@ -177,23 +198,30 @@ fn sized(partitions: &PartitionsView, sizes: &BTreeMap<TopicPartition, u64>) -> 
     shown.collect()
 }
 
-fn named(id: &TopicPartition) -> PartitionId {
-    PartitionId {
-        topic: id.topic.clone(),
-        partition: id.partition,
-    }
+fn is_cordoned(settings: &[(ConfigResource, ConfigEntry)], broker: i32, path: &str) -> bool {
+    let cordons = settings
+        .iter()
+        .filter(|(resource, entry)| *resource == ConfigResource::Broker(broker) && entry.name == CORDONED);
+    let mut paths = cordons
+        .filter_map(|(_, entry)| entry.value.as_deref())
+        .flat_map(|list| list.split(','));
+    paths.any(|cordoned| cordoned.trim() == path)
 }
 
-/// Bytes of replicas that the broker's volumes can hold, including the present ones. `None` if the broker doesn't report
-/// it.
-fn capacity(dirs: &[LogDir]) -> Option<u64> {
-    let mut sum = 0_u64;
-    for dir in dirs.iter().filter(|dir| dir.error.is_none()) {
-        let held: u64 = dir.replicas.iter().map(|one| bytes(one.size_bytes)).sum();
-        let spare = bytes(dir.total_bytes?) / SPARE;
-        sum = sum.saturating_add(held.saturating_add(bytes(dir.usable_bytes?)).saturating_sub(spare));
-    }
-    Some(sum)
+/// `None` if the broker doesn't report the size of the volume.
+fn space(dir: &LogDir, ongoing: &BTreeMap<TopicPartition, Reassignment>, max_percent: u64) -> Option<LogDirSpace> {
+    let reserve = bytes(dir.total_bytes?) / 100 * 100_u64.saturating_sub(max_percent);
+    let moving = dir
+        .replicas
+        .iter()
+        .filter(|replica| ongoing.contains_key(&replica.partition));
+    Some(LogDirSpace {
+        path: dir.path.clone(),
+        free: bytes(dir.usable_bytes?).saturating_sub(reserve),
+        moving: moving
+            .map(|replica| (replica.partition.clone().into(), bytes(replica.size_bytes)))
+            .collect(),
+    })
 }
 
 /// Size of each partition's largest replica: a replica that is still being copied is smaller.

@@ -44,6 +44,10 @@ fn moves(rebalance: &RebalanceStatus) -> Option<String> {
     match (rebalance.phase, rebalance.blocked_by.first()) {
         (RebalancePhase::Finished, _) => None,
         (RebalancePhase::Waiting, Some(why)) => Some(format!("replicas can't be moved: {why}")),
+        (_, Some(why)) => Some(format!(
+            "replicas are being moved, {} % done, but {why}",
+            rebalance.percent
+        )),
         _ => Some(format!("replicas are being moved, {} % done", rebalance.percent)),
     }
 }

@@ -1,5 +1,6 @@
 //! The planner with handmade and random clusters, and a Kafka in memory that carries out the moves.
 
+mod admission;
 mod decisions;
 mod large_clusters;
 mod random_clusters;
@@ -41,7 +42,7 @@ fn input(brokers: Vec<Broker>, partitions: Vec<Partition>) -> PlannerInput {
     PlannerInput {
         brokers,
         partitions,
-        ongoing: BTreeMap::new(),
+        ..PlannerInput::default()
     }
 }
 

@@ -1,0 +1,150 @@
+//! Chooses the moves that begin now and their throttles, and says what the others wait for.
+
+use super::action::ReplicaMoves;
+use super::input::ClusterInput;
+use super::report::Report;
+use super::snapshot::live::ReplicaSnapshot;
+use crate::api::{REBALANCE_THROTTLE, RebalanceGoal};
+use crate::model::age::is_recent;
+use crate::model::{Node, validate};
+use crate::planner::reassignment::{
+    self, Goal, Limits, Move, Plan, Rules, admission, config_changes, needed_throttle, next_batch, stalls,
+    throttle_changes, under_way,
+};
+use crate::planner::rolling_update::{BlockedReason, STUCK};
+use jiff::SignedDuration;
+use std::collections::BTreeMap;
+
+/// Bytes per second that each broker may send and receive of moved replicas.
+const DEFAULT_THROTTLE: u64 = 50 << 20;
+const BROKER_LIMITS: Limits = Limits {
+    partitions: 20,
+    bytes: 100 << 30,
+};
+/// Bounds the size of the status and of the throttles' lists.
+const CLUSTER_LIMITS: Limits = Limits {
+    partitions: 200,
+    bytes: u64::MAX,
+};
+const RETRY_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
+
+pub fn choose(
+    input: &ClusterInput,
+    replicas: &ReplicaSnapshot,
+    factors: BTreeMap<String, usize>,
+    moves: &mut ReplicaMoves,
+    report: &mut Report,
+) {
+    let placement = &replicas.input;
+    let planned = remaining_moves(replicas, factors, moves);
+
+    let awaited = input
+        .nodes()
+        .into_iter()
+        .filter(|node| is_awaited(input, replicas, node));
+    moves
+        .progress
+        .blocked
+        .extend(awaited.map(|node| format!("broker {} doesn't serve", node.id)));
+    // Otherwise a rolling update would wait for the whole rebalance.
+    let restart_waits = report.restarts.is_some() && report.blocked_by.contains(&BlockedReason::REASSIGNING);
+    if moves.progress.blocked.is_empty() && !restart_waits {
+        report
+            .rejected_moves
+            .retain(|_, rejected| is_recent(rejected.at, RETRY_INTERVAL, input.now));
+        begin(&planned, replicas, moves, report);
+    }
+
+    let rate = input
+        .annotation(REBALANCE_THROTTLE)
+        .and_then(validate::throttle)
+        .unwrap_or(DEFAULT_THROTTLE);
+    let mut throttle = needed_throttle(placement, &moves.batch.iter().collect::<Vec<_>>(), rate);
+    throttle.brokers.retain(|id, _| replicas.up.contains(id));
+    moves.settings = config_changes::requests(&throttle_changes(&replicas.throttle, &throttle));
+
+    let progress = &mut moves.progress;
+    progress.blocked.extend(
+        planned
+            .held
+            .iter()
+            .map(|id| format!("no in-sync replica of {id} is available")),
+    );
+    progress
+        .blocked
+        .extend(stalls::find(&mut report.copies, placement, rate, input.now));
+
+    let is_done = planned.is_empty() && placement.ongoing.is_empty();
+    if is_done && replicas.left > 0 {
+        progress.blocked.push(format!(
+            "{} replicas are still on the disks of brokers that are being decommissioned",
+            replicas.left
+        ));
+    }
+    progress.moving |= !moves.batch.is_empty();
+    progress.over = is_done && moves.settings.is_empty() && progress.blocked.is_empty();
+    moves.remaining = planned.moves;
+}
+
+fn remaining_moves(replicas: &ReplicaSnapshot, factors: BTreeMap<String, usize>, moves: &mut ReplicaMoves) -> Plan {
+    let goal = moves.goal.goal.map(|goal| match goal {
+        RebalanceGoal::Spread => Goal::Spread,
+        RebalanceGoal::Drain => Goal::Drain(moves.goal.leaving.clone()),
+        RebalanceGoal::ReplicationFactor => Goal::ReplicationFactors(factors),
+    });
+
+    match goal.map_or_else(
+        || Ok(Plan::default()),
+        |goal| reassignment::plan(&replicas.input, &goal, Rules::default()),
+    ) {
+        Ok(planned) => {
+            moves.progress.left = Some([planned.work(), under_way(&replicas.input)].into_iter().sum());
+            planned
+        }
+        Err(findings) => {
+            moves.progress.blocked.extend(findings.iter().map(ToString::to_string));
+            Plan::default()
+        }
+    }
+}
+
+/// A broker that is down may be back soon, and its partitions already have one in-sync replica fewer. But a new one that
+/// doesn't start must not keep the replicas of a dead broker from moving.
+fn is_awaited(input: &ClusterInput, replicas: &ReplicaSnapshot, node: &Node<'_>) -> bool {
+    if !node.roles.broker || node.leaving || replicas.up.contains(&node.id) {
+        return false;
+    }
+
+    let is_new = replicas.input.brokers.iter().all(|broker| broker.id != node.id);
+    let created = input.pod(node).and_then(|pod| pod.created);
+    let is_stuck = created.is_some_and(|created| input.now.duration_since(created) > STUCK);
+    let replaces_dead_broker = !input.state.leaving.is_subset(&replicas.up);
+    !(is_new && is_stuck && replaces_dead_broker)
+}
+
+fn begin(planned: &Plan, replicas: &ReplicaSnapshot, moves: &mut ReplicaMoves, report: &Report) {
+    let rejection = |next: &Move| report.rejected_moves.get(&next.id);
+    let rejections = planned.moves.iter().filter_map(rejection);
+    moves
+        .progress
+        .blocked
+        .extend(rejections.map(|rejected| rejected.message.clone()));
+
+    let possible = planned.moves.iter().filter(|next| rejection(next).is_none());
+    let admitted = admission::admit(possible, &replicas.input, BROKER_LIMITS);
+    moves.batch = next_batch(&admitted.plan, &replicas.input, CLUSTER_LIMITS)
+        .into_iter()
+        .cloned()
+        .collect();
+    moves.progress.blocked.extend(admitted.blocked);
+    moves
+        .progress
+        .partitions
+        .extend(moves.batch.iter().map(|next| next.id.to_string()));
+    moves.progress.partitions.truncate(CLUSTER_LIMITS.partitions);
+
+    moves.log_dirs = admitted.log_dirs;
+    for paths in moves.log_dirs.values_mut() {
+        paths.retain(|id, _| moves.batch.iter().any(|next| next.id == *id));
+    }
+}
