@@ -10,8 +10,10 @@ use super::action::{Action, BUSY_INTERVAL, Plan};
 use super::cause::Cause;
 use super::input::ClusterInput;
 use super::restart_input;
+use super::snapshot::live::Read;
 use super::state_change::StateChange;
-use crate::model::{Node, NodeVolumes};
+use crate::model::{Node, NodeVolumes, quantities};
+use crate::planner::capacity::units::Bytes;
 use crate::planner::rolling_update::Partition;
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
@@ -81,10 +83,14 @@ fn next(input: &ClusterInput, plan: &mut Plan) -> Option<String> {
     } else if !classes_differ(input, &candidates, plan) {
         "the operator compares the StorageClasses of the PVCs"
     } else if let Some(kafka) = plan.read_kafka(input) {
-        return Some(match by_replicas(&candidates, &kafka.partitions) {
-            Ok(node) => replace(node, assigned(input, node).replaced(&node.pool.volumes), plan),
-            Err(why) => why,
-        });
+        return Some(
+            match by_replicas(&candidates, &kafka.partitions)
+                .and_then(|node| ensure_room(input, node, plan).map(|()| node))
+            {
+                Ok(node) => replace(node, assigned(input, node).replaced(&node.pool.volumes), plan),
+                Err(why) => why,
+            },
+        );
     } else {
         &input.live.kafka_problem()
     };
@@ -119,6 +125,40 @@ fn classes_differ(input: &ClusterInput, candidates: &[Node<'_>], plan: &mut Plan
         }
     }
     differ
+}
+
+/// The broker copies all its replicas back, and crashes at each start if they don't fit.
+fn ensure_room(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> Result<(), String> {
+    let replicas = match plan.read(Read::Replicas, input.live.replicas.as_ref()) {
+        Some(Ok(replicas)) => replicas,
+        Some(Err(error)) => return Err(error.clone()),
+        None => return Err("the operator reads the sizes of the replicas".to_owned()),
+    };
+    if let Some(problem) = replicas.unknown.first() {
+        return Err(problem.clone());
+    }
+
+    let own = replicas
+        .input
+        .partitions
+        .iter()
+        .filter(|partition| partition.replicas.contains(&node.id));
+    let needed = own.map(|partition| partition.bytes).fold(0, u64::saturating_add);
+    let sizes = node
+        .pool
+        .volumes
+        .iter()
+        .filter_map(|volume| quantities::parse_bytes(&volume.size));
+    let size = sizes.fold(0, u64::saturating_add);
+    let percent = input.cluster.max_fill_percent();
+    if needed > size / 100 * percent {
+        return Err(format!(
+            "the replicas of broker {} take more than {percent} % of its new volumes ({}): raise their size",
+            node.id,
+            Bytes(size)
+        ));
+    }
+    Ok(())
 }
 
 /// Chooses a candidate whose data is in sync on other brokers.
