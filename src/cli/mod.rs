@@ -166,7 +166,7 @@ fn dispatch(chosen: Command) -> ExitCode {
     match chosen {
         Command::Status(args) => finish(status::run(args)),
         Command::Ui(args) => finish(status::ui::run(args)),
-        Command::Restart(args) => request(args.node.map_or(Request::Restart, Request::RestartNode), args.edit),
+        Command::Restart(args) => request(args.request(), args.edit),
         Command::Pause(args) => request(Request::Pause, args),
         Command::Resume(args) => request(Request::Resume, args),
         Command::Hibernate(args) => request(Request::Hibernate, args),

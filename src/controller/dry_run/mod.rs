@@ -32,6 +32,7 @@ use crate::model::{Cluster, Finding, ValidationFacts, validate};
 use crate::planner::cluster::certificates::annotations::RotationRequests;
 use crate::planner::cluster::deletion_protection::{is_deletion_blocked, is_managed};
 use crate::planner::cluster::forecast::{self, Forecast, Scenario};
+use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::live::Read;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::spec::zones_of;
@@ -59,6 +60,41 @@ pub async fn draft_with_restart(
     given: &ProductionKafka,
     operator_image: Option<&str>,
     restart: Option<i32>,
+) -> Result<Preview, ReconcileError> {
+    let restart = restart.map(|node| RestartRequest { node, is_forced: false });
+    Box::pin(draft_with_request(context, given, operator_image, restart)).await
+}
+
+#[derive(Clone, Copy)]
+pub struct RestartRequest {
+    pub node: i32,
+    pub is_forced: bool,
+}
+
+impl RestartRequest {
+    /// Does to the observed pods what the annotation would.
+    fn apply(self, input: &mut ClusterInput) {
+        let live = input
+            .live
+            .pods
+            .iter_mut()
+            .flat_map(|pods| pods.values_mut())
+            .map(|pod| &mut pod.summary);
+        for pod in live
+            .chain(&mut input.snapshot.pods)
+            .filter(|pod| pod.node_id == Some(self.node))
+        {
+            pod.restart_asked = true;
+            pod.restart_forced = self.is_forced;
+        }
+    }
+}
+
+pub async fn draft_with_request(
+    context: &Context,
+    given: &ProductionKafka,
+    operator_image: Option<&str>,
+    restart: Option<RestartRequest>,
 ) -> Result<Preview, ReconcileError> {
     let key = ClusterKey::of(given);
     let (resource, before) = live::as_applied(context, given).await?;
@@ -148,7 +184,7 @@ async fn prepare<'a>(
 async fn fill(
     draft: &mut Draft<'_>,
     spec: &Arc<Cluster>,
-    restart: Option<i32>,
+    restart: Option<RestartRequest>,
     preview: &mut Preview,
 ) -> Result<(), ReconcileError> {
     let (context, input, mut cache) = (draft.context, &mut draft.input, ClusterCache::default());
@@ -161,12 +197,7 @@ async fn fill(
         kafka::add_status(input, &why, preview);
     }
     observe::pods(context, input, &mut cache.observed).await;
-    let asked = input
-        .nodes()
-        .into_iter()
-        .find(|node| Some(node.id) == restart)
-        .map(|node| (node.names.stateful_set, input.now));
-    input.snapshot.restart_requests.extend(asked);
+
     let rendered = draft.render(&draft.input);
     draft.input.revisions.clone_from(&rendered.revisions);
     let mut reader = LiveReader::new(context, cache.observed.admin(), &rendered.stateful_sets);
@@ -174,6 +205,9 @@ async fn fill(
     forecast.reads = [Read::Pods, Read::Kafka].into();
     let mut end = draft.input.clone();
     while reader.read(&forecast.reads, &mut draft.input, &mut problems).await? {
+        if let Some(request) = restart {
+            request.apply(&mut draft.input);
+        }
         let scenario = Scenario {
             spec,
             existing_nodes: draft.validation_facts.existing.iter().map(|node| node.id).collect(),

@@ -8,7 +8,7 @@ use super::snapshot::pod::KafkaPod;
 use super::snapshot::pod_phase::RESTART;
 use crate::api::{ProductionKafka, RolloutStatus, SingleReplicaPartitions};
 use crate::model::{Node, Schedule, WindowState, maintenance_windows};
-use crate::planner::rolling_update::{self, Disks, Policy, RestartReason, SingleReplica, Software};
+use crate::planner::rolling_update::{self, Disks, PodRequest, Policy, RestartReason, SingleReplica, Software};
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
 
@@ -79,6 +79,13 @@ fn node(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> rolling_updat
         extra_restart_reasons: pod.map_or_else(Vec::new, |pod| extra_restart_reasons(input, node, pod)),
         pod: live.map(|live| live.pod.clone()),
         restart_asked: last_request(input, node).max(annotated),
+        pod_request: pod.filter(|pod| pod.restart_asked).map(|pod| {
+            if pod.restart_forced {
+                PodRequest::Force
+            } else {
+                PodRequest::Restart
+            }
+        }),
         refused: deleted.map(|claim| deleted_claim_message(claim)).or(rejected),
         other_settings: pod.and_then(|pod| other_settings(node, pod, &plan.report)),
     }

@@ -48,7 +48,10 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         Decision::Restart(restart) => {
             let is_first = |node: &&rolling_update::Node| restart.pods.first().is_some_and(|pod| pod.node == node.id);
             let evict_first = current.len() <= restart.pods.len()
-                && nodes.iter().filter(is_first).any(|node| is_in_sync(input, node));
+                && nodes
+                    .iter()
+                    .filter(is_first)
+                    .any(|node| is_in_sync(input, node) && !is_repair_request(input, &nodes, node));
             let restart = restart.clone();
             (Some(Disruption::RestartPods { restart, evict_first }), AFTER_DISRUPTION)
         }
@@ -120,6 +123,15 @@ fn is_in_sync(input: &ClusterInput, node: &rolling_update::Node) -> bool {
     let lags = |partition: &rolling_update::Partition| partition.lagging().any(|id| id == node.id);
     let kafka = input.live.kafka.as_ref();
     node.is_ready() && kafka.is_some_and(|kafka| kafka.complete && !kafka.partitions.iter().any(lags))
+}
+
+/// The operator's own budget allows no eviction while another broker is unhealthy, so no drain can interfere either.
+fn is_repair_request(input: &ClusterInput, nodes: &[rolling_update::Node], node: &rolling_update::Node) -> bool {
+    node.pod_request.is_some()
+        && node.roles.broker
+        && nodes
+            .iter()
+            .any(|other| other.roles.broker && !is_in_sync(input, other))
 }
 
 fn halted(why: &str) -> Notice {

@@ -6,7 +6,7 @@ use super::guards::{self, Proposal};
 use super::index::Index;
 use super::input::Node;
 use super::input::Phase;
-use super::restart_reasons::{OutdatedPod, is_stuck};
+use super::restart_reasons::{OutdatedPod, STUCK, is_stuck};
 use super::state::State;
 
 /// Nodes that have to restart together because their certificates have expired. Such nodes only communicate over connections
@@ -70,6 +70,26 @@ pub(crate) fn next<'p, 'a>(
     Err(against)
 }
 
+/// A restart that doesn't wait for a rolling update that is halted or stuck: a user has requested it for this pod, or its
+/// certificate is about to expire.
+pub(crate) fn out_of_turn<'p, 'a>(
+    index: &Index<'_>,
+    state: &State,
+    due: &'p [OutdatedPod<'a>],
+    is_halted: bool,
+) -> Option<&'p OutdatedPod<'a>> {
+    due.iter().find(|candidate| {
+        let node = candidate.node;
+        let of_others = state.batch.as_ref().filter(|batch| batch.ids() != [node.id]);
+        let is_due = match (of_others, node.pod_request) {
+            (Some(_), Some(PodRequest::Force)) => true,
+            (Some(batch), request) => request.is_some() && index.input.now.duration_since(batch.since) > STUCK,
+            (None, request) => is_halted && (request.is_some() || node.urgent),
+        };
+        is_due && can_go(index, candidate) && guards::judge(index, due, &alone(candidate)).is_ok()
+    })
+}
+
 fn alone<'p, 'a>(first: &'p OutdatedPod<'a>) -> Proposal<'p, 'a> {
     Proposal {
         go: vec![first],
@@ -116,6 +136,10 @@ fn grown<'p, 'a>(
 fn can_go(index: &Index<'_>, due: &OutdatedPod<'_>) -> bool {
     match &due.pod.phase {
         Phase::Ready { .. } => true,
+        Phase::Starting {
+            recovery: Recovery::No, ..
+        } if due.node.pod_request.is_some() => true,
+        Phase::Starting { .. } if due.node.pod_request == Some(PodRequest::Force) => true,
         phase @ Phase::Starting { .. } => is_stuck(index.input.now, phase),
         _ => false,
     }

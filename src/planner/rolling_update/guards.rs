@@ -4,7 +4,7 @@
 use super::blocked::{BlockedReason, BlockedReasons};
 use super::decision::node_list;
 use super::index::Index;
-use super::input::{Disks, KafkaView, Node, Phase, PlannerInput, Recovery, RestartReason, SingleReplica};
+use super::input::{Disks, KafkaView, Node, Phase, PlannerInput, PodRequest, Recovery, RestartReason, SingleReplica};
 use super::partition_availability;
 use super::partition_availability::UnavailabilityPolicy;
 use super::restart_reasons::OutdatedPod;
@@ -30,6 +30,42 @@ impl Proposal<'_, '_> {
     }
 }
 
+/// What can block the restart of a broker, the strictest first. If every unhealthy broker blocked all others, two of them
+/// could never be repaired.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum GuardScope {
+    WholeCluster,
+    /// The broker is behind itself, so others may be, too. Their pods must be ready.
+    OtherPods,
+    /// A user has requested it. No partition may fall below its minimum through it.
+    OwnPartitions,
+    QuorumOnly,
+}
+
+fn scope(index: &Index<'_>, proposal: &Proposal<'_, '_>) -> GuardScope {
+    let [due] = proposal.go.as_slice() else {
+        return GuardScope::WholeCluster;
+    };
+    let node = due.node;
+    // Kafka notices a stopped voter only after seconds.
+    let risks_quorum = node.roles.controller
+        && index
+            .input
+            .nodes
+            .iter()
+            .any(|other| other.roles.controller && other.id != node.id && !other.is_ready());
+    if !node.roles.broker || node.disks == Disks::Replaced || risks_quorum {
+        return GuardScope::WholeCluster;
+    }
+
+    match (node.pod_request, index.health.get(&node.id)) {
+        (Some(PodRequest::Force), _) => GuardScope::QuorumOnly,
+        (Some(PodRequest::Restart), _) => GuardScope::OwnPartitions,
+        (None, Some(BlockedReason::OutOfSync { .. })) => GuardScope::OtherPods,
+        (None, _) => GuardScope::WholeCluster,
+    }
+}
+
 /// Reasons against a proposal, and warnings in case it is carried out.
 #[derive(Default)]
 struct Verdict {
@@ -47,7 +83,9 @@ pub(crate) fn judge(
     let ids = proposal.ids();
     let mut verdict = Verdict::default();
     let against = &mut verdict.against;
-    others(input, &ids, against);
+    if scope(index, proposal) < GuardScope::OwnPartitions {
+        others(input, &ids, against);
+    }
     shape(input, &ids, against);
     proposal.go.iter().for_each(|due| itself(due, against));
     due.iter()
@@ -165,7 +203,7 @@ fn shape(input: &PlannerInput<'_>, ids: &[i32], against: &mut BlockedReasons) {
 fn itself(due: &OutdatedPod<'_>, against: &mut BlockedReasons) {
     let node = due.node.id;
     match &due.pod.phase {
-        Phase::Starting { recovery, .. } => match recovery {
+        Phase::Starting { recovery, .. } if due.node.pod_request != Some(PodRequest::Force) => match recovery {
             Recovery::Progressing { logs_left } => against.push(BlockedReason::Recovering {
                 node,
                 logs_left: *logs_left,
@@ -196,16 +234,33 @@ fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '
         return;
     }
     let ids = proposal.ids();
+    let scope = scope(index, proposal);
     for (id, reason) in &index.health {
-        if !ids.contains(id) {
+        let blocks = match reason {
+            BlockedReason::OutOfSync { .. } => scope == GuardScope::WholeCluster,
+            _ => scope < GuardScope::OwnPartitions,
+        };
+        if blocks && !ids.contains(id) {
             verdict.against.push(reason.clone());
         }
     }
-    let (ca_problems, costs) = partition_availability::restart_impact(index, &ids, spare(input, proposal));
-    for reason in ca_problems {
-        verdict.against.push(reason);
+
+    if scope != GuardScope::QuorumOnly {
+        let is_repair = scope != GuardScope::WholeCluster;
+        let is_urgent = proposal
+            .go
+            .iter()
+            .all(|due| due.is_urgent() && due.node.disks != Disks::Replaced);
+        let (problems, costs) = partition_availability::restart_impact(index, &ids, spare(input, proposal), is_repair);
+        for reason in problems {
+            // A restart delays a move, but doesn't harm it.
+            if !(matches!(reason, BlockedReason::Reassigning { .. }) && (is_urgent || is_repair)) {
+                verdict.against.push(reason);
+            }
+        }
+        verdict.warnings.extend(costs);
     }
-    verdict.warnings.extend(costs);
+
     let changes_image = |due: &OutdatedPod<'_>| due.why.contains(&RestartReason::ImageChanged);
     let controllers_wait = due.iter().any(|due| due.node.roles.controller && changes_image(due));
     for due in proposal

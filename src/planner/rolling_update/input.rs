@@ -140,6 +140,8 @@ pub struct Node {
     pub extra_restart_reasons: Vec<RestartReason>,
     /// When a user requested a restart by annotation. Pods created before that are due.
     pub restart_asked: Option<Timestamp>,
+    /// A request for this pod alone, which may be the repair that other brokers wait for.
+    pub pod_request: Option<PodRequest>,
     /// Its certificate is about to expire, so neither a closed maintenance window nor partitions without a spare
     /// replica block its restart.
     pub urgent: bool,
@@ -149,6 +151,13 @@ pub struct Node {
     pub refused: Option<String>,
     /// Settings that its broker runs with instead of the wanted ones, as text for the user.
     pub other_settings: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PodRequest {
+    Restart,
+    /// Also if partitions become unavailable, or a log recovery begins again.
+    Force,
 }
 
 /// What happens to the disks of a pod when the pod is replaced.

@@ -37,8 +37,8 @@ pub use blocked::{BlockedReason, BlockedReasons, ShortList};
 pub use decision::{Decision, PodToRestart, Restart, node_list};
 pub use guards::{STABLE, VIEW_BOUND};
 pub use input::{
-    Broker, Disks, KafkaView, Node, Partition, Phase, PlannerInput, Pod, Policy, Quorum, Recovery, RestartReason,
-    SingleReplica, Software, Voter,
+    Broker, Disks, KafkaView, Node, Partition, Phase, PlannerInput, Pod, PodRequest, Policy, Quorum, Recovery,
+    RestartReason, SingleReplica, Software, Voter,
 };
 pub use plan::plan;
 pub use restart_reasons::{STUCK, reasons as reasons_to_restart};

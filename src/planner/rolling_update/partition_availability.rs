@@ -24,12 +24,28 @@ pub(crate) fn restart_impact(
     index: &Index<'_>,
     batch: &[i32],
     spare: UnavailabilityPolicy,
+    is_repair: bool,
 ) -> (Vec<BlockedReason>, Vec<BlockedReason>) {
-    let mut ca_problems = Losses::default();
-    for partition in index.hosted_by(batch) {
-        ca_problems.judge(partition, batch, spare);
+    let mut down = batch.to_vec();
+    if is_repair {
+        // A repair doesn't wait for other pods, and Kafka keeps a stopped broker in the ISR for seconds.
+        down.extend(
+            index
+                .input
+                .nodes
+                .iter()
+                .filter(|node| !node.is_ready())
+                .map(|node| node.id),
+        );
     }
-    ca_problems.reasons(batch, spare)
+
+    let mut losses = Losses::default();
+    for partition in index.hosted_by(batch) {
+        if !is_repair || partition.isr.iter().any(|id| batch.contains(id)) {
+            losses.judge(partition, &down, spare);
+        }
+    }
+    losses.reasons(batch, spare)
 }
 
 #[derive(Default)]

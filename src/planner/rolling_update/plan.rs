@@ -51,6 +51,10 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
         let decision = restart(input, state, &ended, true, Vec::new());
         return as_before(decision);
     }
+
+    if let Some(requested) = batches::out_of_turn(index, state, due, false) {
+        return as_before(restart(input, state, &[requested], false, Vec::new()));
+    }
     if let Some(batch) = state.batch.clone() {
         return under_way(index, state, due, &batch);
     }

@@ -51,6 +51,17 @@ fn settle(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state:
     if pod.uid == member.uid {
         return is_due || matches!(pod.phase, Phase::Terminating { .. });
     }
+    // A pod that runs but doesn't get healthy must not block the edit or the request that repairs it.
+    let is_overdue = index.input.now.duration_since(batch.since) > restart_reasons::STUCK;
+    let is_repairable = match pod.phase {
+        Phase::Ready { restarts, .. } => is_overdue || restarts > 0 || node.pod_request.is_some(),
+        Phase::Starting { .. } => node.pod_request.is_some(),
+        _ => false,
+    };
+    if is_due && is_repairable {
+        return false;
+    }
+
     if !awaited(index, batch, node).is_empty() {
         return true;
     }

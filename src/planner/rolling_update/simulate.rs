@@ -149,6 +149,7 @@ impl Simulation {
             }
             node.pod = Some(pod);
             node.extra_restart_reasons.clear();
+            node.pod_request = None;
             (node.other_settings, node.ended) = (None, false);
         }
         let Some(kafka) = &mut self.kafka else { return };

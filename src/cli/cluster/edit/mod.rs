@@ -47,8 +47,21 @@ pub struct RestartArgs {
     /// Restart only this node.
     #[arg(long, value_name = "ID")]
     pub node: Option<i32>,
+    /// Restart it even if partitions become unavailable. The quorum is still protected.
+    #[arg(long, requires = "node")]
+    pub force: bool,
     #[command(flatten)]
     pub edit: EditArgs,
+}
+
+impl RestartArgs {
+    pub fn request(&self) -> Request {
+        match self.node {
+            Some(node) if self.force => Request::ForceRestart(node),
+            Some(node) => Request::RestartNode(node),
+            None => Request::Restart,
+        }
+    }
 }
 
 #[derive(Debug, clap::Args)]
@@ -159,7 +172,11 @@ async fn preview(
     };
     let tunnel = Arc::new(PortForward::new(&cluster.clients.watches, &cluster.key));
     let context = plan::context(cluster.clients.calls.clone(), settings, tunnel, Environment::real());
-    Box::pin(dry_run::draft_with_restart(&context, edited, None, request.node()))
+    let restart = request.node().map(|node| dry_run::RestartRequest {
+        node,
+        is_forced: request == Request::ForceRestart(node),
+    });
+    Box::pin(dry_run::draft_with_request(&context, edited, None, restart))
         .await
         .map_err(|error| error.chain())
 }

@@ -2,7 +2,7 @@
 
 use crate::api::REBALANCE;
 use crate::planner::cluster::certificates::annotations::RENEW;
-use crate::planner::cluster::snapshot::pod_phase::RESTART;
+use crate::planner::cluster::snapshot::pod_phase::{FORCE, RESTART};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -12,6 +12,8 @@ pub enum Request {
     Restart,
     #[strum(to_string = "restart node {0}")]
     RestartNode(i32),
+    #[strum(to_string = "restart node {0}, even if partitions become unavailable")]
+    ForceRestart(i32),
     #[strum(to_string = "pause restarts until `resume`; a pod that is being replaced still starts")]
     Pause,
     #[strum(to_string = "resume restarts")]
@@ -31,7 +33,7 @@ pub enum Request {
 impl Request {
     /// The node whose pod gets the patch instead of the ProductionKafka.
     pub const fn node(self) -> Option<i32> {
-        if let Self::RestartNode(id) = self {
+        if let Self::RestartNode(id) | Self::ForceRestart(id) = self {
             Some(id)
         } else {
             None
@@ -43,6 +45,7 @@ impl Request {
         let maintenance = |field: &str, value: bool| json!({"spec": {"maintenance": {field: value}}});
         match self {
             Self::Restart | Self::RestartNode(_) => annotation(RESTART),
+            Self::ForceRestart(_) => json!({"metadata": {"annotations": {RESTART: FORCE}}}),
             Self::Rebalance => annotation(REBALANCE),
             Self::CancelRebalance => json!({"metadata": {"annotations": {REBALANCE: null}}}),
             Self::Renew => annotation(RENEW),

@@ -60,7 +60,7 @@ async fn state(before: &SelectedCluster, request: Request, at: Timestamp) -> Res
         return Ok(waiting());
     };
     let is_done = match request {
-        Request::Restart | Request::RestartNode(_) => {
+        Request::Restart | Request::RestartNode(_) | Request::ForceRestart(_) => {
             are_replaced(before, &now, request.node())
                 && is_true(&status.conditions, ConditionType::Ready)
                 && (request.node().is_some() || is_rolled_out(status))

@@ -1,6 +1,7 @@
 //! What decisions need to know about a Kafka pod, taken from the watch. The rest of the pod isn't remembered.
 
 use super::container_status;
+use super::pod_phase::{FORCE, RESTART};
 use crate::model::start_check::ACCEPT_DATA_LOSS;
 use crate::model::version::KAFKA_VERSION;
 use crate::render::{LISTENERS, labels};
@@ -36,6 +37,7 @@ pub struct KafkaPod {
     pub created: Option<jiff::Timestamp>,
     /// Somebody has asked for this pod to be replaced.
     pub restart_asked: bool,
+    pub restart_forced: bool,
     /// Its Kubernetes node. Once the pod has one, Kubernetes doesn't delete any of its PVCs (`pvc-protection`).
     pub worker_node: Option<String>,
     /// Condition `Ready`.
@@ -92,6 +94,7 @@ impl KafkaPod {
             delegation_key: annotation(labels::DELEGATION_KEY),
             created: pod.creation_timestamp().map(|time| time.0),
             restart_asked: super::pod_phase::restart_asked(pod),
+            restart_forced: annotation(RESTART).is_some_and(|value| value == FORCE),
             worker_node: spec.and_then(|spec| spec.node_name.clone()),
             ready: status.is_some_and(is_ready),
             running: status.is_some_and(is_running),

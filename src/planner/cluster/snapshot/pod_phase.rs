@@ -10,6 +10,8 @@ use kube::ResourceExt;
 /// Annotation that requests a restart. On the resource it's an RFC 3339 time: pods created before it are restarted. On a
 /// pod any value counts.
 pub const RESTART: &str = "productionkafka.dev/restart";
+/// With this value on a pod, partitions don't block its restart.
+pub const FORCE: &str = "force";
 /// The container that runs Kafka.
 const KAFKA: &str = "kafka";
 
@@ -74,7 +76,12 @@ fn phase(pod: &Pod, lost: Option<String>, recovery: Recovery, created: Timestamp
             },
             None => Phase::Starting {
                 since: running.started_at.as_ref().map_or(created, |time| time.0),
-                recovery,
+                // A broker that has answered has recovered its logs.
+                recovery: if container.started == Some(true) {
+                    Recovery::No
+                } else {
+                    recovery
+                },
             },
         },
         // The kubelet restarts the process at once, with the revision that it had.

@@ -1,6 +1,7 @@
 //! A small healthy cluster that each test breaks in one place.
 
 mod guards;
+mod incidents;
 mod random_faults;
 mod repair;
 mod rolling_updates;
@@ -72,6 +73,7 @@ pub fn node(id: i32) -> Node {
         is_new: false,
         extra_restart_reasons: Vec::new(),
         restart_asked: None,
+        pod_request: None,
         urgent: false,
         ended: false,
         refused: None,

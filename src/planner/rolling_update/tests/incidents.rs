@@ -1,0 +1,55 @@
+//! Restarts in a cluster that isn't healthy.
+
+use super::*;
+
+fn request(case: &mut Case, id: i32, request: PodRequest) {
+    case.node(id).restart_asked = Some(second(-1));
+    case.node(id).pod_request = Some(request);
+}
+
+#[test]
+fn two_lagging_brokers_get_an_edit_but_the_healthy_one_waits() {
+    let mut case = Case::new();
+    case.out_of_sync(101);
+    case.out_of_sync(102);
+    case.want(&[100], "2");
+    assert!(held(&case.step()).contains(&"ReplicasOutOfSync"));
+
+    case.want(&[101, 102], "2");
+    assert_eq!(case.restarted(), [101]);
+}
+
+#[test]
+fn a_requested_restart_waits_only_for_its_own_partitions_unless_it_is_forced() {
+    let mut case = Case::new();
+    request(&mut case, 100, PodRequest::Restart);
+    // Kafka still has this broker in the ISR.
+    case.node(102).pod = None;
+    assert_eq!(held(&case.plan().0), ["WouldBreakMinIsr"]);
+
+    request(&mut case, 100, PodRequest::Force);
+    assert_eq!(restarted(&case.plan().0), [100]);
+    case.node(100).disks = Disks::Replaced;
+    assert!(held(&case.plan().0).contains(&"PodNotReady"));
+
+    case.node(100).disks = Disks::Kept;
+    request(&mut case, 100, PodRequest::Restart);
+    case.kafka().partitions = vec![partition(0, &[100, 101], 1), partition(1, &[101, 102], 1)];
+    assert_eq!(case.restarted(), [100]);
+}
+
+#[test]
+fn an_urgent_restart_does_not_wait_for_a_move() {
+    let mut case = Case::of(&[0, 1, 2], &[100, 101, 102, 103]);
+    case.kafka().partitions = vec![Partition {
+        isr: vec![100, 101, 102],
+        adding: vec![103],
+        reassigning: true,
+        ..partition(0, &[100, 101, 103, 102], 2)
+    }];
+    case.want(&[100], "2");
+    assert_eq!(held(&case.step()), ["Reassigning"]);
+
+    case.node(100).urgent = true;
+    assert_eq!(case.restarted(), [100]);
+}
