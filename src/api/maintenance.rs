@@ -29,6 +29,10 @@ pub struct Maintenance {
     /// How long the former address of a listener keeps working after the users' Secrets got the new one. Default: `1h`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listener_overlap: Option<DurationText>,
+    /// How long the first broker of a pool leads its partitions with a new configuration before the next one gets it.
+    /// Default: `45s`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub canary_soak: Option<DurationText>,
     /// The API server rejects deletion of this resource, its volumes, CAs and cluster state. If the resource is deleted all the
     /// same, a finalizer keeps Kafka running. Deleting the namespace deletes everything. Needs the chart value
     /// `admissionPolicies.enabled`.

@@ -310,6 +310,15 @@ pub struct RolloutStatus {
     /// Pools whose first node runs the new configuration.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub proven: Vec<String>,
+    /// Nodes that have got the new configuration. If one of them crashes, the rolling restart halts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub updated: Vec<i32>,
+    /// The broker that is observed for `maintenance.canarySoak` before the next node restarts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub soaking: Option<i32>,
+    /// Since when it leads its partitions again (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub soaking_since: Option<String>,
     /// Pods that are being replaced.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub current: Vec<RolloutPod>,

@@ -63,6 +63,7 @@ pub struct MaintenancePolicy {
     pub max_unavailable: usize,
     /// How long the former address of a listener works after clients got the new one.
     pub listener_overlap: Duration,
+    pub canary_soak: Duration,
 }
 
 /// When an upgrade is finalized.

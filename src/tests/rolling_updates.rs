@@ -309,7 +309,7 @@ fn a_missing_image_stops_only_one_pod_and_reverting_it_repairs_that_pod() {
         assert_eq!(condition(&simulation, "Ready"), "False NodesFailing");
         let next = next_action(&simulation);
         assert!(
-            next.contains("node 1 doesn't start with the new revision") && next.contains("no such image"),
+            next.contains("node 1 doesn't work with the new revision") && next.contains("no such image"),
             "{next}"
         );
         simulation.kill();

@@ -9,6 +9,7 @@ use crate::model::{MaintenancePolicy, Schedule};
 use std::time::Duration;
 
 const LISTENER_OVERLAP: Duration = Duration::from_hours(1);
+const CANARY_SOAK: Duration = Duration::from_secs(45);
 
 pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) -> MaintenancePolicy {
     let maintenance = &spec.maintenance;
@@ -34,7 +35,16 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
             "isn't a duration: write for example 1h",
         );
     }
+    let canary_soak = maintenance
+        .canary_soak
+        .as_ref()
+        .map_or(Some(CANARY_SOAK), quantities::duration);
+    if canary_soak.is_none() {
+        findings.add("spec.maintenance.canarySoak", "isn't a duration: write for example 10m");
+    }
+
     MaintenancePolicy {
+        canary_soak: canary_soak.unwrap_or(CANARY_SOAK),
         listener_overlap: listener_overlap.unwrap_or(LISTENER_OVERLAP),
         paused: maintenance.paused,
         hibernated: maintenance.hibernated,

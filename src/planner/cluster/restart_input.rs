@@ -162,7 +162,7 @@ pub fn policy(input: &ClusterInput) -> Policy {
             SingleReplicaPartitions::Wait => SingleReplica::Block,
             SingleReplicaPartitions::Restart => SingleReplica::Restart,
         },
-        canary_soak: SignedDuration::ZERO,
+        canary_soak: maintenance.canary_soak.try_into().unwrap_or(SignedDuration::MAX),
     }
 }
 

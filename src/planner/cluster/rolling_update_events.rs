@@ -72,6 +72,7 @@ fn is_usual(reason: &BlockedReason) -> bool {
     matches!(
         reason,
         BlockedReason::ViewIncomplete
+            | BlockedReason::Soaking { .. }
             | BlockedReason::PodNotReady { .. }
             | BlockedReason::Unregistered { .. }
             | BlockedReason::Fenced { .. }

@@ -81,7 +81,7 @@ impl fmt::Display for Decision {
             },
             Self::Halted { node, canary, why, .. } => {
                 let how = if *canary {
-                    "start with the new revision"
+                    "work with the new revision"
                 } else {
                     "come back"
                 };

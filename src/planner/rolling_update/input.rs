@@ -31,7 +31,7 @@ pub struct Policy {
     pub paused: bool,
     pub window: WindowState,
     pub single_replica: SingleReplica,
-    /// How long the first node with a new revision must be ready before the next one restarts. If zero, it only has
+    /// How long the first broker with a new revision must lead before the next one restarts. If zero, it only has
     /// to be in sync.
     pub canary_soak: SignedDuration,
 }

@@ -20,6 +20,7 @@
 
 mod batches;
 mod blocked;
+mod canary;
 mod decision;
 mod guards;
 mod index;

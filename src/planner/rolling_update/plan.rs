@@ -2,7 +2,6 @@
 //! failed pod can be repaired, a batch is in progress, any pod is due, a maintenance window is open, and which batch
 //! passes all guards.
 
-use super::batches;
 use super::blocked::{BlockedReason, BlockedReasons};
 use super::decision::{Decision, PodToRestart, Restart};
 use super::guards::{self, Proposal};
@@ -14,6 +13,7 @@ use super::repair;
 use super::restart_reasons;
 use super::restart_reasons::OutdatedPod;
 use super::state::{Batch, Member, State};
+use super::{batches, canary};
 use crate::api::RolloutPhase;
 use crate::model::WindowState;
 use jiff::SignedDuration;
@@ -52,8 +52,17 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
         return as_before(decision);
     }
 
-    if let Some(requested) = batches::out_of_turn(index, state, due, false) {
+    let crash = canary::crashed(input, state, due);
+    if let Some(requested) = batches::out_of_turn(index, state, due, crash.is_some()) {
         return as_before(restart(input, state, &[requested], false, Vec::new()));
+    }
+    if let Some(canary::Crash { node, why }) = crash {
+        return Decision::Halted {
+            node,
+            canary: true,
+            why,
+            again: LATER,
+        };
     }
     if let Some(batch) = state.batch.clone() {
         return under_way(index, state, due, &batch);
@@ -72,6 +81,9 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
     }
     if !due.iter().any(|due| due.may_begin(input)) {
         return out_of_hours(index, due);
+    }
+    if let Some(reason) = canary::soak(input, state, due) {
+        return hold(BlockedReasons::of(reason));
     }
     match batches::next(index, state, due) {
         Ok((batch, warnings)) => restart(input, state, &batch, false, warnings),
@@ -138,7 +150,7 @@ fn wait(index: &Index<'_>, state: &State, mut reasons: BlockedReasons) -> Decisi
     }
     let nodes: Vec<_> = batch.ids().into_iter().filter_map(|id| index.input.node(id)).collect();
     for node in &nodes {
-        for reason in progress::awaited(index, batch, node) {
+        for reason in progress::awaited(index, node) {
             reasons.push(reason);
         }
     }
@@ -231,6 +243,15 @@ fn restart(
         uid: due.pod.uid.clone(),
     }));
     state.batch = Some(batch);
+
+    for due in go.iter().filter(|due| due.changes_revision()) {
+        state.updated.insert(due.node.id);
+        if canary && due.node.roles.broker {
+            state.soaking = Some(due.node.id);
+            state.soaking_since = None;
+        }
+    }
+
     state.elected = None;
     state.restore_leaders |= go.iter().any(|due| due.node.roles.broker);
     let pods = go.iter().map(|due| PodToRestart {
@@ -263,6 +284,9 @@ fn report(input: &PlannerInput<'_>, state: &mut State, due: &[OutdatedPod<'_>], 
         Decision::ElectPreferredLeaders { .. } => RolloutPhase::RestoringLeaders,
         Decision::Hold { reasons, .. } if reasons.shown == [BlockedReason::LeadersMoved] => {
             RolloutPhase::RestoringLeaders
+        }
+        Decision::Hold { reasons, .. } if matches!(reasons.shown.as_slice(), [BlockedReason::Soaking { .. }]) => {
+            RolloutPhase::Rolling
         }
         _ if state.batch.is_some() => RolloutPhase::Rolling,
         _ if due.is_empty() => RolloutPhase::RestoringLeaders,

@@ -23,6 +23,7 @@ pub(crate) fn carried(index: &Index<'_>) -> State {
     let target = restart_reasons::target(input.nodes);
     if state.target != target {
         state.proven.clear();
+        state.soaking = None;
         state.target = target;
     }
     forget_answered(input, &mut state);
@@ -62,7 +63,7 @@ fn settle(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state:
         return false;
     }
 
-    if !awaited(index, batch, node).is_empty() {
+    if !awaited(index, node).is_empty() {
         return true;
     }
     if !is_due {
@@ -72,7 +73,7 @@ fn settle(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state:
 }
 
 /// Why a replaced node isn't healthy yet; empty if it is.
-pub(crate) fn awaited(index: &Index<'_>, batch: &Batch, node: &Node) -> Vec<BlockedReason> {
+pub(crate) fn awaited(index: &Index<'_>, node: &Node) -> Vec<BlockedReason> {
     let input = index.input;
     let Some(Phase::Ready { since, restarts }) = node.phase() else {
         return vec![guards::not_ready(node)];
@@ -100,12 +101,7 @@ pub(crate) fn awaited(index: &Index<'_>, batch: &Batch, node: &Node) -> Vec<Bloc
             restarts: *restarts,
         });
     }
-    if batch.canary && ready_for < input.policy.canary_soak {
-        lacks.push(BlockedReason::Soaking {
-            node: node.id,
-            seconds: input.policy.canary_soak.as_secs(),
-        });
-    }
+
     lacks
 }
 

@@ -25,6 +25,10 @@ impl OutdatedPod<'_> {
         self.node.urgent || self.is_manual()
     }
 
+    pub fn changes_revision(&self) -> bool {
+        self.pod.runs.revision != self.node.wants.revision
+    }
+
     pub fn is_manual(&self) -> bool {
         self.why.contains(&RestartReason::ManualRestart)
     }

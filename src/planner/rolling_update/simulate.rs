@@ -116,7 +116,11 @@ impl Simulation {
             now: input.now,
             kafka,
             nodes: input.nodes.to_vec(),
-            policy: input.policy.clone(),
+            // That wait ends by itself.
+            policy: Policy {
+                canary_soak: jiff::SignedDuration::ZERO,
+                ..input.policy.clone()
+            },
             state: input.state.clone(),
             well: false,
         }
@@ -208,8 +212,7 @@ impl Simulation {
 
     /// A time so long ago that a pod that has been ready since then needs no further observation.
     fn long_ago(&self) -> Timestamp {
-        let age = self.policy.canary_soak.max(STABLE);
-        self.now.checked_sub(age).unwrap_or(Timestamp::UNIX_EPOCH)
+        self.now.checked_sub(STABLE).unwrap_or(Timestamp::UNIX_EPOCH)
     }
 
     fn left(&self) -> Vec<PodToRestart> {

@@ -14,6 +14,11 @@ pub struct State {
     pub target: String,
     /// Pools whose first node restarted successfully with the target.
     pub proven: BTreeSet<String>,
+    /// Nodes that this rolling update has given another revision.
+    pub updated: BTreeSet<i32>,
+    /// The canary that has to lead its partitions for a while, and since when it does.
+    pub soaking: Option<i32>,
+    pub soaking_since: Option<Timestamp>,
     pub batch: Option<Batch>,
     /// Every node that waits for its restart, in order.
     pub queue: Vec<i32>,
@@ -61,6 +66,9 @@ impl State {
             since: time(status.since.as_ref()),
             target: status.target.clone().unwrap_or_default(),
             proven: status.proven.iter().cloned().collect(),
+            updated: status.updated.iter().copied().collect(),
+            soaking: status.soaking,
+            soaking_since: time(status.soaking_since.as_ref()),
             batch: (!members.is_empty()).then_some(Batch {
                 members,
                 canary: status.canary,
@@ -87,6 +95,9 @@ impl State {
             since: self.since.map(|since| since.to_string()),
             target: (!self.target.is_empty()).then(|| self.target.clone()),
             proven: self.proven.iter().cloned().collect(),
+            updated: self.updated.iter().copied().collect(),
+            soaking: self.soaking,
+            soaking_since: self.soaking_since.map(|since| since.to_string()),
             current: batch.map_or_else(Vec::new, |batch| batch.members.iter().map(pod).collect()),
             canary: batch.is_some_and(|batch| batch.canary),
             current_since: batch.map(|batch| batch.since.to_string()),

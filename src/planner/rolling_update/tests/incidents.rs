@@ -53,3 +53,24 @@ fn an_urgent_restart_does_not_wait_for_a_move() {
     case.node(100).urgent = true;
     assert_eq!(case.restarted(), [100]);
 }
+
+#[test]
+fn a_later_crash_of_the_canary_halts_until_the_edit_is_reverted() {
+    let mut case = Case::new();
+    // Crashes before the rolling update don't count.
+    let crashed = Phase::Ready {
+        since: second(-600),
+        restarts: 1,
+    };
+    case.pod(102).phase = crashed.clone();
+    case.want(&[100, 101, 102], "2");
+    for id in [100, 101] {
+        assert_eq!(case.restarted(), [id]);
+        case.come_back(id);
+    }
+
+    case.pod(100).phase = crashed;
+    assert!(matches!(case.step(), Decision::Halted { node: 100, .. }));
+    case.want(&[100, 101, 102], "1");
+    assert_eq!(case.restarted(), [100]);
+}

@@ -69,7 +69,7 @@ fn a_bad_revision_stops_after_the_first_pod_and_reverting_the_spec_recovers() {
         let decision = case.step();
         assert_eq!(
             decision.to_string(),
-            "restarts are halted: node 100 doesn't start with the new revision: kafka ended with 1: invalid config"
+            "restarts are halted: node 100 doesn't work with the new revision: kafka ended with 1: invalid config"
         );
     }
     assert_eq!(case.state.phase, crate::api::RolloutPhase::Halted);

@@ -26,13 +26,13 @@ pub fn repair(cluster: &TestCluster<'_>) -> Result<()> {
         }
         since = Instant::now();
         println!("          status: {action:.240}");
-        if let Some(command) = action
-            .split('`')
-            .find(|part| part.starts_with("kubectl productionkafka "))
-        {
-            let confirmation = if command.contains(" elect ") { " --yes" } else { "" };
-            println!("          running {command}{confirmation}");
-            cluster.plugin.sh(&format!("{command}{confirmation}"))?;
+        if let Some(quoted) = action.split('`').nth(1) {
+            let words = quoted.trim_start_matches("kubectl productionkafka ");
+            let target = if words == quoted { " orders -n incidents" } else { "" };
+            let confirmation = if words.starts_with("elect ") { " --yes" } else { "" };
+            let command = format!("kubectl productionkafka {words}{target}{confirmation}");
+            println!("          running {command}");
+            cluster.plugin.sh(&command)?;
         }
         anyhow::bail!("{action}")
     })
