@@ -32,6 +32,21 @@ impl QuorumView {
         times.is_some_and(|(last, newest)| newest - last <= within_ms)
     }
 
+    /// Those of these brokers whose metadata is old, for example because their volume has stalled. Kafka doesn't fence them,
+    /// and they keep answering with the ISRs that they knew last.
+    pub fn with_stale_metadata(&self, brokers: impl Iterator<Item = i32>) -> BTreeSet<i32> {
+        const MAX_AGE_MS: i64 = 9_000;
+
+        let replicas = self.voters.iter().chain(&self.observers);
+        let newest = replicas.clone().filter_map(|replica| replica.last_caught_up_ms).max();
+        let limit = newest.map(|newest| newest.saturating_sub(MAX_AGE_MS));
+        let current: BTreeSet<i32> = replicas
+            .filter(|replica| replica.last_caught_up_ms >= limit)
+            .map(|replica| replica.id)
+            .collect();
+        brokers.filter(|id| !current.contains(id)).collect()
+    }
+
     /// Records that the slowest voter is behind the leader; `None` while there is no active controller.
     pub fn max_lag(&self) -> Option<i64> {
         let leader = self.voters.iter().find(|voter| Some(voter.id) == self.leader_id)?;

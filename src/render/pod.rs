@@ -12,7 +12,10 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 /// Time in seconds for a broker to hand over its leaderships and close its logs. If it's killed before, it needs log
 /// recovery at the next start.
-const BROKER_GRACE: i64 = 300;
+/// The handover alone takes five minutes if another broker is behind on the metadata log.
+const BROKER_GRACE: i64 = 600;
+/// The revision is calculated with the default of version 0.2.0, so that an upgrade of the operator restarts nothing.
+const BROKER_GRACE_IN_REVISION: i64 = 300;
 const CONTROLLER_GRACE: i64 = 60;
 
 /// The pod template with its revision. `config_map` is the name of the ConfigMap with the node's files.
@@ -22,6 +25,15 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
         spec: Some(spec(input, node, config_map)),
     };
     let revision = revision_of(&template, &config_maps::stable_hash(input, node));
+    if node.roles.broker
+        && let Some(spec) = &mut template.spec
+    {
+        spec.termination_grace_period_seconds = node
+            .pool
+            .template
+            .termination_grace_period_seconds
+            .or(Some(BROKER_GRACE));
+    }
     // Added after the revision is calculated: the check takes effect when a node starts next, and causes no restart.
     if let Some(kafka) = template.spec.as_mut().and_then(|spec| spec.containers.first_mut()) {
         containers::check_files(kafka, input, node, config_maps::full_hash(input, node));
@@ -138,7 +150,7 @@ fn metadata(input: &Input<'_>, node: &Node<'_>) -> ObjectMeta {
 fn spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
     let wanted = &node.pool.template;
     let grace = if node.roles.broker {
-        BROKER_GRACE
+        BROKER_GRACE_IN_REVISION
     } else {
         CONTROLLER_GRACE
     };

@@ -84,8 +84,10 @@ pub fn next_interval(input: &ClusterInput, plan: &Plan, status: &ProductionKafka
     let is_true = |kind| conditions::is_true(&status.conditions, kind);
     // A rejected spec makes the resource unready, although the cluster may be healthy.
     let is_healthy = is_true(ConditionType::Ready) || input.snapshot.is_spec_rejected && input.is_settled();
-    let is_idle =
-        input.snapshot.hibernation == Stage::Hibernated || is_healthy && is_true(ConditionType::FullyReplicated);
+    let is_idle = input.snapshot.hibernation == Stage::Hibernated
+        || is_healthy
+            && is_true(ConditionType::FullyReplicated)
+            && input.kafka().is_none_or(|kafka| kafka.stale_brokers().is_empty());
     let again = plan
         .again
         .unwrap_or(if is_idle { IDLE_INTERVAL } else { BUSY_INTERVAL });

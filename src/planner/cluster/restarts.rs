@@ -122,7 +122,10 @@ fn is_checked(input: &ClusterInput, restart: &Restart, plan: &mut Plan) -> bool 
 fn is_in_sync(input: &ClusterInput, node: &rolling_update::Node) -> bool {
     let lags = |partition: &rolling_update::Partition| partition.lagging().any(|id| id == node.id);
     let kafka = input.live.kafka.as_ref();
-    node.is_ready() && kafka.is_some_and(|kafka| kafka.complete && !kafka.partitions.iter().any(lags))
+    node.is_ready()
+        && kafka.is_some_and(|kafka| {
+            kafka.complete && !kafka.quorum.stale_brokers.contains(&node.id) && !kafka.partitions.iter().any(lags)
+        })
 }
 
 /// The operator's own budget allows no eviction while another broker is unhealthy, so no drain can interfere either.

@@ -83,6 +83,9 @@ pub enum BlockedReason {
     Fenced {
         node: i32,
     },
+    StaleMetadata {
+        node: i32,
+    },
     OutOfSync {
         node: i32,
         partitions: ShortList,
@@ -181,6 +184,7 @@ impl BlockedReason {
             Self::StillStarting { .. } => "StillStarting",
             Self::Unregistered { .. } => "BrokerUnregistered",
             Self::Fenced { .. } => "BrokerFenced",
+            Self::StaleMetadata { .. } => "StaleMetadata",
             Self::OutOfSync { .. } => "ReplicasOutOfSync",
             Self::OtherSettings { .. } => "SettingsNotInForce",
             Self::NotCaughtUp { .. } => "ControllerNotCaughtUp",
@@ -213,6 +217,7 @@ impl BlockedReason {
             Self::StillStarting { node } => Some((*node, 2)),
             Self::Unregistered { node }
             | Self::Fenced { node }
+            | Self::StaleMetadata { node }
             | Self::OutOfSync { node, .. }
             | Self::OtherSettings { node, .. }
             | Self::NotCaughtUp { node } => Some((*node, 3)),
@@ -257,6 +262,9 @@ impl fmt::Display for BlockedReason {
             Self::StillStarting { node } => write!(out, "node {node} is starting"),
             Self::Unregistered { node } => write!(out, "broker {node} isn't registered"),
             Self::Fenced { node } => write!(out, "broker {node} is fenced"),
+            Self::StaleMetadata { node } => {
+                write!(out, "broker {node} is behind on the metadata log: check its volume")
+            }
             Self::OutOfSync { node, partitions } => {
                 write!(out, "broker {node} isn't in sync yet: {partitions}")
             }

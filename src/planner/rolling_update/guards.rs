@@ -238,6 +238,8 @@ fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '
     for (id, reason) in &index.health {
         let blocks = match reason {
             BlockedReason::OutOfSync { .. } => scope == GuardScope::WholeCluster,
+            // The ISRs may come from that broker.
+            BlockedReason::StaleMetadata { .. } => scope != GuardScope::QuorumOnly,
             _ => scope < GuardScope::OwnPartitions,
         };
         if blocks && !ids.contains(id) {

@@ -82,6 +82,9 @@ fn health(input: &PlannerInput<'_>, kafka: &KafkaView) -> BTreeMap<i32, BlockedR
             Some(broker) if broker.fenced => {
                 found.insert(node.id, BlockedReason::Fenced { node: node.id });
             }
+            Some(_) if kafka.quorum.stale_brokers.contains(&node.id) => {
+                found.insert(node.id, BlockedReason::StaleMetadata { node: node.id });
+            }
             Some(_) => {
                 lagging.insert(node.id, ShortList::default());
             }

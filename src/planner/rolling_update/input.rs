@@ -6,7 +6,7 @@
 use super::state::State;
 use crate::model::{Roles, WindowState};
 use jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Everything a decision depends on.
 #[derive(Clone, Copy, Debug)]
@@ -65,6 +65,8 @@ pub struct Quorum {
     /// The active controller.
     pub leader: Option<i32>,
     pub voters: Vec<Voter>,
+    /// Unfenced brokers that are behind on the metadata log.
+    pub stale_brokers: BTreeSet<i32>,
 }
 
 #[derive(Clone, Copy, Debug)]

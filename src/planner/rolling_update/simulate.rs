@@ -276,6 +276,7 @@ fn register(view: &mut KafkaView, nodes: &[Node]) {
     for node in nodes {
         if node.roles.broker {
             view.brokers.insert(node.id, Broker { fenced: false });
+            view.quorum.stale_brokers.remove(&node.id);
         }
         if !node.roles.controller {
             continue;

@@ -98,11 +98,12 @@ fn whole(taken_at: Timestamp, answers: Answers) -> KafkaView {
         let reassignment = moving.as_ref().ok().and_then(|moving| moving.get(&at));
         all.push(partition(state, minimum.copied().unwrap_or(usize::MAX), reassignment));
     }
+    let brokers = cluster.map(|view| brokers(&view)).unwrap_or_default();
     KafkaView {
         taken_at,
         complete,
-        quorum: quorum.map(|view| voters(&view)).unwrap_or_default(),
-        brokers: cluster.map(|view| brokers(&view)).unwrap_or_default(),
+        quorum: quorum.map(|view| voters(&view, &brokers)).unwrap_or_default(),
+        brokers,
         partitions: all,
     }
 }
@@ -121,7 +122,7 @@ fn partition(state: PartitionState, min_isr: usize, reassignment: Option<&Reassi
     }
 }
 
-fn voters(view: &QuorumView) -> Quorum {
+fn voters(view: &QuorumView, brokers: &BTreeMap<i32, Broker>) -> Quorum {
     let caught_up = view.caught_up(FETCH_TIMEOUT_MS);
     let voter = |id: i32| Voter {
         id,
@@ -129,6 +130,7 @@ fn voters(view: &QuorumView) -> Quorum {
     };
     Quorum {
         leader: view.leader_id,
+        stale_brokers: view.with_stale_metadata(brokers.iter().filter(|(_, broker)| !broker.fenced).map(|(id, _)| *id)),
         voters: view.voters.iter().map(|replica| voter(replica.id)).collect(),
     }
 }

@@ -151,7 +151,8 @@ fn edit_quorum(input: &mut ClusterInput, edit: impl FnOnce(&mut QuorumView)) {
     };
     let (leader, voters) = (quorum.leader_id, quorum.voters.iter().map(voter).collect());
     if let Some(live) = &mut input.live.kafka {
-        live.quorum = rolling_update::Quorum { leader, voters };
+        live.quorum.leader = leader;
+        live.quorum.voters = voters;
     }
     let mut before = kafka(input).without_partitions();
     before.at = Timestamp::MIN;

@@ -1,7 +1,7 @@
 //! The state of Kafka: quorum, brokers, partitions and features.
 
 use crate::kafka::views::{ClusterView, FeaturesView, PartitionState, PartitionsView, QuorumView};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// `controller.quorum.fetch.timeout.ms`. A replica that was caught up within this time counts as caught up.
 pub const FETCH_TIMEOUT_MS: i64 = 2_000;
@@ -28,6 +28,13 @@ impl KafkaSnapshot {
     pub fn all_serving(&self) -> impl Iterator<Item = i32> {
         let brokers = self.brokers.iter().flat_map(|view| &view.brokers);
         brokers.filter(|broker| !broker.fenced).map(|broker| broker.id)
+    }
+
+    pub fn stale_brokers(&self) -> BTreeSet<i32> {
+        self.quorum
+            .as_ref()
+            .map(|quorum| quorum.with_stale_metadata(self.all_serving()))
+            .unwrap_or_default()
     }
 
     /// Memory of the partitions, in bytes.

@@ -105,7 +105,8 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
 pub fn budgets(input: &ClusterInput, status: Option<&ProductionKafkaStatus>) -> Vec<DesiredObject> {
     let is_true = |kind| status.is_some_and(|status| crate::api::conditions::is_true(&status.conditions, kind));
     let allowed = DisruptionsAllowed {
-        brokers: is_true(ConditionType::FullyReplicated),
+        brokers: is_true(ConditionType::FullyReplicated)
+            && input.kafka().is_some_and(|kafka| kafka.stale_brokers().is_empty()),
         controllers: is_true(ConditionType::QuorumHealthy),
     };
     render::budgets(&input.cluster, allowed, KafkaPod::any_combined(&input.snapshot.pods))

@@ -74,3 +74,14 @@ fn a_later_crash_of_the_canary_halts_until_the_edit_is_reverted() {
     case.want(&[100, 101, 102], "1");
     assert_eq!(case.restarted(), [100]);
 }
+
+#[test]
+fn a_broker_with_stale_metadata_blocks_all_restarts_but_its_own() {
+    let mut case = Case::new();
+    case.kafka().quorum.stale_brokers.insert(102);
+    request(&mut case, 100, PodRequest::Restart);
+    assert_eq!(held(&case.step()), ["StaleMetadata"]);
+
+    request(&mut case, 102, PodRequest::Restart);
+    assert_eq!(case.restarted(), [102]);
+}

@@ -113,6 +113,7 @@ impl Case {
                 quorum: Quorum {
                     leader: controllers.first().copied(),
                     voters: voters.collect(),
+                    ..Quorum::default()
                 },
                 brokers: brokers.iter().map(|id| (*id, Broker { fenced: false })).collect(),
                 partitions: vec![partition(7, &[100, 101, 102], 2)],
