@@ -14,7 +14,7 @@ use crate::model::{Cluster, Node, ports};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::snapshot::{StartupDelay, StartupDelays};
-use crate::planner::rolling_update::Recovery;
+use crate::planner::rolling_update::{Recovery, STUCK};
 use crate::runtime::scrape;
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Node as WorkerNode;
@@ -57,12 +57,21 @@ pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDela
         let delay = if let Some(known) = known {
             known.clone()
         } else {
+            let reading = recovery(context, &input.cluster, &node, pod, age).await;
+            let before = last.get(&pod.name).filter(|before| before.process == pod.process);
+            let recovering_at = match reading {
+                Recovery::Progressing { .. } => Some(now),
+                _ => before.and_then(|before| before.recovering_at),
+            };
+            let has_just_recovered = recovering_at.is_some_and(|at| is_recent(at, STUCK, now));
             StartupDelay {
                 at: now,
                 uid: pod.uid.clone(),
                 rejected: None,
                 lost: lost(context, pod).await,
-                recovery: recovery(context, &input.cluster, &node, pod, age).await,
+                recovery: combined(reading, before.map(|before| before.recovery), has_just_recovered),
+                process: pod.process.clone(),
+                recovering_at,
             }
         };
         delays.insert(pod.name.clone(), delay);
@@ -96,6 +105,8 @@ async fn missing(context: &Context, cluster: &Cluster, node: &Node<'_>, known: O
         rejected,
         lost: None,
         recovery: Recovery::Unknown,
+        process: None,
+        recovering_at: None,
     }
 }
 
@@ -126,7 +137,7 @@ async fn recovery(
     pod: &KafkaPod,
     age: SignedDuration,
 ) -> Recovery {
-    if !node.roles.broker {
+    if !node.roles.broker || pod.unready_since.is_some() {
         return Recovery::No;
     }
     let Some(host) = pod.host().filter(|_| cluster.jmx_exporter && age >= USUAL) else {
@@ -140,12 +151,20 @@ async fn recovery(
     text.map_or(Recovery::Unknown, |text| read(&text))
 }
 
-/// Adds up the gauges of all log directories. Kafka creates them some time after its start.
+/// A recovering broker may be too busy to answer. After its last log, it gets the usual time to become ready.
+fn combined(reading: Recovery, before: Option<Recovery>, has_just_recovered: bool) -> Recovery {
+    match (reading, before) {
+        (Recovery::Unknown, Some(before @ Recovery::Progressing { .. })) => before,
+        (Recovery::No, _) if has_just_recovered => Recovery::Progressing { logs_left: 0 },
+        _ => reading,
+    }
+}
+
+/// Adds up the gauges of all log directories. They only exist during a recovery (`LogManager.removeLogRecoveryMetrics`).
 fn read(text: &str) -> Recovery {
     match scrape::sum(text, LOGS, |_| true) {
         Some(logs) if logs > 0.0 => Recovery::Progressing { logs_left: whole(logs) },
-        Some(_) => Recovery::No,
-        None => Recovery::Unknown,
+        _ => Recovery::No,
     }
 }
 
@@ -170,7 +189,7 @@ mod tests {
             read("kafka_log_logmanager_remaininglogstorecover{dir=\"/d\"} 0.0"),
             Recovery::No
         );
-        assert_eq!(read("jvm_info 1.0"), Recovery::Unknown);
+        assert_eq!(read("jvm_info 1.0"), Recovery::No);
     }
 
     #[test]
@@ -183,5 +202,16 @@ mod tests {
         assert!(unknown(&worker_node("Unknown")));
         assert!(!unknown(&worker_node("False")));
         assert!(!unknown(&worker_node("True")));
+    }
+
+    #[test]
+    fn a_recovery_outlasts_a_missed_reading_and_its_last_log() {
+        let recovering = Recovery::Progressing { logs_left: 9 };
+        assert_eq!(combined(Recovery::Unknown, Some(recovering), false), recovering);
+        assert_eq!(
+            combined(Recovery::No, Some(recovering), true),
+            Recovery::Progressing { logs_left: 0 }
+        );
+        assert_eq!(combined(Recovery::No, Some(recovering), false), Recovery::No);
     }
 }

@@ -125,6 +125,9 @@ pub struct StartupDelay {
     /// Why the pod's Kubernetes node doesn't answer.
     pub lost: Option<String>,
     pub recovery: Recovery,
+    /// The Kafka process that `recovery` is about, and when it last had logs left to recover.
+    pub process: Option<String>,
+    pub recovering_at: Option<Timestamp>,
 }
 
 /// Delays by name of the pod.

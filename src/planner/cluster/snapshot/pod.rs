@@ -42,6 +42,8 @@ pub struct KafkaPod {
     pub worker_node: Option<String>,
     /// Condition `Ready`.
     pub ready: bool,
+    /// When a Kafka process that had been ready became unready.
+    pub unready_since: Option<jiff::Timestamp>,
     /// A container runs, whether it's ready or not.
     pub running: bool,
     /// Identifies the Kafka process. It changes when the container restarts.
@@ -97,6 +99,7 @@ impl KafkaPod {
             restart_forced: annotation(RESTART).is_some_and(|value| value == FORCE),
             worker_node: spec.and_then(|spec| spec.node_name.clone()),
             ready: status.is_some_and(is_ready),
+            unready_since: status.and_then(unready_since),
             running: status.is_some_and(is_running),
             process: process(pod),
             terminating: pod.metadata.deletion_timestamp.is_some(),
@@ -197,6 +200,23 @@ fn is_ready(status: &PodStatus) -> bool {
         .iter()
         .flatten()
         .any(|condition| condition.type_ == "Ready" && condition.status == "True")
+}
+
+fn unready_since(status: &PodStatus) -> Option<jiff::Timestamp> {
+    let kafka = status
+        .container_statuses
+        .iter()
+        .flatten()
+        .find(|container| container.name == "kafka" && container.started == Some(true))?;
+    let started = kafka.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0;
+    let unready = status
+        .conditions
+        .iter()
+        .flatten()
+        .find(|condition| condition.type_ == "Ready" && condition.status != "True")?;
+    // A quick restart can be noticed after the next process has started. Three failed probes take longer.
+    let since = unready.last_transition_time.as_ref()?.0;
+    (since.duration_since(started).as_secs() > 10).then_some(since)
 }
 
 fn is_running(status: &PodStatus) -> bool {
