@@ -36,6 +36,8 @@ pub struct TopicSize {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
     pub volumes: Vec<Volume>,
+    /// Log directories that are offline, by broker.
+    pub failed_dirs: BTreeMap<i32, Vec<String>>,
     /// The largest topics first, at most ten.
     pub topics: Vec<TopicSize>,
     /// Size of all replicas of all topics.
@@ -50,6 +52,9 @@ impl Usage {
         for (node, dirs) in answers {
             for dir in dirs {
                 usage.volumes.extend(volume(node, dir));
+                if dir.error.is_some() {
+                    usage.failed_dirs.entry(node).or_default().push(dir.path.clone());
+                }
                 for replica in &dir.replicas {
                     let size = u64::try_from(replica.size_bytes).unwrap_or_default();
                     let sum = topics.entry(&replica.partition.topic).or_default();

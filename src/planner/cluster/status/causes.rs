@@ -158,7 +158,16 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
     let (down, all) = (status.nodes.iter().filter(is_down), status.nodes.len());
     let (running, node) = (all - down.clone().count(), down.min_by_key(|node| cause(node))?);
     let (id, phase) = (node.id, node.phase.to_string().to_lowercase());
-    let why = node.message.as_deref().unwrap_or_default();
+    let why = match &input.report.restarts {
+        Some(restart)
+            if restart.cause == Cause::RolloutWaiting
+                && pod_of(node).is_some_and(|pod| pod.restart_asked && !pod.restart_forced) =>
+        {
+            let force = input.command("restart", &format!("--node {id} --force"));
+            format!("its restart is blocked, unless you run {force}: {}", restart.message)
+        }
+        _ => node.message.clone().unwrap_or_default(),
+    };
     Some(cause(node).with(format!("node {id} is {phase}: {why} ({running} of {all} nodes run)")))
 }
 

@@ -97,10 +97,12 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
     }
     let (ready, kafka) = (pod.ready, input.kafka());
     if !ready {
-        return late(input, pod);
+        return late(input, node, pod);
     }
-    if let Some(dirs) = kafka.and_then(|kafka| kafka.failed_dirs.get(&node.id)) {
-        return (NodePhase::Failing, Some(failed_disk(node, dirs)));
+    // A directory without established replicas only shows in the disk usage.
+    let failed = kafka.and_then(|kafka| kafka.failed_dirs.get(&node.id));
+    if let Some(dirs) = failed.or_else(|| input.snapshot.volumes.usage.as_ref()?.failed_dirs.get(&node.id)) {
+        return (NodePhase::Failing, Some(failed_disk(input, node, dirs)));
     }
     let fenced = kafka
         .and_then(|kafka| kafka.brokers.as_ref())
@@ -156,7 +158,7 @@ fn with_zone(trouble: &str, node: &Node<'_>, pod: &KafkaPod) -> String {
 }
 
 /// Phase of a pod that runs and isn't ready.
-fn late(input: &ClusterInput, pod: &KafkaPod) -> (NodePhase, Option<String>) {
+fn late(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (NodePhase, Option<String>) {
     let delay = input.snapshot.delays.get(&pod.name);
     if let Some(lost) = delay.and_then(|delay| delay.lost.clone()) {
         return (NodePhase::Failing, Some(lost));
@@ -165,12 +167,27 @@ fn late(input: &ClusterInput, pod: &KafkaPod) -> (NodePhase, Option<String>) {
         let why = format!("Kafka recovers its logs after an unclean stop, {logs_left} to go");
         return (NodePhase::Starting, Some(why));
     }
+    // A controller is also unready while there is no quorum.
+    if let Some(since) = pod.unready_since
+        && node.roles.broker
+        && input.quorum().is_some()
+    {
+        let why = format!(
+            "the broker hangs or is fenced since {since}; if that lasts, run {}",
+            restart_command(input, node)
+        );
+        return (NodePhase::Failing, Some(why));
+    }
     let why = pod.trouble.as_deref().unwrap_or("Kafka is starting or not ready");
     (NodePhase::Starting, Some(why.to_owned()))
 }
 
+fn restart_command(input: &ClusterInput, node: &Node<'_>) -> String {
+    input.command("restart", &format!("--node {}", node.id))
+}
+
 /// Kafka keeps running without a failed disk, and uses it again only after a restart.
-fn failed_disk(node: &Node<'_>, dirs: &[String]) -> String {
+fn failed_disk(input: &ClusterInput, node: &Node<'_>, dirs: &[String]) -> String {
     let claim = |dir: &String| {
         let on = |(index, _): &(usize, &MountedVolume)| *dir == render::log_dir(*index);
         let disk = node.disks.iter().enumerate().find(on);
@@ -184,7 +201,8 @@ fn failed_disk(node: &Node<'_>, dirs: &[String]) -> String {
     };
     format!(
         "Kafka has taken {which} offline after an error. The replicas on it are offline; other disks work. Repair the disk \
-         and restart the pod; or, to start with an empty disk, delete the PVC and then the pod"
+         and run {}; or use `replace` to start with an empty one",
+        restart_command(input, node)
     )
 }
 
