@@ -23,6 +23,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
             );
         all.extend(unmet(ConditionType::QuorumHealthy, Runbook::QuorumLoss).filter(|_| !is_explained));
         all.extend(next);
+        all.extend(no_broker(status));
         all.extend(unavailable_partitions(status));
         all.extend(unmet(ConditionType::FullyReplicated, Runbook::UnderReplicatedPartitions).filter(|_| !is_explained));
         all.extend(unmet(ConditionType::CertificatesValid, Runbook::CertificateExpiry));
@@ -141,6 +142,21 @@ fn unmet(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<Diagnosi
         .parse()
         .map_or(Health::Warning, |cause| of_cause(cause, "").health.min(Health::Warning));
     Some(Diagnosis::new(health, &found.reason, &found.message))
+}
+
+/// Without a broker, nobody counts offline partitions. Brokers that are merely starting may be those of a new cluster.
+fn no_broker(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let mut brokers = status.nodes.iter().filter(|node| node.is_broker());
+    if !status.brokers.as_ref()?.starts_with("0/") || status.replication.is_some() {
+        return None;
+    }
+    let failing = brokers.find(|node| node.phase == NodePhase::Failing)?;
+    let message = format!(
+        "no broker runs; broker {}: {}",
+        failing.id,
+        failing.message.as_deref().unwrap_or_default()
+    );
+    Some(Diagnosis::new(Health::Critical, "NoBroker", message).see(Runbook::BrokerFailure))
 }
 
 fn unavailable_partitions(status: &ProductionKafkaStatus) -> Option<Diagnosis> {

@@ -4,6 +4,7 @@ use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandResult, exit_code};
 use crate::cli::output;
 use crate::cli::terminal::{Progress, known, plain, table};
+use crate::kafka::log_client::LogRange;
 use crate::kafka::{KafkaAdmin as _, KafkaClient, KafkaError, Positions, TopicPartition};
 use crate::overview::text::number;
 use serde::Serialize;
@@ -28,6 +29,8 @@ struct Group {
     partitions: usize,
     worst_partition: Option<String>,
     worst_lag: Option<i64>,
+    /// Partitions whose log doesn't have the committed offset, so that `auto.offset.reset` applies.
+    out_of_range: Vec<String>,
 }
 
 pub async fn run(args: Args) -> CommandResult {
@@ -55,6 +58,14 @@ pub async fn run(args: Args) -> CommandResult {
             ]
         });
         output::styled(table(Some(["GROUP", "LAG", "PARTITIONS", "WORST PARTITION"]), rows));
+    }
+    for group in &all {
+        if let Some(partition) = group.out_of_range.first() {
+            output::note(plain(format_args!(
+                "group {}: its offset in {partition} is out of range, so auto.offset.reset applies",
+                group.name
+            )));
+        }
     }
     gaps.iter().map(plain).for_each(output::note);
     Ok(exit_code(
@@ -95,26 +106,52 @@ async fn read(kafka: &KafkaClient, gaps: &mut Vec<String>) -> Result<Vec<Group>,
         }
     }
     let (positions, mut groups) = (kafka.positions_of(&names, false).await, Vec::new());
-    let ends = kafka.end_offsets(leaders).await?;
+    let ranges = kafka.log_ranges(&leaders).await.into_iter();
+    let ranges = ranges.filter_map(|(id, range)| Some((id, range.ok()?))).collect();
     for (name, positions) in positions {
         match positions {
-            Ok(positions) => groups.push(group(name, &positions, &ends)),
+            Ok(positions) => groups.push(group(name, &positions, &ranges)),
             Err(error) => gaps.push(format!("group {name} is missing: {error}")),
         }
     }
     Ok(groups)
 }
 
-fn group(name: String, positions: &Positions, ends: &BTreeMap<TopicPartition, i64>) -> Group {
+fn group(name: String, positions: &Positions, ranges: &BTreeMap<TopicPartition, LogRange>) -> Group {
+    let out_of_range = positions.iter().filter(|(id, position)| {
+        ranges
+            .get(id)
+            .is_some_and(|range| !(range.start..=range.end).contains(&position.next.offset))
+    });
     let lags = positions
         .iter()
-        .map(|(id, position)| Some((ends.get(id)?.saturating_sub(position.next.offset).max(0), id)));
+        .map(|(id, position)| Some((ranges.get(id)?.end.saturating_sub(position.next.offset).max(0), id)));
     let worst = lags.clone().flatten().max().filter(|(lag, _)| *lag > 0);
     Group {
         name,
         lag: lags.map(|known| Some(known?.0)).sum(),
         partitions: positions.len(),
+        out_of_range: out_of_range.map(|(id, _)| id.to_string()).collect(),
         worst_partition: worst.map(|(_, id)| id.to_string()),
         worst_lag: worst.map(|(lag, _)| lag),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_offset_that_the_log_does_not_have_is_named() {
+        let id = TopicPartition::new("a", 0);
+        let ranges = [(id.clone(), LogRange { start: 900, end: 1000 })].into();
+        for (offset, expected) in [(10, 1), (900, 0), (1000, 0), (1001, 1)] {
+            let position = crate::kafka::Position {
+                next: crate::kafka::LogPosition::at(offset),
+                note: String::new(),
+            };
+            let group = group("g".into(), &[(id.clone(), position)].into(), &ranges);
+            assert_eq!(group.out_of_range.len(), expected, "{offset}");
+        }
     }
 }

@@ -98,7 +98,7 @@ pub async fn run(args: Args) -> CommandResult {
 impl Log<'_> {
     async fn open(&mut self, follow: bool) {
         let mut which = LogParams {
-            container: Some("kafka".into()),
+            container: Some(self.pod.failed_init_container.as_deref().unwrap_or("kafka").into()),
             timestamps: true,
             follow,
             previous: self.args.previous,

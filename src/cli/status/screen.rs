@@ -77,9 +77,7 @@ fn details(entry: &Entry, needs_diagnosis: bool) -> String {
                 .take(DETAILS - 1)
                 .map(|detail| [plain(""), plain(detail)]),
         );
-        rows.extend(
-            (details.len() > 0).then(|| [plain(""), plain(format_args!("and {} more (-o json)", details.len()))]),
-        );
+        rows.extend((details.len() > 0).then(|| [plain(""), plain("and more (-o json)")]));
     }
     table(None, rows)
 }

@@ -57,6 +57,23 @@ pub fn start_blocked(status: &PodStatus) -> Option<String> {
     Some(ended.message.as_ref()?.chars().take(500).collect())
 }
 
+pub fn failed_init_container(status: &PodStatus) -> Option<String> {
+    let has_failed = |container: &&ContainerStatus| {
+        !container.ready
+            && container
+                .state
+                .iter()
+                .chain(&container.last_state)
+                .any(|state| ended_badly(container, state).is_some())
+    };
+    status
+        .init_container_statuses
+        .iter()
+        .flatten()
+        .find(has_failed)
+        .map(|container| container.name.clone())
+}
+
 /// Whether the container has just ended, and that isn't part of a crash loop.
 pub fn has_ended_once(container: &ContainerStatus) -> bool {
     let Some(ended) = container.state.as_ref().and_then(|state| state.terminated.as_ref()) else {

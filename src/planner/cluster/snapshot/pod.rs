@@ -65,6 +65,8 @@ pub struct KafkaPod {
     pub trouble: Option<String>,
     /// Kubernetes can't start one of its containers, for example because the image doesn't exist.
     pub unstartable: bool,
+    /// The init container that keeps Kafka from starting.
+    pub failed_init_container: Option<String>,
     /// Why the pod's own check doesn't let Kafka start.
     pub start_blocked: Option<String>,
     pub accepts_data_loss: bool,
@@ -116,6 +118,7 @@ impl KafkaPod {
             waiting: status.and_then(unscheduled).filter(|why| is_on_its_way(why)),
             trouble: status.and_then(trouble),
             unstartable: status.is_some_and(container_status::unstartable),
+            failed_init_container: status.and_then(container_status::failed_init_container),
             start_blocked: status.and_then(container_status::start_blocked),
             accepts_data_loss: annotation(ACCEPT_DATA_LOSS).is_some_and(|value| value == "true"),
         }

@@ -179,7 +179,17 @@ fn late(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (NodePhase, Op
         return (NodePhase::Failing, Some(why));
     }
     let why = pod.trouble.as_deref().unwrap_or("Kafka is starting or not ready");
-    (NodePhase::Starting, Some(why.to_owned()))
+    // Between two crashes, the process runs for a moment.
+    let has_served = input.state.observed.served_claims.contains_key(&node.id);
+    let is_outage = has_served && pod.trouble.is_some() && input.partitions().is_none();
+    (
+        if is_outage {
+            NodePhase::Failing
+        } else {
+            NodePhase::Starting
+        },
+        Some(why.to_owned()),
+    )
 }
 
 fn restart_command(input: &ClusterInput, node: &Node<'_>) -> String {
