@@ -90,7 +90,14 @@ pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, ha
     if listener_properties::by_kubernetes_node(input, node).is_some_and(|advertised| advertised.needs_node_addresses) {
         let _ = write!(line, " --node-addresses={STARTING}/{}", startup_config::NODE_ADDRESSES);
     }
-    let start = with_address(input, node, format!("{START} {WHOLE}"));
+    let start = with_address(
+        input,
+        node,
+        format!(
+            "{} && {START} {WHOLE}",
+            environment::only_for_server(kafka.env.get_or_insert_default())
+        ),
+    );
     kafka.command = Some(command(&["sh", "-c", &format!("{line} && {start}")]));
     kafka.env.get_or_insert_default().push(EnvVar {
         name: CONFIG_HASH.to_owned(),

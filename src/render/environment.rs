@@ -74,6 +74,23 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
     all
 }
 
+/// Renames the JVM's settings, and returns the shell command that sets them. Otherwise a tool that somebody starts with
+/// `kubectl exec` would inherit the server's heap, and fail on the port of its exporter.
+pub fn only_for_server(variables: &mut Vec<EnvVar>) -> String {
+    let mut command = vec!["export".to_owned()];
+    for variable in variables.iter_mut() {
+        let name = variable.name.as_str();
+        if ["KAFKA_HEAP_OPTS", JVM, "KAFKA_LOG4J_OPTS", "KAFKA_OPTS"].contains(&name) {
+            command.push(format!("{name}=\"$PK_{name}\""));
+            variable.name = format!("PK_{name}");
+        }
+    }
+
+    // Tools share the container's memory limit.
+    variables.push(variable("KAFKA_HEAP_OPTS", "-Xmx64m"));
+    command.join(" ")
+}
+
 /// Environment of the init container `format`, which starts a JVM only if a volume isn't formatted yet.
 pub fn format(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
     let state = input.state;

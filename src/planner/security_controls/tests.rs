@@ -477,7 +477,7 @@ const SABOTAGES: &[Sabotage] = &[
     }),
     (39, |seen| {
         let env = broker(seen)["spec"]["containers"][0]["env"].as_array_mut().unwrap();
-        env.retain(|one| one["name"] != "KAFKA_OPTS");
+        env.retain(|one| one["name"] != "PK_KAFKA_OPTS");
     }),
     (40, |seen| property(seen, "max.connections.per.ip", None)),
     (41, |seen| {

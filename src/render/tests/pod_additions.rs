@@ -194,7 +194,7 @@ fn options_of_a_pool_are_added_and_replace_the_collector() {
         let variables = pod["containers"][0]["env"].as_array().unwrap().clone();
         let options = variables
             .into_iter()
-            .find(|one| one["name"] == "KAFKA_JVM_PERFORMANCE_OPTS");
+            .find(|one| one["name"].as_str().unwrap().ends_with("KAFKA_JVM_PERFORMANCE_OPTS"));
         options.unwrap()["value"].as_str().unwrap().to_owned()
     };
     assert!(
