@@ -22,6 +22,9 @@ pub const PREPARE: &str = "prepare";
 /// Environment variable with the hash of the node's files.
 pub const CONFIG_HASH: &str = "PK_CONFIG_HASH";
 
+/// Name of the volume in a pool's template that gets heap dumps.
+const HEAP_DUMPS: &str = "heap-dumps";
+
 /// Local storage of a container: its logs, which the kubelet keeps, and its `emptyDir` volumes.
 const LOCAL_STORAGE: &str = "ephemeral-storage";
 const LOCAL_STORAGE_REQUEST: &str = "64Mi";
@@ -90,6 +93,12 @@ pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, ha
     if listener_properties::by_kubernetes_node(input, node).is_some_and(|advertised| advertised.needs_node_addresses) {
         let _ = write!(line, " --node-addresses={STARTING}/{}", startup_config::NODE_ADDRESSES);
     }
+    // The JVM writes heap dumps to its working directory, and that of the image is read-only.
+    let mut mounts = node.pool.template.volume_mounts.iter();
+    kafka.working_dir = mounts
+        .find(|mount| mount.name == HEAP_DUMPS)
+        .map(|mount| mount.mount_path.clone());
+
     let start = with_address(
         input,
         node,

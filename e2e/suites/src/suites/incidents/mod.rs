@@ -69,6 +69,10 @@ const WITH_THREE_BROKERS: &[(&str, Test)] = &[
 const WITH_ONE_BROKER: &[(&str, Test)] = &[
     ("Kafka's tools run in a broker's pod", single_broker::tools),
     (
+        "a heap dump is written to a volume of the template",
+        single_broker::heap_dump,
+    ),
+    (
         "a full volume is critical, and the runbook frees it",
         single_broker::full_volume,
     ),

@@ -60,3 +60,23 @@ pub fn unequal_volumes(cluster: &mut TestCluster<'_>) -> Result<()> {
         .set_bootstrap(format!("{CLUSTER}-unequal-200-0.{CLUSTER}-nodes.{NAMESPACE}.svc:9091"));
     cluster.expect_records("wide", 70_000)
 }
+
+pub fn heap_dump(cluster: &mut TestCluster<'_>) -> Result<()> {
+    // This option writes to the same place as the one for an `OutOfMemoryError`, and a small metaspace triggers it.
+    let options = [
+        "-XX:TieredStopAtLevel=1",
+        "-XX:+UseSerialGC",
+        "-XX:MetaspaceSize=16m",
+        "-XX:+HeapDumpAfterFullGC",
+    ];
+    let template = json!({
+        "volumes": [{"name": "heap-dumps", "emptyDir": {"sizeLimit": "512Mi"}}],
+        "volumeMounts": [{"name": "heap-dumps", "mountPath": "/mnt/dumps"}],
+    });
+    cluster.edit(&json!({"nodePools/1/template": template, "nodePools/1/jvm": {"options": options}}))?;
+    cluster.settle()?;
+
+    exec(cluster, "test -s /mnt/dumps/java_pid1.hprof")?;
+    cluster.edit(&json!({"nodePools/1/template": {}, "nodePools/1/jvm": {}}))?;
+    cluster.settle()
+}
