@@ -517,3 +517,24 @@ tests:
         summary: kafka/orders has lost records
         description: status.dataLoss names the partitions and offsets.
         runbook_url: RUNBOOKS/lost-replicas.md
+- interval: 1m
+  input_series:
+  - series: 'productionkafka_cluster_ready{namespace="kafka",name="orders"}'
+    values: 1x10
+  - series: 'kubelet_volume_stats_used_bytes{namespace="kafka",persistentvolumeclaim="data-0-orders-controllers-1-0"}'
+    values: 90x10
+  - series: 'kubelet_volume_stats_capacity_bytes{namespace="kafka",persistentvolumeclaim="data-0-orders-controllers-1-0"}'
+    values: 100x10
+  - series: 'kubelet_volume_stats_used_bytes{namespace="kafka",persistentvolumeclaim="data-0-orders-brokers-100-0"}'
+    values: 90x10
+  - series: 'kubelet_volume_stats_capacity_bytes{namespace="kafka",persistentvolumeclaim="data-0-orders-brokers-100-0"}'
+    values: 100x10
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaControllerDiskFull
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, persistentvolumeclaim: data-0-orders-controllers-1-0}
+      exp_annotations:
+        summary: volume kafka/data-0-orders-controllers-1-0 is more than 85 % full
+        description: All controllers store the same log, so the quorum stops when their volumes are full.
+        runbook_url: RUNBOOKS/disk-full.md

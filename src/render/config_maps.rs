@@ -8,7 +8,7 @@ use super::jmx_exporter::JMX_EXPORTER;
 use super::labels::{self, Component};
 use super::listener_properties::reachable;
 use super::log4j2::log4j2;
-use super::server_properties::{BOOTSTRAP_SERVERS, server_properties};
+use super::server_properties::{BOOTSTRAP_SERVERS, metadata_log_limits, server_properties};
 use super::{DesiredObject, ObjectKind};
 use crate::model::observed_state;
 use crate::model::{Cluster, ClusterNames, ClusterState, Node, cluster_state};
@@ -33,8 +33,12 @@ pub(super) fn node_config_map(input: &Input<'_>, node: &Node<'_>) -> DesiredObje
 /// added or removed, but a node reads it only when it starts.
 pub(super) fn stable_hash(input: &Input<'_>, node: &Node<'_>) -> String {
     let mut files = files(input, node);
+    let limits = metadata_log_limits(input.cluster, node);
+    let is_limit = |line: &str| line.split_once('=').is_some_and(|(key, _)| limits.contains_key(key));
     for text in files.values_mut() {
-        let kept = text.lines().filter(|line| !line.starts_with(BOOTSTRAP_SERVERS));
+        let kept = text
+            .lines()
+            .filter(|line| !line.starts_with(BOOTSTRAP_SERVERS) && !is_limit(line));
         *text = kept.collect::<Vec<_>>().join("\n");
     }
     hash_of_json(&files)

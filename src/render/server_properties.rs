@@ -105,6 +105,27 @@ fn cleaner(all: &mut BTreeMap<String, String>, pool: &Pool) {
     }
 }
 
+/// Kafka lets the active segment of the metadata log grow to 1 GiB, and can't delete it. That would fill small volumes on
+/// all controllers at once. These settings aren't part of the revision, and take effect with the next restart.
+pub(super) fn metadata_log_limits(cluster: &Cluster, node: &Node<'_>) -> BTreeMap<String, String> {
+    const KAFKA_DEFAULTS: [(&str, u64); 2] = [
+        ("metadata.log.segment.bytes", 1 << 30),
+        ("metadata.max.retention.bytes", 100 << 20),
+    ];
+    const MIN_SEGMENT_BYTES: u64 = 8 << 20;
+
+    let size = node
+        .pool
+        .volumes
+        .first()
+        .and_then(|volume| crate::model::quantities::parse_bytes(&volume.size));
+    let limit = size.map_or(u64::MAX, |size| (size / 8).max(MIN_SEGMENT_BYTES));
+    let too_large = KAFKA_DEFAULTS
+        .into_iter()
+        .filter(|(key, default)| node.roles.controller && limit < *default && !cluster.config.contains_key(*key));
+    too_large.map(|(key, _)| (key.to_owned(), limit.to_string())).collect()
+}
+
 /// Text of the file.
 pub fn server_properties(input: &Input<'_>, node: &Node<'_>) -> String {
     let (cluster, state) = (input.cluster, input.state);
@@ -116,6 +137,7 @@ pub fn server_properties(input: &Input<'_>, node: &Node<'_>) -> String {
     security(&mut all, cluster, state.principals);
     replication(&mut all, cluster);
     cleaner(&mut all, node.pool);
+    all.extend(metadata_log_limits(cluster, node));
     if roles.controller {
         extend(&mut all, &CONTROLLERS);
     }

@@ -202,6 +202,18 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.name }} has lost records"
       description: "status.dataLoss names the partitions and offsets."
       runbook_url: RUNBOOKS/lost-replicas.md
+  - alert: KafkaControllerDiskFull
+    expr: >-
+      max by (namespace, persistentvolumeclaim) (
+        kubelet_volume_stats_used_bytes{persistentvolumeclaim=~"data-0-.+-[0-9]{1,2}-0.*", persistentvolumeclaim!~".*-[0-9]{3,}-0.*"}
+        / kubelet_volume_stats_capacity_bytes
+      ) > 0.85 and on (namespace) productionkafka_cluster_ready
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "volume {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} is more than 85 % full"
+      description: "All controllers store the same log, so the quorum stops when their volumes are full."
+      runbook_url: RUNBOOKS/disk-full.md
   - alert: KafkaVolumeBeingDeleted
     expr: productionkafka_cluster_leaving_volumes > 0
     for: 5m
