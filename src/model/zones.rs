@@ -34,6 +34,13 @@ impl WorkerNode {
                 .all(|taint| is_tolerated(taint, &template.tolerations))
     }
 
+    /// Whether its kubelet has stopped reporting. A node that is merely starting has another taint.
+    pub fn is_unreachable(&self) -> bool {
+        self.taints
+            .iter()
+            .any(|taint| taint.key == "node.kubernetes.io/unreachable")
+    }
+
     /// Whether any term of the selector matches.
     pub fn is_in(&self, selector: &NodeSelector) -> bool {
         selector.node_selector_terms.iter().any(|term| self.fits(term))
@@ -110,16 +117,54 @@ impl Zones {
         }
         for pool in pools {
             if let (Some(&first), Some(zones)) = (state.pools.get(&pool.name), self.of_pools.get(&pool.name)) {
-                self.spread(state, zones, &pool.ids(first).collect());
+                let ids: BTreeSet<i32> = pool.ids(first).collect();
+                let replacements = self.inherit(state, pool, &ids);
+                self.spread(state, zones, &ids, &replacements);
             }
         }
     }
 
-    fn spread(&self, state: &mut ClusterState, zones: &[String], ids: &BTreeSet<i32>) {
+    /// Gives new brokers the zones of those that they replace, also if no Kubernetes node there takes a pod now. In another
+    /// zone, they couldn't take over the replicas. Returns these brokers.
+    fn inherit(&self, state: &mut ClusterState, pool: &Pool, ids: &BTreeSet<i32>) -> BTreeSet<i32> {
+        let is_replaced = |id: &i32| {
+            !ids.contains(id)
+                && state.pool_of(*id) == Some(&pool.name)
+                && state.observed.volumes_in_use.contains_key(id)
+        };
+        let vacated: Vec<String> = state
+            .racks
+            .iter()
+            .filter(|(id, _)| !pool.roles.controller && is_replaced(id))
+            .map(|(_, zone)| zone.clone())
+            .collect();
+
+        let mut replacements = BTreeSet::new();
+        for zone in vacated {
+            let is_new = |id: &&i32| {
+                !self.homes.contains_key(id)
+                    && !state.observed.volumes_in_use.contains_key(id)
+                    && !replacements.contains(*id)
+            };
+            let is_in_zone = |id: &&i32| state.racks.get(id) == Some(&zone);
+            let mut new = ids.iter().filter(is_new);
+            let heir = new
+                .clone()
+                .find(is_in_zone)
+                .or_else(|| new.find(|id| !state.racks.contains_key(id)));
+            if let Some(&id) = heir {
+                state.racks.insert(id, zone);
+                replacements.insert(id);
+            }
+        }
+        replacements
+    }
+
+    fn spread(&self, state: &mut ClusterState, zones: &[String], ids: &BTreeSet<i32>, replacements: &BTreeSet<i32>) {
         if zones.is_empty() {
             return;
         }
-        let is_free = |id: &&i32| !self.homes.contains_key(*id);
+        let is_free = |id: &&i32| !self.homes.contains_key(*id) && !replacements.contains(id);
         for id in ids.iter().filter(is_free) {
             if state.racks.get(id).is_some_and(|zone| zones.contains(zone)) {
                 continue;

@@ -137,7 +137,7 @@ impl ZoneLookup<'_> {
                 let takes = self
                     .worker_nodes
                     .iter()
-                    .filter(|worker_node| worker_node.takes(&pool.template));
+                    .filter(|worker_node| worker_node.takes(&pool.template) && !worker_node.is_unreachable());
                 let zones = names_of(takes, self.topology);
                 let all = || names_of(self.worker_nodes, self.topology);
                 (pool.name.clone(), if zones.is_empty() { all() } else { zones })
