@@ -42,7 +42,8 @@ log:
   level: info
 
 resources:
-  requests: {cpu: 10m, memory: 32Mi}
+  # On a busy Kubernetes node, the request is all that the operator gets to renew its Lease in time.
+  requests: {cpu: 100m, memory: 32Mi}
   # No CPU limit: throttling would delay repairs. Other pods get the CPU that they request in any case.
   limits: {memory: 256Mi}
 
