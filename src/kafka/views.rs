@@ -132,6 +132,14 @@ impl PartitionState {
         TopicPartition::new(self.topic.as_str(), self.partition)
     }
 
+    /// The replica that an unclean election chooses.
+    pub fn first_online(&self) -> Option<i32> {
+        self.replicas
+            .iter()
+            .copied()
+            .find(|broker| !self.offline.contains(broker))
+    }
+
     /// The broker that led a partition before it went offline. Without eligible leader replicas, it stays in the ISR.
     pub fn waits_for(&self) -> Option<i32> {
         if self.leader.is_some() {

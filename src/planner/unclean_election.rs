@@ -58,10 +58,13 @@ impl ElectionInput {
         }
 
         let running = self.running.get(&id).cloned().unwrap_or_default();
-        let Some((&best, log)) = running
-            .iter()
-            .max_by_key(|(broker, log)| (log.end, Some(**broker) == last_leader))
-        else {
+        let Some((&best, log)) = running.iter().max_by_key(|(broker, log)| {
+            (
+                log.end,
+                Some(**broker) == last_leader,
+                Some(**broker) == partition.first_online(),
+            )
+        }) else {
             return Election::NoReplicaRuns;
         };
 

@@ -119,3 +119,21 @@ fn a_zone_without_kubernetes_nodes_is_accepted() {
         simulation.assert_no_violations();
     });
 }
+
+#[test]
+fn a_replacement_broker_inherits_its_zone_and_a_new_controller_avoids_one_that_is_down() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let taint = json!({"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"});
+        simulation.edit("nodes", "b", |node| node["spec"]["taints"] = json!([taint]));
+        simulation.edit("nodes", "c", |node| node["spec"]["unschedulable"] = json!(true));
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["nodePools"][0]["excludedNodeIds"] = json!([1]);
+            cluster["spec"]["nodePools"][1]["excludedNodeIds"] = json!([102]);
+        });
+
+        super::incidents::ticks(&mut simulation, 20).await;
+        let racks = simulation.kafka.racks();
+        assert_eq!([&racks[&3], &racks[&103]], ["a", "c"]);
+    });
+}

@@ -10,7 +10,6 @@ use crate::model::start_check::StartCheck;
 use crate::planner::broker_start::{self, LocalLog, StartObstacle, WaitingReplica, WaitingReplicas};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 const TLS_DIRECTORY: &str = "/etc/kafka/tls";
 /// Kafka creates this file in each log directory when it starts.

@@ -134,10 +134,7 @@ async fn elect(
     moving: Option<&Reassignment>,
 ) -> Result<Option<String>, KafkaError> {
     let id = partition.id();
-    let first_online = partition
-        .replicas
-        .iter()
-        .find(|broker| !partition.offline.contains(broker));
+
     if partition.replicas.first() != Some(&leader) {
         // With all present replicas as the target, only their order changes, also during a move.
         let target = BTreeMap::from([(id.clone(), Some(with_first(&partition.replicas, leader)))]);
@@ -145,7 +142,7 @@ async fn elect(
 
         // Kafka rejects a target with a cordoned broker, but the present order may be good enough.
         if let Some(error) = outcomes.into_values().find_map(Result::err)
-            && first_online != Some(&leader)
+            && partition.first_online() != Some(leader)
         {
             return Ok(Some(error.to_string()));
         }

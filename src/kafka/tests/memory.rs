@@ -227,6 +227,7 @@ fn no_response_takes_much_more_memory_than_its_bytes() {
         }),
         read(|| wire::reassignments::ListReassignments { timeout_ms }),
         read(|| wire::reassignments::ElectLeaders {
+            election: wire::reassignments::ElectionType::Preferred,
             partitions: None,
             timeout_ms,
         }),

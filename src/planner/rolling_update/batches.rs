@@ -5,7 +5,7 @@ use super::blocked::{BlockedReason, BlockedReasons};
 use super::guards::{self, Proposal};
 use super::index::Index;
 use super::input::Node;
-use super::input::Phase;
+use super::input::{Phase, PodRequest, Recovery};
 use super::restart_reasons::{OutdatedPod, STUCK, is_stuck};
 use super::state::State;
 

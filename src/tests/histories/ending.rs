@@ -21,6 +21,7 @@ impl World {
         kafka.cut_off = false;
         kafka.dead.clear();
         kafka.lagging.clear();
+        kafka.copies_stall = false;
         drop(kafka);
         let mut api = self.simulation.api.state();
         api.no_more_pods = None;
@@ -140,6 +141,7 @@ impl World {
 
     /// Whether every resource is ready. People look after the users meanwhile.
     fn is_settled(&mut self) -> bool {
+        super::records::repair(&self.simulation);
         for name in [SCRAM_USER, MTLS_USER] {
             self.resource(&ResourceEvent::PutUser(name));
             let ready = self.simulation.condition("kafkausers", name, "Ready");

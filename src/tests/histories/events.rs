@@ -40,6 +40,7 @@ pub enum Event {
     Resource(ResourceEvent),
     Connect(super::connect::ConnectEvent),
     Backup(super::backup::BackupEvent),
+    Records(super::records::RecordEvent),
     Team(super::teams::TeamEvent),
     Trouble(Trouble),
     /// The resource is deleted and created again.

@@ -13,6 +13,7 @@ mod ending;
 mod events;
 mod invariants;
 mod previews;
+pub mod records;
 mod teams;
 mod themes;
 mod world;

@@ -40,6 +40,8 @@ pub fn history(number: u64) -> History {
         12
     } else if number % 17 == 16 {
         13
+    } else if number % 7 == 6 {
+        14
     } else {
         number % 12
     };
@@ -71,6 +73,7 @@ pub fn history(number: u64) -> History {
         ]
         .boxed(),
         13 => prop_oneof![2 => super::teams::events().prop_map(Event::Team), 2 => edits("teams", super::teams::consents()), 1 => troubles()].boxed(),
+        14 => mostly(super::records::events().prop_map(Event::Records).boxed()),
         _ => everything(),
     };
     let wait = prop_oneof![

@@ -2,6 +2,7 @@
 
 use super::events::{Event, ResourceEvent, Restore, Step, Trouble, Wait};
 use super::invariants::Checker;
+use super::records::{self, RecordEvent};
 use super::themes::Start;
 use crate::tests::simulation::{CLUSTER, Simulation, clock, metadata_claim};
 use serde_json::{Value, json};
@@ -198,6 +199,7 @@ impl World {
             Event::Resource(event) => self.resource(event),
             Event::Connect(event) => super::connect::happen(&self.simulation, event),
             Event::Backup(event) => super::backup::happen(&self.simulation, event),
+            Event::Records(event) => self.with_records(*event).await?,
             Event::Team(event) => super::teams::happen(&self.simulation, *event),
             Event::Trouble(trouble) => self.trouble(trouble).await?,
             Event::Recreate(restore) => self.recreate(*restore).await?,
@@ -231,6 +233,25 @@ impl World {
                 self.checker().volumes_deleted();
             }
             Event::LoseQuorum | Event::RemoveWorkerNodes | Event::DeleteVolumesWhileHibernated => {}
+        }
+        Ok(())
+    }
+
+    async fn with_records(&mut self, event: RecordEvent) -> Result<(), String> {
+        records::produce(&self.simulation, 25);
+        match event {
+            RecordEvent::Scale(brokers) => {
+                self.edit("nodePools/1/replicas", json!(brokers));
+                self.annotate("rebalance", &clock::now().to_string());
+            }
+            RecordEvent::CancelRebalance => self.simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                cluster["metadata"]["annotations"] = json!({})
+            }),
+            RecordEvent::StallCopies => self.simulation.kafka.state().copies_stall = true,
+            RecordEvent::PowerFailure { last, volume } => {
+                self.settle().await?;
+                records::power_failure(&self.simulation, last, volume);
+            }
         }
         Ok(())
     }

@@ -3,6 +3,7 @@
 mod hibernation;
 mod listeners;
 mod mistakes;
+mod records;
 mod rolling_updates;
 mod volumes;
 

@@ -190,6 +190,8 @@ impl Simulation {
 
     /// A pod's Kafka process is killed because it's out of memory; the kubelet restarts it in the same pod.
     pub fn end_process(&self, pod: &str) {
+        let node = super::kafka::node_id(&self.get("pods", pod).unwrap());
+        self.kafka.state().replication.crashed.insert(node);
         self.edit("pods", pod, |pod| {
             let status = &mut pod["status"];
             status["conditions"][0]["status"] = json!("False");

@@ -6,9 +6,10 @@ use super::clock;
 use super::invariants::Actor;
 use super::kafka::{Kafka, metadata_claim, node_id};
 use super::request::Key;
-use super::scheduler;
 use super::secrets::{self, Credentials};
+use super::{brokers, replication, scheduler};
 use crate::model::principals::ACL_JOB;
+use crate::model::start_check::BLOCKED_EXIT_CODE;
 use crate::render::labels;
 use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
@@ -29,6 +30,8 @@ pub fn step(api: &Apiserver, kafka: &Kafka) {
     super::helper_pods::step(&mut api.state());
     bring_files(api, kafka);
     judge_trust(api, kafka);
+    brokers::update(kafka);
+    replication::copy(&mut kafka.state());
     kafka.step();
     let jobs = api.state().list("jobs");
     for (key, job) in jobs {
@@ -171,6 +174,12 @@ fn kubelet(api: &Apiserver, kafka: &Kafka, key: &Key, mut pod: Value, leads: boo
         };
         scheduler::bind(&mut api.state(), &pod);
         if !kafka.format(&pod, &claim) {
+            return;
+        }
+        if let Err(obstacle) = brokers::start(kafka, &pod) {
+            let ended = json!({"terminated": {"exitCode": BLOCKED_EXIT_CODE, "message": format!("{obstacle:?}")}});
+            pod["status"]["containerStatuses"] = json!([{"name": "kafka", "state": {}, "lastState": ended}]);
+            api.state().put(Actor::Other, key, pod);
             return;
         }
         kafka.start_with_settings(&pod, node_id(&pod));

@@ -3,6 +3,7 @@
 
 mod apiserver;
 
+pub mod brokers;
 pub mod clock;
 mod connect;
 mod driver;
@@ -13,9 +14,13 @@ mod helper_pods;
 mod invariants;
 mod kafka;
 mod kafka_admin;
+mod kafka_rules;
 mod kube_controllers;
 mod loggers;
 mod operator;
+mod partition;
+mod replicas;
+pub mod replication;
 mod request;
 mod rights;
 mod scheduler;

@@ -184,7 +184,7 @@ fn an_ongoing_move_counts_as_done() {
 }
 
 #[test]
-fn an_ongoing_move_to_a_drained_broker_is_redirected() {
+fn an_ongoing_move_to_a_drained_broker_gets_no_second_target() {
     let mut input = input(brokers(0..4, 0), vec![partition("t", 0, &[0, 1], 10)]);
     let first = planned(&input, &drain(&[1]));
     order(&mut input, &first.moves[0]);
@@ -195,7 +195,7 @@ fn an_ongoing_move_to_a_drained_broker_is_redirected() {
         partitions: 1,
         bytes: 10,
     };
-    assert_eq!(next_batch(&plan, &input, limits).len(), 1);
+    assert!(next_batch(&plan, &input, limits).is_empty());
     // The planner waits for a copy that is wanted, although another replica of the partition must move, too.
     let plan = planned(&input, &drain(&[1, 0]));
     assert_eq!(

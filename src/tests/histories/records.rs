@@ -1,0 +1,97 @@
+//! Events of brokers that hold records, and what the person on call does about them.
+
+use crate::model::start_check::ACCEPT_DATA_LOSS;
+use crate::tests::simulation::{CLUSTER, Simulation, brokers, metadata_claim, replication};
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+#[derive(Clone, Copy, Debug)]
+pub enum RecordEvent {
+    /// With a request to rebalance.
+    Scale(u8),
+    CancelRebalance,
+    StallCopies,
+    /// All brokers crash, this one last.
+    PowerFailure {
+        last: usize,
+        volume: VolumeFate,
+    },
+}
+
+/// What happens to the first volume of the broker that crashes last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VolumeFate {
+    Intact,
+    Lost,
+    OlderSnapshot,
+}
+
+pub fn events() -> impl Strategy<Value = RecordEvent> {
+    let fates = prop::sample::select(vec![VolumeFate::Intact, VolumeFate::Lost, VolumeFate::OlderSnapshot]);
+    prop_oneof![
+        6 => (3..5_u8).prop_map(RecordEvent::Scale),
+        1 => Just(RecordEvent::CancelRebalance),
+        1 => Just(RecordEvent::StallCopies),
+        2 => (0..4_usize, fates).prop_map(|(last, volume)| RecordEvent::PowerFailure { last, volume }),
+    ]
+}
+
+pub fn produce(simulation: &Simulation, records: i64) {
+    brokers::update(&simulation.kafka);
+    replication::produce(&mut simulation.kafka.state(), "payments", records);
+}
+
+fn broker_pods(simulation: &Simulation) -> Vec<(String, Value)> {
+    let pods = simulation.api.state().list("pods").into_iter();
+    pods.map(|(key, pod)| (key.name, pod))
+        .filter(|(name, _)| name.contains("brokers"))
+        .collect()
+}
+
+pub fn power_failure(simulation: &Simulation, last: usize, volume: VolumeFate) {
+    let mut pods = broker_pods(simulation);
+    let (name, pod) = pods.remove(last % pods.len());
+    let claim = metadata_claim(&pod).unwrap().name;
+    let uid = || {
+        simulation.get("persistentvolumeclaims", &claim).unwrap()["metadata"]["uid"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
+    let old = uid();
+    let snapshot = simulation.kafka.state().replication.volumes[&old].clone();
+    produce(simulation, 10);
+
+    for crashing in pods.iter().map(|(name, _)| name).chain([&name]) {
+        simulation.end_process(crashing);
+        brokers::update(&simulation.kafka);
+    }
+    if volume != VolumeFate::Intact {
+        simulation.replace_claim(&claim);
+        simulation.delete("pods", &name);
+    }
+    if volume == VolumeFate::OlderSnapshot {
+        let new = uid();
+        simulation.kafka.state().replication.volumes.insert(new, snapshot);
+    }
+}
+
+/// Follows the runbook for lost replicas, if the status asks for that.
+pub fn repair(simulation: &Simulation) {
+    if simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["cause"] != "StartBlocked" {
+        return;
+    }
+    brokers::elect(&simulation.kafka);
+
+    let pods = broker_pods(simulation);
+    if pods
+        .iter()
+        .all(|(_, pod)| pod["status"].to_string().contains("Unreachable"))
+    {
+        for (name, _) in pods {
+            simulation.edit("pods", &name, |pod| {
+                pod["metadata"]["annotations"][ACCEPT_DATA_LOSS] = json!("true")
+            });
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! Incidents of brokers that hold records.
+
+use super::*;
+use crate::kafka::TopicPartition;
+use crate::tests::histories::records::{VolumeFate, power_failure, produce};
+use crate::tests::simulation::{brokers, clock, replication};
+
+async fn with_records(records: i64) -> Simulation {
+    let simulation = Simulation::ready().await;
+    produce(&simulation, records);
+    simulation
+}
+
+async fn wait_for(simulation: &mut Simulation, text: &str) {
+    assert!(
+        simulation.until(|simulation| told(simulation).contains(text)).await,
+        "{}",
+        told(simulation)
+    );
+}
+
+fn allowed_evictions(simulation: &Simulation) -> Value {
+    simulation.get("poddisruptionbudgets", "orders-brokers").unwrap()["spec"]["maxUnavailable"].clone()
+}
+
+#[test]
+fn the_last_leader_waits_with_an_empty_or_older_volume_also_if_it_starts_first() {
+    for fate in [VolumeFate::Lost, VolumeFate::OlderSnapshot] {
+        on_one_thread(async {
+            let mut simulation = with_records(90).await;
+            simulation.kafka.state().dead = [101, 102].into();
+            power_failure(&simulation, 0, fate);
+            ticks(&mut simulation, 20).await;
+            assert!(simulation.kafka.brokers_up().is_empty());
+
+            simulation.kafka.state().dead.clear();
+            wait_for(&mut simulation, "FewerRecords").await;
+            brokers::elect(&simulation.kafka);
+            wait_for(&mut simulation, "nothing to do").await;
+            assert_eq!(
+                simulation
+                    .kafka
+                    .state()
+                    .replication
+                    .records(100, &TopicPartition::new("payments", 0)),
+                Some(100)
+            );
+            simulation.assert_no_violations();
+        });
+    }
+}
+
+#[test]
+fn a_loss_stays_in_the_status_until_it_is_acknowledged() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation
+            .kafka
+            .state()
+            .put_topic("single", vec![vec![100]], BTreeMap::new());
+        brokers::update(&simulation.kafka);
+        replication::produce(&mut simulation.kafka.state(), "single", 50);
+        ticks(&mut simulation, 20).await;
+
+        simulation.replace_disk(BROKERS[0]);
+        simulation.delete("pods", BROKERS[0]);
+        wait_for(&mut simulation, "single-0 (offsets 0 to 49)").await;
+        simulation.kill();
+        ticks(&mut simulation, 20).await;
+        assert_eq!(simulation.gauge("data_lost"), "1");
+
+        annotate(
+            &simulation,
+            crate::api::ACKNOWLEDGE_DATA_LOSS,
+            &clock::now().to_string(),
+        );
+        wait_for(&mut simulation, "nothing to do").await;
+    });
+}
+
+#[test]
+fn a_stalled_rebalance_allows_drains_says_why_and_can_be_cancelled() {
+    on_one_thread(async {
+        let mut simulation = with_records(100).await;
+        simulation.kafka.state().copies_stall = true;
+        spec(&simulation, |spec| spec["nodePools"][1]["replicas"] = json!(4));
+        annotate(&simulation, crate::api::REBALANCE, &clock::now().to_string());
+        wait_for(&mut simulation, "doesn't gain").await;
+        assert_eq!(allowed_evictions(&simulation), 1);
+
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["metadata"]["annotations"] = json!({})
+        });
+        wait_for(&mut simulation, "nothing to do").await;
+        assert!(!simulation.kafka.state().counts().contains_key(&103));
+    });
+}
+
+#[test]
+fn a_move_avoids_the_fuller_of_two_volumes() {
+    on_one_thread(async {
+        let mut simulation = with_records(100).await;
+        simulation.kafka.state().replication.ballast.insert((103, 0), 850 << 20);
+        spec(&simulation, |spec| {
+            spec["nodePools"][1]["storage"]["volumes"]
+                .as_array_mut()
+                .unwrap()
+                .push(json!({"size": "1Gi"}));
+            spec["nodePools"][1]["excludedNodeIds"] = json!([102]);
+        });
+        assert!(
+            simulation
+                .until(|simulation| !simulation.kafka.state().counts().contains_key(&102))
+                .await,
+            "{}",
+            told(&simulation)
+        );
+
+        assert_eq!(replication::log_dirs(&simulation.kafka.state(), 103)[0].replicas, []);
+    });
+}
+
+#[test]
+fn a_volume_is_not_replaced_by_one_that_is_too_small() {
+    on_one_thread(async {
+        let mut simulation = with_records(500).await;
+        add_fast_class(&simulation);
+        spec(&simulation, |spec| {
+            spec["nodePools"][1]["storage"]["volumes"] = json!([{"size": "256Mi", "storageClassName": "fast"}])
+        });
+
+        wait_for(&mut simulation, "of its new volumes").await;
+        assert_eq!(simulation.disruptions(), BTreeMap::new());
+    });
+}
+
+#[test]
+fn no_drain_is_allowed_while_a_broker_has_stale_metadata() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation.kafka.state().stale_metadata.insert(101);
+        assert!(simulation.until(|simulation| allowed_evictions(simulation) == 0).await);
+    });
+}
+
+#[test]
+fn a_managed_topic_that_vanishes_gets_an_event() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation.kafka.state().topics.remove("payments");
+        assert!(
+            simulation
+                .until(|simulation| format!("{:?}", simulation.api.state().events).contains("TopicLost"))
+                .await
+        );
+    });
+}
