@@ -58,10 +58,20 @@ fn scope(index: &Index<'_>, proposal: &Proposal<'_, '_>) -> GuardScope {
         return GuardScope::WholeCluster;
     }
 
+    // If such a broker stops uncleanly, it is no longer eligible to lead.
+    let is_awaited = || {
+        index
+            .hosted_by(&[node.id])
+            .any(|partition| partition.isr.is_empty() && partition.elr.contains(&node.id))
+    };
+    // A broker that has only just started is catching up, and a restart would delay that.
+    let has_just_started =
+        matches!(node.phase(), Some(Phase::Ready { since, .. }) if index.input.now.duration_since(*since) < STABLE);
+
     match (node.pod_request, index.health.get(&node.id)) {
         (Some(PodRequest::Force), _) => GuardScope::QuorumOnly,
         (Some(PodRequest::Restart), _) => GuardScope::OwnPartitions,
-        (None, Some(BlockedReason::OutOfSync { .. })) => GuardScope::OtherPods,
+        (None, Some(BlockedReason::OutOfSync { .. })) if !has_just_started && !is_awaited() => GuardScope::OtherPods,
         (None, _) => GuardScope::WholeCluster,
     }
 }

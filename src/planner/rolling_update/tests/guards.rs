@@ -95,9 +95,9 @@ const BROKER: [(&str, Break, &str); 22] = [
         "WouldBreakMinIsr",
     ),
     (
-        "already under the minimum, without this one",
-        |case| case.kafka().partitions[0].isr = vec![101],
-        "WouldBreakMinIsr",
+        "the only replica in sync",
+        |case| case.kafka().partitions[0].isr = vec![100],
+        "LastEligibleReplica",
     ),
     (
         "a reassignment",
@@ -212,6 +212,25 @@ fn the_policy_decides_about_partitions_without_a_spare_replica() {
             );
         }
     }
+}
+
+#[test]
+fn a_broker_that_is_behind_gets_time_to_catch_up_before_it_restarts() {
+    let mut case = Case::new();
+    case.want(&[100], "2");
+    case.kafka().partitions[0].isr = vec![101];
+
+    case.pod(100).phase = Phase::Ready {
+        since: second(-20),
+        restarts: 0,
+    };
+    assert!(held(&case.plan().0).contains(&"WouldBreakMinIsr"));
+
+    case.pod(100).phase = Phase::Ready {
+        since: second(-200),
+        restarts: 0,
+    };
+    assert_eq!(restarted(&case.plan().0), [100]);
 }
 
 #[test]

@@ -63,9 +63,9 @@ proptest! {
         let mut last = simulator.step();
         for _ in 0..600 {
             if last == Decision::Settled && simulator.is_settled() {
-                break;
-            }
-            last = simulator.step();
+                break; }
+simulator.follow_advice(&last);
+last = simulator.step();
         }
         prop_assert_eq!(&simulator.broken, &Vec::<String>::new());
         prop_assert!(last == Decision::Settled && simulator.is_settled(), "never ends: {last}");

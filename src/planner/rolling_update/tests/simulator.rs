@@ -161,6 +161,16 @@ impl Simulator {
         }
     }
 
+    /// After a crash has halted the update, the user restarts that node. This skips the restart, and keeps its result.
+    pub fn follow_advice(&mut self, decision: &Decision) {
+        if let Decision::Halted { node, .. } = decision
+            && let Some(pod) = &mut self.case.node(*node).pod
+            && let Phase::Ready { restarts, .. } = &mut pod.phase
+        {
+            *restarts = 0;
+        }
+    }
+
     pub fn is_settled(&self) -> bool {
         let done = |node: &Node| node.is_ready() && node.pod.as_ref().is_some_and(|pod| pod.runs == node.wants);
         self.case.nodes.iter().all(done) && self.case.state.batch.is_none()
@@ -281,16 +291,18 @@ impl Simulator {
             broken.push(format!("{batch:?} aren't brokers of one rack"));
         }
         let kafka = case.kafka.as_ref().unwrap();
-        let is_hosted = |partition: &&Partition| {
-            let mut brokers = partition.replicas.iter().chain(&partition.isr);
-            brokers.any(|id| pods.contains(id))
-        };
-        for partition in kafka.partitions.iter().filter(is_hosted) {
+        let is_behind = kafka
+            .partitions
+            .iter()
+            .flat_map(Partition::lagging)
+            .any(|id| pods.contains(&id));
+        let loses_replica = |partition: &&Partition| partition.isr.iter().any(|id| pods.contains(id));
+        for partition in kafka.partitions.iter().filter(loses_replica) {
             let left = partition.isr.iter().filter(|id| !batch.contains(id)).count();
             if left < partition.min_isr && partition.replicas.len() > partition.min_isr {
                 broken.push(format!("{} has {left} in sync without {batch:?}", partition.name()));
             }
-            if partition.reassigning {
+            if partition.reassigning && !is_behind {
                 broken.push(format!("{} moves", partition.name()));
             }
         }
