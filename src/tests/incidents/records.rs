@@ -79,6 +79,19 @@ fn a_loss_stays_in_the_status_until_it_is_acknowledged() {
 }
 
 #[test]
+fn a_new_operator_process_reports_a_possible_loss() {
+    on_one_thread(async {
+        let mut simulation = with_records(90).await;
+        simulation.kill();
+        power_failure(&simulation, 0, VolumeFate::Lost);
+        wait_for(&mut simulation, "FewerRecords").await;
+
+        brokers::elect(&simulation.kafka);
+        wait_for(&mut simulation, "may have lost records of").await;
+    });
+}
+
+#[test]
 fn a_stalled_rebalance_allows_drains_says_why_and_can_be_cancelled() {
     on_one_thread(async {
         let mut simulation = with_records(100).await;
@@ -89,7 +102,7 @@ fn a_stalled_rebalance_allows_drains_says_why_and_can_be_cancelled() {
         assert_eq!(allowed_evictions(&simulation), 1);
 
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
-            cluster["metadata"]["annotations"] = json!({})
+            cluster["metadata"]["annotations"] = json!({});
         });
         wait_for(&mut simulation, "nothing to do").await;
         assert!(!simulation.kafka.state().counts().contains_key(&103));
@@ -126,7 +139,7 @@ fn a_volume_is_not_replaced_by_one_that_is_too_small() {
         let mut simulation = with_records(500).await;
         add_fast_class(&simulation);
         spec(&simulation, |spec| {
-            spec["nodePools"][1]["storage"]["volumes"] = json!([{"size": "256Mi", "storageClassName": "fast"}])
+            spec["nodePools"][1]["storage"]["volumes"] = json!([{"size": "256Mi", "storageClassName": "fast"}]);
         });
 
         wait_for(&mut simulation, "of its new volumes").await;

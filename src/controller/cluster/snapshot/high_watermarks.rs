@@ -1,7 +1,8 @@
 //! Notices lost records as a consumer does (KIP-320). It remembers each partition's high watermark with its leader epoch,
 //! and asks the next leader where that epoch ends. So new records at the same offsets don't hide a loss.
 //!
-//! The offsets are only in memory, because an idle cluster must cause no writes.
+//! The offsets are only in memory, because an idle cluster must cause no writes. A power failure also ends the
+//! operator, so a new process reports a possible loss where a partition depends on a PVC that was created again.
 
 use crate::api::DataLossStatus;
 use crate::api::conditions::rfc3339;
@@ -27,6 +28,10 @@ pub struct HighWatermarks {
     is_incomplete: bool,
     /// A recovery of the quorum abandons the newest metadata. At other times, topics vanish because somebody deletes them.
     has_seen_recovery: bool,
+    /// Brokers whose PVCs were created again, until Kafka has said which partitions depend on them.
+    with_new_claims: BTreeSet<i32>,
+    /// Those of these partitions whose end was never read, until they have a leader.
+    unverifiable: BTreeSet<TopicPartition>,
     /// Until the status has it.
     pub loss: Option<DataLossStatus>,
 }
@@ -52,6 +57,7 @@ impl HighWatermarks {
                 .is_some_and(|status| status.data_loss.as_ref() == Some(loss))
         });
         self.has_seen_recovery |= input.state.recovery.is_some();
+        self.with_new_claims.extend(&input.state.observed.recreated_claims);
         let Some((admin, view)) = admin.zip(input.partitions()) else {
             self.is_incomplete = true;
             return None;
@@ -67,16 +73,35 @@ impl HighWatermarks {
         if view.errors.is_empty() && input.state.recovery.is_none() {
             self.forget_missing_topics(view, &mut lost);
         }
+        self.note_unverifiable(view);
         let ends = self.read(admin, view, &mut lost).await;
         self.is_incomplete = ends.len() < view.partitions.len();
 
-        if !lost.is_empty() {
+        let mut possibly_lost = ShortList::default();
+        for id in self.unverifiable.extract_if(.., |id| ends.contains_key(id)) {
+            possibly_lost.push(|| id.to_string());
+        }
+
+        if let Some(message) = describe(&lost, &possibly_lost) {
             self.loss = Some(DataLossStatus {
                 noticed_at: rfc3339(input.now),
-                message: format!("Kafka has lost at least {:.800}", lost.to_string()),
+                message,
             });
         }
         Some(ends)
+    }
+
+    fn note_unverifiable(&mut self, view: &PartitionsView) {
+        let brokers = std::mem::take(&mut self.with_new_claims);
+        for partition in &view.partitions {
+            let depends_on = match partition.replicas.as_slice() {
+                [only] => Some(*only),
+                _ => partition.waits_for(),
+            };
+            if depends_on.is_some_and(|broker| brokers.contains(&broker)) && self.known(partition).is_none() {
+                self.unverifiable.insert(partition.id());
+            }
+        }
     }
 
     fn forget_missing_topics(&mut self, view: &PartitionsView, lost: &mut ShortList) {
@@ -172,4 +197,16 @@ impl HighWatermarks {
         topic.ends.insert(partition.partition, end);
         Some(end)
     }
+}
+
+fn describe(lost: &ShortList, possibly_lost: &ShortList) -> Option<String> {
+    if !lost.is_empty() {
+        return Some(format!("Kafka has lost at least {:.800}", lost.to_string()));
+    }
+    (!possibly_lost.is_empty()).then(|| {
+        format!(
+            "Kafka may have lost records of {:.800}, because the last leader has a new PVC",
+            possibly_lost.to_string()
+        )
+    })
 }

@@ -109,10 +109,9 @@ fn play(cluster: &TestCluster<'_>, seed: u64) -> Result<()> {
         lost == 0 || has_lost_volume,
         "records are gone, although no volume was lost"
     );
-    // A new operator process doesn't know how long the logs were.
-    let may_be_unnoticed = steps.iter().any(|step| step.event == Event::KillOperator);
+
     ensure!(
-        lost == 0 || may_be_unnoticed || reported.contains(UNREPLICATED),
+        lost == 0 || reported.contains(UNREPLICATED),
         "the status is green after a loss"
     );
 
