@@ -717,6 +717,14 @@ spec:
                   When pods may restart. Repairs, and restarts that you request by annotation,
                   don't wait for a window.
                 properties:
+                  canarySoak:
+                    description: |-
+                      How long the first broker of a pool leads its partitions with a new configuration before the next one gets it.
+                      Default: `45s`.
+                    maxLength: 12
+                    nullable: true
+                    pattern: ^[1-9][0-9]{0,9}(s|m|h|d|y)$
+                    type: string
                   deletionProtection:
                     default: false
                     description: |-
@@ -3004,6 +3012,20 @@ spec:
                   - type
                   type: object
                 type: array
+              dataLoss:
+                description: The last loss of records or topics, until it is acknowledged.
+                nullable: true
+                properties:
+                  message:
+                    description: What is lost at least.
+                    type: string
+                  noticedAt:
+                    description: When the operator noticed it (RFC 3339).
+                    type: string
+                required:
+                - message
+                - noticedAt
+                type: object
               finalizedFeatures:
                 description: Finalised feature levels, as `name=level`.
                 items:
@@ -3011,6 +3033,10 @@ spec:
                 type: array
               kafkaVersion:
                 description: Version that all nodes run.
+                nullable: true
+                type: string
+              lagUnknown:
+                description: Why `laggingGroups` may be incomplete or old.
                 nullable: true
                 type: string
               laggingGroups:
@@ -3267,6 +3293,11 @@ spec:
                       format: int32
                       type: integer
                     type: array
+                  partitions:
+                    description: Partitions that the operator is moving now, at most 200.
+                    items:
+                      type: string
+                    type: array
                   percent:
                     description: Copied bytes in percent. 100 only if none are left.
                     format: int32
@@ -3454,10 +3485,29 @@ spec:
                     description: When the phase began (RFC 3339).
                     nullable: true
                     type: string
+                  soaking:
+                    description: >-
+                      The broker that is observed for `maintenance.canarySoak` before the next node
+                      restarts.
+                    format: int32
+                    nullable: true
+                    type: integer
+                  soakingSince:
+                    description: Since when it leads its partitions again (RFC 3339).
+                    nullable: true
+                    type: string
                   target:
                     description: Hash of the configuration that all nodes should run.
                     nullable: true
                     type: string
+                  updated:
+                    description: >-
+                      Nodes that have got the new configuration. If one of them crashes, the rolling
+                      restart halts.
+                    items:
+                      format: int32
+                      type: integer
+                    type: array
                   waiting:
                     default: 0
                     description: Number of nodes that wait.
