@@ -79,6 +79,7 @@ situations:
     under-replicated: {cause: UnderReplicated, nextAction: "wait: 2 partitions are missing replicas", replication: {underReplicated: 2}}
     writes-rejected: {cause: NodesFailing, nextAction: "fix: node 101 is failing", replication: {underReplicated: 9, underMinIsr: 4}}
     offline: {cause: NodesFailing, nextAction: "fix: node 101 is failing", replication: {underReplicated: 9, underMinIsr: 4, offline: 1}}
+    start-blocked: {cause: StartBlocked, nextAction: "fix: node 102 doesn't start, because it would lead orders-7 and erase records"}
     quorum-lost:
       cause: QuorumLost
       nextAction: "fix: too few controllers have metadata to elect a leader (empty disks: controller 0, controller 1)"

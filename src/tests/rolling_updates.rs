@@ -87,7 +87,7 @@ fn a_cluster_stays_ready_during_a_rolling_restart_and_reports_it() {
                 seen.push(said);
             }
             states.push(condition(&simulation, "Ready"));
-            if rollout(&simulation)["phase"] == "Rolling" {
+            if rollout(&simulation)["phase"] == "Rolling" && rollout(&simulation)["soakingSince"].is_null() {
                 let current = &rollout(&simulation)["current"][0];
                 assert!(current["uid"].is_string(), "{current}");
             }

@@ -186,7 +186,7 @@ fn a_rebalance_survives_lost_answers_and_kills_before_the_answer() {
 
 /// If the request is removed, no more replicas are moved, and the settings for that are cleaned up.
 #[test]
-fn a_withdrawn_rebalance_finishes_only_the_moves_in_progress() {
+fn a_withdrawn_rebalance_cancels_its_moves() {
     on_one_thread(async {
         let mut simulation = grown(None).await;
         simulation.kafka.state().copies_stall = true;
@@ -197,11 +197,7 @@ fn a_withdrawn_rebalance_finishes_only_the_moves_in_progress() {
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["metadata"]["annotations"] = json!({});
         });
-        for _ in 0..5 {
-            simulation.tick().await;
-        }
-        assert!(!is_clean(&simulation), "what moves stays braked");
-        simulation.kafka.state().copies_stall = false;
+
         assert!(simulation.until(is_finished).await, "{}", rebalance(&simulation));
         assert!(is_clean(&simulation));
         assert_eq!(simulation.kafka.state().moves, moves);

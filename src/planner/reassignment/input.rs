@@ -146,12 +146,12 @@ impl PlannerInput {
                     .into_iter()
                     .flatten()
                     .find(|dir| dir.moving.contains_key(&partition.id));
-                let copied = log_dir.and_then(|dir| dir.moving.get(&partition.id)).unwrap_or(&0);
+                let bytes_done = log_dir.and_then(|dir| dir.moving.get(&partition.id)).unwrap_or(&0);
                 copies.push(ReplicaCopy {
                     partition,
                     broker,
                     log_dir,
-                    bytes_left: partition.bytes.saturating_sub(*copied),
+                    bytes_left: partition.bytes.saturating_sub(*bytes_done),
                 });
             }
         }

@@ -90,7 +90,7 @@ pub fn repair(simulation: &Simulation) {
     {
         for (name, _) in pods {
             simulation.edit("pods", &name, |pod| {
-                pod["metadata"]["annotations"][ACCEPT_DATA_LOSS] = json!("true")
+                pod["metadata"]["annotations"][ACCEPT_DATA_LOSS] = json!("true");
             });
         }
     }

@@ -245,7 +245,7 @@ impl World {
                 self.annotate("rebalance", &clock::now().to_string());
             }
             RecordEvent::CancelRebalance => self.simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
-                cluster["metadata"]["annotations"] = json!({})
+                cluster["metadata"]["annotations"] = json!({});
             }),
             RecordEvent::StallCopies => self.simulation.kafka.state().copies_stall = true,
             RecordEvent::PowerFailure { last, volume } => {

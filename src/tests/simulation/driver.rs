@@ -387,6 +387,11 @@ impl Simulation {
             .unwrap_or_default()
     }
 
+    fn observes_canary(&self) -> bool {
+        self.get(CLUSTER.0, CLUSTER.1)
+            .is_some_and(|cluster| cluster["status"]["rollout"]["soakingSince"].is_string())
+    }
+
     /// Whether all resources of the example are ready.
     pub fn is_ready(&self) -> bool {
         let is = |(plural, name): &(&str, &str)| self.condition(plural, name, "Ready")["status"] == "True";
@@ -410,7 +415,8 @@ impl Simulation {
     pub async fn settle(&mut self) -> Result<(), String> {
         let mut last = (0, 0);
         for tick in 0..150 {
-            self.tick().await;
+            // The observation of a canary has no writes, and takes longer than `QUIET` ticks.
+            self.tick_of(if self.observes_canary() { 5 * TICK } else { TICK }).await;
             if self.writes() != last.0 || !self.is_ready() {
                 last = (self.writes(), tick);
             }

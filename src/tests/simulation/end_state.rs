@@ -63,6 +63,9 @@ fn masked(key: &Key, object: &Value) -> Value {
         let keys: Vec<String> = secrets::texts(&object).into_keys().collect();
         object["data"] = json!(keys);
     }
+    if let Some(observed) = object.pointer_mut("/data/observed.json") {
+        *observed = serde_json::from_str(observed.as_str().unwrap()).unwrap();
+    }
     mask_leader(&mut object);
     if key.plural == "jobs" {
         object["status"] = json!(object["status"]["conditions"]);
@@ -98,6 +101,15 @@ fn names(state: &State) -> Vec<(String, String)> {
     }
     for (key, object) in state.all() {
         names.extend(text(&object["metadata"]["uid"]).map(|uid| (uid, format!("<uid {key}>"))));
+        if key.plural == "persistentvolumeclaims"
+            && let Some(uid) = object["metadata"]["uid"].as_str()
+        {
+            // The cluster state has only the end of it.
+            names.push((
+                format!("\"{}\"", &uid[uid.len().saturating_sub(12)..]),
+                format!("<uid {key}>"),
+            ));
+        }
         let revision = &object["spec"]["template"]["metadata"]["annotations"]["productionkafka.dev/revision"];
         names.extend(text(revision).map(|revision| (revision, format!("<revision {key}>"))));
         if key.plural == "secrets" {

@@ -313,10 +313,21 @@ pub fn log_dirs(state: &KafkaState, broker: i32) -> Vec<LogDir> {
                 .filter(|(id, _)| assignment(state, id).is_some_and(|replicas| replicas.contains(&broker)));
             let ballast = replication.ballast.get(&(broker, index)).unwrap_or(&(VOLUME_BYTES / 2));
             let records: i64 = stored.clone().map(|(_, records)| records).sum();
+            // Also without records, partitions have different sizes. A new replica gets these bytes last.
+            let overhead = |id: &TopicPartition| {
+                let is_new = state
+                    .moving
+                    .get(id)
+                    .is_some_and(|(ongoing, _)| ongoing.adding.contains(&broker));
+                if is_new {
+                    0
+                } else {
+                    1000 * (i64::from(id.partition) + 1)
+                }
+            };
             let replicas = stored.map(|(id, records)| LogDirReplica {
                 partition: id.clone(),
-                // Also without records, partitions have different sizes.
-                size_bytes: records * RECORD_BYTES + 1000 * (i64::from(id.partition) + 1),
+                size_bytes: records * RECORD_BYTES + overhead(id),
                 offset_lag: 0,
                 future: false,
             });
