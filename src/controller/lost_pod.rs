@@ -45,7 +45,7 @@ async fn delete(
         return Ok(Removal::Gone);
     };
     let uid = pod.uid().unwrap_or_default();
-    let removal = eviction::evict_or_delete(context, namespace, name, &uid, RemovalMethod::Force).await?;
+    let removal = eviction::evict_or_delete(context, namespace, name, &uid, RemovalMethod::Force, None).await?;
     if removal == Removal::Done {
         let node = pod.spec.and_then(|spec| spec.node_name).unwrap_or_default();
         let message =

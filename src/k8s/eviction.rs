@@ -101,12 +101,13 @@ pub async fn evict_or_delete(
     name: &str,
     uid: &str,
     how: RemovalMethod,
+    grace_seconds: Option<u32>,
 ) -> Result<Removal, ReconcileError> {
     kubernetes.ensure_leader()?;
     let pods: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
     let result = if matches!(how, RemovalMethod::Delete | RemovalMethod::Force) {
         let parameters = DeleteParams {
-            grace_period_seconds: (how == RemovalMethod::Force).then_some(0),
+            grace_period_seconds: (how == RemovalMethod::Force).then_some(0).or(grace_seconds),
             preconditions: Some(kube::api::Preconditions {
                 uid: Some(uid.to_owned()),
                 resource_version: None,
@@ -116,7 +117,7 @@ pub async fn evict_or_delete(
         let deleted = pods.delete(name, &parameters);
         bounded("delete", "Pod", namespace, name, deleted).await.map(drop)
     } else {
-        let evicted = evict(&pods, name, uid, how == RemovalMethod::DryRun);
+        let evicted = evict(&pods, name, uid, how == RemovalMethod::DryRun, grace_seconds);
         bounded("evict", "Pod", namespace, name, evicted).await
     };
     match result {
@@ -164,7 +165,13 @@ fn is_admission(message: &str) -> bool {
 
 /// Used instead of `Api::evict`: kube 5 names its options `delete_options`, which the API server doesn't know, so the
 /// precondition would be lost.
-async fn evict(pods: &Api<Pod>, name: &str, uid: &str, dry_run: bool) -> Result<(), kube::Error> {
+async fn evict(
+    pods: &Api<Pod>,
+    name: &str,
+    uid: &str,
+    dry_run: bool,
+    grace_seconds: Option<u32>,
+) -> Result<(), kube::Error> {
     let eviction = Eviction {
         metadata: ObjectMeta {
             name: Some(name.to_owned()),
@@ -175,6 +182,7 @@ async fn evict(pods: &Api<Pod>, name: &str, uid: &str, dry_run: bool) -> Result<
                 uid: Some(uid.to_owned()),
                 resource_version: None,
             }),
+            grace_period_seconds: grace_seconds.map(i64::from),
             ..DeleteOptions::default()
         }),
     };

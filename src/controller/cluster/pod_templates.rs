@@ -71,6 +71,8 @@ pub struct NodeRestart<'a> {
     pub uid: &'a str,
     pub evict: bool,
     pub is_repair: bool,
+    /// Replaces the pod's own grace period.
+    pub grace_seconds: Option<u32>,
 }
 
 impl NodeRestart<'_> {
@@ -119,7 +121,15 @@ impl NodeRestart<'_> {
     }
 
     async fn remove(&self, how: RemovalMethod) -> Result<Removal, ReconcileError> {
-        eviction::evict_or_delete(self.context, self.namespace, self.pod, self.uid, how).await
+        eviction::evict_or_delete(
+            self.context,
+            self.namespace,
+            self.pod,
+            self.uid,
+            how,
+            self.grace_seconds,
+        )
+        .await
     }
 }
 

@@ -42,6 +42,10 @@ pub async fn execute(executor: &mut Executor<'_>, disruption: Disruption) -> Res
     Ok(())
 }
 
+/// A broker that hangs or is fenced has no partitions to hand over, and a frozen JVM ignores SIGTERM. The kubelet doesn't
+/// shorten a grace period once it has begun.
+const HANGING_BROKER_GRACE_SECONDS: u32 = 90;
+
 /// Returns the reason if Kubernetes refuses.
 async fn restart_pods(
     executor: &Executor<'_>,
@@ -55,6 +59,7 @@ async fn restart_pods(
         };
         tracing::info!(cluster = %names.cluster, pod = node.names.pod, evict, %restart, "evicting a pod");
         let mut sets = executor.stateful_sets.iter().filter(|_| !restart.as_before);
+        let hangs = node.roles.broker && executor.input.pod(&node).is_some_and(|pod| pod.unready_since.is_some());
         let restart = NodeRestart {
             context: executor.context,
             namespace: &names.namespace,
@@ -63,6 +68,7 @@ async fn restart_pods(
             uid: &chosen.uid,
             evict: std::mem::take(&mut evict),
             is_repair: restart.repair,
+            grace_seconds: hangs.then_some(HANGING_BROKER_GRACE_SECONDS),
         };
         if let Some(refusal) = restart.execute().await? {
             return Ok(Some(refusal));
@@ -72,7 +78,7 @@ async fn restart_pods(
 }
 
 async fn remove(context: &Context, pod: &KafkaPod, method: RemovalMethod) -> Result<Option<String>, ReconcileError> {
-    let removal = eviction::evict_or_delete(context, &pod.namespace, &pod.name, &pod.uid, method).await?;
+    let removal = eviction::evict_or_delete(context, &pod.namespace, &pod.name, &pod.uid, method, None).await?;
     Ok(removal.refusal())
 }
 

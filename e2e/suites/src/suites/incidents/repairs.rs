@@ -38,12 +38,9 @@ pub fn hanging_broker(cluster: &mut TestCluster<'_>) -> Result<()> {
         0,
         &format!("sed -i 's/\"votedId\":-1/\"votedId\":100/' {file} && grep votedId.:100 {file}"),
     )?;
-    cluster
-        .plugin
-        .sh("kubectl productionkafka restart orders -n incidents --node 100")?;
-    cluster.wait_status("nextAction", "is being deleted")?;
-    // A frozen process ignores SIGTERM. The runbook shortens the grace period in this way.
-    cluster.kill_pod(100)?;
+    let uid = cluster.pod_uid(100)?;
+    cluster.plugin.expect("restart orders --node 100", 0, &["requested"])?;
+    cluster.wait_replaced(100, &uid)?;
     cluster.settle()?;
     advice
 }
