@@ -1,7 +1,7 @@
 //! Observes Kafka as the operator does. If it can't be reached from here, the status is used instead, and the preview says so.
 
 use super::Preview;
-use crate::api::ProductionKafkaStatus;
+use crate::api::{NodePhase, ProductionKafkaStatus};
 use crate::controller::cluster::cache::ClusterCache;
 use crate::controller::cluster::observe;
 use crate::controller::cluster::snapshot::kafka::KafkaAccess;
@@ -45,7 +45,7 @@ pub async fn observe(
 }
 
 /// Adds what blocks changes according to the status.
-pub fn add_status(input: &ClusterInput, why: &str, preview: &mut Preview) {
+pub fn add_status(input: &ClusterInput, why: &str, restarted: Option<i32>, preview: &mut Preview) {
     let status = input.status().cloned().unwrap_or_default();
     let as_of = as_of(&status).map_or_else(|| "an unknown time".to_owned(), |time| time.to_string());
     preview.notes.insert(
@@ -55,6 +55,15 @@ pub fn add_status(input: &ClusterInput, why: &str, preview: &mut Preview) {
          dynamic settings and moves of replicas aren't listed"
         ),
     );
+
+    // The failure of a node doesn't block the restart that repairs it.
+    let is_repair = status
+        .nodes
+        .iter()
+        .any(|node| Some(node.id) == restarted && node.phase == NodePhase::Failing);
+    if is_repair {
+        return;
+    }
     for why in blocks_in(status) {
         preview.hold(why);
     }

@@ -194,7 +194,7 @@ async fn fill(
         && let Err(why) = kafka::observe(context, input, certs, &mut cache).await
     {
         (input.snapshot.kafka, cache.observed.client) = (None, None);
-        kafka::add_status(input, &why, preview);
+        kafka::add_status(input, &why, restart.map(|request| request.node), preview);
     }
     observe::pods(context, input, &mut cache.observed).await;
 
