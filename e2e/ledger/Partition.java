@@ -86,7 +86,7 @@ public final class Partition {
             add(fields, "removing", move.removingReplicas().stream());
         }
 
-        if (hasLeader) {
+        if (partition.isr().size() == partition.replicas().size()) {
             var ends = admin.listOffsets(Map.of(ID, OffsetSpec.latest()));
             fields.add("records=" + ends.partitionResult(ID).get().offset());
         }

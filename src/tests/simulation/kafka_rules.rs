@@ -44,9 +44,13 @@ fn describe(state: &KafkaState, running: &[i32]) -> String {
     let mut partition = replication::describe(state, running).remove(0);
     partition.isr.sort_unstable();
     let (ongoing, _) = state.moving.get(&id()).cloned().unwrap_or_default();
-    let records = partition
-        .leader
-        .and_then(|leader| state.replication.records(leader, &id())?.try_into().ok());
+    let records = match partition.leader {
+        Some(leader) if partition.isr.len() == partition.replicas.len() => state
+            .replication
+            .records(leader, &id())
+            .map(|records| i32::try_from(records).unwrap()),
+        _ => None,
+    };
 
     let fields = [
         ("leader", Vec::from_iter(partition.leader)),

@@ -253,16 +253,14 @@ pub fn cancel(state: &mut KafkaState, id: &TopicPartition) -> Result<(), BrokerE
 }
 
 fn end_move(state: &mut KafkaState, id: &TopicPartition, dropped: &[i32]) {
+    // Kafka takes the minimum from before the change, so a dropped replica can stay eligible.
+    let minimum = minimum(state, id);
     state.moving.remove(id);
     state.replicas_of(id).retain(|broker| !dropped.contains(broker));
 
     let replication = &mut state.replication;
-    replication
-        .partitions
-        .get_mut(id)
-        .unwrap()
-        .isr
-        .retain(|broker| !dropped.contains(broker));
+    let partition = replication.partitions.get_mut(id).unwrap();
+    partition.set_isr(&partition.isr - &dropped.iter().copied().collect(), minimum);
     for uid in dropped
         .iter()
         .filter_map(|broker| replication.mounts.get(broker))
