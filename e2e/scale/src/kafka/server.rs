@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
 use bytes::{Bytes, BytesMut};
+use kafka_protocol::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use kafka_protocol::messages::{
-    AlterPartitionReassignmentsResponse, ApiKey, DescribeClientQuotasResponse, ListGroupsResponse,
-    ListPartitionReassignmentsResponse, ResponseHeader,
+    AlterPartitionReassignmentsResponse, ApiKey, DescribeClientQuotasResponse, ListGroupsResponse, ListOffsetsRequest,
+    ListOffsetsResponse, ListPartitionReassignmentsResponse, ResponseHeader,
 };
 use kafka_protocol::protocol::{Decodable, Encodable, decode_request_header_from_buffer};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -131,6 +132,7 @@ impl Request {
                 cluster.is_reassigned = true;
                 self.encode(&AlterPartitionReassignmentsResponse::default())
             }
+            ApiKey::ListOffsets => self.encode(&empty_logs(self.decode()?)),
             ApiKey::ListGroups => self.encode(&ListGroupsResponse::default()),
             ApiKey::ListPartitionReassignments => self.encode(&ListPartitionReassignmentsResponse::default()),
             other => bail!("{other:?} isn't scripted"),
@@ -146,4 +148,20 @@ impl Request {
         response.encode(&mut bytes, self.version)?;
         Ok(bytes.freeze())
     }
+}
+
+fn empty_logs(request: ListOffsetsRequest) -> ListOffsetsResponse {
+    let empty = ListOffsetsPartitionResponse::default()
+        .with_offset(0)
+        .with_leader_epoch(0);
+    let topics = request.topics.into_iter().map(|topic| {
+        let partitions = topic
+            .partitions
+            .iter()
+            .map(|partition| empty.clone().with_partition_index(partition.partition_index));
+        ListOffsetsTopicResponse::default()
+            .with_partitions(partitions.collect())
+            .with_name(topic.name)
+    });
+    ListOffsetsResponse::default().with_topics(topics.collect())
 }
