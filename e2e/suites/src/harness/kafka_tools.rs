@@ -43,8 +43,12 @@ impl<'a> Admin<'a> {
 
     /// Runs one of Kafka's scripts and returns its standard output.
     pub fn tool(&self, tool: &str, arguments: &str) -> Result<String> {
+        self.tool_within(60, tool, arguments)
+    }
+
+    pub fn tool_within(&self, seconds: u32, tool: &str, arguments: &str) -> Result<String> {
         let connect = format!("--bootstrap-server {} --command-config {PROPERTIES}", self.bootstrap);
-        self.pod.run(60, &format!("{BIN}/{tool} {connect} {arguments}"))
+        self.pod.run(seconds, &format!("{BIN}/{tool} {connect} {arguments}"))
     }
 
     /// Runs a Java class of a jar that was copied into the pod, and returns its standard output. The class gets

@@ -160,7 +160,8 @@ impl<'a> TestCluster<'a> {
 
     pub fn produce(&self, topic: &str, records: u32, options: &str) -> Result<String> {
         let settings = "--record-size 10000 --command-property acks=all batch.size=500000";
-        self.admin.tool(
+        self.admin.tool_within(
+            300,
             "kafka-producer-perf-test.sh",
             &format!("--topic {topic} --num-records {records} {settings} {options}"),
         )
@@ -169,7 +170,8 @@ impl<'a> TestCluster<'a> {
     /// The number of records that Kafka's consumer reads.
     pub fn count(&self, topic: &str) -> Result<u32> {
         let options = "--from-beginning --timeout-ms 12000 --formatter-property print.value=false --formatter-property print.offset=true";
-        let printed = self.admin.tool(
+        let printed = self.admin.tool_within(
+            300,
             "kafka-console-consumer.sh",
             &format!("--topic {topic} {options} 2>/dev/null | wc -l"),
         )?;

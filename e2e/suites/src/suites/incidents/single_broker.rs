@@ -1,6 +1,6 @@
 //! A broker that has the only copy of its records.
 
-use super::fixture::{CLUSTER, NAMESPACE, TestCluster, broker_pool, pod};
+use super::fixture::{CLUSTER, NAMESPACE, TIMEOUT, TestCluster, broker_pool, pod};
 use anyhow::{Result, ensure};
 use serde_json::json;
 
@@ -36,7 +36,11 @@ pub fn full_volume(cluster: &mut TestCluster<'_>) -> Result<()> {
     cluster.wait_status("nextAction", "is full")?;
 
     let trim = "/opt/productionkafka/productionkafka node-init trim --topic clicks --keep 20Mi";
-    println!("{}", exec(cluster, trim)?);
+    // The container has ended to report the reason.
+    let preview = cluster
+        .context
+        .wait_until("the container runs again", TIMEOUT, || exec(cluster, trim).map(Some))?;
+    println!("{preview}");
     exec(cluster, &format!("{trim} --yes"))?;
     cluster.wait_status("brokers", "1/1")?;
     cluster.expect_records("precious", 100)?;
