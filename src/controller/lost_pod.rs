@@ -45,7 +45,12 @@ async fn delete(
         return Ok(Removal::Gone);
     };
     let uid = pod.uid().unwrap_or_default();
-    let removal = eviction::evict_or_delete(context, namespace, name, &uid, RemovalMethod::Force, None).await?;
+    let reference = eviction::PodReference {
+        namespace,
+        name,
+        uid: &uid,
+    };
+    let removal = eviction::evict_or_delete(context, reference, RemovalMethod::Force, None).await?;
     if removal == Removal::Done {
         let node = pod.spec.and_then(|spec| spec.node_name).unwrap_or_default();
         let message =

@@ -94,15 +94,21 @@ impl Removal {
     }
 }
 
+#[derive(Clone, Copy)]
+pub struct PodReference<'a> {
+    pub namespace: &'a str,
+    pub name: &'a str,
+    pub uid: &'a str,
+}
+
 /// Evicts or deletes the pod if it still has this uid.
 pub async fn evict_or_delete(
     kubernetes: &Kubernetes,
-    namespace: &str,
-    name: &str,
-    uid: &str,
+    pod: PodReference<'_>,
     how: RemovalMethod,
     grace_seconds: Option<u32>,
 ) -> Result<Removal, ReconcileError> {
+    let PodReference { namespace, name, uid } = pod;
     kubernetes.ensure_leader()?;
     let pods: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
     let result = if matches!(how, RemovalMethod::Delete | RemovalMethod::Force) {

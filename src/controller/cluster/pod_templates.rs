@@ -121,15 +121,12 @@ impl NodeRestart<'_> {
     }
 
     async fn remove(&self, how: RemovalMethod) -> Result<Removal, ReconcileError> {
-        eviction::evict_or_delete(
-            self.context,
-            self.namespace,
-            self.pod,
-            self.uid,
-            how,
-            self.grace_seconds,
-        )
-        .await
+        let pod = eviction::PodReference {
+            namespace: self.namespace,
+            name: self.pod,
+            uid: self.uid,
+        };
+        eviction::evict_or_delete(self.context, pod, how, self.grace_seconds).await
     }
 }
 

@@ -78,7 +78,12 @@ async fn restart_pods(
 }
 
 async fn remove(context: &Context, pod: &KafkaPod, method: RemovalMethod) -> Result<Option<String>, ReconcileError> {
-    let removal = eviction::evict_or_delete(context, &pod.namespace, &pod.name, &pod.uid, method, None).await?;
+    let pod = eviction::PodReference {
+        namespace: &pod.namespace,
+        name: &pod.name,
+        uid: &pod.uid,
+    };
+    let removal = eviction::evict_or_delete(context, pod, method, None).await?;
     Ok(removal.refusal())
 }
 
