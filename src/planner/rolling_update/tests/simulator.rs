@@ -296,13 +296,17 @@ impl Simulator {
             .iter()
             .flat_map(Partition::lagging)
             .any(|id| pods.contains(&id));
+        let is_requested = restart
+            .pods
+            .iter()
+            .all(|pod| pod.why.contains(&RestartReason::ManualRestart));
         let loses_replica = |partition: &&Partition| partition.isr.iter().any(|id| pods.contains(id));
         for partition in kafka.partitions.iter().filter(loses_replica) {
             let left = partition.isr.iter().filter(|id| !batch.contains(id)).count();
             if left < partition.min_isr && partition.replicas.len() > partition.min_isr {
                 broken.push(format!("{} has {left} in sync without {batch:?}", partition.name()));
             }
-            if partition.reassigning && !is_behind {
+            if partition.reassigning && !is_behind && !is_requested {
                 broken.push(format!("{} moves", partition.name()));
             }
         }
