@@ -241,6 +241,25 @@ tests:
         description: At the slowest broker.
         runbook_url: RUNBOOKS/slow-requests.md
 
+- name: connections
+  interval: 30s
+  input_series:
+  - {series: 'kafka_server_socket_server_metrics_connection_count{namespace="n", name="bad", node="100", listener="SCRAM", network_processor="0"}', values: '5000x60'}
+  - {series: 'kafka_server_socket_server_metrics_connection_count{namespace="n", name="bad", node="100", listener="MTLS", network_processor="1"}', values: '4500x60'}
+  - {series: 'kafka_server_socket_server_metrics_connection_count{namespace="n", name="bad", node="101", listener="SCRAM", network_processor="0"}', values: '9000x60'}
+  - {series: 'kafka_server_socket_server_metrics_connection_count{namespace="n", name="raised", node="100", listener="SCRAM", network_processor="0"}', values: '9500x60'}
+  - {series: 'productionkafka_cluster_max_connections{namespace="n", name="bad"}', values: '10000x60'}
+  - {series: 'productionkafka_cluster_max_connections{namespace="n", name="raised"}', values: '20000x60'}
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaConnectionsNearLimit
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, node: "100"}
+      exp_annotations:
+        summary: node 100 of n/bad has 9500 connections
+        description: That is more than 90 % of max.connections. At the limit, new clients wait without an error.
+        runbook_url: RUNBOOKS/connection-limit.md
+
 - name: certificates, restarts, resources and sight
   interval: 1m
   input_series:

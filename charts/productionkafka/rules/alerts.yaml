@@ -161,6 +161,16 @@ groups:
       summary: "1 % of the produce requests to {{ $labels.namespace }}/{{ $labels.name }} take longer than {{ $value }} ms"
       description: "At the slowest broker."
       runbook_url: RUNBOOKS/slow-requests.md
+  - alert: KafkaConnectionsNearLimit
+    expr: >-
+      sum by (namespace, name, node) (kafka_server_socket_server_metrics_connection_count)
+      > on (namespace, name) group_left () 0.9 * productionkafka_cluster_max_connections
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "node {{ $labels.node }} of {{ $labels.namespace }}/{{ $labels.name }} has {{ $value }} connections"
+      description: "That is more than 90 % of max.connections. At the limit, new clients wait without an error."
+      runbook_url: RUNBOOKS/connection-limit.md
 - name: kafka-operations
   rules:
   - alert: KafkaCertificateExpiring

@@ -7,7 +7,7 @@ use crate::api::{
     ReplicationStatus, RolloutPhase, conditions,
 };
 use crate::controller::context::Context;
-use crate::planner::capacity::{Usage, Volume};
+use crate::planner::capacity::{Supply, Usage, Volume};
 use crate::runtime::metrics::{ClusterLabels, ClusterReport, Thresholds};
 use kube::ResourceExt;
 
@@ -125,6 +125,7 @@ fn thresholds(resource: &ProductionKafka, cache: &ClusterCache) -> Thresholds {
         network_percent: whole(stated.network_percent),
         network_limit: cache.cluster.as_ref().and_then(|cluster| cluster.broker_limits.network),
         request_p99_milliseconds: whole(stated.request_p99_milliseconds),
+        max_connections: cache.cluster.as_ref().map(|cluster| Supply::of(cluster).connections),
     }
 }
 

@@ -87,12 +87,14 @@ pub struct Thresholds {
     /// Bytes per second of one broker, in each direction.
     pub network_limit: Option<u64>,
     pub request_p99_milliseconds: Option<u64>,
+    /// `max.connections` of each broker.
+    pub max_connections: Option<u64>,
 }
 
 type Read = fn(&ClusterReport) -> Option<u64>;
 
 /// Name after the prefix `productionkafka_`, help text, and source of the value.
-const GAUGES: [(&str, &str, Read); 35] = [
+const GAUGES: [(&str, &str, Read); 36] = [
     (
         "cluster_hibernated",
         "1 if no Kafka pod should run (spec.maintenance.hibernated)",
@@ -257,6 +259,9 @@ const GAUGES: [(&str, &str, Read); 35] = [
         "spec.monitoring.thresholds.requestP99Milliseconds",
         |report| report.thresholds.request_p99_milliseconds,
     ),
+    ("cluster_max_connections", "max.connections of each broker", |report| {
+        report.thresholds.max_connections
+    }),
 ];
 
 #[derive(Clone)]

@@ -192,6 +192,7 @@ fn report(some: Option<u64>) -> ClusterReport {
             network_percent: some,
             network_limit: some,
             request_p99_milliseconds: some,
+            max_connections: some,
         },
     }
 }
