@@ -14,7 +14,7 @@
 //!
 //! If nothing is requested and nothing is in progress, Kafka isn't queried.
 
-use super::action::{Action, BUSY_INTERVAL, Plan, ReplicaMoves};
+use super::action::{Action, BUSY_INTERVAL, IDLE_INTERVAL, Plan, ReplicaMoves};
 use super::input::ClusterInput;
 use super::reassignment_batch;
 use super::snapshot::live::{Read, ReplicaSnapshot};
@@ -26,6 +26,7 @@ use crate::planner::reassignment::cancellation::{self, CancellationPolicy};
 use crate::planner::reassignment::status::{self, Step};
 use crate::planner::reassignment::{config_changes, goal};
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let last = input.status().and_then(|status| status.rebalance.as_ref());
@@ -58,8 +59,10 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if is_blocked && resized.any(|one| has_too_many_replicas(input, one)) {
         goal.goal = Some(RebalanceGoal::ReplicationFactor);
     }
-    plan.again_in(BUSY_INTERVAL);
+
+    plan.again_in(poll_interval(view.partitions.len()));
     if !goal.is_begun(last) {
+        plan.again_in(BUSY_INTERVAL);
         plan.report.rebalance = Some(status::begun(&goal, last, input.now));
         return;
     }
@@ -95,13 +98,25 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         moves.progress.over = false;
         // A node with both roles must also lose its vote before it's removed.
         let empty = &input.state.leaving - &input.state.retiring;
-        plan.actions
-            .extend((!empty.is_empty()).then_some(Action::ReleaseBrokers(empty)));
+        if !empty.is_empty() {
+            plan.push(Action::ReleaseBrokers(empty));
+        }
     }
     plan.report.rebalance = Some(status::stands(&moves.goal, &moves.progress, last, input.now));
     if !moves.settings.is_empty() || !moves.batch.is_empty() || !moves.cancellations.is_empty() {
         plan.push(Action::MoveReplicas(Box::new(moves)));
     }
+}
+
+/// How often Kafka is asked while copies run. Each time, it sends all partitions, the settings of all topics and the size
+/// of every replica, and copies can take days. So a large cluster is asked less often.
+fn poll_interval(partitions: usize) -> Duration {
+    const PER_PARTITION: Duration = Duration::from_millis(1);
+
+    let partitions = u32::try_from(partitions).unwrap_or(u32::MAX);
+    PER_PARTITION
+        .saturating_mul(partitions)
+        .clamp(BUSY_INTERVAL, IDLE_INTERVAL)
 }
 
 /// Topics that need another replication factor. Kafka's own keep more replicas than the cluster's factor as long as the resource
@@ -150,4 +165,16 @@ fn cancel(replicas: &ReplicaSnapshot, is_withdrawn: bool, moves: &mut ReplicaMov
         is_withdrawn,
     };
     moves.cancellations = cancellation::to_cancel(&replicas.input, &policy);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_large_cluster_is_polled_less_often_during_moves() {
+        for (partitions, seconds) in [(0, 2), (2_000, 2), (10_000, 10), (100_000, 30), (usize::MAX, 30)] {
+            assert_eq!(poll_interval(partitions), Duration::from_secs(seconds), "{partitions}");
+        }
+    }
 }
