@@ -178,10 +178,16 @@ fn disks(status: &ProductionKafkaStatus) -> Option<Fact> {
         .largest_topics
         .first()
         .map(|one| format!("largest topic: {} ({} %)", one.topic, one.percent));
+
+    // The status keeps the last value of a broker that is down, although its volume may have filled up since.
+    let is_down = |node: &&NodeStatus| node.is_broker() && node.phase != NodePhase::Running;
+    let down: Vec<i32> = status.nodes.iter().filter(is_down).map(|node| node.id).collect();
+    let outdated = brokers(&down).map(|brokers| format!("the usage of {brokers} may be outdated"));
+
     Some(Fact::new(
         Topic::Disks,
         format!("the fullest at {} %", capacity.fullest_percent?),
-        full.into_iter().chain(largest),
+        outdated.into_iter().chain(full).chain(largest),
     ))
 }
 

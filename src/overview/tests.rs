@@ -84,6 +84,17 @@ fn a_resource_that_this_version_cannot_read_is_unknown() {
 }
 
 #[test]
+fn the_disk_usage_of_a_broker_that_is_down_is_marked_as_outdated() {
+    let shown = |cluster: &Value| serde_json::to_string(&overview(&[observed(cluster.clone())]).items[0]).unwrap();
+    let mut cluster = resource("orders");
+    assert!(!shown(&cluster).contains("outdated"));
+
+    let mut nodes = cluster["status"]["nodes"].as_array_mut().unwrap().iter_mut();
+    nodes.find(|node| node["id"] == 101).unwrap()["phase"] = json!("Failing");
+    assert!(shown(&cluster).contains("the usage of broker 101 may be outdated"));
+}
+
+#[test]
 fn markup_and_control_characters_stay_text() {
     let overview = &overview(&[observed(resource("markup"))]);
     let page = Page {
