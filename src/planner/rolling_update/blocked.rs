@@ -245,7 +245,7 @@ impl fmt::Display for BlockedReason {
             Self::Unstable { node, restarts } => {
                 write!(
                     out,
-                    "node {node} is ready, but its process ended {restarts} times, lately"
+                    "node {node} is ready, but has restarted recently (restart count {restarts})"
                 )
             }
             Self::Recovering { node, logs_left } => {
