@@ -13,6 +13,7 @@ pub mod released_operator;
 pub mod restarts;
 mod scaling;
 pub mod volumes;
+mod zones;
 
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
@@ -69,6 +70,7 @@ fn run(context: &Context) -> Result<Report> {
             scaling::run(context, &mut report);
             restarts::upgrade_last(context, &mut report);
         }
+        zones::run(context, &mut report);
     }
     resources::end(context, NAMESPACE, report)
 }
