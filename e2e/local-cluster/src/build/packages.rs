@@ -63,6 +63,11 @@ pub fn for_browser() -> Result<()> {
     ])
 }
 
+/// Installs strace, which can delay the system calls of a process.
+pub fn for_stalled_writes() -> Result<()> {
+    ensure(&[package("strace", "strace")])
+}
+
 pub fn for_npm() -> Result<()> {
     ensure(&[package("npm", "npm")])
 }

@@ -57,6 +57,11 @@ impl<'a> Processes<'a> {
         })
     }
 
+    /// The process ids in the cluster's namespace, separated by spaces.
+    pub fn ids(&self) -> &str {
+        &self.numbers
+    }
+
     pub fn is_same(&self, other: &Self) -> bool {
         self.numbers == other.numbers
     }

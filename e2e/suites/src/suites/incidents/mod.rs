@@ -6,6 +6,7 @@ mod lost_volumes;
 mod moves;
 mod repairs;
 mod single_broker;
+mod stalled_volume;
 
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
@@ -54,6 +55,10 @@ const WITH_THREE_BROKERS: &[(&str, Test)] = &[
     (
         "a canary that crashes later halts the rolling update",
         repairs::crashing_canary,
+    ),
+    (
+        "a stalled volume blocks drains and restarts",
+        stalled_volume::blocks_disruptions,
     ),
     ("Kafka follows the same rules as the simulation", kafka_rules::agree),
     (
