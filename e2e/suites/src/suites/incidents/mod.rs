@@ -1,5 +1,6 @@
 //! Incidents on brokers that hold data. Kafka's own tools write and count the records.
 
+mod diagnosis;
 pub(super) mod fixture;
 mod kafka_rules;
 mod lost_volumes;
@@ -73,6 +74,22 @@ const WITH_THREE_BROKERS: &[(&str, Test)] = &[
 
 const WITH_ONE_BROKER: &[(&str, Test)] = &[
     ("Kafka's tools run in a broker's pod", single_broker::tools),
+    (
+        "diagnosis: the metrics of connections and log recovery",
+        diagnosis::metrics,
+    ),
+    (
+        "diagnosis: the metadata log fits the controller's volume",
+        diagnosis::metadata_log,
+    ),
+    (
+        "diagnosis: an offset that is out of range is named",
+        diagnosis::offset_out_of_range,
+    ),
+    (
+        "diagnosis: logs shows the init container that has failed",
+        diagnosis::failed_init_container,
+    ),
     (
         "a heap dump is written to a volume of the template",
         single_broker::heap_dump,
