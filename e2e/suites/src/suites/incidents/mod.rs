@@ -1,5 +1,6 @@
 //! Incidents on brokers that hold data. Kafka's own tools write and count the records.
 
+mod bench;
 mod diagnosis;
 pub(super) mod fixture;
 mod kafka_rules;
@@ -23,7 +24,7 @@ pub const SUITE: Suite = Suite {
     operator: true,
     namespaces: &[NAMESPACE],
     run,
-    bench: None,
+    bench: Some(bench::run),
 };
 
 type Test = fn(&mut TestCluster<'_>) -> Result<()>;

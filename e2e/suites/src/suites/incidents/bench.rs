@@ -1,0 +1,37 @@
+//! Measures what the observation of the canary adds to a rolling update of three brokers.
+
+use super::fixture::{NAMESPACE, TestCluster};
+use crate::harness::{Context, Figures, Measurement, resources};
+use anyhow::Result;
+use serde_json::{Value, json};
+use std::time::Instant;
+
+pub fn run(context: &Context) -> Result<Vec<Measurement>> {
+    let cluster = TestCluster::start(context, 3, &["1Gi"])?;
+    cluster.create_topic("records", "100:101:102,101:102:100,102:100:101", 2)?;
+    cluster.write("records", 1000)?;
+
+    let with_soak = rolling_update(&cluster, &json!({"nodePools/1/resources/limits/memory": "2900Mi"}))?;
+    let without_soak = rolling_update(
+        &cluster,
+        &json!({"nodePools/1/resources/limits/memory": "3Gi", "maintenance/canarySoak": "0s"}),
+    )?;
+    resources::clean(context, NAMESPACE)?;
+
+    let mut figures = Figures::default();
+    figures.add("update_of_3_brokers", with_soak, "s");
+    figures.add("update_of_3_brokers_without_canary_soak", without_soak, "s");
+    figures.add("added_by_canary_soak", with_soak - without_soak, "s");
+    Ok(figures.0)
+}
+
+/// Seconds from the edit until the cluster is settled.
+fn rolling_update(cluster: &TestCluster<'_>, edit: &Value) -> Result<f64> {
+    let last_pod = cluster.pod_uid(102)?;
+    let begun = Instant::now();
+
+    cluster.edit(edit)?;
+    cluster.wait_replaced(102, &last_pod)?;
+    cluster.settle()?;
+    Ok(begun.elapsed().as_secs_f64())
+}
