@@ -77,7 +77,7 @@ const MAY_IMPORT: [(&str, &[&str]); 17] = [
     ("render", &["api", "model"]),
 ];
 
-/// Maximum number of lines of a source file, without its tests.
+/// Maximum number of lines of a source file. Tests, comments and blank lines don't count, so packing code gains nothing.
 const LONGEST_FILE: usize = 450;
 
 struct Source {
@@ -85,10 +85,13 @@ struct Source {
     path: PathBuf,
     /// The code without tests and comments: number and text of each line.
     lines: Vec<(usize, String)>,
-    length: usize,
 }
 
 impl Source {
+    fn length(&self) -> usize {
+        self.lines.iter().filter(|(_, line)| !line.is_empty()).count()
+    }
+
     fn module(&self) -> &str {
         let first = self.path.iter().next().unwrap().to_str().unwrap();
         first.trim_end_matches(".rs")
@@ -121,7 +124,6 @@ fn source(path: PathBuf, text: &str) -> Source {
         .map(|(index, line)| (index + 1, (*line).to_owned()));
     Source {
         path,
-        length: code.len(),
         lines: numbered
             .filter(|(_, line)| !line.trim_start().starts_with("//"))
             .collect(),
@@ -217,8 +219,8 @@ fn there_are_no_import_cycles() {
 fn no_source_file_is_too_long() {
     let long: Vec<String> = sources()
         .iter()
-        .filter(|source| source.length > LONGEST_FILE)
-        .map(|source| format!("src/{} has {} lines", source.path.display(), source.length))
+        .filter(|source| source.length() > LONGEST_FILE)
+        .map(|source| format!("src/{} has {} lines", source.path.display(), source.length()))
         .collect();
     assert_eq!(
         long,
