@@ -8,9 +8,9 @@ use crate::kafka::log::{LogPosition, Producer};
 use bytes::{BufMut, Bytes, BytesMut};
 
 /// Bytes of a batch up to the end of its checksum, which covers the rest.
-const UNCHECKED: usize = 21;
+const BYTES_BEFORE_CHECKED_PART: usize = 21;
 /// A record takes at most this many bytes besides its content.
-const OVERHEAD: usize = 21;
+const MAX_RECORD_OVERHEAD: usize = 21;
 
 /// Consecutive records that are also consecutive in another log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,7 +51,11 @@ impl Batch {
     pub(super) fn whole(stored: &StoredBatch) -> Option<Self> {
         let count = stored.end().offset.checked_sub(stored.first)?;
         let is_plain = stored.magic == MAGIC && stored.attributes & APPEND_TIME == 0;
-        (is_plain && count == i64::from(stored.count)).then(|| Self {
+        if !is_plain || count != i64::from(stored.count) {
+            return None;
+        }
+
+        Some(Self {
             body: stored.body.clone(),
             count: stored.count,
             first_time: stored.first_time,
@@ -82,16 +86,14 @@ impl Batch {
     fn of_contents(contents: impl IntoIterator<Item = Vec<u8>>, time: i64) -> Self {
         let mut builder = Builder::default();
         for (offset, content) in (0..).zip(contents) {
-            builder.add(
-                &Record {
-                    offset,
-                    time,
-                    content: &content,
-                },
-                None,
-                compression::NONE,
-            );
+            let record = Record {
+                offset,
+                time,
+                content: &content,
+            };
+            builder.add(&record, None, compression::NONE);
         }
+
         let plain = std::mem::take(&mut builder.plain);
         builder.with_body(plain.into())
     }
@@ -108,19 +110,22 @@ impl Batch {
             sequence: -1,
             is_transactional: false,
         });
-        let mut header = BytesMut::with_capacity(HEADER - UNCHECKED);
-        header.put_i16(self.compression | if origin.is_transactional { TRANSACTIONAL } else { 0 });
-        header.put_i32(self.count - 1);
+        let transactional = if origin.is_transactional { TRANSACTIONAL } else { 0 };
+
+        let mut header = BytesMut::with_capacity(HEADER - BYTES_BEFORE_CHECKED_PART);
+        header.put_i16(self.compression | transactional);
+        header.put_i32(self.count - 1); // last offset delta
         header.put_i64(self.first_time);
         header.put_i64(self.last_time);
         header.put_i64(origin.producer.id);
         header.put_i16(origin.producer.epoch);
         header.put_i32(origin.sequence);
         header.put_i32(self.count);
+
         let mut batch = BytesMut::with_capacity(self.size());
-        batch.put_i64(0);
+        batch.put_i64(0); // base offset
         batch.put_i32(i32::try_from(self.size() - PREFIX).unwrap_or(i32::MAX));
-        batch.put_i32(-1);
+        batch.put_i32(-1); // partition leader epoch
         batch.put_i8(MAGIC);
         batch.put_u32(crc32c::crc32c_append(crc32c::crc32c(&header), &self.body));
         batch.put_slice(&header);
@@ -129,8 +134,8 @@ impl Batch {
     }
 }
 
-/// Collects records for a new batch. Keys, values and headers stay as they are. Only what the batch determines is written
-/// again: offsets, and times relative to the first record.
+/// Collects records for a new batch. Keys, values and headers stay as they are. Only what the batch determines is
+/// written again: offsets, and times relative to the first record.
 #[derive(Default)]
 pub(super) struct Builder {
     plain: Vec<u8>,
@@ -151,34 +156,40 @@ impl Builder {
 
     /// Whether the batch has at most `limit` bytes with this record, uncompressed. The first record always fits.
     pub const fn fits(&self, record: &Record<'_>, limit: usize) -> bool {
-        self.is_empty() || HEADER + self.plain.len() + OVERHEAD + record.content.len() <= limit
+        self.is_empty() || HEADER + self.plain.len() + MAX_RECORD_OVERHEAD + record.content.len() <= limit
     }
 
-    /// Adds a record of a batch with this leader epoch and compression. The new batch gets the first compression among them.
+    /// Adds a record of a batch with this leader epoch and compression. The new batch gets the first compression among
+    /// them.
     pub fn add(&mut self, record: &Record<'_>, epoch: Option<i32>, compression: i16) {
         if self.is_empty() {
-            (self.first_time, self.last_time) = (record.time, record.time);
+            self.first_time = record.time;
+            self.last_time = record.time;
         }
         if self.compression == compression::NONE {
             self.compression = compression;
         }
         self.last_time = self.last_time.max(record.time);
+
         self.start.clear();
-        self.start.push(0);
+        self.start.push(0); // attributes
         varint::write(&mut self.start, record.time.wrapping_sub(self.first_time));
         varint::write(&mut self.start, self.count.into());
+
         let length = varint::length(&self.start) + varint::length(record.content);
         varint::write(&mut self.plain, length);
         self.plain.extend_from_slice(&self.start);
         self.plain.extend_from_slice(record.content);
-        match self.runs.last_mut().filter(|run| run.from + run.count == record.offset) {
-            Some(run) => run.count += 1,
-            None => self.runs.push(Run {
+
+        match self.runs.last_mut() {
+            Some(run) if run.from + run.count == record.offset => run.count += 1,
+            _ => self.runs.push(Run {
                 from: record.offset,
                 to: self.count.into(),
                 count: 1,
             }),
         }
+
         self.count += 1;
         let offset = record.offset.saturating_add(1);
         self.end = LogPosition { offset, epoch };

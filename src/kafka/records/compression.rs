@@ -22,6 +22,7 @@ pub fn reader(compression: i16, stored: &[u8]) -> Option<Box<dyn Read + '_>> {
     fn buffered<'a>(plain: impl Read + 'a) -> Box<dyn Read + 'a> {
         Box::new(BufReader::with_capacity(16 * 1024, plain))
     }
+
     Some(match compression {
         NONE => Box::new(stored),
         GZIP => buffered(flate2::bufread::MultiGzDecoder::new(stored)),
@@ -32,12 +33,17 @@ pub fn reader(compression: i16, stored: &[u8]) -> Option<Box<dyn Read + '_>> {
     })
 }
 
-/// In format 0, Kafka has computed the checksum of an lz4 header wrongly (KIP-57). Returns the records with a right header.
+/// In format 0, Kafka has computed the checksum of an lz4 header wrongly (KIP-57). Returns the records with a right
+/// header.
 pub fn repair_lz4(compression: i16, stored: &[u8]) -> Option<Vec<u8>> {
     /// Independent blocks of up to 4 MB, without checksums.
     const HEADER: [u8; 7] = [0x04, 0x22, 0x4d, 0x18, 0x60, 0x70, 0x73];
+
     let (header, blocks) = stored.split_at_checked(HEADER.len())?;
-    (compression == LZ4 && header.get(..5) == HEADER.get(..5)).then(|| [&HEADER, blocks].concat())
+    if compression != LZ4 || header.get(..5) != HEADER.get(..5) {
+        return None;
+    }
+    Some([&HEADER, blocks].concat())
 }
 
 pub fn compress(compression: i16, plain: Vec<u8>) -> Option<Bytes> {
@@ -46,6 +52,7 @@ pub fn compress(compression: i16, plain: Vec<u8>) -> Option<Bytes> {
         into.put_slice(&plain);
         Ok(())
     };
+
     match compression {
         NONE => return Some(plain.into()),
         GZIP => Gzip::compress(&mut stored, fill).ok()?,
@@ -76,7 +83,11 @@ struct SnappyBlocks<'a> {
 
 impl<'a> SnappyBlocks<'a> {
     fn new(stored: &'a [u8]) -> Self {
-        let blocks = stored.get(XERIAL_HEADER..).filter(|_| stored.starts_with(XERIAL));
+        let blocks = if stored.starts_with(XERIAL) {
+            stored.get(XERIAL_HEADER..)
+        } else {
+            None
+        };
         Self {
             rest: blocks.unwrap_or(stored),
             has_lengths: blocks.is_some(),
@@ -90,7 +101,10 @@ impl<'a> SnappyBlocks<'a> {
         } else {
             self.rest.len()
         };
+
         let block = self.rest.split_off(..length)?;
+
+        // The decoder allocates as much memory as the block claims, so an impossible length is rejected first.
         if snap::raw::decompress_len(block).ok()? > block.len().saturating_mul(SNAPPY_RATIO) {
             return None;
         }

@@ -1,6 +1,7 @@
 //! Turns the committed records of a part of a log into batches for another log.
 //!
-//! A request has only one batch for each partition. So large batches are passed on whole, and many small ones are merged.
+//! A request has only one batch for each partition. So large batches are passed on whole, and many small ones are
+//! merged.
 
 use super::batch::{Batch, Builder};
 use super::format::COMPRESSION;
@@ -10,11 +11,11 @@ use crate::kafka::log::{LogPart, LogPosition};
 use std::ops::ControlFlow;
 
 /// From this size on a batch is passed on whole, in bytes.
-const LARGE: usize = 64 * 1024;
+const LARGE_BATCH_BYTES: usize = 64 * 1024;
 /// Up to this many batches aren't worth merging.
-const FEW: usize = 2;
+const MAX_UNMERGED_BATCHES: usize = 2;
 /// A merged batch has at most this many bytes, uncompressed.
-const MERGED: usize = 512 * 1024;
+const MAX_MERGED_BYTES: usize = 512 * 1024;
 
 /// Limits in bytes.
 #[derive(Debug, Clone, Copy)]
@@ -49,8 +50,12 @@ pub fn extract_before(part: &LogPart, from: LogPosition, end: i64, sizes: Sizes)
         end,
         sizes,
         budget: part.records.len().saturating_mul(2),
-        merges: CommittedBatches::of(part).filter(is_visible).nth(FEW).is_some(),
+        merges: CommittedBatches::of(part)
+            .filter(is_visible)
+            .nth(MAX_UNMERGED_BATCHES)
+            .is_some(),
     };
+
     let mut unreadable = None;
     for stored in CommittedBatches::of(part) {
         match stored.and_then(|stored| merger.add(&stored)) {
@@ -62,11 +67,13 @@ pub fn extract_before(part: &LogPart, from: LogPosition, end: i64, sizes: Sizes)
             }
         }
     }
+
     let unreadable = merger.flush().err().or(unreadable);
     if unreadable.is_some() {
         // Records that couldn't be compressed are read again, too.
         merger.next = merger.batches.last().map_or(from, |batch| batch.end);
     }
+
     Extract {
         batches: merger.batches,
         next: merger.next,
@@ -90,33 +97,39 @@ impl Merger {
         if stored.last < self.next.offset {
             return Ok(ControlFlow::Continue(()));
         }
+
         if stored.is_visible && stored.count > 0 {
             let is_suitable =
-                |batch: &Batch| batch.size() <= self.sizes.batch && (batch.size() >= LARGE || !self.merges);
-            let whole = Batch::whole(stored).filter(|_| stored.first >= self.next.offset && stored.last < self.end);
-            if let Some(batch) = whole.filter(is_suitable) {
+                |batch: &Batch| batch.size() <= self.sizes.batch && (batch.size() >= LARGE_BATCH_BYTES || !self.merges);
+            let is_within_range = stored.first >= self.next.offset && stored.last < self.end;
+            if is_within_range && let Some(batch) = Batch::whole(stored).filter(is_suitable) {
                 self.flush()?;
                 self.batches.push(batch);
             } else if self.merge(stored)?.is_break() {
                 return Ok(ControlFlow::Break(()));
             }
         }
+
         self.next = stored.end();
         Ok(ControlFlow::Continue(()))
     }
 
     fn merge(&mut self, stored: &StoredBatch) -> Result<ControlFlow<()>, Unreadable> {
-        let (limit, mut flushed) = (self.sizes.batch.min(MERGED), Ok(()));
+        let limit = self.sizes.batch.min(MAX_MERGED_BYTES);
+        let mut flushed = Ok(());
+
         let flow = stored.each_record(self.next.offset, self.sizes.record, |record| {
             if record.offset >= self.end {
                 return ControlFlow::Break(());
             }
+
             if !self.builder.fits(&record, limit) {
                 flushed = self.flush();
                 if flushed.is_err() || self.budget == 0 {
                     return ControlFlow::Break(());
                 }
             }
+
             self.builder.add(&record, stored.epoch, stored.attributes & COMPRESSION);
             self.next = LogPosition {
                 offset: record.offset.saturating_add(1),
@@ -124,6 +137,7 @@ impl Merger {
             };
             ControlFlow::Continue(())
         });
+
         flushed.and(flow)
     }
 
@@ -131,9 +145,11 @@ impl Merger {
         if self.builder.is_empty() {
             return Ok(());
         }
+
         let last = self.next.offset - 1;
         let batch = std::mem::take(&mut self.builder).finish();
         let batch = batch.ok_or(Unreadable::Damaged { last })?;
+
         self.budget = self.budget.saturating_sub(batch.size());
         self.batches.push(batch);
         Ok(())

@@ -1,5 +1,5 @@
-//! The formats 0 and 1, from before Kafka 0.11. Brokers before 4.0 still write them if a topic says so, and old compacted
-//! topics keep them. A batch is one record, or a compressed list of records in the value of one. It follows
+//! The formats 0 and 1, from before Kafka 0.11. Brokers before 4.0 still write them if a topic says so, and old
+//! compacted topics keep them. A batch is one record, or a compressed list of records in the value of one. It follows
 //! `AbstractLegacyRecordBatch` of Kafka's clients.
 
 use super::format::{APPEND_TIME, COMPRESSION, PREFIX};
@@ -23,16 +23,23 @@ pub struct Message<'a> {
 impl<'a> Message<'a> {
     /// `bytes`: what follows the offset and the length.
     pub fn parse(mut bytes: &'a [u8]) -> Option<Self> {
-        let (checksum, mut found) = (bytes.try_get_u32().ok()?, flate2::Crc::new());
-        found.update(bytes);
-        let (magic, attributes) = (bytes.try_get_i8().ok()?, bytes.try_get_i8().ok()?);
+        let checksum = bytes.try_get_u32().ok()?;
+        let mut computed = flate2::Crc::new();
+        computed.update(bytes);
+
+        let magic = bytes.try_get_i8().ok()?;
+        let attributes = bytes.try_get_i8().ok()?;
         let time = if magic > 0 { bytes.try_get_i64().ok()? } else { NO_TIME };
+
+        // A negative length stands for null.
         let mut field = || match usize::try_from(bytes.try_get_i32().ok()?) {
             Ok(length) => bytes.split_off(..length).map(Some),
             Err(_) => Some(None),
         };
-        let (key, value) = (field()?, field()?);
-        (checksum == found.sum()).then_some(Self {
+        let key = field()?;
+        let value = field()?;
+
+        (checksum == computed.sum()).then_some(Self {
             magic,
             attributes: i16::from(attributes) & (COMPRESSION | APPEND_TIME),
             time,
@@ -51,6 +58,7 @@ pub fn each_record(
 ) -> Result<ControlFlow<()>, Unreadable> {
     let damaged = Unreadable::Damaged { last };
     let outer = batch.get(PREFIX..).and_then(Message::parse).ok_or(damaged)?;
+
     let mut visit = |offset, message: &Message<'_>| {
         let has_own_time = outer.attributes & APPEND_TIME == 0;
         visit(Record {
@@ -59,9 +67,11 @@ pub fn each_record(
             content: &varint::content(message.key, message.value),
         })
     };
+
     if outer.attributes & COMPRESSION == compression::NONE {
         return Ok(visit(last, &outer));
     }
+
     // In format 1 the offsets inside are relative, and the batch has the offset of the last record.
     let mut relative = last;
     if outer.magic > 0 {
@@ -71,6 +81,7 @@ pub fn each_record(
         })?;
     }
     let base = last.saturating_sub(relative).max(0);
+
     each_inner(last, &outer, largest, &mut |offset, message| {
         visit(base.saturating_add(offset).min(last), message)
     })
@@ -85,10 +96,13 @@ fn each_inner(
     let damaged = Unreadable::Damaged { last };
     let stored = outer.value.ok_or(damaged)?;
     let codec = outer.attributes & COMPRESSION;
-    let repaired = (outer.magic == 0)
-        .then(|| compression::repair_lz4(codec, stored))
-        .flatten();
+    let repaired = if outer.magic == 0 {
+        compression::repair_lz4(codec, stored)
+    } else {
+        None
+    };
     let mut plain = compression::reader(codec, repaired.as_deref().unwrap_or(stored)).ok_or(damaged)?;
+
     let mut bytes = Vec::new();
     loop {
         bytes.clear();
@@ -96,10 +110,12 @@ fn each_inner(
         if prefix.map_err(|_| damaged)? == 0 {
             return Ok(ControlFlow::Continue(()));
         }
+
         let mut prefix = bytes.as_slice();
         let offset = prefix.try_get_i64().map_err(|_| damaged)?;
         let size = prefix.try_get_i32().map_err(|_| damaged)?;
         record::read(&mut plain, size.into(), largest, last, &mut bytes)?;
+
         if visit(offset, &Message::parse(&bytes).ok_or(damaged)?).is_break() {
             return Ok(ControlFlow::Break(()));
         }

@@ -1,5 +1,5 @@
-//! Reads record batches as brokers store them, and writes their records to other logs without changing them. This module
-//! does no I/O.
+//! Reads record batches as brokers store them, and writes their records to other logs without changing them. This
+//! module does no I/O.
 
 mod batch;
 mod compression;

@@ -68,12 +68,14 @@ impl Record<'_> {
     }
 }
 
-/// Replaces `into` with the next `size` bytes, if they aren't more than `largest`. `last`: the last offset of their batch.
+/// Replaces `into` with the next `size` bytes, if they aren't more than `largest`. `last`: the last offset of their
+/// batch.
 pub fn read(plain: &mut dyn Read, size: i64, largest: usize, last: i64, into: &mut Vec<u8>) -> Result<(), Unreadable> {
     let size = usize::try_from(size).map_err(|_| Unreadable::Damaged { last })?;
     if size > largest {
         return Err(Unreadable::TooLarge { last, size });
     }
+
     into.resize(size, 0);
     plain.read_exact(into).map_err(|_| Unreadable::Damaged { last })
 }

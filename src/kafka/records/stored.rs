@@ -14,7 +14,7 @@ const MAGIC_AT: usize = 16;
 /// The key of the record that aborts a transaction, after its version.
 const ABORT: [u8; 2] = [0, 0];
 /// The record that ends a transaction is smaller than this, in bytes.
-const MARKER: usize = 1024;
+const MAX_MARKER_BYTES: usize = 1024;
 
 /// A batch as a broker stores it.
 #[derive(Debug, Clone)]
@@ -42,6 +42,7 @@ impl StoredBatch {
     fn parse(mut bytes: Bytes) -> Result<Self, Unreadable> {
         let first = bytes.clone().get_i64();
         let damaged = Unreadable::Damaged { last: first };
+
         let magic = bytes.get(MAGIC_AT).ok_or(damaged)?.cast_signed();
         if magic < MAGIC {
             return Self::parse_legacy(first, bytes).ok_or(damaged);
@@ -49,17 +50,28 @@ impl StoredBatch {
         if magic > MAGIC || bytes.len() < HEADER {
             return Err(damaged);
         }
+
         let whole = bytes.clone();
         bytes.advance(PREFIX);
-        let (epoch, _magic, checksum) = (bytes.get_i32(), bytes.get_i8(), bytes.get_u32());
+        let epoch = bytes.get_i32();
+        let _magic = bytes.get_i8();
+        let checksum = bytes.get_u32();
         let is_intact = checksum == crc32c::crc32c(&bytes);
-        let (attributes, delta) = (bytes.get_i16(), bytes.get_i32());
+
+        let attributes = bytes.get_i16();
+        let delta = bytes.get_i32();
         let last = first.saturating_add(delta.max(0).into()).min(i64::MAX - 1);
         if !is_intact {
             return Err(Unreadable::Damaged { last });
         }
-        let (first_time, last_time, producer) = (bytes.get_i64(), bytes.get_i64(), bytes.get_i64());
-        let (_producer_epoch, _sequence, count) = (bytes.get_i16(), bytes.get_i32(), bytes.get_i32());
+
+        let first_time = bytes.get_i64();
+        let last_time = bytes.get_i64();
+        let producer = bytes.get_i64();
+        let _producer_epoch = bytes.get_i16();
+        let _sequence = bytes.get_i32();
+        let count = bytes.get_i32();
+
         Ok(Self {
             first,
             last,
@@ -108,30 +120,33 @@ impl StoredBatch {
         }
     }
 
-    /// Passes the records from offset `from` on to `visit`, until that breaks. `largest`: the largest record that is read,
-    /// in bytes.
+    /// Passes the records from offset `from` on to `visit`, until that breaks. `largest`: the largest record that is
+    /// read, in bytes.
     pub fn each_record(
         &self,
         from: i64,
         largest: usize,
         mut visit: impl FnMut(Record<'_>) -> ControlFlow<()>,
     ) -> Result<ControlFlow<()>, Unreadable> {
-        let mut later = |record: Record<'_>| {
+        let mut visit_from_offset = |record: Record<'_>| {
             if record.offset < from {
                 return ControlFlow::Continue(());
             }
             visit(record)
         };
+
         if self.magic < MAGIC {
-            return legacy::each_record(&self.body, self.last, largest, &mut later);
+            return legacy::each_record(&self.body, self.last, largest, &mut visit_from_offset);
         }
+
         let damaged = Unreadable::Damaged { last: self.last };
         let mut plain = compression::reader(self.attributes & COMPRESSION, &self.body).ok_or(damaged)?;
+
         let mut bytes = Vec::new();
         for _ in 0..self.count {
             let size = varint::read(&mut plain).ok_or(damaged)?;
             record::read(&mut plain, size, largest, self.last, &mut bytes)?;
-            if later(self.record(&bytes).ok_or(damaged)?).is_break() {
+            if visit_from_offset(self.record(&bytes).ok_or(damaged)?).is_break() {
                 return Ok(ControlFlow::Break(()));
             }
         }
@@ -142,6 +157,7 @@ impl StoredBatch {
         let _attributes = bytes.try_get_i8().ok()?;
         let time = self.first_time.wrapping_add(varint::read(&mut bytes)?);
         let offset = self.first.checked_add(varint::read(&mut bytes)?)?;
+
         let has_own_time = self.attributes & APPEND_TIME == 0;
         (offset <= self.last).then_some(Record {
             offset,
@@ -155,6 +171,7 @@ impl StoredBatch {
         if self.magic == MAGIC && self.first >= from {
             return Ok(self.count.into());
         }
+
         let mut count = 0;
         let _all = self.each_record(from, largest, |_| {
             count += 1;
@@ -166,7 +183,7 @@ impl StoredBatch {
     fn aborts(&self) -> Result<bool, Unreadable> {
         let mut aborts = false;
         if self.attributes & CONTROL != 0 {
-            let _first = self.each_record(self.first, MARKER, |mut record| {
+            let _first = self.each_record(self.first, MAX_MARKER_BYTES, |mut record| {
                 aborts = varint::read_field(&mut record.content).and_then(|key| key.get(2..4)) == Some(&ABORT);
                 ControlFlow::Break(())
             })?;
@@ -187,7 +204,7 @@ pub struct CommittedBatches {
 impl CommittedBatches {
     pub fn of(part: &LogPart) -> Self {
         let mut later = part.aborted.clone();
-        later.sort_by_key(|one| std::cmp::Reverse(one.first));
+        later.sort_by_key(|transaction| std::cmp::Reverse(transaction.first));
         Self {
             rest: part.records.clone(),
             later,
@@ -197,9 +214,11 @@ impl CommittedBatches {
 
     fn classify(&mut self, bytes: Bytes) -> Result<StoredBatch, Unreadable> {
         let mut batch = StoredBatch::parse(bytes)?;
-        while let Some(one) = self.later.pop_if(|one| one.first <= batch.last) {
-            self.aborted.insert(one.producer);
+
+        while let Some(transaction) = self.later.pop_if(|transaction| transaction.first <= batch.last) {
+            self.aborted.insert(transaction.producer);
         }
+
         if batch.aborts()? {
             self.aborted.remove(&batch.producer);
         } else if batch.attributes & TRANSACTIONAL != 0 && self.aborted.contains(&batch.producer) {
@@ -215,7 +234,12 @@ impl Iterator for CommittedBatches {
     fn next(&mut self) -> Option<Self::Item> {
         let length = self.rest.get(LENGTH_AT..PREFIX)?.get_i32();
         let size = usize::try_from(length).unwrap_or(0).saturating_add(PREFIX);
-        let bytes = (size <= self.rest.len()).then(|| self.rest.split_to(size))?;
+        if size > self.rest.len() {
+            // A response may end with an incomplete batch.
+            return None;
+        }
+
+        let bytes = self.rest.split_to(size);
         let batch = self.classify(bytes);
         if batch.is_err() {
             self.rest.clear();

@@ -3,11 +3,14 @@
 use std::io::Read;
 
 pub fn read(from: &mut impl Read) -> Option<i64> {
-    let (mut number, mut shift) = (0_u64, 0);
+    let mut number = 0_u64;
+    let mut shift = 0;
+
     loop {
         let mut next = [0];
         from.read_exact(&mut next).ok()?;
         let [byte] = next;
+
         number |= u64::from(byte & 0x7f).checked_shl(shift)?;
         if byte & 0x80 == 0 {
             let magnitude = i64::try_from(number >> 1).ok()?;
