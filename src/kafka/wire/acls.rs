@@ -47,6 +47,7 @@ impl Api for DescribeAcls {
         verdict(response.error_code, response.error_message.as_ref())?;
         let resources = response.resources.iter();
         check_names(resources.map(|resource| (&resource.resource_name, resource.acls.len())))?;
+
         let bindings = response
             .resources
             .iter()
@@ -73,6 +74,7 @@ fn binding(resource: &DescribeAclsResource, acl: &AclDescription) -> Result<AclB
             host: acl.host.to_string(),
         })
     };
+
     known().ok_or_else(|| {
         ProtocolFault::Identifier(format!(
             "ACL of {} on resource type {}, pattern {}, operation {}, permission {}",
@@ -98,6 +100,7 @@ impl Api for CreateAcls {
                 .with_operation(binding.operation.wire())
                 .with_permission_type(binding.permission.wire())
         });
+
         Ok(CreateAclsRequest::default().with_creations(creations.collect()))
     }
 
@@ -105,7 +108,7 @@ impl Api for CreateAcls {
         let verdicts = response
             .results
             .iter()
-            .map(|it| verdict(it.error_code, it.error_message.as_ref()));
+            .map(|result| verdict(result.error_code, result.error_message.as_ref()));
         paired(&self.bindings, verdicts.collect())
     }
 
@@ -131,6 +134,7 @@ impl Api for DeleteAcls {
                 .with_operation(binding.operation.wire())
                 .with_permission_type(binding.permission.wire())
         });
+
         Ok(DeleteAclsRequest::default().with_filters(filters.collect()))
     }
 
@@ -155,5 +159,6 @@ fn paired(bindings: &[AclBinding], verdicts: Vec<Result<(), BrokerError>>) -> Re
     if bindings.len() != verdicts.len() {
         return Err(ProtocolFault::Missing(format!("{} ACLs, {} answered", bindings.len(), verdicts.len())).into());
     }
+
     settled(bindings.iter().cloned().zip(verdicts).collect())
 }

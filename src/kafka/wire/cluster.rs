@@ -35,6 +35,7 @@ impl Api for DescribeCluster {
 
     fn read(&self, response: DescribeClusterResponse) -> Result<ClusterView, Refusal> {
         verdict(response.error_code, response.error_message.as_ref())?;
+
         let brokers = response.brokers.iter().map(|broker| BrokerState {
             id: broker.broker_id.0,
             host: broker.host.to_string(),

@@ -45,6 +45,7 @@ impl Api for DescribeConfigs {
     fn request(&self, _version: i16) -> Result<DescribeConfigsRequest, ProtocolFault> {
         let keys = self.query.keys.as_ref();
         let keys: Option<Vec<_>> = keys.map(|keys| keys.iter().map(|key| text(key)).collect());
+
         let resources = self.resources.iter().map(|resource| {
             let (resource_type, name) = resource.wire();
             DescribeConfigsResource::default()
@@ -52,6 +53,7 @@ impl Api for DescribeConfigs {
                 .with_resource_name(text(&name))
                 .with_configuration_keys(keys.clone())
         });
+
         Ok(DescribeConfigsRequest::default()
             .with_resources(resources.collect())
             .with_include_synonyms(self.query.synonyms))
@@ -60,13 +62,17 @@ impl Api for DescribeConfigs {
     fn read(&self, response: DescribeConfigsResponse) -> Result<ResourceConfigs, Refusal> {
         self.listed
             .add(response.results.iter().map(|result| result.configs.len()).sum())?;
+
         let described = response
             .results
             .iter()
             .map(described)
             .collect::<Result<ResourceConfigs, _>>()?;
-        let common = common_refusal(described.values().map(|result| result.as_ref().err()));
-        common.map_or(Ok(described), |error| Err(error.into()))
+
+        if let Some(error) = common_refusal(described.values().map(|result| result.as_ref().err())) {
+            return Err(error.into());
+        }
+        Ok(described)
     }
 
     fn throttle_ms(response: &DescribeConfigsResponse) -> i32 {
@@ -74,9 +80,9 @@ impl Api for DescribeConfigs {
     }
 }
 
-type DescribedOne = (ConfigResource, Result<Vec<ConfigEntry>, BrokerError>);
+type DescribedResource = (ConfigResource, Result<Vec<ConfigEntry>, BrokerError>);
 
-fn described(result: &DescribeConfigsResult) -> Result<DescribedOne, ProtocolFault> {
+fn described(result: &DescribeConfigsResult) -> Result<DescribedResource, ProtocolFault> {
     let resource = resource(result.resource_type, &result.resource_name)?;
     let entries =
         verdict(result.error_code, result.error_message.as_ref()).map(|()| result.configs.iter().map(entry).collect());
@@ -121,6 +127,7 @@ impl Api for AlterConfigs {
                 .with_resource_name(text(&name))
                 .with_configs(change.ops.iter().map(alterable).collect())
         });
+
         Ok(IncrementalAlterConfigsRequest::default()
             .with_resources(resources.collect())
             .with_validate_only(self.validate_only))

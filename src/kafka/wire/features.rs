@@ -61,24 +61,27 @@ impl Api for UpdateFeatures {
 
     /// Up to version 1, each feature has its own result. Version 2 has one result for all features.
     fn read(&self, response: UpdateFeaturesResponse) -> Result<Outcomes<String>, Refusal> {
-        let common = match verdict(response.error_code, response.error_message.as_ref()) {
+        let overall = match verdict(response.error_code, response.error_message.as_ref()) {
             Err(error) if !is_about_features(&error) => return Err(error.into()),
-            common => common,
+            overall => overall,
         };
+
         let results = response.results.iter().map(|result| {
-            let own = verdict(result.error_code, result.error_message.as_ref());
-            (result.feature.to_string(), own)
+            let outcome = verdict(result.error_code, result.error_message.as_ref());
+            (result.feature.to_string(), outcome)
         });
         let mut outcomes: Outcomes<String> = results.collect();
+
         for change in &self.changes {
             if outcomes.contains_key(&change.feature) {
                 continue;
             }
-            if !response.results.is_empty() && common.is_ok() {
+            if !response.results.is_empty() && overall.is_ok() {
                 return Err(ProtocolFault::Missing(change.feature.clone()).into());
             }
-            outcomes.insert(change.feature.clone(), common.clone());
+            outcomes.insert(change.feature.clone(), overall.clone());
         }
+
         settled(outcomes)
     }
 
@@ -98,6 +101,7 @@ fn update(change: &FeatureChange, version: i16) -> FeatureUpdateKey {
     let update = FeatureUpdateKey::default()
         .with_feature(text(&change.feature))
         .with_max_version_level(change.level);
+
     if version < FIRST_WITH_UPGRADE_TYPE {
         return update.with_allow_downgrade(change.upgrade != FeatureUpgrade::Upgrade);
     }

@@ -20,6 +20,7 @@ use crate::kafka::sizes::{EntryCount, check_names};
 
 /// The type of share groups.
 const SHARE: &str = "share";
+
 /// A place in a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Edge {
@@ -75,6 +76,7 @@ impl Api for ListGroups {
 
     fn read(&self, response: ListGroupsResponse) -> Result<Vec<ListedGroup>, Refusal> {
         verdict(response.error_code, None)?;
+
         let groups = response.groups.into_iter().map(|group| ListedGroup {
             name: group.group_id.to_string(),
             is_share: group.group_type.eq_ignore_ascii_case(SHARE),
@@ -97,6 +99,7 @@ impl Api for FetchOffsets {
         if version < FIRST_WITH_GROUPS {
             return Err(ProtocolFault::Missing("groups of OffsetFetch".to_owned()));
         }
+
         let group = |name: &String| {
             OffsetFetchRequestGroup::default()
                 .with_group_id(GroupId(text(name)))
@@ -109,8 +112,9 @@ impl Api for FetchOffsets {
         let topics = response.groups.iter().flat_map(|group| &group.topics);
         let names = topics.map(|topic| (&topic.name.0, topic.partitions.len()));
         self.listed.add(check_names(names)?)?;
+
         let groups = response.groups.into_iter().filter(|group| group.error_code == 0);
-        let all = groups.map(|group| {
+        let offsets_by_group = groups.map(|group| {
             let offsets = group.topics.iter().flat_map(|topic| {
                 let known = topic.partitions.iter().filter(|partition| partition.error_code == 0);
                 known.filter_map(|partition| {
@@ -121,7 +125,7 @@ impl Api for FetchOffsets {
             });
             (group.group_id.to_string(), offsets.collect())
         });
-        Ok(all.collect())
+        Ok(offsets_by_group.collect())
     }
 
     fn throttle_ms(response: &OffsetFetchResponse) -> i32 {
@@ -141,16 +145,18 @@ impl Api for LogOffsets {
             Edge::Start => -2,
             Edge::Time(time) => time.max(0),
         };
+
         let topics = by_topic(&self.partitions).into_iter().map(|(topic, partitions)| {
-            let asked = partitions.into_iter().map(|index| {
+            let entries = partitions.into_iter().map(|index| {
                 ListOffsetsPartition::default()
                     .with_partition_index(index)
                     .with_timestamp(timestamp)
             });
             ListOffsetsTopic::default()
                 .with_name(topic_name(topic))
-                .with_partitions(asked.collect())
+                .with_partitions(entries.collect())
         });
+
         Ok(ListOffsetsRequest::default()
             .with_replica_id(BrokerId(-1))
             .with_isolation_level(if self.edge == Edge::Stable { READ_COMMITTED } else { 0 })
@@ -168,10 +174,11 @@ impl Api for LogOffsets {
             ))
             .into());
         }
+
         let ends = response.topics.iter().flat_map(|topic| {
-            topic.partitions.iter().map(|one| {
-                let partition = TopicPartition::new(topic.name.to_string(), one.partition_index);
-                (partition, verdict(one.error_code, None).map(|()| one.offset))
+            topic.partitions.iter().map(|result| {
+                let partition = TopicPartition::new(topic.name.to_string(), result.partition_index);
+                (partition, verdict(result.error_code, None).map(|()| result.offset))
             })
         });
         Ok(ends.collect())

@@ -26,9 +26,11 @@ impl Api for ReadLayout {
 
     fn read(&self, response: MetadataResponse) -> Result<Layout, Refusal> {
         verdict(response.error_code, None)?;
+
         let named = response.topics.iter();
         let named = named.filter_map(|topic| Some((&topic.name.as_ref()?.0, topic)));
         check_names(named.clone().map(|(name, topic)| (name, topic.partitions.len())))?;
+
         let mut layout = Layout {
             cluster_id: response.cluster_id.as_deref().unwrap_or_default().to_owned(),
             brokers: response.brokers.iter().map(endpoint).collect(),
@@ -39,12 +41,14 @@ impl Api for ReadLayout {
                 layout.errors.insert(name.to_string(), error);
                 continue;
             }
+
             let topic = TopicLayout {
                 id: TopicId(topic.topic_id),
                 partitions: topic.partitions.iter().map(partition).collect(),
             };
             layout.topics.insert(name.to_string(), topic);
         }
+
         Ok(layout)
     }
 
@@ -54,7 +58,9 @@ impl Api for ReadLayout {
 }
 
 fn endpoint(broker: &MetadataResponseBroker) -> Endpoint {
-    let (host, port) = (broker.host.as_str(), broker.port);
+    let host = broker.host.as_str();
+    let port = broker.port;
+
     Endpoint {
         node_id: Some(broker.node_id.0),
         address: if host.contains(':') {

@@ -1,4 +1,5 @@
-//! `DescribeLogDirs` and `AlterReplicaLogDirs` (KIP-113). Both are about the log dirs of the node that gets the request.
+//! `DescribeLogDirs` and `AlterReplicaLogDirs` (KIP-113). Both are about the log dirs of the node that gets the
+//! request.
 
 use super::{by_topic, counted, settled, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
@@ -35,9 +36,11 @@ impl Api for DescribeLogDirs {
 
     fn read(&self, response: DescribeLogDirsResponse) -> Result<Vec<LogDir>, Refusal> {
         verdict(response.error_code, None)?;
+
         let topics = response.results.iter().flat_map(|dir| &dir.topics);
         let names = topics.map(|topic| (&topic.name.0, topic.partitions.len()));
         self.listed.add(check_names(names)?)?;
+
         Ok(response.results.iter().map(log_dir).collect())
     }
 
@@ -55,6 +58,7 @@ fn log_dir(dir: &DescribeLogDirsResult) -> LogDir {
             future: partition.is_future_key,
         })
     });
+
     LogDir {
         path: dir.log_dir.to_string(),
         error: verdict(dir.error_code, None).err(),
@@ -75,6 +79,7 @@ impl Api for AlterLogDirs {
         for (partition, path) in &self.moves {
             dirs.entry(path).or_default().push(partition);
         }
+
         let dirs = dirs.into_iter().map(|(path, partitions)| {
             let topics = by_topic(partitions).into_iter().map(|(topic, partitions)| {
                 AlterReplicaLogDirTopic::default()
@@ -85,29 +90,28 @@ impl Api for AlterLogDirs {
                 .with_path(text(path))
                 .with_topics(topics.collect())
         });
+
         Ok(AlterReplicaLogDirsRequest::default().with_dirs(dirs.collect()))
     }
 
     fn read(&self, response: AlterReplicaLogDirsResponse) -> Result<Outcomes<TopicPartition>, Refusal> {
         let topics = response.results.iter();
         check_names(topics.map(|topic| (&topic.topic_name.0, topic.partitions.len())))?;
+
         let outcomes = response.results.iter().flat_map(|topic| {
             topic.partitions.iter().map(|partition| {
-                (
-                    TopicPartition::new(topic.topic_name.to_string(), partition.partition_index),
-                    verdict(partition.error_code, None),
-                )
+                let id = TopicPartition::new(topic.topic_name.to_string(), partition.partition_index);
+                (id, verdict(partition.error_code, None))
             })
         });
         let outcomes: Outcomes<TopicPartition> = outcomes.collect();
-        match self
-            .moves
-            .iter()
-            .find(|(partition, _)| !outcomes.contains_key(partition))
-        {
-            Some((missing, _)) => Err(ProtocolFault::Missing(missing.to_string()).into()),
-            None => settled(outcomes),
+
+        for (partition, _) in &self.moves {
+            if !outcomes.contains_key(partition) {
+                return Err(ProtocolFault::Missing(partition.to_string()).into());
+            }
         }
+        settled(outcomes)
     }
 
     fn throttle_ms(response: &AlterReplicaLogDirsResponse) -> i32 {

@@ -64,12 +64,8 @@ impl Api for ListEnds {
     }
 
     fn read(&self, response: ListOffsetsResponse) -> Result<LogEnds, Refusal> {
-        check_names(
-            response
-                .topics
-                .iter()
-                .map(|topic| (&topic.name.0, topic.partitions.len())),
-        )?;
+        let topics = response.topics.iter();
+        check_names(topics.map(|topic| (&topic.name.0, topic.partitions.len())))?;
 
         let mut ends = LogEnds::new();
         for topic in &response.topics {
@@ -78,12 +74,11 @@ impl Api for ListEnds {
                     epoch: partition.leader_epoch,
                     offset: partition.offset,
                 };
-                ends.insert(
-                    TopicPartition::new(topic.name.to_string(), partition.partition_index),
-                    end,
-                );
+                let id = TopicPartition::new(topic.name.to_string(), partition.partition_index);
+                ends.insert(id, end);
             }
         }
+
         Ok(self.partitions.iter().filter_map(|id| ends.remove_entry(id)).collect())
     }
 
@@ -100,38 +95,31 @@ impl Api for EpochEnds {
 
     fn request(&self, _version: i16) -> Result<OffsetForLeaderEpochRequest, ProtocolFault> {
         let entries = self.epochs.iter().map(|(id, epoch)| {
-            (
-                id,
-                OffsetForLeaderPartition::default()
-                    .with_partition(id.partition)
-                    .with_leader_epoch(*epoch),
-            )
+            let entry = OffsetForLeaderPartition::default()
+                .with_partition(id.partition)
+                .with_leader_epoch(*epoch);
+            (id, entry)
         });
         let topics = entries_by_topic(entries).into_iter().map(|(topic, partitions)| {
             OffsetForLeaderTopic::default()
                 .with_topic(topic_name(topic))
                 .with_partitions(partitions)
         });
+
         Ok(OffsetForLeaderEpochRequest::default()
             .with_replica_id(CONSUMER)
             .with_topics(topics.collect()))
     }
 
     fn read(&self, response: OffsetForLeaderEpochResponse) -> Result<Self::Output, Refusal> {
-        check_names(
-            response
-                .topics
-                .iter()
-                .map(|topic| (&topic.topic.0, topic.partitions.len())),
-        )?;
+        let topics = response.topics.iter();
+        check_names(topics.map(|topic| (&topic.topic.0, topic.partitions.len())))?;
 
         let mut ends = BTreeMap::new();
         for topic in &response.topics {
             for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
-                ends.insert(
-                    TopicPartition::new(topic.topic.to_string(), partition.partition),
-                    partition.end_offset,
-                );
+                let id = TopicPartition::new(topic.topic.to_string(), partition.partition);
+                ends.insert(id, partition.end_offset);
             }
         }
         Ok(ends)

@@ -66,10 +66,11 @@ impl Api for Fetch {
                 .with_last_fetched_epoch(from.position.epoch.unwrap_or(-1))
                 .with_partition_max_bytes(self.most)
         };
+
         // A topic is named again wherever the order needs that.
         let topics = self
             .from
-            .chunk_by(|one, next| one.partition.topic == next.partition.topic);
+            .chunk_by(|previous, next| previous.partition.topic == next.partition.topic);
         let topics = topics.filter_map(|partitions| {
             let first = partitions.first()?;
             let topic = FetchTopic::default()
@@ -77,6 +78,7 @@ impl Api for Fetch {
                 .with_topic_id(first.topic.0);
             Some(topic.with_partitions(partitions.iter().map(wanted).collect()))
         });
+
         Ok(FetchRequest::default()
             .with_max_wait_ms(self.wait_ms)
             .with_min_bytes(1)
@@ -87,15 +89,19 @@ impl Api for Fetch {
 
     fn read(&self, response: FetchResponse) -> Result<Parts, Refusal> {
         verdict(response.error_code, None)?;
+
         let names = self
             .from
             .iter()
             .map(|from| (from.topic.0, from.partition.topic.as_str()));
         let names: BTreeMap<_, _> = names.collect();
+
         let parts = response.responses.into_iter().flat_map(|topic| {
             // From version 13 on, brokers return only the topic's id.
-            let name = names.get(&topic.topic_id).filter(|_| topic.topic.is_empty());
-            let name = name.map_or_else(|| topic.topic.to_string(), |name| (*name).to_owned());
+            let name = match names.get(&topic.topic_id) {
+                Some(name) if topic.topic.is_empty() => (*name).to_owned(),
+                _ => topic.topic.to_string(),
+            };
             let parts = topic.partitions.into_iter();
             parts.map(move |part| (TopicPartition::new(name.clone(), part.partition_index), log_part(part)))
         });
@@ -109,6 +115,7 @@ impl Api for Fetch {
 
 fn log_part(part: PartitionData) -> Result<LogPart, BrokerError> {
     verdict(part.error_code, None)?;
+
     let aborted = part.aborted_transactions.into_iter().flatten();
     Ok(LogPart {
         start: part.log_start_offset,
@@ -119,9 +126,9 @@ fn log_part(part: PartitionData) -> Result<LogPart, BrokerError> {
             epoch: epoch(part.diverging_epoch.epoch),
         }),
         aborted: aborted
-            .map(|one| AbortedTransaction {
-                producer: one.producer_id.0,
-                first: one.first_offset,
+            .map(|transaction| AbortedTransaction {
+                producer: transaction.producer_id.0,
+                first: transaction.first_offset,
             })
             .collect(),
         records: part.records.unwrap_or_default(),
@@ -141,6 +148,7 @@ impl Api for Produce {
         if self.transactional_id.is_some() && version < Self::NEWEST {
             return Err(ProtocolFault::Missing("transactions of Kafka 4.0".to_owned()));
         }
+
         let batches = self.batches.iter().map(|(partition, batch)| {
             let data = PartitionProduceData::default()
                 .with_index(partition.partition)
@@ -152,6 +160,7 @@ impl Api for Produce {
                 .with_name(topic_name(name))
                 .with_partition_data(partitions)
         });
+
         let id = self.transactional_id.as_deref();
         Ok(ProduceRequest::default()
             .with_transactional_id(id.map(|id| TransactionalId(text(id))))
@@ -163,10 +172,10 @@ impl Api for Produce {
     /// Returns the offset of the first record of each batch.
     fn read(&self, response: ProduceResponse) -> Result<Self::Output, Refusal> {
         let outcomes = response.responses.iter().flat_map(|topic| {
-            topic.partition_responses.iter().map(|one| {
-                let outcome = verdict(one.error_code, one.error_message.as_ref());
-                let partition = TopicPartition::new(topic.name.to_string(), one.index);
-                (partition, outcome.map(|()| one.base_offset))
+            topic.partition_responses.iter().map(|result| {
+                let outcome = verdict(result.error_code, result.error_message.as_ref());
+                let partition = TopicPartition::new(topic.name.to_string(), result.index);
+                (partition, outcome.map(|()| result.base_offset))
             })
         });
         Ok(outcomes.collect())
@@ -193,6 +202,7 @@ impl Api for DeleteRecords {
                 .with_name(topic_name(name))
                 .with_partitions(partitions)
         });
+
         Ok(DeleteRecordsRequest::default()
             .with_timeout_ms(self.timeout_ms)
             .with_topics(topics.collect()))
@@ -201,9 +211,12 @@ impl Api for DeleteRecords {
     /// Returns the first offset that each log still has.
     fn read(&self, response: DeleteRecordsResponse) -> Result<Self::Output, Refusal> {
         let outcomes = response.topics.iter().flat_map(|topic| {
-            topic.partitions.iter().map(|one| {
-                let partition = TopicPartition::new(topic.name.to_string(), one.partition_index);
-                (partition, verdict(one.error_code, None).map(|()| one.low_watermark))
+            topic.partitions.iter().map(|result| {
+                let partition = TopicPartition::new(topic.name.to_string(), result.partition_index);
+                (
+                    partition,
+                    verdict(result.error_code, None).map(|()| result.low_watermark),
+                )
             })
         });
         Ok(outcomes.collect())

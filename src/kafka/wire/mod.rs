@@ -58,7 +58,7 @@ fn ids(brokers: &[BrokerId]) -> Vec<i32> {
 
 /// The numbers of partitions, by topic.
 fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> BTreeMap<&'a str, Vec<i32>> {
-    let numbers = partitions.into_iter().map(|one| (one, one.partition));
+    let numbers = partitions.into_iter().map(|id| (id, id.partition));
     entries_by_topic(numbers)
 }
 
@@ -79,12 +79,17 @@ fn verdict(code: i16, message: Option<&StrBytes>) -> Result<(), BrokerError> {
 /// Turns a batch in which all items failed for a transient reason (no controller, forwarding timed out) into an error
 /// of the whole call, so that `call` retries it.
 fn settled<K: Ord>(outcomes: Outcomes<K>) -> Result<Outcomes<K>, Refusal> {
-    let common = common_refusal(outcomes.values().map(|outcome| outcome.as_ref().err()));
-    common.map_or(Ok(outcomes), |error| Err(error.into()))
+    if let Some(error) = common_refusal(outcomes.values().map(|outcome| outcome.as_ref().err())) {
+        return Err(error.into());
+    }
+    Ok(outcomes)
 }
 
+/// The first error, if all items have failed with a retriable one.
 fn common_refusal<'a>(mut errors: impl Iterator<Item = Option<&'a BrokerError>>) -> Option<BrokerError> {
     let first = errors.next()??;
-    let passing = |error: &BrokerError| error.code.is_retriable();
-    (passing(first) && errors.all(|error| error.is_some_and(passing))).then(|| first.clone())
+    let is_retriable = |error: &BrokerError| error.code.is_retriable();
+
+    let are_all_retriable = is_retriable(first) && errors.all(|error| error.is_some_and(is_retriable));
+    are_all_retriable.then(|| first.clone())
 }

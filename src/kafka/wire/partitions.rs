@@ -58,18 +58,20 @@ impl Api for Partitions {
 
     fn read(&self, response: MetadataResponse) -> Result<PartitionsView, Refusal> {
         verdict(response.error_code, None)?;
+
         let topics = response.topics.iter();
         let names = topics.filter_map(|topic| Some((&topic.name.as_ref()?.0, topic.partitions.len())));
         let mut view = PartitionsView::default();
         view.partitions.reserve_exact(check_names(names)?);
+
         for topic in &response.topics {
             let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
-            match verdict(topic.error_code, None) {
-                Ok(()) => view
-                    .partitions
-                    .extend(topic.partitions.iter().map(|it| partition(&name, topic, it))),
-                Err(error) => drop(view.errors.insert(name, error)),
+            if let Err(error) = verdict(topic.error_code, None) {
+                view.errors.insert(name, error);
+                continue;
             }
+            let states = topic.partitions.iter().map(|entry| partition(&name, topic, entry));
+            view.partitions.extend(states);
         }
         Ok(view)
     }
@@ -107,6 +109,7 @@ impl Api for PartitionPages {
         if self.from.is_none() {
             self.listed.clear();
         }
+
         let cursor = self.from.as_ref().map(|from| {
             Cursor::default()
                 .with_topic_name(topic_name(&from.topic))
@@ -119,23 +122,30 @@ impl Api for PartitionPages {
         let topics = response.topics.iter();
         let names = topics.filter_map(|topic| Some((&topic.name.as_ref()?.0, topic.partitions.len())));
         self.listed.add(check_names(names)?)?;
+
         let mut view = PartitionsView::default();
         for topic in &response.topics {
             let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
-            match verdict(topic.error_code, None) {
-                Ok(()) => view
-                    .partitions
-                    .extend(topic.partitions.iter().map(|it| eligible(&name, topic, it))),
-                Err(error) => drop(view.errors.insert(name, error)),
+            if let Err(error) = verdict(topic.error_code, None) {
+                view.errors.insert(name, error);
+                continue;
             }
+            let states = topic
+                .partitions
+                .iter()
+                .map(|entry| partition_with_elr(&name, topic, entry));
+            view.partitions.extend(states);
         }
-        let next = response.next_cursor.as_ref().map(place);
-        match &next {
-            Some(next) if self.from.as_ref().is_some_and(|from| next <= from) => {
-                Err(ProtocolFault::Page(next.to_string()).into())
-            }
-            _ => Ok(PartitionPage { view, next }),
+
+        // A cursor that doesn't advance would make the client ask for pages until the deadline.
+        let next = response.next_cursor.as_ref().map(cursor_partition);
+        if let Some(next) = &next
+            && let Some(from) = &self.from
+            && next <= from
+        {
+            return Err(ProtocolFault::Page(next.to_string()).into());
         }
+        Ok(PartitionPage { view, next })
     }
 
     fn throttle_ms(response: &DescribeTopicPartitionsResponse) -> i32 {
@@ -156,15 +166,20 @@ impl Api for PartitionPages {
     }
 }
 
-fn place(cursor: &NextCursor) -> TopicPartition {
+fn cursor_partition(cursor: &NextCursor) -> TopicPartition {
     TopicPartition::new(cursor.topic_name.to_string(), cursor.partition_index)
 }
 
-fn eligible(
+fn partition_with_elr(
     name: &str,
     topic: &DescribeTopicPartitionsResponseTopic,
     partition: &DescribeTopicPartitionsResponsePartition,
 ) -> PartitionState {
+    let elr = partition
+        .eligible_leader_replicas
+        .as_deref()
+        .map(ids)
+        .unwrap_or_default();
     PartitionState {
         topic: name.to_owned(),
         topic_id: TopicId(topic.topic_id),
@@ -172,13 +187,7 @@ fn eligible(
         leader: known(partition.leader_id),
         replicas: ids(&partition.replica_nodes),
         isr: ids(&partition.isr_nodes),
-        elr: Some(
-            partition
-                .eligible_leader_replicas
-                .as_deref()
-                .map(ids)
-                .unwrap_or_default(),
-        ),
+        elr: Some(elr),
         last_leader: partition.last_known_elr.iter().flatten().find_map(|id| known(*id)),
         offline: ids(&partition.offline_replicas),
         internal: topic.is_internal,

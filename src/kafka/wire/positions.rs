@@ -1,5 +1,5 @@
-//! `OffsetFetch` and `OffsetCommit`: reads the positions of groups with their notes, and sets positions of a group that has
-//! no members.
+//! `OffsetFetch` and `OffsetCommit`: reads the positions of groups with their notes, and sets positions of a group that
+//! has no members.
 
 use std::collections::BTreeMap;
 
@@ -51,13 +51,13 @@ struct Entry<'a> {
 macro_rules! entries {
     ($topics:expr) => {
         $topics.iter().flat_map(|topic| {
-            topic.partitions.iter().map(|one| Entry {
+            topic.partitions.iter().map(|partition| Entry {
                 topic: &topic.name,
-                partition: one.partition_index,
-                offset: one.committed_offset,
-                epoch: one.committed_leader_epoch,
-                note: one.metadata.as_ref(),
-                error: one.error_code,
+                partition: partition.partition_index,
+                offset: partition.committed_offset,
+                epoch: partition.committed_leader_epoch,
+                note: partition.metadata.as_ref(),
+                error: partition.error_code,
             })
         })
     };
@@ -65,10 +65,12 @@ macro_rules! entries {
 
 fn positions<'a>(error: i16, entries: impl Iterator<Item = Entry<'a>>) -> Result<Positions, BrokerError> {
     verdict(error, None)?;
+
     let mut positions = Positions::new();
     for entry in entries {
         verdict(entry.error, None)?;
         let Some(offset) = counted(entry.offset) else { continue };
+
         let epoch = epoch(entry.epoch);
         let position = Position {
             next: LogPosition { offset, epoch },
@@ -97,6 +99,7 @@ impl Api for ReadPositions {
     fn request(&self, version: i16) -> Result<OffsetFetchRequest, ProtocolFault> {
         let request = OffsetFetchRequest::default().with_require_stable(self.is_stable);
         let mut groups = self.groups.iter().map(|name| GroupId(text(name)));
+
         if version < FIRST_WITH_GROUPS {
             let topics = self.topics(|name, numbers| {
                 OffsetFetchRequestTopic::default()
@@ -107,6 +110,7 @@ impl Api for ReadPositions {
                 .with_group_id(groups.next().unwrap_or_default())
                 .with_topics(topics));
         }
+
         let topics = self.topics(|name, numbers| {
             OffsetFetchRequestTopics::default()
                 .with_name(name)
@@ -122,25 +126,25 @@ impl Api for ReadPositions {
 
     fn read(&self, response: OffsetFetchResponse) -> Result<Self::Output, Refusal> {
         let batched = response.groups.iter().flat_map(|group| entries!(group.topics));
-        check_names(
-            batched
-                .chain(entries!(response.topics))
-                .map(|entry| (&entry.topic.0, 1)),
-        )?;
-        let mut all = Self::Output::new();
+        let entries = batched.chain(entries!(response.topics));
+        check_names(entries.map(|entry| (&entry.topic.0, 1)))?;
+
+        let mut by_group = Self::Output::new();
         for group in &response.groups {
-            all.insert(
-                group.group_id.to_string(),
-                positions(group.error_code, entries!(group.topics)),
-            );
+            let outcome = positions(group.error_code, entries!(group.topics));
+            by_group.insert(group.group_id.to_string(), outcome);
         }
-        if let Some(first) = self.groups.first().filter(|first| !all.contains_key(*first)) {
-            if !all.is_empty() {
+
+        // Older versions answer for a single group, at the top level and without its name.
+        if let Some(first) = self.groups.first()
+            && !by_group.contains_key(first)
+        {
+            if !by_group.is_empty() {
                 return Err(ProtocolFault::Missing(first.clone()).into());
             }
-            all.insert(first.clone(), positions(response.error_code, entries!(response.topics)));
+            by_group.insert(first.clone(), positions(response.error_code, entries!(response.topics)));
         }
-        Ok(all)
+        Ok(by_group)
     }
 
     fn following(&self, page: &Self::Output) -> Option<Self> {
@@ -180,6 +184,7 @@ impl Api for SetPositions {
                 .with_name(topic_name(name))
                 .with_partitions(partitions)
         });
+
         Ok(OffsetCommitRequest::default()
             .with_group_id(GroupId(text(&self.group)))
             .with_generation_id_or_member_epoch(-1)
@@ -188,8 +193,8 @@ impl Api for SetPositions {
 
     /// Returns the first rejection. Kafka rejects all positions of a group that has members.
     fn read(&self, response: OffsetCommitResponse) -> Result<(), Refusal> {
-        let mut all = response.topics.iter().flat_map(|topic| &topic.partitions);
-        all.try_for_each(|one| Ok(verdict(one.error_code, None)?))
+        let mut results = response.topics.iter().flat_map(|topic| &topic.partitions);
+        results.try_for_each(|result| Ok(verdict(result.error_code, None)?))
     }
 
     fn throttle_ms(response: &OffsetCommitResponse) -> i32 {

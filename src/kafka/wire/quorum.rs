@@ -28,6 +28,7 @@ impl Api for DescribeQuorum {
 
     fn read(&self, response: DescribeQuorumResponse) -> Result<QuorumView, Refusal> {
         verdict(response.error_code, response.error_message.as_ref())?;
+
         let partition = response
             .topics
             .iter()
@@ -35,6 +36,7 @@ impl Api for DescribeQuorum {
             .find_map(|topic| topic.partitions.first())
             .ok_or_else(|| ProtocolFault::Missing(METADATA_TOPIC.to_owned()))?;
         verdict(partition.error_code, partition.error_message.as_ref())?;
+
         Ok(QuorumView {
             leader_id: known(partition.leader_id),
             leader_epoch: partition.leader_epoch,

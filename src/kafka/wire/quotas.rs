@@ -40,6 +40,7 @@ impl Api for DescribeQuotas {
         let components = dimensions
             .into_iter()
             .filter_map(|(kind, wanted)| wanted.as_ref().map(|wanted| component(kind, wanted)));
+
         Ok(DescribeClientQuotasRequest::default()
             .with_components(components.collect())
             .with_strict(self.filter.strict))
@@ -48,8 +49,12 @@ impl Api for DescribeQuotas {
     /// Leaves out quotas by IP address, because a [`QuotaEntity`] can't represent them.
     fn read(&self, response: DescribeClientQuotasResponse) -> Result<Self::Output, Refusal> {
         verdict(response.error_code, response.error_message.as_ref())?;
+
         let quotas = response.entries.iter().flatten().filter_map(|entry| {
-            let dimensions = entry.entity.iter().map(|it| (&it.entity_type, it.entity_name.as_ref()));
+            let dimensions = entry
+                .entity
+                .iter()
+                .map(|dimension| (&dimension.entity_type, dimension.entity_name.as_ref()));
             let values = entry.values.iter().map(|value| (value.key.to_string(), value.value));
             Some((entity(dimensions)?, values.collect()))
         });
@@ -95,6 +100,7 @@ impl Api for AlterQuotas {
                 .with_entity(dimensions(&change.entity))
                 .with_ops(change.ops.iter().map(|(key, value)| op(key, *value)).collect())
         });
+
         Ok(AlterClientQuotasRequest::default()
             .with_entries(entries.collect())
             .with_validate_only(self.validate_only))
@@ -102,19 +108,21 @@ impl Api for AlterQuotas {
 
     fn read(&self, response: AlterClientQuotasResponse) -> Result<Outcomes<QuotaEntity>, Refusal> {
         let outcomes = response.entries.iter().map(|entry| {
-            let dimensions = entry.entity.iter().map(|it| (&it.entity_type, it.entity_name.as_ref()));
+            let dimensions = entry
+                .entity
+                .iter()
+                .map(|dimension| (&dimension.entity_type, dimension.entity_name.as_ref()));
             let entity = entity(dimensions).ok_or_else(|| ProtocolFault::Identifier("quota entity".to_owned()))?;
             Ok((entity, verdict(entry.error_code, entry.error_message.as_ref())))
         });
         let outcomes: Outcomes<QuotaEntity> = outcomes.collect::<Result<_, ProtocolFault>>()?;
-        match self
-            .changes
-            .iter()
-            .find(|change| !outcomes.contains_key(&change.entity))
-        {
-            Some(change) => Err(ProtocolFault::Missing(format!("{:?}", change.entity)).into()),
-            None => settled(outcomes),
+
+        for change in &self.changes {
+            if !outcomes.contains_key(&change.entity) {
+                return Err(ProtocolFault::Missing(format!("{:?}", change.entity)).into());
+            }
         }
+        settled(outcomes)
     }
 
     fn throttle_ms(response: &AlterClientQuotasResponse) -> i32 {

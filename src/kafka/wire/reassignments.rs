@@ -1,7 +1,8 @@
 //! `AlterPartitionReassignments`, `ListPartitionReassignments` (KIP-455) and `ElectLeaders` (KIP-183, KIP-460).
 //!
 //! A reassignment whose result is unknown is not sent again. A second cancellation would fail because the first one
-//! succeeded, and meanwhile someone else may have started another reassignment. The caller lists the reassignments first.
+//! succeeded, and meanwhile someone else may have started another reassignment. The caller lists the reassignments
+//! first.
 
 use super::{by_topic, entries_by_topic, ids, settled, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
@@ -17,7 +18,8 @@ use kafka_protocol::messages::{
 };
 use std::collections::BTreeMap;
 
-/// From this version on, the node checks that the number of replicas stays the same (KIP-860). Older ones accept any number.
+/// From this version on, the node checks that the number of replicas stays the same (KIP-860). Older ones accept any
+/// number.
 const FIRST_WITH_FACTOR_CHECK: i16 = 1;
 
 pub(crate) struct AlterReassignments {
@@ -62,26 +64,25 @@ impl Api for AlterReassignments {
                 .with_name(topic_name(topic))
                 .with_partitions(partitions)
         });
+
         let request = AlterPartitionReassignmentsRequest::default()
             .with_timeout_ms(self.timeout_ms)
             .with_topics(topics.collect());
-        Ok(if version < FIRST_WITH_FACTOR_CHECK {
-            request
-        } else {
-            request.with_allow_replication_factor_change(self.allow_factor_change)
-        })
+        if version < FIRST_WITH_FACTOR_CHECK {
+            return Ok(request);
+        }
+        Ok(request.with_allow_replication_factor_change(self.allow_factor_change))
     }
 
     fn read(&self, response: AlterPartitionReassignmentsResponse) -> Result<Outcomes<TopicPartition>, Refusal> {
         verdict(response.error_code, response.error_message.as_ref())?;
         let topics = response.responses.iter();
         check_names(topics.map(|topic| (&topic.name.0, topic.partitions.len())))?;
+
         let outcomes = response.responses.iter().flat_map(|topic| {
             topic.partitions.iter().map(|partition| {
-                (
-                    TopicPartition::new(topic.name.to_string(), partition.partition_index),
-                    verdict(partition.error_code, partition.error_message.as_ref()),
-                )
+                let id = TopicPartition::new(topic.name.to_string(), partition.partition_index);
+                (id, verdict(partition.error_code, partition.error_message.as_ref()))
             })
         });
         answered(outcomes.collect(), self.targets.iter().map(|(partition, _)| partition))
@@ -108,12 +109,11 @@ impl Api for ListReassignments {
         verdict(response.error_code, response.error_message.as_ref())?;
         let topics = response.topics.iter();
         check_names(topics.map(|topic| (&topic.name.0, topic.partitions.len())))?;
+
         let ongoing = response.topics.iter().flat_map(|topic| {
             topic.partitions.iter().map(|partition| {
-                (
-                    TopicPartition::new(topic.name.to_string(), partition.partition_index),
-                    reassignment(partition),
-                )
+                let id = TopicPartition::new(topic.name.to_string(), partition.partition_index);
+                (id, reassignment(partition))
             })
         });
         Ok(ongoing.collect())
@@ -147,6 +147,7 @@ impl Api for ElectLeaders {
             };
             by_topic(partitions).into_iter().map(entry).collect()
         });
+
         Ok(ElectLeadersRequest::default()
             .with_election_type(self.election as i8)
             .with_topic_partitions(topics)
@@ -157,13 +158,12 @@ impl Api for ElectLeaders {
         verdict(response.error_code, None)?;
         let topics = response.replica_election_results.iter();
         check_names(topics.map(|topic| (&topic.topic.0, topic.partition_result.len())))?;
+
         let outcomes = response.replica_election_results.iter().flat_map(|topic| {
             topic.partition_result.iter().map(|result| {
                 let outcome = verdict(result.error_code, result.error_message.as_ref());
-                (
-                    TopicPartition::new(topic.topic.to_string(), result.partition_id),
-                    outcome.or_else(unless_needless),
-                )
+                let id = TopicPartition::new(topic.topic.to_string(), result.partition_id);
+                (id, outcome.or_else(accept_election_not_needed))
             })
         });
         answered(outcomes.collect(), self.partitions.iter().flatten())
@@ -175,7 +175,7 @@ impl Api for ElectLeaders {
 }
 
 /// `ELECTION_NOT_NEEDED` is a success: the preferred replica leads already.
-fn unless_needless(error: BrokerError) -> Result<(), BrokerError> {
+fn accept_election_not_needed(error: BrokerError) -> Result<(), BrokerError> {
     match error.code {
         ErrorCode::ELECTION_NOT_NEEDED => Ok(()),
         _ => Err(error),

@@ -54,8 +54,8 @@ impl Api for UnregisterController {
     type Output = ();
 
     fn request(&self, _version: i16) -> Result<UnregisterControllerRequest, ProtocolFault> {
-        let alike = UnregisterBrokerRequest::default().with_broker_id(self.controller_id.into());
-        Ok(UnregisterControllerRequest(alike))
+        let same_fields = UnregisterBrokerRequest::default().with_broker_id(self.controller_id.into());
+        Ok(UnregisterControllerRequest(same_fields))
     }
 
     fn read(&self, response: UnregisterBrokerResponse) -> Result<(), Refusal> {
@@ -87,6 +87,7 @@ impl Api for RegisterController {
                 .with_min_supported_version(levels.min)
                 .with_max_supported_version(levels.max)
         });
+
         Ok(ControllerRegistrationRequest::default()
             .with_controller_id(self.registration.id)
             .with_listeners(listeners.collect())

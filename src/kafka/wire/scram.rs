@@ -39,6 +39,7 @@ impl Api for DescribeScram {
 
     fn read(&self, response: DescribeUserScramCredentialsResponse) -> Result<Credentials, Refusal> {
         verdict(response.error_code, response.error_message.as_ref())?;
+
         let mut credentials = Credentials::new();
         for user in &response.results {
             match verdict(user.error_code, user.error_message.as_ref()) {
@@ -55,6 +56,7 @@ impl Api for DescribeScram {
                 Err(error) => return Err(error.into()),
             }
         }
+
         Ok(credentials)
     }
 
@@ -83,6 +85,7 @@ impl Api for AlterScram {
                 .with_name(text(&deletion.user))
                 .with_mechanism(wire_mechanism(deletion.mechanism))
         });
+
         Ok(AlterUserScramCredentialsRequest::default()
             .with_upsertions(upsertions.collect())
             .with_deletions(deletions.collect()))
@@ -90,10 +93,8 @@ impl Api for AlterScram {
 
     fn read(&self, response: AlterUserScramCredentialsResponse) -> Result<Outcomes<String>, Refusal> {
         let outcomes = response.results.iter().map(|result| {
-            (
-                result.user.to_string(),
-                verdict(result.error_code, result.error_message.as_ref()),
-            )
+            let outcome = verdict(result.error_code, result.error_message.as_ref());
+            (result.user.to_string(), outcome)
         });
         settled(outcomes.collect())
     }

@@ -54,10 +54,8 @@ impl Api for CreateTopics {
 
     fn read(&self, response: CreateTopicsResponse) -> Result<Outcomes<String>, Refusal> {
         let outcomes = response.topics.iter().map(|topic| {
-            (
-                topic.name.to_string(),
-                verdict(topic.error_code, topic.error_message.as_ref()),
-            )
+            let outcome = verdict(topic.error_code, topic.error_message.as_ref());
+            (topic.name.to_string(), outcome)
         });
         settled(outcomes.collect())
     }
@@ -73,6 +71,7 @@ fn creatable(topic: &NewTopic) -> CreatableTopic {
             .with_name(text(name))
             .with_value(Some(text(value)))
     });
+
     CreatableTopic::default()
         .with_name(topic_name(&topic.name))
         .with_num_partitions(topic.partitions.unwrap_or(BROKER_DEFAULT.into()))
@@ -93,6 +92,7 @@ impl Api for CreatePartitions {
                 .with_count(topic.count)
                 .with_assignments(None)
         });
+
         Ok(CreatePartitionsRequest::default()
             .with_topics(topics.collect())
             .with_timeout_ms(self.timeout_ms)
@@ -101,10 +101,8 @@ impl Api for CreatePartitions {
 
     fn read(&self, response: CreatePartitionsResponse) -> Result<Outcomes<String>, Refusal> {
         let outcomes = response.results.iter().map(|topic| {
-            (
-                topic.name.to_string(),
-                verdict(topic.error_code, topic.error_message.as_ref()),
-            )
+            let outcome = verdict(topic.error_code, topic.error_message.as_ref());
+            (topic.name.to_string(), outcome)
         });
         settled(outcomes.collect())
     }
@@ -124,6 +122,7 @@ impl Api for DeleteTopics {
         if version < FIRST_WITH_IDS {
             return Err(ProtocolFault::Unencodable { version });
         }
+
         let topics = self.topics.iter();
         let topics = topics.map(|TopicId(id)| DeleteTopicState::default().with_name(None).with_topic_id(*id));
         Ok(DeleteTopicsRequest::default()
@@ -133,10 +132,8 @@ impl Api for DeleteTopics {
 
     fn read(&self, response: DeleteTopicsResponse) -> Result<Outcomes<TopicId>, Refusal> {
         let outcomes = response.responses.iter().map(|topic| {
-            (
-                TopicId(topic.topic_id),
-                verdict(topic.error_code, topic.error_message.as_ref()),
-            )
+            let outcome = verdict(topic.error_code, topic.error_message.as_ref());
+            (TopicId(topic.topic_id), outcome)
         });
         settled(outcomes.collect())
     }

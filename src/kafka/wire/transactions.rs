@@ -77,20 +77,25 @@ impl Api for FindCoordinators {
     fn request(&self, version: i16) -> Result<FindCoordinatorRequest, ProtocolFault> {
         let request = FindCoordinatorRequest::default().with_key_type(self.kind as i8);
         let mut names = self.names.iter().map(|name| text(name));
-        Ok(if version < FIRST_WITH_KEYS {
-            request.with_key(names.next().unwrap_or_default())
+
+        if version < FIRST_WITH_KEYS {
+            Ok(request.with_key(names.next().unwrap_or_default()))
         } else {
-            request.with_coordinator_keys(names.collect())
-        })
+            Ok(request.with_coordinator_keys(names.collect()))
+        }
     }
 
     fn read(&self, response: FindCoordinatorResponse) -> Result<Self::Output, Refusal> {
         let mut found = Self::Output::new();
-        for one in &response.coordinators {
-            let outcome = verdict(one.error_code, one.error_message.as_ref());
-            found.insert(one.key.to_string(), outcome.map(|()| one.node_id.0));
+        for coordinator in &response.coordinators {
+            let outcome = verdict(coordinator.error_code, coordinator.error_message.as_ref());
+            found.insert(coordinator.key.to_string(), outcome.map(|()| coordinator.node_id.0));
         }
-        if let Some(first) = self.names.first().filter(|first| !found.contains_key(*first)) {
+
+        // Older versions answer for a single name, at the top level and without repeating it.
+        if let Some(first) = self.names.first()
+            && !found.contains_key(first)
+        {
             if !found.is_empty() {
                 return Err(ProtocolFault::Missing(first.clone()).into());
             }
@@ -162,6 +167,7 @@ impl Api for CommitInTransaction {
                 .with_name(topic_name(name))
                 .with_partitions(partitions)
         });
+
         Ok(TxnOffsetCommitRequest::default()
             .with_transactional_id(id(&self.transactional_id))
             .with_group_id(GroupId(text(&self.group)))
@@ -172,8 +178,8 @@ impl Api for CommitInTransaction {
     }
 
     fn read(&self, response: TxnOffsetCommitResponse) -> Result<(), Refusal> {
-        let mut all = response.topics.iter().flat_map(|topic| &topic.partitions);
-        all.try_for_each(|one| Ok(verdict(one.error_code, None)?))
+        let mut results = response.topics.iter().flat_map(|topic| &topic.partitions);
+        results.try_for_each(|result| Ok(verdict(result.error_code, None)?))
     }
 
     fn throttle_ms(response: &TxnOffsetCommitResponse) -> i32 {
@@ -191,6 +197,7 @@ impl Api for EndTransaction {
         if version < FIRST_WITH_NEXT_EPOCH {
             return Err(ProtocolFault::Missing("transactions of Kafka 4.0".to_owned()));
         }
+
         Ok(EndTxnRequest::default()
             .with_transactional_id(id(&self.transactional_id))
             .with_producer_id(ProducerId(self.producer.id))

@@ -37,6 +37,7 @@ impl Api for AddVoter {
                 .with_host(text(&listener.host))
                 .with_port(listener.port)
         });
+
         Ok(AddRaftVoterRequest::default()
             .with_cluster_id(Some(text(&self.cluster_id)))
             .with_timeout_ms(self.timeout_ms)
