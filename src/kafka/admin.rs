@@ -1,7 +1,8 @@
 //! [`KafkaAdmin`]: every admin request that the operator sends to a Kafka cluster.
 //!
 //! The trait is object safe (`Arc<dyn KafkaAdmin>`), so that tests can replace Kafka with a cluster in memory. An outer
-//! `Err` means that the whole call failed; errors of single items are values in [`Outcomes`]. The methods make no decisions.
+//! `Err` means that the whole call failed; errors of single items are values in [`Outcomes`]. The methods make no
+//! decisions.
 
 use super::acls::{AclBinding, AclFilter};
 use super::configs::{ConfigChange, ConfigEntry, ConfigOp, ConfigQuery, ConfigResource};
@@ -31,7 +32,8 @@ pub trait KafkaAdmin: Send + Sync {
     /// The metadata quorum as its leader reports it (`DescribeQuorum`, KIP-595 and KIP-853).
     fn describe_quorum(&self, target: Target) -> AdminFuture<'_, QuorumView>;
 
-    /// The cluster id and the brokers. `include_fenced` adds registered brokers that are stopped or starting (KIP-1073).
+    /// The cluster id and the brokers. `include_fenced` adds registered brokers that are stopped or starting
+    /// (KIP-1073).
     fn describe_cluster(&self, include_fenced: bool) -> AdminFuture<'_, ClusterView>;
 
     /// The registered controllers with their endpoints, and the active controller that the answering node follows. The
@@ -46,26 +48,27 @@ pub trait KafkaAdmin: Send + Sync {
     /// this request get the one of [`Self::partitions`] instead.
     fn partitions_with_elr(&self) -> AdminFuture<'_, PartitionsView>;
 
-    /// Like [`Self::partitions`], but without the replicas that a reassignment is still copying. As in Kafka's own metric,
-    /// they don't make a partition under-replicated (KIP-352).
+    /// Like [`Self::partitions`], but without the replicas that a reassignment is still copying. As in Kafka's own
+    /// metric, they don't make a partition under-replicated (KIP-352).
     fn partitions_without_copies(&self) -> AdminFuture<'_, PartitionsView> {
         async {
             let mut view = self.partitions().await?;
-            if view
+            let is_all_in_sync = view
                 .partitions
                 .iter()
-                .all(|partition| partition.isr.len() == partition.replicas.len())
-            {
+                .all(|partition| partition.isr.len() == partition.replicas.len());
+            if is_all_in_sync {
                 return Ok(view);
             }
 
             // Only the controller knows them. Without it, too much under-replication is reported rather than nothing.
-            let moves = self.list_partition_reassignments().await;
-            let moves = moves
+            let reassignments = self.list_partition_reassignments().await;
+            let reassignments = reassignments
                 .inspect_err(|error| tracing::debug!(%error, "can't list reassignments"))
                 .unwrap_or_default();
+
             for partition in &mut view.partitions {
-                if let Some(reassignment) = moves.get(&partition.id()) {
+                if let Some(reassignment) = reassignments.get(&partition.id()) {
                     partition
                         .replicas
                         .retain(|id| partition.isr.contains(id) || !reassignment.adding.contains(id));
@@ -85,7 +88,8 @@ pub trait KafkaAdmin: Send + Sync {
         self.query_configs(resources, ConfigQuery::default())
     }
 
-    /// The effective `min.insync.replicas` of each topic. If it can't be read for a topic, that topic's entry is an error.
+    /// The effective `min.insync.replicas` of each topic. If it can't be read for a topic, that topic's entry is an
+    /// error.
     fn min_in_sync_replicas(
         &self,
         topics: Vec<String>,
@@ -95,13 +99,15 @@ pub trait KafkaAdmin: Send + Sync {
             synonyms: false,
         };
         let described = self.query_configs(topics.into_iter().map(ConfigResource::Topic).collect(), query);
+
         async move {
-            let by_name = |(resource, entries): (ConfigResource, Result<Vec<ConfigEntry>, BrokerError>)| match resource
-            {
-                ConfigResource::Topic(name) => Some((name, entries.and_then(|entries| min_in_sync(&entries)))),
-                _ => None,
-            };
-            Ok(described.await?.into_iter().filter_map(by_name).collect())
+            let mut by_topic = BTreeMap::new();
+            for (resource, entries) in described.await? {
+                if let ConfigResource::Topic(name) = resource {
+                    by_topic.insert(name, entries.and_then(|entries| min_in_sync(&entries)));
+                }
+            }
+            Ok(by_topic)
         }
         .boxed()
     }
@@ -163,8 +169,9 @@ pub trait KafkaAdmin: Send + Sync {
     /// supports.
     fn describe_features(&self, target: Target) -> AdminFuture<'_, FeaturesView>;
 
-    /// Changes finalized feature levels. Callers change one feature per call, because from version 2 of the request on Kafka
-    /// returns only one result for all features. After a timeout, read the features again before any other change.
+    /// Changes finalized feature levels. Callers change one feature per call, because from version 2 of the request on
+    /// Kafka returns only one result for all features. After a timeout, read the features again before any other
+    /// change.
     fn update_features(&self, changes: Vec<FeatureChange>, validate_only: bool) -> AdminFuture<'_, Outcomes<String>>;
 
     /// Elects the preferred leaders of these partitions, or of all partitions if `None`. A preferred replica that leads
@@ -187,7 +194,8 @@ pub trait KafkaAdmin: Send + Sync {
     /// All reassignments in progress, including those that the operator didn't start.
     fn list_partition_reassignments(&self) -> AdminFuture<'_, BTreeMap<TopicPartition, Reassignment>>;
 
-    /// The log dirs of each broker, as that broker reports them. If a broker doesn't answer, only its own entry is an error.
+    /// The log dirs of each broker, as that broker reports them. If a broker doesn't answer, only its own entry is an
+    /// error.
     fn describe_log_dirs(&self, brokers: Vec<i32>) -> AdminFuture<'_, BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>>;
 
     /// The offsets that consumer groups have committed, for the groups that these brokers coordinate. Offsets that a
@@ -201,7 +209,8 @@ pub trait KafkaAdmin: Send + Sync {
         leaders: BTreeMap<i32, Vec<TopicPartition>>,
     ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>>;
 
-    /// The lag of each group that this broker coordinates. It is `None` if `ends` is missing one of the group's partitions.
+    /// The lag of each group that this broker coordinates. It is `None` if `ends` is missing one of the group's
+    /// partitions.
     fn group_lags<'a>(
         &'a self,
         coordinator: i32,
@@ -283,8 +292,9 @@ fn no_endpoint<'a, T>(broker: i32) -> AdminFuture<'a, T> {
 }
 
 fn min_in_sync(entries: &[ConfigEntry]) -> Result<usize, BrokerError> {
-    let value = entries.iter().find(|entry| entry.name == MIN_IN_SYNC_REPLICAS);
-    let value = value.and_then(|entry| entry.value.as_deref());
+    let entry = entries.iter().find(|entry| entry.name == MIN_IN_SYNC_REPLICAS);
+    let value = entry.and_then(|entry| entry.value.as_deref());
+
     value.and_then(|value| value.parse().ok()).ok_or_else(|| {
         let what = format!("{MIN_IN_SYNC_REPLICAS} is {value:?}, not a number");
         BrokerError::new(ErrorCode::INVALID_CONFIG, Some(what))

@@ -18,24 +18,24 @@ const CONTINUED: u8 = 0x80;
 /// Bits before the fifth byte, which is the last one of a 32-bit number.
 const LAST_SHIFT: u32 = 28;
 /// A number up to this one may be larger than the number of remaining bytes, because it may be the tag of a field.
-const TAGS: usize = 127;
+const MAX_TAG: usize = 127;
 
 /// Memory for a string, a list or the tagged fields of an entry, without their content. Each begins with a
 /// variable-length number.
-const PART: usize = 32;
+const MEMORY_PER_PART: usize = 32;
 /// Memory for the first unknown field of an entry: a map with room for eleven.
-const UNKNOWN_FIELD: usize = 416;
+const MEMORY_PER_UNKNOWN_FIELD: usize = 416;
 /// Memory allowed for each byte of a response. Kafka's responses take up to 8, and would take 12 if a new version added
 /// a field to each partition.
-const PER_BYTE: usize = 12;
+const MEMORY_PER_BYTE: usize = 12;
 /// Memory allowed for any response, however small it is.
-const FREE: usize = 64 * 1024;
+const BASE_MEMORY: usize = 64 * 1024;
 
 /// Decodes the response to an `R`; `None` if the bytes are not a valid response.
 pub(super) fn read<R: Request>(body: Bytes, version: i16) -> Option<R::Response> {
     let mut answer = Answer::new(body, is_flexible::<R>(version));
     if R::KEY == FetchRequest::KEY {
-        answer.longest = LARGEST.max(answer.body.len());
+        answer.max_count = LARGEST.max(answer.body.len());
     }
     R::Response::decode(&mut answer, version).ok()
 }
@@ -55,24 +55,28 @@ struct Answer {
     number: usize,
     shift: u32,
     /// The last variable-length number that was read completely.
-    last: usize,
+    last_number: usize,
     /// The largest count or length that is accepted. Records may be longer than any list.
-    longest: usize,
+    max_count: usize,
     /// Memory that may still be taken, in bytes.
-    left: usize,
+    memory_left: usize,
 }
 
 impl Answer {
     fn new(body: Bytes, flexible: bool) -> Self {
-        let left = body.len().saturating_mul(PER_BYTE).saturating_add(FREE).min(VIEW);
+        let memory_left = body
+            .len()
+            .saturating_mul(MEMORY_PER_BYTE)
+            .saturating_add(BASE_MEMORY)
+            .min(VIEW);
         Self {
             body,
             flexible,
             number: 0,
             shift: 0,
-            last: 0,
-            longest: PARTITIONS,
-            left,
+            last_number: 0,
+            max_count: PARTITIONS,
+            memory_left,
         }
     }
 
@@ -83,15 +87,18 @@ impl Answer {
         }
     }
 
-    fn take(&mut self, memory: usize) -> Result<(), TryGetError> {
-        self.left = self.left.checked_sub(memory).ok_or_else(|| self.refuse(memory))?;
+    fn charge(&mut self, memory: usize) -> Result<(), TryGetError> {
+        self.memory_left = self
+            .memory_left
+            .checked_sub(memory)
+            .ok_or_else(|| self.refuse(memory))?;
         Ok(())
     }
 
     /// Rejects a count that is larger than the remaining bytes: each item of a list and each character of a string
     /// takes at least one.
     fn check_count(&self, count: usize) -> Result<(), TryGetError> {
-        if count > self.longest || count > TAGS.max(self.body.remaining() + 1) {
+        if count > self.max_count || count > MAX_TAG.max(self.body.remaining() + 1) {
             return Err(self.refuse(count));
         }
         Ok(())
@@ -119,10 +126,11 @@ impl Buf for Answer {
             self.shift += 7;
             return Ok(byte);
         }
+
         self.shift = 0;
-        self.last = std::mem::take(&mut self.number);
-        self.check_count(self.last)?;
-        self.take(PART)?;
+        self.last_number = std::mem::take(&mut self.number);
+        self.check_count(self.last_number)?;
+        self.charge(MEMORY_PER_PART)?;
         Ok(byte)
     }
 
@@ -148,8 +156,8 @@ impl ByteBuf for Answer {
     /// The number before a string is its length plus one, and the number before an unknown field is its exact length.
     /// This tells the two apart.
     fn try_get_bytes(&mut self, size: usize) -> Result<Bytes, NotEnoughBytesError> {
-        if size == self.last {
-            self.take(UNKNOWN_FIELD).map_err(|_| NotEnoughBytesError)?;
+        if size == self.last_number {
+            self.charge(MEMORY_PER_UNKNOWN_FIELD).map_err(|_| NotEnoughBytesError)?;
         }
         self.body.try_get_bytes(size)
     }
@@ -172,6 +180,7 @@ mod tests {
         fixed.put_i16(0);
         fixed.put_i32(i32::MAX);
         assert!(read::<ApiVersionsRequest>(fixed.freeze(), 0).is_none());
+
         let mut variable = BytesMut::new();
         variable.put_i32(0);
         variable.put_slice(&[0xff, 0xff, 0xff, 0xff, 0x0f]);
@@ -187,7 +196,7 @@ mod tests {
     }
 
     /// `count` APIs, each with an unknown field.
-    fn unknown(count: usize) -> (ApiVersionsResponse, Bytes) {
+    fn with_unknown_fields(count: usize) -> (ApiVersionsResponse, Bytes) {
         let field = [(77, Bytes::from_static(b"new"))];
         let api = ApiVersion::default().with_unknown_tagged_fields(field.into());
         let sent = ApiVersionsResponse::default().with_api_keys(vec![api; count]);
@@ -198,8 +207,8 @@ mod tests {
 
     #[test]
     fn some_unknown_fields_are_accepted_but_thousands_are_rejected() {
-        let (sent, body) = unknown(90);
+        let (sent, body) = with_unknown_fields(90);
         assert_eq!(read::<ApiVersionsRequest>(body, 4), Some(sent));
-        assert_eq!(read::<ApiVersionsRequest>(unknown(5_000).1, 4), None);
+        assert_eq!(read::<ApiVersionsRequest>(with_unknown_fields(5_000).1, 4), None);
     }
 }

@@ -20,14 +20,15 @@ const FIRST_WITH_FEATURES: i16 = 3;
 pub(crate) async fn negotiate(connection: &Connection) -> Result<NodeVersions, KafkaError> {
     let newest = <ApiVersionsRequest as Message>::VERSIONS.max;
     match ask(connection, newest).await? {
-        Answer::Spoken(response) => Ok(node_versions(&response)),
+        Answer::Supported(response) => Ok(node_versions(&response)),
         Answer::Unsupported(offer) => {
             let version = node_versions(&offer)
                 .best::<ApiVersionsRequest>()
                 .filter(|best| *best < newest)
                 .unwrap_or(0);
+
             match ask(connection, version).await? {
-                Answer::Spoken(response) => Ok(node_versions(&response)),
+                Answer::Supported(response) => Ok(node_versions(&response)),
                 Answer::Unsupported(_) => Err(KafkaError::UnsupportedApi {
                     api: API,
                     address: connection.address().to_owned(),
@@ -38,26 +39,30 @@ pub(crate) async fn negotiate(connection: &Connection) -> Result<NodeVersions, K
 }
 
 enum Answer {
-    Spoken(ApiVersionsResponse),
+    Supported(ApiVersionsResponse),
     Unsupported(ApiVersionsResponse),
 }
 
 async fn ask(connection: &Connection, version: i16) -> Result<Answer, KafkaError> {
     let body = connection.exchange(API, &request(version), version).await?;
     let undecodable = || connection.fault(API, ProtocolFault::Undecodable);
+
+    // The error code is the first field, and decides in which version the body must be decoded.
     let code = body.clone().try_get_i16().map_err(|_| undecodable())?;
     if ErrorCode(code) == ErrorCode::UNSUPPORTED_VERSION {
         return answer::read::<ApiVersionsRequest>(body, 0)
             .map(Answer::Unsupported)
             .ok_or_else(undecodable);
     }
+
     BrokerError::check(code, None).map_err(|error| KafkaError::Broker {
         api: API,
         address: connection.address().to_owned(),
         error,
     })?;
+
     answer::read::<ApiVersionsRequest>(body, version)
-        .map(Answer::Spoken)
+        .map(Answer::Supported)
         .ok_or_else(undecodable)
 }
 
@@ -66,6 +71,7 @@ pub(crate) fn request(version: i16) -> ApiVersionsRequest {
     if version < FIRST_WITH_FEATURES {
         return request;
     }
+
     request
         .with_client_software_name(StrBytes::from_static_str("productionkafka"))
         .with_client_software_version(StrBytes::from_static_str(env!("CARGO_PKG_VERSION")))
@@ -92,13 +98,11 @@ pub(crate) fn features(response: &ApiVersionsResponse) -> FeaturesView {
             .supported_features
             .iter()
             .map(|feature| {
-                (
-                    feature.name.to_string(),
-                    FeatureLevels {
-                        min: feature.min_version,
-                        max: feature.max_version,
-                    },
-                )
+                let levels = FeatureLevels {
+                    min: feature.min_version,
+                    max: feature.max_version,
+                };
+                (feature.name.to_string(), levels)
             })
             .collect(),
     }

@@ -26,7 +26,7 @@ const CHANGE_BATCH: usize = 500;
 const ELECTION_BATCH: usize = 1000;
 /// Metadata records that one request for topics or partitions may cause. Kafka writes at most 10 000 for one request
 /// and otherwise rejects all of it (`ReplicationControlManager`, `MAX_RECORDS_PER_USER_OP`).
-const RECORDS: usize = 5_000;
+const MAX_RECORDS_PER_REQUEST: usize = 5_000;
 /// If Kafka rejects a batch with at most this many records, its size isn't the reason, but a policy of the cluster.
 const FEW_RECORDS: usize = 500;
 
@@ -38,13 +38,14 @@ impl KafkaClient {
     ) -> Result<ResourceConfigs, KafkaError> {
         let mut described = ResourceConfigs::new();
         let listed = Arc::default();
-        let size = if query.keys.is_some() {
+        let batch_size = if query.keys.is_some() {
             FEW_KEYS_BATCH
         } else {
             CONFIG_BATCH
         };
+
         for (target, resources) in by_target(resources, |resource| resource) {
-            for batch in resources.chunks(size) {
+            for batch in resources.chunks(batch_size) {
                 let api = wire::configs::DescribeConfigs {
                     resources: batch.to_vec(),
                     query: query.clone(),
@@ -53,6 +54,7 @@ impl KafkaClient {
                 described.extend(self.caller.call(target, api).await?);
             }
         }
+
         Ok(described)
     }
 
@@ -69,6 +71,7 @@ impl KafkaClient {
                 Target::Node(_) if !self.caller.knows(target) => Target::Controllers,
                 target => target,
             };
+
             for batch in changes.chunks(CHANGE_BATCH) {
                 let api = wire::configs::AlterConfigs {
                     changes: batch.to_vec(),
@@ -77,6 +80,7 @@ impl KafkaClient {
                 outcomes.extend(self.caller.call(target, api).await?);
             }
         }
+
         Ok(outcomes)
     }
 
@@ -86,12 +90,13 @@ impl KafkaClient {
         validate_only: bool,
     ) -> Result<Outcomes<String>, KafkaError> {
         let timeout_ms = self.broker_timeout_ms();
-        let records = |topic: &NewTopic| 1 + count(topic.partitions) + topic.config.len();
+        let records = |topic: &NewTopic| 1 + partition_count(topic.partitions) + topic.config.len();
         let request = |topics| wire::topics::CreateTopics {
             topics,
             validate_only,
             timeout_ms,
         };
+
         self.in_batches(topics, records, request).await
     }
 
@@ -101,12 +106,13 @@ impl KafkaClient {
         validate_only: bool,
     ) -> Result<Outcomes<String>, KafkaError> {
         let timeout_ms = self.broker_timeout_ms();
-        let records = |topic: &NewPartitions| count(Some(topic.count));
+        let records = |topic: &NewPartitions| partition_count(Some(topic.count));
         let request = |topics| wire::topics::CreatePartitions {
             topics,
             validate_only,
             timeout_ms,
         };
+
         self.in_batches(topics, records, request).await
     }
 
@@ -118,20 +124,28 @@ impl KafkaClient {
         records: impl Fn(&T) -> usize + Send,
         request: impl Fn(Vec<T>) -> A + Send,
     ) -> Result<Outcomes<String>, KafkaError> {
-        let mut open = VecDeque::from(by_records(items, &records));
+        let mut pending = VecDeque::from(by_records(items, &records));
         let mut outcomes = Outcomes::new();
-        while let Some(mut batch) = open.pop_front() {
+
+        while let Some(mut batch) = pending.pop_front() {
             let answer = self.caller.call(Target::Brokers, request(batch.clone())).await?;
-            let by_policy = |outcome: &Result<(), BrokerError>| matches!(outcome, Err(error) if error.code == ErrorCode::POLICY_VIOLATION);
+
+            let by_policy = |outcome: &Result<(), BrokerError>| {
+                outcome
+                    .as_ref()
+                    .is_err_and(|error| error.code == ErrorCode::POLICY_VIOLATION)
+            };
             let is_large = batch.len() > 1 && batch.iter().map(&records).sum::<usize>() > FEW_RECORDS;
             if is_large && answer.values().all(by_policy) {
                 let rest = batch.split_off(batch.len() / 2);
-                open.push_front(rest);
-                open.push_front(batch);
+                pending.push_front(rest);
+                pending.push_front(batch);
                 continue;
             }
+
             outcomes.extend(answer);
         }
+
         Ok(outcomes)
     }
 
@@ -141,18 +155,18 @@ impl KafkaClient {
         grant: bool,
     ) -> Result<Outcomes<AclBinding>, KafkaError> {
         let distinct: Vec<_> = bindings.into_iter().collect::<BTreeSet<_>>().into_iter().collect();
+
         let mut outcomes = Outcomes::new();
         for batch in distinct.chunks(CHANGE_BATCH) {
             let bindings = batch.to_vec();
-            outcomes.extend(if grant {
-                self.caller
-                    .call(Target::Brokers, wire::acls::CreateAcls { bindings })
-                    .await?
+            let batch_outcomes = if grant {
+                let api = wire::acls::CreateAcls { bindings };
+                self.caller.call(Target::Brokers, api).await?
             } else {
-                self.caller
-                    .call(Target::Brokers, wire::acls::DeleteAcls { bindings })
-                    .await?
-            });
+                let api = wire::acls::DeleteAcls { bindings };
+                self.caller.call(Target::Brokers, api).await?
+            };
+            outcomes.extend(batch_outcomes);
         }
         Ok(outcomes)
     }
@@ -164,6 +178,7 @@ impl KafkaClient {
     ) -> Result<Outcomes<TopicPartition>, KafkaError> {
         let timeout_ms = self.broker_timeout_ms();
         let targets: Vec<_> = targets.into_iter().collect();
+
         let mut outcomes = Outcomes::new();
         for batch in targets.chunks(CHANGE_BATCH) {
             let api = wire::reassignments::AlterReassignments {
@@ -184,20 +199,19 @@ impl KafkaClient {
     ) -> Result<Outcomes<TopicPartition>, KafkaError> {
         let timeout_ms = self.broker_timeout_ms();
         let Some(partitions) = partitions else {
-            let partitions = None;
             let api = wire::reassignments::ElectLeaders {
                 election,
-                partitions,
+                partitions: None,
                 timeout_ms,
             };
             return self.caller.call(Target::Brokers, api).await;
         };
+
         let mut outcomes = Outcomes::new();
         for batch in partitions.chunks(ELECTION_BATCH) {
-            let partitions = Some(batch.to_vec());
             let api = wire::reassignments::ElectLeaders {
                 election,
-                partitions,
+                partitions: Some(batch.to_vec()),
                 timeout_ms,
             };
             outcomes.extend(self.caller.call(Target::Brokers, api).await?);
@@ -217,12 +231,13 @@ impl KafkaClient {
     pub(crate) async fn log_dirs_of(&self, brokers: Vec<i32>) -> BTreeMap<i32, Result<Vec<LogDir>, KafkaError>> {
         let distinct: BTreeSet<i32> = brokers.into_iter().collect();
         let listed = Arc::default();
-        let asked = distinct.into_iter().map(|id| {
+
+        let requests = distinct.into_iter().map(|id| {
             let listed = Arc::clone(&listed);
             let api = wire::log_dirs::DescribeLogDirs { listed };
             async move { (id, self.caller.call(Target::Node(id), api).await) }
         });
-        futures::future::join_all(asked).await.into_iter().collect()
+        futures::future::join_all(requests).await.into_iter().collect()
     }
 
     pub(crate) async fn eligible_leaders(&self) -> Result<PartitionsView, KafkaError> {
@@ -239,14 +254,16 @@ impl KafkaClient {
     }
 }
 
-fn count(partitions: Option<i32>) -> usize {
+fn partition_count(partitions: Option<i32>) -> usize {
     partitions.and_then(|count| usize::try_from(count).ok()).unwrap_or(1)
 }
 
-/// Splits items into batches of at most [`RECORDS`] records and [`CHANGE_BATCH`] items. An item with more records is a
-/// batch of its own.
+/// Splits items into batches of at most [`MAX_RECORDS_PER_REQUEST`] records and [`CHANGE_BATCH`] items. An item with
+/// more records is a batch of its own.
 fn by_records<T>(items: Vec<T>, records: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
-    let (mut batches, mut budget) = (Vec::<Vec<T>>::new(), 0);
+    let mut batches: Vec<Vec<T>> = Vec::new();
+    let mut budget = 0;
+
     for item in items {
         let size = records(&item);
         match batches.last_mut() {
@@ -256,10 +273,11 @@ fn by_records<T>(items: Vec<T>, records: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
             }
             _ => {
                 batches.push(vec![item]);
-                budget = RECORDS.saturating_sub(size);
+                budget = MAX_RECORDS_PER_REQUEST.saturating_sub(size);
             }
         }
     }
+
     batches
 }
 
@@ -275,6 +293,7 @@ fn by_target<T>(items: Vec<T>, resource: impl Fn(&T) -> &ConfigResource) -> Vec<
         };
         groups.entry(broker).or_default().push(item);
     }
+
     groups
         .into_iter()
         .map(|(broker, items)| (broker.map_or(Target::Brokers, Target::Node), items))

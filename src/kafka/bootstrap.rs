@@ -67,9 +67,11 @@ pub fn endpoint(address: &str) -> Result<Endpoint, ConnectionError> {
         .strip_prefix('[')
         .and_then(|rest| rest.strip_suffix(']'))
         .unwrap_or(host);
+
     if host.is_empty() || port.parse::<u16>().is_err() {
         return Err(ConnectionError::Bootstrap(address.to_owned()));
     }
+
     Ok(Endpoint {
         node_id: None,
         address: address.to_owned(),
@@ -89,6 +91,7 @@ mod tests {
                 "{address}"
             );
         }
+
         for (address, host) in [("localhost:9091", "localhost"), ("[::1]:9091", "::1")] {
             assert_eq!(endpoint(address).unwrap().server_name, host);
         }

@@ -156,7 +156,8 @@ impl Caller {
     /// Sends a request to `target` and, where that is safe, repeats it until the deadline.
     pub(crate) async fn call<A: Api>(&self, target: Target, api: A) -> Result<A::Output, KafkaError> {
         let start = Instant::now();
-        let result = self.bounded(target, api).await;
+        let result = self.call_with_deadline(target, api).await;
+
         if let Some(observer) = &self.observer {
             let outcome = result.as_ref().err().map_or("ok", KafkaError::category);
             observer.called(A::NAME, outcome, start.elapsed());
@@ -164,15 +165,16 @@ impl Caller {
         result
     }
 
-    async fn bounded<A: Api>(&self, target: Target, api: A) -> Result<A::Output, KafkaError> {
-        let mut last = None;
+    async fn call_with_deadline<A: Api>(&self, target: Target, api: A) -> Result<A::Output, KafkaError> {
+        let mut last_error = None;
         let deadline = Instant::now() + self.limits.call;
-        match timeout_at(deadline, self.rounds(target, &api, &mut last)).await {
+
+        match timeout_at(deadline, self.rounds(target, &api, &mut last_error)).await {
             Ok(result) => result,
             Err(_) => Err(KafkaError::Timeout {
                 api: A::NAME,
                 after: self.limits.call,
-                last: last.map(Box::new),
+                last: last_error.map(Box::new),
             }),
         }
     }
@@ -181,7 +183,7 @@ impl Caller {
         &self,
         target: Target,
         api: &A,
-        last: &mut Option<KafkaError>,
+        last_error: &mut Option<KafkaError>,
     ) -> Result<A::Output, KafkaError> {
         let mut pauses = ExponentialBuilder::default()
             .with_min_delay(FIRST_PAUSE)
@@ -189,11 +191,13 @@ impl Caller {
             .with_max_times(self.limits.retries)
             .with_jitter()
             .build();
+
         loop {
-            let error = match self.round(target, api, last).await {
+            let error = match self.round(target, api, last_error).await {
                 Round::Done(result) => return result,
                 Round::Again(error) => error,
             };
+
             match pauses.next() {
                 Some(pause) => tokio::time::sleep(pause).await,
                 None => return Err(error),
@@ -202,35 +206,42 @@ impl Caller {
     }
 
     /// Tries each candidate node once.
-    async fn round<A: Api>(&self, target: Target, api: &A, last: &mut Option<KafkaError>) -> Round<A::Output> {
+    async fn round<A: Api>(&self, target: Target, api: &A, last_error: &mut Option<KafkaError>) -> Round<A::Output> {
+        // A transient error is reported in preference to any other, because it is the reason for another round.
         let mut fault = KafkaError::NoEndpoint { target };
-        let mut passing = false;
+        let mut has_transient_error = false;
+
         for (index, endpoint) in self.candidates(target) {
             if let Some(error) = self.nonsense.reason(A::NAME, &endpoint.address) {
-                if !passing {
+                if !has_transient_error {
                     fault = error;
                 }
                 continue;
             }
+
             match self.attempt(&endpoint, api).await {
                 Ok(output) => {
                     self.remember(target, index);
                     return Round::Done(Ok(output));
                 }
                 Err(error) => {
-                    *last = Some(error.clone());
+                    *last_error = Some(error.clone());
                     self.nonsense.note(A::NAME, &endpoint.address, &error);
                     if is_final(A::REPEAT, &error) {
                         return Round::Done(Err(error));
                     }
-                    if passes(&error) || !passing {
-                        passing |= passes(&error);
+
+                    if may_answer_later(&error) {
+                        has_transient_error = true;
+                        fault = error;
+                    } else if !has_transient_error {
                         fault = error;
                     }
                 }
             }
         }
-        if passing {
+
+        if has_transient_error {
             Round::Again(fault)
         } else {
             Round::Done(Err(fault))
@@ -241,6 +252,7 @@ impl Caller {
     async fn attempt<A: Api>(&self, endpoint: &Endpoint, api: &A) -> Result<A::Output, KafkaError> {
         let connection = self.pool.connection(endpoint).await?;
         let mut pages = self.page(&connection, endpoint, api).await?;
+
         let mut following = api.following(&pages);
         while let Some(api) = following {
             let page = self.page(&connection, endpoint, &api).await?;
@@ -257,6 +269,7 @@ impl Caller {
         api: &A,
     ) -> Result<A::Output, KafkaError> {
         connection.resumed().await;
+
         let version = connection
             .versions()
             .best_until::<A::Request>(A::NEWEST)
@@ -264,6 +277,7 @@ impl Caller {
                 api: A::NAME,
                 address: endpoint.address.clone(),
             })?;
+
         let request = api.request(version).map_err(|what| connection.fault(A::NAME, what))?;
         let answer = timeout(self.limits.attempt, connection.exchange(A::NAME, &request, version)).await;
         let Ok(answer) = answer else {
@@ -274,13 +288,16 @@ impl Caller {
                 last: None,
             });
         };
+
         let answer = answer?;
-        let _turn = connection.turn(&answer).await;
+        let _decode_lock = connection.turn(&answer).await;
         let response = answer::read::<A::Request>(answer, version)
             .ok_or_else(|| connection.fault(A::NAME, ProtocolFault::Undecodable))?;
+
         if let Some(pause) = throttle(A::throttle_ms(&response)) {
             connection.pause(pause);
         }
+
         api.read(response).map_err(|refusal| match refusal {
             Refusal::Broker(error) => KafkaError::Broker {
                 api: A::NAME,
@@ -302,8 +319,8 @@ impl Caller {
         match target {
             Target::Brokers => rotated(&endpoints.brokers, self.broker_cursor.load(Ordering::Relaxed)),
             Target::Controllers => rotated(&endpoints.controllers, self.controller_cursor.load(Ordering::Relaxed)),
-            Target::Node(id) => exactly(endpoints.brokers.iter().chain(&endpoints.controllers), id),
-            Target::Controller(id) => exactly(endpoints.controllers.iter(), id),
+            Target::Node(id) => with_node_id(endpoints.brokers.iter().chain(&endpoints.controllers), id),
+            Target::Controller(id) => with_node_id(endpoints.controllers.iter(), id),
         }
     }
 
@@ -316,7 +333,7 @@ impl Caller {
     }
 }
 
-fn exactly<'a>(mut endpoints: impl Iterator<Item = &'a Endpoint>, id: i32) -> Vec<(usize, Endpoint)> {
+fn with_node_id<'a>(mut endpoints: impl Iterator<Item = &'a Endpoint>, id: i32) -> Vec<(usize, Endpoint)> {
     let found = endpoints.find(|endpoint| endpoint.node_id == Some(id));
     found.map(|endpoint| (0, endpoint.clone())).into_iter().collect()
 }
@@ -328,17 +345,17 @@ enum Round<T> {
 
 /// True if no other candidate node may be tried after this error.
 fn is_final(repeat: Repeat, error: &KafkaError) -> bool {
-    let refused = matches!(error, KafkaError::Broker { .. }) && !error.is_retriable();
+    let is_rejected = matches!(error, KafkaError::Broker { .. }) && !error.is_retriable();
     let may_be_done = match repeat {
         Repeat::Safe => false,
         Repeat::IfNotDone => !error.is_certainly_not_done(),
         Repeat::IfNotSent => !error.is_certainly_not_sent(),
     };
-    refused || may_be_done
+    is_rejected || may_be_done
 }
 
 /// True if the same node may answer a little later.
-fn passes(error: &KafkaError) -> bool {
+fn may_answer_later(error: &KafkaError) -> bool {
     error.is_retriable() || matches!(error, KafkaError::Timeout { .. })
 }
 

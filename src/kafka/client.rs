@@ -43,7 +43,8 @@ pub struct ClientOptions {
     pub retries: usize,
     /// Largest accepted response, in bytes. Most requests have a lower limit.
     pub max_frame: usize,
-    /// Largest accepted response with records, in bytes. With it, the client has memory of its own for two such responses.
+    /// Largest accepted response with records, in bytes. With it, the client has memory of its own for two such
+    /// responses.
     pub max_fetch: Option<usize>,
 }
 
@@ -70,8 +71,13 @@ pub struct KafkaClient {
 
 impl KafkaClient {
     pub fn new(transport: Transport, endpoints: Endpoints, options: ClientOptions) -> Self {
-        let own = |largest: usize| Arc::new(ResponseBudget::new(largest.max(sizes::LARGEST).saturating_mul(2)));
-        let budget = options.max_fetch.map_or_else(ResponseBudget::shared, own);
+        let budget = match options.max_fetch {
+            Some(max_fetch) => {
+                let two_responses = max_fetch.max(sizes::LARGEST).saturating_mul(2);
+                Arc::new(ResponseBudget::new(two_responses))
+            }
+            None => ResponseBudget::shared(),
+        };
         Self::within(budget, transport, endpoints, options)
     }
 
@@ -99,11 +105,13 @@ impl KafkaClient {
             budget: Arc::clone(&budget),
         };
         let pool = Pool::new(transport, settings, options.dial_timeout);
+
         let limits = Limits {
             call: options.call_timeout,
             attempt: options.attempt_timeout,
             retries: options.retries,
         };
+
         Self {
             caller: Caller::new(pool, limits, endpoints),
             attempt_timeout: options.attempt_timeout,
@@ -130,7 +138,8 @@ impl KafkaClient {
         self.caller.set_brokers(layout.brokers.clone());
     }
 
-    /// The timeout that Kafka gets for a change. It is shorter than the client's own, so that Kafka reports the timeout.
+    /// The timeout that Kafka gets for a change. It is shorter than the client's own, so that Kafka reports the
+    /// timeout.
     pub(crate) fn broker_timeout_ms(&self) -> i32 {
         i32::try_from((self.attempt_timeout * 3 / 4).as_millis()).unwrap_or(i32::MAX)
     }
@@ -142,12 +151,8 @@ impl KafkaAdmin for KafkaClient {
     }
 
     fn describe_cluster(&self, include_fenced: bool) -> AdminFuture<'_, ClusterView> {
-        self.caller
-            .call(
-                Target::Brokers,
-                wire::cluster::DescribeCluster::Brokers { include_fenced },
-            )
-            .boxed()
+        let api = wire::cluster::DescribeCluster::Brokers { include_fenced };
+        self.caller.call(Target::Brokers, api).boxed()
     }
 
     fn describe_controllers(&self, target: Target) -> AdminFuture<'_, ClusterView> {
@@ -373,21 +378,13 @@ impl KafkaAdmin for KafkaClient {
     }
 
     fn register_controller(&self, registration: ControllerRegistration) -> AdminFuture<'_, ()> {
-        self.caller
-            .call(
-                Target::Controllers,
-                wire::registrations::RegisterController { registration },
-            )
-            .boxed()
+        let api = wire::registrations::RegisterController { registration };
+        self.caller.call(Target::Controllers, api).boxed()
     }
 
     fn unregister_controller(&self, controller_id: i32) -> AdminFuture<'_, ()> {
-        self.caller
-            .call(
-                Target::Brokers,
-                wire::registrations::UnregisterController { controller_id },
-            )
-            .boxed()
+        let api = wire::registrations::UnregisterController { controller_id };
+        self.caller.call(Target::Brokers, api).boxed()
     }
 
     fn unregister_broker(&self, broker_id: i32) -> AdminFuture<'_, ()> {

@@ -71,6 +71,7 @@ impl Connection {
         let (frames, queue) = mpsc::channel(SEND_QUEUE);
         let waiting = Arc::new(Mutex::new(PendingRequests::default()));
         let driver = tokio::spawn(drive(stream, queue, Arc::clone(&waiting), settings.clone()));
+
         Self {
             endpoint,
             settings,
@@ -89,7 +90,8 @@ impl Connection {
         self.versions = versions;
     }
 
-    /// The broker closes the connection after this time, for example because a token expires. The pool replaces it earlier.
+    /// The broker closes the connection after this time, for example because a token expires. The pool replaces it
+    /// earlier.
     pub(crate) fn lasts(&mut self, lifetime: Duration) {
         self.expires = Instant::now().checked_add(lifetime / 4 * 3);
     }
@@ -143,16 +145,21 @@ impl Connection {
         let frame = self
             .encode(request, version, id)
             .map_err(|_| self.fault(api, ProtocolFault::Unencodable { version }))?;
-        let (sender, receiver) = oneshot::channel();
-        let fetch = self.settings.max_fetch.filter(|_| R::KEY == FetchRequest::KEY);
-        let expected = PendingRequest {
-            reply: sender,
-            largest: fetch.unwrap_or(sizes::largest::<R>().min(self.settings.max_frame)),
+
+        let default_limit = sizes::largest::<R>().min(self.settings.max_frame);
+        let largest = match self.settings.max_fetch {
+            Some(max_fetch) if R::KEY == FetchRequest::KEY => max_fetch,
+            _ => default_limit,
         };
-        let _forget = self.enlist(id, expected).map_err(|fault| self.broken(api, fault))?;
+
+        // The request is registered before it is sent, because a response that nobody waits for is skipped.
+        let (sender, receiver) = oneshot::channel();
+        let expected = PendingRequest { reply: sender, largest };
+        let _pending = self.register(id, expected).map_err(|fault| self.broken(api, fault))?;
         if self.frames.send(frame).await.is_err() {
             return Err(self.broken(api, self.why_broken()));
         }
+
         let reply = receiver.await.unwrap_or_else(|_| Err(self.why_broken()));
         let frame = reply.map_err(|fault| self.broken(api, fault))?;
         let header = <R::Response as HeaderVersion>::header_version(version);
@@ -167,6 +174,7 @@ impl Connection {
             .with_client_id(Some(StrBytes::from_string(self.settings.client_id.clone())));
         let header_size = header.compute_size(R::header_version(version));
         let size = header_size.map_err(|_| EncodeFailed)? + request.compute_size(version).map_err(|_| EncodeFailed)?;
+
         let mut frame = BytesMut::with_capacity(size + 4);
         frame.put_i32(i32::try_from(size).map_err(|_| EncodeFailed)?);
         header
@@ -176,13 +184,14 @@ impl Connection {
         Ok(frame.freeze())
     }
 
-    fn enlist(&self, id: i32, expected: PendingRequest) -> Result<Forget<'_>, Fault> {
+    fn register(&self, id: i32, expected: PendingRequest) -> Result<PendingGuard<'_>, Fault> {
         let mut waiting = lock(&self.waiting);
         if let Some(fault) = &waiting.broken {
             return Err(fault.clone());
         }
+
         waiting.replies.insert(id, expected);
-        Ok(Forget {
+        Ok(PendingGuard {
             waiting: &self.waiting,
             id,
         })
@@ -222,12 +231,12 @@ impl Connection {
 struct EncodeFailed;
 
 /// Removes a request from the waiting list when its caller has the response or has stopped waiting.
-struct Forget<'a> {
+struct PendingGuard<'a> {
     waiting: &'a Mutex<PendingRequests>,
     id: i32,
 }
 
-impl Drop for Forget<'_> {
+impl Drop for PendingGuard<'_> {
     fn drop(&mut self) {
         lock(self.waiting).replies.remove(&self.id);
     }
@@ -245,10 +254,12 @@ async fn drive<S: Stream>(
         budget: settings.budget,
         patience: settings.patience,
     };
+
     let fault = tokio::select! {
         fault = frames.serve(&waiting) => fault,
         fault = write_frames(writer, queue) => fault,
     };
+
     let mut waiting = lock(&waiting);
     waiting.broken = Some(fault.clone());
     for (_, expected) in waiting.replies.drain() {

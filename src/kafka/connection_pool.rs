@@ -1,6 +1,7 @@
 //! The connections of a client: one per endpoint, opened on first use and replaced after it breaks.
 //!
-//! Callers that need the same node at the same time share one connection attempt and its result. The pool does not retry.
+//! Callers that need the same node at the same time share one connection attempt and its result. The pool does not
+//! retry.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -96,24 +97,26 @@ impl Pool {
     /// Returns the open connection to `endpoint`, or connects if there is none. Callers that waited for an attempt that
     /// failed get the same error, so that an unreachable node costs them one timeout together and not one each.
     pub(crate) async fn connection(&self, endpoint: &Endpoint) -> Result<Arc<Connection>, KafkaError> {
-        let asked = Instant::now();
+        let asked_at = Instant::now();
         let slot = Arc::clone(self.slots().entry(endpoint.clone()).or_default());
-        let mut held = slot.lock().await;
-        if let Some(connection) = held.live.as_ref().filter(|connection| connection.is_usable()) {
+        let mut pooled = slot.lock().await;
+
+        if let Some(connection) = pooled.live.as_ref().filter(|connection| connection.is_usable()) {
             return Ok(Arc::clone(connection));
         }
-        if let Some((_, error)) = held.failed.as_ref().filter(|(when, _)| *when > asked) {
+        if let Some((_, error)) = pooled.failed.as_ref().filter(|(failed_at, _)| *failed_at > asked_at) {
             return Err(error.clone());
         }
-        held.live = None;
+
+        pooled.live = None;
         match self.dial(endpoint).await {
             Ok(connection) => {
                 let connection = Arc::new(connection);
-                held.live = Some(Arc::clone(&connection));
+                pooled.live = Some(Arc::clone(&connection));
                 Ok(connection)
             }
             Err(error) => {
-                held.failed = Some((Instant::now(), error.clone()));
+                pooled.failed = Some((Instant::now(), error.clone()));
                 Err(error)
             }
         }
@@ -143,17 +146,18 @@ impl Pool {
             #[cfg(test)]
             Transport::Plain => Access::default(),
         };
+
         let dialer: &dyn Dialer = match &self.transport {
             Transport::Tunnel(_, tunnel) => &**tunnel,
             _ => &Direct,
         };
-        let connecting = bounded(self.dial_timeout, dialer.dial(&endpoint.address));
-        let connect_error = |source| KafkaError::Connect {
+
+        let connected = bounded(self.dial_timeout, dialer.dial(&endpoint.address)).await;
+        let mut stream = connected.map_err(|error| KafkaError::Connect {
             address: endpoint.address.clone(),
-            source,
-        };
-        let tcp = connecting.await.map_err(|error| connect_error(Arc::new(error)))?;
-        let mut stream = tcp;
+            source: Arc::new(error),
+        })?;
+
         if let Some(config) = &access.tls {
             let tls = bounded(self.dial_timeout, handshake(config, endpoint, stream)).await;
             stream = Box::new(tls.map_err(|error| KafkaError::Tls {
@@ -162,13 +166,15 @@ impl Pool {
                 source: Arc::new(error),
             })?);
         }
+
         let mut connection = self.open(stream, endpoint).await?;
         if let Some(login) = &access.login {
-            let lifetime = timeout(self.dial_timeout, sasl::log_in(&connection, login)).await;
-            if let Some(lifetime) = lifetime.map_err(|_| self.overdue("SaslAuthenticate"))?? {
+            let logged_in = timeout(self.dial_timeout, sasl::log_in(&connection, login)).await;
+            if let Some(lifetime) = logged_in.map_err(|_| self.overdue("SaslAuthenticate"))?? {
                 connection.lasts(lifetime);
             }
         }
+
         Ok(connection)
     }
 

@@ -16,15 +16,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Groups in one `OffsetFetch` request.
-const GROUPS: usize = 100;
+const GROUPS_PER_REQUEST: usize = 100;
 
 impl KafkaClient {
     pub(crate) async fn committed(&self, brokers: Vec<i32>) -> CommittedOffsets {
         let listed = Arc::default();
-        let asked = brokers
+        let requests = brokers
             .into_iter()
             .map(|id| self.committed_at(Target::Node(id), &listed));
-        futures::future::join_all(asked).await.into_iter().flatten().collect()
+        futures::future::join_all(requests)
+            .await
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     async fn committed_at(&self, coordinator: Target, listed: &Arc<EntryCount>) -> CommittedOffsets {
@@ -32,7 +36,8 @@ impl KafkaClient {
         let Ok(groups) = self.committing_groups(coordinator).await else {
             return all;
         };
-        for batch in groups.chunks(GROUPS) {
+
+        for batch in groups.chunks(GROUPS_PER_REQUEST) {
             let api = FetchOffsets {
                 groups: batch.to_vec(),
                 listed: Arc::clone(listed),
@@ -56,12 +61,13 @@ impl KafkaClient {
         ends: &LogEnds,
     ) -> Result<BTreeMap<String, Option<u64>>, KafkaError> {
         let mut lags = BTreeMap::new();
-        for batch in self.committing_groups(coordinator).await?.chunks(GROUPS) {
+        for batch in self.committing_groups(coordinator).await?.chunks(GROUPS_PER_REQUEST) {
             let api = FetchOffsets {
                 groups: batch.to_vec(),
                 listed: Arc::default(),
             };
             let committed = self.caller.call(coordinator, api).await?;
+
             for group in batch {
                 let offsets = committed.get(group);
                 if offsets.is_none_or(|offsets| !offsets.is_empty()) {
@@ -77,9 +83,17 @@ impl KafkaClient {
         &self,
         leaders: BTreeMap<i32, Vec<TopicPartition>>,
     ) -> BTreeMap<TopicPartition, i64> {
-        let ends = self.log_offsets(Edge::End, &leaders).await.into_iter();
-        ends.filter_map(|(id, end)| Some((id, end.ok().filter(|end| *end >= 0)?)))
-            .collect()
+        let ends = self.log_offsets(Edge::End, &leaders).await;
+
+        let mut known = BTreeMap::new();
+        for (partition, end) in ends {
+            if let Ok(end) = end
+                && end >= 0
+            {
+                known.insert(partition, end);
+            }
+        }
+        known
     }
 }
 

@@ -1,5 +1,5 @@
-//! Calls to the brokers that coordinate groups and transactions. A coordinator moves when its broker restarts, so each call
-//! finds the new one and is repeated there.
+//! Calls to the brokers that coordinate groups and transactions. A coordinator moves when its broker restarts, so each
+//! call finds the new one and is repeated there.
 
 use super::call::Api;
 use super::client::KafkaClient;
@@ -19,16 +19,16 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// Kafka aborts a transaction that takes longer.
-const TRANSACTION: Duration = Duration::from_mins(1);
+const TRANSACTION_TIMEOUT: Duration = Duration::from_mins(1);
 /// Time for a coordinator to move.
-const PATIENCE: Duration = Duration::from_secs(20);
+const COORDINATOR_MOVE_TIMEOUT: Duration = Duration::from_secs(20);
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 /// Names in one `FindCoordinator` request, and groups in one `OffsetFetch` request.
-const NAMES: usize = 50;
+const NAMES_PER_REQUEST: usize = 50;
 /// Positions in one request. Kafka stores them as one record batch, which is limited to 1 MB.
-const POSITIONS: usize = 500;
-const POSITION_BYTES: usize = 400 * 1024;
+const POSITIONS_PER_REQUEST: usize = 500;
+const POSITION_BYTES_PER_REQUEST: usize = 400 * 1024;
 
 /// The coordinator of a group or of a transactional id, which is remembered until it moves.
 #[derive(Clone, Debug)]
@@ -65,20 +65,22 @@ impl Transactional {
 pub type GroupPositions = BTreeMap<String, Result<Positions, KafkaError>>;
 
 impl KafkaClient {
-    /// Becomes the only producer with this transactional id. Its predecessor can't write any more, and its open transaction
-    /// is aborted.
+    /// Becomes the only producer with this transactional id. Its predecessor can't write any more, and its open
+    /// transaction is aborted.
     pub async fn start_producer(&self, id: &str) -> Result<Transactional, KafkaError> {
         let mut coordinator = Coordinator {
             kind: CoordinatorType::Transactions,
             ..Coordinator::of_group(id)
         };
-        let producer = self.coordinated(&mut coordinator, start(id, None)).await?;
+        let producer = self
+            .coordinated(&mut coordinator, start_producer_request(id, None))
+            .await?;
         Ok(Transactional { producer, coordinator })
     }
 
     /// Gets a new epoch. That fails if another producer has started with the same id.
     pub async fn restart_producer(&self, own: &mut Transactional) -> Result<(), KafkaError> {
-        let api = start(own.id(), Some(own.producer));
+        let api = start_producer_request(own.id(), Some(own.producer));
         own.producer = self.coordinated(&mut own.coordinator, api).await?;
         Ok(())
     }
@@ -90,7 +92,7 @@ impl KafkaClient {
         group: &mut Coordinator,
         positions: Positions,
     ) -> Result<(), KafkaError> {
-        for positions in requests(positions) {
+        for positions in split_into_requests(positions) {
             let api = CommitInTransaction {
                 transactional_id: transaction.id().to_owned(),
                 producer: transaction.producer,
@@ -115,7 +117,7 @@ impl KafkaClient {
 
     /// Sets positions of a group. Kafka rejects them while the group has members.
     pub async fn set_positions(&self, group: &mut Coordinator, positions: Positions) -> Result<(), KafkaError> {
-        for positions in requests(positions) {
+        for positions in split_into_requests(positions) {
             let name = group.name.clone();
             self.coordinated(group, SetPositions { group: name, positions }).await?;
         }
@@ -130,10 +132,12 @@ impl KafkaClient {
             partitions: of,
             is_stable: true,
         };
+
         let mut retries = Retries::new();
         loop {
             let outcome = self.coordinated(&mut coordinator, api.clone()).await?.remove(group);
             let outcome = outcome.ok_or_else(|| KafkaError::missing(ReadPositions::NAME, &group))?;
+
             match outcome {
                 Ok(positions) => return Ok(positions),
                 Err(error) => {
@@ -151,19 +155,23 @@ impl KafkaClient {
         self.caller.call(Target::Node(broker), ListGroups).await
     }
 
-    /// All positions of these groups, with one attempt. `is_stable`: a position that an open transaction changes is an error.
+    /// All positions of these groups, with one attempt. `is_stable`: a position that an open transaction changes is an
+    /// error.
     pub async fn positions_of(&self, groups: &[String], is_stable: bool) -> GroupPositions {
         let mut all = GroupPositions::new();
         let mut by_broker: BTreeMap<i32, Vec<String>> = BTreeMap::new();
-        for names in groups.chunks(NAMES) {
+        for names in groups.chunks(NAMES_PER_REQUEST) {
             let found = self.find_coordinators(CoordinatorType::Groups, names).await;
             for (name, broker) in found {
                 match broker {
                     Ok(broker) => by_broker.entry(broker).or_default().push(name),
-                    Err(error) => drop(all.insert(name, Err(error))),
+                    Err(error) => {
+                        all.insert(name, Err(error));
+                    }
                 }
             }
         }
+
         let mut requests = Vec::new();
         for (broker, groups) in by_broker {
             requests.push(self.positions_at(broker, groups, is_stable));
@@ -174,14 +182,19 @@ impl KafkaClient {
 
     async fn positions_at(&self, broker: i32, groups: Vec<String>, is_stable: bool) -> GroupPositions {
         let mut all = GroupPositions::new();
-        for names in groups.chunks(NAMES) {
+        for names in groups.chunks(NAMES_PER_REQUEST) {
             let api = ReadPositions {
                 groups: names.to_vec(),
                 partitions: None,
                 is_stable,
             };
             let answer = self.caller.call(Target::Node(broker), api).await;
-            all.extend(each(names, answer, ReadPositions::NAME, &format!("broker {broker}")));
+            all.extend(outcomes_by_name(
+                names,
+                answer,
+                ReadPositions::NAME,
+                &format!("broker {broker}"),
+            ));
         }
         all
     }
@@ -196,7 +209,7 @@ impl KafkaClient {
             names: names.to_vec(),
         };
         let answer = self.caller.call(Target::Brokers, api).await;
-        each(names, answer, FindCoordinators::NAME, "the cluster")
+        outcomes_by_name(names, answer, FindCoordinators::NAME, "the cluster")
     }
 
     async fn coordinated<A: Api + Clone>(
@@ -222,6 +235,7 @@ impl KafkaClient {
             let found = self.find_coordinators(coordinator.kind, &names).await.pop();
             coordinator.broker = found.map(|(_, broker)| broker).transpose()?;
         }
+
         self.caller
             .call(Target::Node(coordinator.broker.unwrap_or(-1)), api)
             .await
@@ -236,7 +250,7 @@ struct Retries {
 impl Retries {
     fn new() -> Self {
         Self {
-            deadline: Instant::now() + PATIENCE,
+            deadline: Instant::now() + COORDINATOR_MOVE_TIMEOUT,
             pause: FIRST_PAUSE,
         }
     }
@@ -248,22 +262,23 @@ impl Retries {
         if is_deleted || !error.is_transient() || Instant::now() >= self.deadline {
             return Err(error);
         }
+
         sleep(self.pause).await;
         self.pause = (self.pause * 2).min(LONGEST_PAUSE);
         Ok(())
     }
 }
 
-fn start(id: &str, current: Option<Producer>) -> StartProducer {
+fn start_producer_request(id: &str, current: Option<Producer>) -> StartProducer {
     StartProducer {
         transactional_id: id.to_owned(),
-        timeout_ms: i32::try_from(TRANSACTION.as_millis()).unwrap_or(i32::MAX),
+        timeout_ms: i32::try_from(TRANSACTION_TIMEOUT.as_millis()).unwrap_or(i32::MAX),
         current,
     }
 }
 
 /// The outcome for each name of a request.
-fn each<T>(
+fn outcomes_by_name<T>(
     names: &[String],
     mut answer: Result<BTreeMap<String, Result<T, BrokerError>>, KafkaError>,
     api: &'static str,
@@ -274,6 +289,7 @@ fn each<T>(
         address: address.to_owned(),
         error,
     };
+
     let outcome = |name: &String| {
         let outcome = match answer.as_mut().map(|all| all.remove(name)) {
             Ok(Some(outcome)) => outcome.map_err(rejected),
@@ -282,22 +298,27 @@ fn each<T>(
         };
         (name.clone(), outcome)
     };
+
     names.iter().map(outcome).collect()
 }
 
 /// Splits positions into those of one request each.
-fn requests(positions: Positions) -> Vec<Positions> {
-    let (mut requests, mut budget) = (Vec::<Positions>::new(), 0_usize);
+fn split_into_requests(positions: Positions) -> Vec<Positions> {
+    let mut requests: Vec<Positions> = Vec::new();
+    let mut budget = 0_usize;
+
     for (id, position) in positions {
         let size = id.topic.len() + position.note.len();
-        if size > budget || requests.last().is_none_or(|last| last.len() >= POSITIONS) {
+        if size > budget || requests.last().is_none_or(|last| last.len() >= POSITIONS_PER_REQUEST) {
             requests.push(Positions::new());
-            budget = POSITION_BYTES;
+            budget = POSITION_BYTES_PER_REQUEST;
         }
+
         budget = budget.saturating_sub(size);
         if let Some(last) = requests.last_mut() {
             last.insert(id, position);
         }
     }
+
     requests
 }

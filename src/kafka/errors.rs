@@ -171,7 +171,8 @@ pub enum KafkaError {
     },
     /// Kafka may have carried out the request nevertheless.
     #[error(
-        "no memory for the answer of {address} to {api} ({size} bytes) within {after:?}, because answers of other clusters take it"
+        "no memory for the answer of {address} to {api} ({size} bytes) within {after:?}, because answers of other \
+         clusters take it"
     )]
     NoRoom {
         api: &'static str,
@@ -286,14 +287,15 @@ impl KafkaError {
         }
     }
 
-    /// The size of a response to `Fetch` that was rejected for it. A broker sends the first batch whole, however large it is.
+    /// The size of a response to `Fetch` that was rejected for it. A broker sends the first batch whole, however large
+    /// it is.
     pub fn oversized_fetch(&self) -> Option<i64> {
         match self {
             Self::Protocol {
                 api: "Fetch",
                 what: ProtocolFault::FrameLength { length, .. },
                 ..
-            } => Some(*length).filter(|length| *length > 4),
+            } if *length > 4 => Some(*length),
             _ => None,
         }
     }
@@ -301,9 +303,11 @@ impl KafkaError {
     /// True if Kafka never sends such a response, so that a retry is unlikely to help.
     pub(crate) fn is_nonsense(&self) -> bool {
         use ProtocolFault::{FrameLength, Page, TooMuch, Undecodable};
+
         let Self::Protocol { what, .. } = self else {
             return false;
         };
+
         matches!(what, FrameLength { .. } | Undecodable | Page(_) | TooMuch { .. }) && self.oversized_fetch().is_none()
     }
 

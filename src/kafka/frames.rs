@@ -15,7 +15,7 @@ use super::response_memory::ResponseBudget;
 use super::sizes::LARGEST;
 
 /// Bytes of the correlation id, the first field of each response.
-const ID: usize = size_of::<i32>();
+const CORRELATION_ID_BYTES: usize = size_of::<i32>();
 
 /// Why a request got no response.
 #[derive(Debug, Clone)]
@@ -73,21 +73,24 @@ impl<R: AsyncRead + Unpin> Frames<R> {
         };
         let size = usize::try_from(length)
             .ok()
-            .filter(|size| *size >= ID)
+            .filter(|size| *size >= CORRELATION_ID_BYTES)
             .ok_or(too_short)?;
+
         let id = self.reader.read_i32().await.map_err(io_fault)?;
         let Some(expected) = lock(waiting).replies.remove(&id) else {
             // The caller has stopped waiting.
-            return self.skip(size - ID).await;
+            return self.skip(size - CORRELATION_ID_BYTES).await;
         };
+
         let answer = self.receive(id, size, expected.largest).await;
         let fault = answer.as_ref().err().cloned();
         // A caller that stopped waiting has dropped its receiver.
         drop(expected.reply.send(answer));
+
         match fault {
             None => Ok(()),
             Some(Fault::Io(error)) => Err(Fault::Io(error)),
-            Some(_) => self.skip(size - ID).await,
+            Some(_) => self.skip(size - CORRELATION_ID_BYTES).await,
         }
     }
 
@@ -96,18 +99,22 @@ impl<R: AsyncRead + Unpin> Frames<R> {
             let length = i64::try_from(size).unwrap_or(i64::MAX);
             return Err(Fault::FrameLength { length, limit });
         }
+
         // Half of the time that the caller waits, so that the caller gets this error and not only a timeout.
         let after = self.patience / 2;
-        let place = self
+        let permit = self
             .budget
             .place(size, after)
             .await
             .ok_or(Fault::NoRoom { size, after })?;
+
         let mut frame = BytesMut::with_capacity(size);
         frame.put_i32(id);
         let rest = fill(&mut self.reader, &mut frame, size);
-        timeout(self.patience, rest).await.unwrap_or_else(|_| Err(late()))?;
-        Ok(place.hold(frame))
+        timeout(self.patience, rest)
+            .await
+            .unwrap_or_else(|_| Err(timed_out()))?;
+        Ok(permit.hold(frame))
     }
 
     /// Reads the rest of a response and discards it, so that other requests on this connection get their responses.
@@ -115,6 +122,7 @@ impl<R: AsyncRead + Unpin> Frames<R> {
         if size > LARGEST {
             return Err(io_fault(io::ErrorKind::ConnectionAborted.into()));
         }
+
         let size = u64::try_from(size).unwrap_or(u64::MAX);
         let mut rest = (&mut self.reader).take(size);
         let skipped = timeout(self.patience, tokio::io::copy(&mut rest, &mut tokio::io::sink())).await;
@@ -134,7 +142,7 @@ async fn fill(reader: &mut (impl AsyncRead + Unpin), frame: &mut BytesMut, size:
     Ok(())
 }
 
-fn late() -> Fault {
+fn timed_out() -> Fault {
     io_fault(io::ErrorKind::TimedOut.into())
 }
 

@@ -15,7 +15,7 @@ use super::errors::KafkaError;
 /// How long the same request isn't sent to the broker again.
 const PAUSE: Duration = Duration::from_mins(5);
 /// If this many brokers answered a request with nonsense, the request isn't sent to the other brokers either.
-const BROKERS: usize = 3;
+const MAX_INVALID_BROKERS: usize = 3;
 
 /// The invalid response of one broker.
 struct Note {
@@ -34,9 +34,14 @@ impl Nonsense {
         let mut by_api = self.lock();
         let notes = by_api.get_mut(api)?;
         notes.retain(|note| note.until > Instant::now());
-        let own = notes.iter().find(|note| note.address == address);
-        let last = notes.last().filter(|_| notes.len() >= BROKERS);
-        own.or(last).map(|note| note.error.clone())
+
+        if let Some(note) = notes.iter().find(|note| note.address == address) {
+            return Some(note.error.clone());
+        }
+        if notes.len() >= MAX_INVALID_BROKERS {
+            return notes.last().map(|note| note.error.clone());
+        }
+        None
     }
 
     /// Records an error if the response was nonsense ([`KafkaError::is_nonsense`]).
@@ -72,9 +77,11 @@ mod tests {
     async fn a_broker_is_asked_again_after_some_minutes() {
         let nonsense = Nonsense::default();
         nonsense.note("Metadata", "a", &fault("a", ProtocolFault::Undecodable));
+
         assert!(nonsense.reason("Metadata", "a").is_some());
         assert!(nonsense.reason("Metadata", "b").is_none(), "another broker");
         assert!(nonsense.reason("DescribeQuorum", "a").is_none(), "another request");
+
         tokio::time::advance(PAUSE).await;
         assert!(nonsense.reason("Metadata", "a").is_none());
     }
@@ -92,8 +99,8 @@ mod tests {
     #[tokio::test]
     async fn a_request_continues_after_a_response_with_a_missing_entry() {
         let nonsense = Nonsense::default();
-        let lacks = fault("a", ProtocolFault::Missing("orders-7".to_owned()));
-        nonsense.note("Metadata", "a", &lacks);
+        let missing_entry = fault("a", ProtocolFault::Missing("orders-7".to_owned()));
+        nonsense.note("Metadata", "a", &missing_entry);
         assert!(nonsense.reason("Metadata", "a").is_none());
     }
 }

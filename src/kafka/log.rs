@@ -16,7 +16,8 @@ pub struct LogPart {
     pub end: i64,
     /// No transaction is open before this offset. Only earlier records are returned.
     pub stable: i64,
-    /// The log doesn't continue at the position that was read from: it was truncated, and has other records from here on.
+    /// The log doesn't continue at the position that was read from: it was truncated, and has other records from here
+    /// on.
     pub diverges: Option<LogPosition>,
     /// Transactions in this part that were aborted, in the order in which they ended.
     pub aborted: Vec<AbortedTransaction>,

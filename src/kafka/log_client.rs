@@ -1,4 +1,5 @@
-//! Reads and writes the logs of partitions. Unlike administrative calls, most of these have to reach one particular broker.
+//! Reads and writes the logs of partitions. Unlike administrative calls, most of these have to reach one particular
+//! broker.
 
 use super::client::KafkaClient;
 use super::endpoint::Target;
@@ -21,7 +22,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 /// Partitions in one `ListOffsets` request.
-const PARTITIONS: usize = 2_000;
+const PARTITIONS_PER_REQUEST: usize = 2_000;
 
 /// An offset or an error for each partition.
 pub type Offsets = BTreeMap<TopicPartition, Result<i64, BrokerError>>;
@@ -107,6 +108,7 @@ impl KafkaClient {
     pub async fn fetch_one(&self, log: &Log, offset: i64, most: usize) -> Result<LogPart, KafkaError> {
         let from = vec![log.from(LogPosition::at(offset))];
         let parts = self.fetch(log.leader.id, from, most, Duration::ZERO).await?;
+
         let (_, part) = parts
             .into_iter()
             .next()
@@ -161,13 +163,14 @@ impl KafkaClient {
         partitions: &[TopicPartition],
     ) -> Vec<(TopicPartition, Result<i64, KafkaError>)> {
         let mut all = Vec::new();
-        for batch in partitions.chunks(PARTITIONS) {
+        for batch in partitions.chunks(PARTITIONS_PER_REQUEST) {
             let api = LogOffsets {
                 edge,
                 partitions: batch.to_vec(),
                 timeout_ms: self.broker_timeout_ms(),
             };
             let mut answer = self.caller.call(Target::Node(leader), api).await;
+
             for id in batch {
                 let offset = match answer.as_mut().map(|offsets| offsets.remove(id)) {
                     Ok(Some(offset)) => offset.map_err(|error| KafkaError::rejected("ListOffsets", leader, error)),
@@ -188,26 +191,31 @@ impl KafkaClient {
 
     /// The offsets that each of these partitions has, or an error.
     pub async fn log_ranges(&self, leaders: &ByLeader) -> BTreeMap<TopicPartition, Result<LogRange, KafkaError>> {
-        let both = (
+        let (starts, ends) = futures::future::join(
             self.log_offsets(Edge::Start, leaders),
             self.log_offsets(Edge::End, leaders),
-        );
-        let (starts, ends) = futures::future::join(both.0, both.1).await;
-        let ranges = starts.into_iter().zip(ends.into_values()).map(|((id, start), end)| {
-            let range = |start: i64| {
-                end.map(|end| LogRange {
+        )
+        .await;
+
+        // Both maps have an entry for each partition, so they are in the same order.
+        let mut ranges = BTreeMap::new();
+        for ((id, start), end) in starts.into_iter().zip(ends.into_values()) {
+            let range = match (start, end) {
+                (Ok(start), Ok(end)) => Ok(LogRange {
                     start,
                     end: end.max(start),
-                })
+                }),
+                (Err(error), _) | (_, Err(error)) => Err(error),
             };
-            (id, start.and_then(range))
-        });
-        ranges.collect()
+            ranges.insert(id, range);
+        }
+        ranges
     }
 
     /// The first partition of a topic; `None` if there's no such topic.
     pub async fn first_log(&self, topic: &str) -> Result<Option<Log>, KafkaError> {
         let mut layout = self.layout(Some(vec![topic.to_owned()])).await?;
+
         let failed = |error| KafkaError::Broker {
             api: "Metadata",
             address: format!("the cluster for topic {topic}"),
@@ -218,6 +226,7 @@ impl KafkaClient {
             Some(error) => return Err(failed(error)),
             None => {}
         }
+
         let found = layout
             .topics
             .get(topic)
@@ -230,12 +239,13 @@ impl KafkaClient {
         }))
     }
 
-    /// The last record of a topic with one partition, or the last one before an offset. `None` if there's no such topic or
-    /// record.
+    /// The last record of a topic with one partition, or the last one before an offset. `None` if there's no such topic
+    /// or record.
     pub async fn value_before(&self, topic: &str, end: Option<i64>) -> Result<Option<Value>, KafkaError> {
         let Some(log) = self.first_log(topic).await? else {
             return Ok(None);
         };
+
         let end = match end {
             Some(end) => end,
             None => self.log_offset(Edge::End, &log).await?,
@@ -243,32 +253,35 @@ impl KafkaClient {
         if end <= 0 {
             return Ok(None);
         }
-        let (offset, mut bytes) = (end - 1, None);
+
+        let offset = end - 1;
         let part = self.fetch_one(&log, offset, 1).await?;
+
+        let mut bytes = None;
         let read = CommittedBatches::of(&part).next().map(|batch| {
             batch?.each_record(offset, LARGEST, |record| {
                 bytes = record.value().map(Bytes::copy_from_slice);
                 ControlFlow::Break(())
             })
         });
-        let bytes = bytes.filter(|_| read.is_some_and(|read| read.is_ok()));
-        let bytes = bytes.ok_or_else(|| KafkaError::missing("Fetch", &topic))?;
-        Ok(Some(Value { offset, bytes }))
+
+        match (read, bytes) {
+            (Some(Ok(_)), Some(bytes)) => Ok(Some(Value { offset, bytes })),
+            _ => Err(KafkaError::missing("Fetch", &topic)),
+        }
     }
 
     /// Writes a record to a topic with one partition, and returns its offset.
     pub async fn append(&self, topic: &str, value: &[u8], origin: Option<Origin>) -> Result<i64, KafkaError> {
-        self.append_batch(
-            topic,
-            Batch::of_value(value, Timestamp::now().as_millisecond()).encode(origin),
-        )
-        .await
+        let batch = Batch::of_value(value, Timestamp::now().as_millisecond()).encode(origin);
+        self.append_batch(topic, batch).await
     }
 
     /// The same for an encoded batch.
     pub async fn append_batch(&self, topic: &str, batch: Bytes) -> Result<i64, KafkaError> {
         let log = self.first_log(topic).await?;
         let log = log.ok_or_else(|| KafkaError::missing("Metadata", &topic))?;
+
         let written = self.produce(log.leader.id, vec![(log.partition, batch)], None).await?;
         let offset = written.into_values().next();
         let offset = offset.ok_or_else(|| KafkaError::missing("Produce", &topic))?;

@@ -1,7 +1,8 @@
 //! The Kafka admin client: sends typed admin requests to a Kafka cluster over mutual TLS.
 //!
-//! Callers pass the address of each node and, separately, the host name that its certificate must contain, so the client
-//! does not depend on DNS. It knows nothing about Kubernetes and makes no decisions: callers interpret the responses.
+//! Callers pass the address of each node and, separately, the host name that its certificate must contain, so the
+//! client does not depend on DNS. It knows nothing about Kubernetes and makes no decisions: callers interpret the
+//! responses.
 
 pub mod acls;
 pub mod admin;

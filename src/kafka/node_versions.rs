@@ -25,7 +25,9 @@ impl NodeVersions {
         let (min, max) = self.ranges.get(&R::KEY)?;
         let ours = <R as Message>::VERSIONS;
         let best = ours.max.min(*max).min(newest);
-        (best >= ours.min && best >= *min && is_flexible::<R>(best)).then_some(best)
+
+        let is_supported_by_both = best >= ours.min && best >= *min;
+        (is_supported_by_both && is_flexible::<R>(best)).then_some(best)
     }
 }
 

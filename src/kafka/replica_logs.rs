@@ -31,7 +31,9 @@ impl KafkaClient {
                         logs.entry(id).or_default().insert(broker, log);
                     }
                 }
-                Err(error) => drop(errors.insert(broker, error)),
+                Err(error) => {
+                    errors.insert(broker, error);
+                }
             }
         }
         (logs, errors)
@@ -46,6 +48,7 @@ impl KafkaClient {
             .iter()
             .filter(|partition| partition.replicas.contains(&broker) && !partition.offline.contains(&broker));
         let ids: Vec<TopicPartition> = online.clone().map(PartitionState::id).collect();
+
         let ends = self.list_ends(broker, OffsetQuery::LogEnd, &ids).await?;
         if ends.is_empty() {
             return Ok(BTreeMap::new());
@@ -68,13 +71,8 @@ impl KafkaClient {
                 epoch: newest.get(&id)?.epoch,
                 offset: ends.get(&id)?.offset,
             };
-            Some((
-                id,
-                ReplicaLog {
-                    end,
-                    high_watermark: part.ok()?.end,
-                },
-            ))
+            let high_watermark = part.ok()?.end;
+            Some((id, ReplicaLog { end, high_watermark }))
         });
         Ok(logs.collect())
     }

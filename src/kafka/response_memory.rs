@@ -10,12 +10,12 @@ use std::time::Duration;
 use tokio::sync::{Mutex, MutexGuard, OwnedSemaphorePermit, Semaphore};
 
 /// Responses up to this size, in bytes, do not count.
-const SMALL: usize = 64 * 1024;
+const MAX_SMALL_RESPONSE_BYTES: usize = 64 * 1024;
 /// Two of the largest responses, in bytes. Decoding one takes up to 100 MiB more, which leaves half of the operator's
 /// 256 MiB.
-const TOTAL: usize = 2 * LARGEST;
+const TOTAL_BYTES: usize = 2 * LARGEST;
 
-static SHARED: LazyLock<Arc<ResponseBudget>> = LazyLock::new(|| Arc::new(ResponseBudget::new(TOTAL)));
+static SHARED: LazyLock<Arc<ResponseBudget>> = LazyLock::new(|| Arc::new(ResponseBudget::new(TOTAL_BYTES)));
 
 /// The memory for large responses, and the lock that lets only one of them be decoded at a time.
 #[derive(Debug)]
@@ -42,17 +42,18 @@ impl ResponseBudget {
 
     /// Waits for memory for a response of `size` bytes; `None` if there was none within `timeout`.
     pub(super) async fn place(&self, size: usize, timeout: Duration) -> Option<Permit> {
-        if size <= SMALL {
+        if size <= MAX_SMALL_RESPONSE_BYTES {
             return Some(Permit(None));
         }
+
         let wanted = Arc::clone(&self.bytes).acquire_many_owned(u32::try_from(size).ok()?);
-        let place = tokio::time::timeout(timeout, wanted).await.ok()?.ok()?;
-        Some(Permit(Some(place)))
+        let permit = tokio::time::timeout(timeout, wanted).await.ok()?.ok()?;
+        Some(Permit(Some(permit)))
     }
 
     /// Waits until no other large response is being decoded, because decoding takes many times the size of a response.
     pub(super) async fn decode_lock(&self, answer: &Bytes) -> Option<MutexGuard<'_, ()>> {
-        if answer.len() <= SMALL {
+        if answer.len() <= MAX_SMALL_RESPONSE_BYTES {
             return None;
         }
         Some(self.reading.lock().await)
@@ -64,14 +65,17 @@ impl Permit {
     pub(super) fn hold(self, answer: BytesMut) -> Bytes {
         match self.0 {
             None => answer.freeze(),
-            Some(place) => Bytes::from_owner(ResponseBytes { answer, _place: place }),
+            Some(permit) => Bytes::from_owner(ResponseBytes {
+                answer,
+                _permit: permit,
+            }),
         }
     }
 }
 
 struct ResponseBytes {
     answer: BytesMut,
-    _place: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 impl AsRef<[u8]> for ResponseBytes {

@@ -16,10 +16,10 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 /// Versions of the two requests since Kafka 2.5. Later ones don't exist.
-const HANDSHAKE: i16 = 1;
-const AUTHENTICATE: i16 = 2;
+const HANDSHAKE_VERSION: i16 = 1;
+const AUTHENTICATE_VERSION: i16 = 2;
 /// More iterations than any server uses. A hostile server could ask for billions.
-const MOST_ITERATIONS: u32 = 1_000_000;
+const MAX_ITERATIONS: u32 = 1_000_000;
 
 /// What a client logs in with.
 #[derive(Clone, Debug)]
@@ -53,21 +53,23 @@ impl Login {
     }
 }
 
-/// Logs in on a new connection, and returns how long the login lasts if the server limits that. If the server rejects the
-/// credentials, the error contains its message.
+/// Logs in on a new connection, and returns how long the login lasts if the server limits that. If the server rejects
+/// the credentials, the error contains its message.
 pub(super) async fn log_in(connection: &Connection, login: &Login) -> Result<Option<Duration>, KafkaError> {
     let api = "SaslHandshake";
     let request = SaslHandshakeRequest::default().with_mechanism(StrBytes::from_static_str(login.mechanism()));
-    let body = connection.exchange(api, &request, HANDSHAKE).await?;
-    let response = answer::read::<SaslHandshakeRequest>(body, HANDSHAKE)
+    let body = connection.exchange(api, &request, HANDSHAKE_VERSION).await?;
+    let response = answer::read::<SaslHandshakeRequest>(body, HANDSHAKE_VERSION)
         .ok_or_else(|| connection.fault(api, ProtocolFault::Undecodable))?;
+
     let offered: Vec<&str> = response.mechanisms.iter().map(StrBytes::as_str).collect();
     let message = format!("the server offers {}, not {}", offered.join(", "), login.mechanism());
     checked(connection, api, response.error_code, Some(&message))?;
-    let last = match login {
+
+    let last_response = match login {
         Login::Plain { user, password } => {
-            let words = [b"\0", user.as_bytes(), b"\0", password.expose()].concat();
-            send(connection, words).await?
+            let auth_bytes = [b"\0", user.as_bytes(), b"\0", password.expose()].concat();
+            send(connection, auth_bytes).await?
         }
         Login::Token { token, extensions } => with_token(connection, token, extensions).await?,
         Login::Scram {
@@ -76,7 +78,8 @@ pub(super) async fn log_in(connection: &Connection, login: &Login) -> Result<Opt
             password,
         } => with_scram(connection, *mechanism, user, password).await?,
     };
-    let lifetime = u64::try_from(last.session_lifetime_ms).ok();
+
+    let lifetime = u64::try_from(last_response.session_lifetime_ms).ok();
     Ok(lifetime.filter(|millis| *millis > 0).map(Duration::from_millis))
 }
 
@@ -88,7 +91,7 @@ async fn with_token(
 ) -> Result<SaslAuthenticateResponse, KafkaError> {
     let extensions = extensions.iter().map(|(name, value)| format!("{name}={value}\x01"));
     let extensions: String = extensions.collect();
-    let words = [
+    let auth_bytes = [
         b"n,,\x01auth=Bearer ",
         token.expose(),
         b"\x01",
@@ -96,28 +99,24 @@ async fn with_token(
         b"\x01",
     ]
     .concat();
-    let response = send(connection, words).await?;
+
+    let response = send(connection, auth_bytes).await?;
     if !response.auth_bytes.is_empty() {
-        let (code, why) = (
-            ErrorCode::SASL_AUTHENTICATION_FAILED,
-            String::from_utf8_lossy(&response.auth_bytes),
-        );
-        checked(
-            connection,
-            "SaslAuthenticate",
-            code.0,
-            Some(&format!("the token is rejected: {why:.300}")),
-        )?;
+        let why = String::from_utf8_lossy(&response.auth_bytes);
+        let message = format!("the token is rejected: {why:.300}");
+        let code = ErrorCode::SASL_AUTHENTICATION_FAILED;
+        checked(connection, "SaslAuthenticate", code.0, Some(&message))?;
     }
     Ok(response)
 }
 
-async fn send(connection: &Connection, words: Vec<u8>) -> Result<SaslAuthenticateResponse, KafkaError> {
+async fn send(connection: &Connection, auth_bytes: Vec<u8>) -> Result<SaslAuthenticateResponse, KafkaError> {
     let api = "SaslAuthenticate";
-    let request = SaslAuthenticateRequest::default().with_auth_bytes(words.into());
-    let body = connection.exchange(api, &request, AUTHENTICATE).await?;
-    let response = answer::read::<SaslAuthenticateRequest>(body, AUTHENTICATE)
+    let request = SaslAuthenticateRequest::default().with_auth_bytes(auth_bytes.into());
+    let body = connection.exchange(api, &request, AUTHENTICATE_VERSION).await?;
+    let response = answer::read::<SaslAuthenticateRequest>(body, AUTHENTICATE_VERSION)
         .ok_or_else(|| connection.fault(api, ProtocolFault::Undecodable))?;
+
     let message = response.error_message.as_ref().map(StrBytes::as_str);
     checked(connection, api, response.error_code, message)?;
     Ok(response)
@@ -139,19 +138,22 @@ async fn with_scram(
     password: &Secret,
 ) -> Result<SaslAuthenticateResponse, KafkaError> {
     let unreadable = || connection.fault("SaslAuthenticate", ProtocolFault::Undecodable);
+
     let mut random = [0_u8; 24];
     rand::fill(&mut random).map_err(|_| unreadable())?;
-    let first = ScramExchange::begin(user, &STANDARD.encode(random));
-    let challenge = send(connection, format!("n,,{}", first.bare).into_bytes()).await?;
+    let exchange = ScramExchange::begin(user, &STANDARD.encode(random));
+    let challenge = send(connection, format!("n,,{}", exchange.bare).into_bytes()).await?;
+
     let challenge = std::str::from_utf8(&challenge.auth_bytes).map_err(|_| unreadable())?;
-    let answer = first.answer(challenge, mechanism, password).ok_or_else(unreadable)?;
+    let answer = exchange.answer(challenge, mechanism, password).ok_or_else(unreadable)?;
     let proof = send(connection, answer.text.into_bytes()).await?;
-    let given = proof
+
+    let server_signature = proof
         .auth_bytes
         .strip_prefix(b"v=")
         .and_then(|text| STANDARD.decode(text).ok());
-    let given = given.ok_or_else(unreadable)?;
-    constant_time::verify_slices_are_equal(&given, &answer.expected).map_err(|_| unreadable())?;
+    let server_signature = server_signature.ok_or_else(unreadable)?;
+    constant_time::verify_slices_are_equal(&server_signature, &answer.expected).map_err(|_| unreadable())?;
     Ok(proof)
 }
 
@@ -181,28 +183,35 @@ impl ScramExchange {
         let nonce = part("r=").filter(|nonce| nonce.starts_with(&self.nonce))?;
         let salt = STANDARD.decode(part("s=")?).ok()?;
         let iterations = part("i=")?.parse::<NonZeroU32>().ok()?;
-        let salted =
-            (iterations.get() <= MOST_ITERATIONS).then(|| scram::salted(mechanism, password, &salt, iterations))?;
-        let end = format!("c=biws,r={nonce}");
-        let all = format!("{},{challenge},{end}", self.bare);
-        let (with, hash) = match mechanism {
+        if iterations.get() > MAX_ITERATIONS {
+            return None;
+        }
+
+        let salted = scram::salted(mechanism, password, &salt, iterations);
+        // `biws` is the GS2 header `n,,` in base64.
+        let without_proof = format!("c=biws,r={nonce}");
+        let auth_message = format!("{},{challenge},{without_proof}", self.bare);
+
+        let (algorithm, hash) = match mechanism {
             ScramMechanism::Sha256 => (hmac::HMAC_SHA256, &digest::SHA256),
             ScramMechanism::Sha512 => (hmac::HMAC_SHA512, &digest::SHA512),
         };
-        let sign = |key: &[u8], text: &[u8]| hmac::sign(&hmac::Key::new(with, key), text);
-        let key = sign(salted.expose(), b"Client Key");
-        let stored = digest::digest(hash, key.as_ref());
-        let signature = sign(stored.as_ref(), all.as_bytes());
-        let proof: Vec<u8> = key
+        let sign = |key: &[u8], text: &[u8]| hmac::sign(&hmac::Key::new(algorithm, key), text);
+
+        let client_key = sign(salted.expose(), b"Client Key");
+        let stored_key = digest::digest(hash, client_key.as_ref());
+        let signature = sign(stored_key.as_ref(), auth_message.as_bytes());
+        let proof: Vec<u8> = client_key
             .as_ref()
             .iter()
             .zip(signature.as_ref())
-            .map(|(one, other)| one ^ other)
+            .map(|(key_byte, signature_byte)| key_byte ^ signature_byte)
             .collect();
-        let server = sign(salted.expose(), b"Server Key");
+
+        let server_key = sign(salted.expose(), b"Server Key");
         Some(ScramAnswer {
-            text: format!("{end},p={}", STANDARD.encode(proof)),
-            expected: sign(server.as_ref(), all.as_bytes()).as_ref().to_vec(),
+            text: format!("{without_proof},p={}", STANDARD.encode(proof)),
+            expected: sign(server_key.as_ref(), auth_message.as_bytes()).as_ref().to_vec(),
         })
     }
 }
@@ -224,12 +233,13 @@ mod tests {
             .answer("r=abcdef,s=c2FsdA==,i=4096", ScramMechanism::Sha512, &password)
             .unwrap();
         assert_eq!(answer.text, format!("c=biws,r=abcdef,p={PROOF}"));
-        let refused = [
+
+        let rejected = [
             "r=other,s=c2FsdA==,i=4096",
             "r=abcdef,i=4096",
             "r=abcdef,s=c2FsdA==,i=2000000000",
         ];
-        for challenge in refused {
+        for challenge in rejected {
             assert!(
                 exchange.answer(challenge, ScramMechanism::Sha512, &password).is_none(),
                 "{challenge}"

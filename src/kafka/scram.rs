@@ -42,6 +42,7 @@ pub fn credential(
     let checked = NonZeroU32::new(iterations).filter(|count| ITERATIONS.contains(&count.get()));
     let rounds = checked.ok_or(ScramError::Iterations(iterations))?;
     let wire_iterations = i32::try_from(iterations).map_err(|_| ScramError::Iterations(iterations))?;
+
     Ok(ScramUpsert {
         user: user.to_owned(),
         mechanism,
@@ -57,6 +58,7 @@ pub(super) fn salted(mechanism: ScramMechanism, password: &Secret, salt: &[u8], 
         ScramMechanism::Sha256 => (pbkdf2::PBKDF2_HMAC_SHA256, SHA256_LENGTH),
         ScramMechanism::Sha512 => (pbkdf2::PBKDF2_HMAC_SHA512, SHA512_LENGTH),
     };
+
     let mut key = vec![0; length];
     pbkdf2::derive(algorithm, iterations, salt, password.expose(), &mut key);
     Secret::new(key)
@@ -84,6 +86,7 @@ mod tests {
             ("password", "salt", 1, EXPECTED_1),
             ("pencil", "W22ZaJ0SNY7soEsUEjb6gQ", 4096, EXPECTED_2),
         ];
+
         for (password, salt, iterations, expected) in cases {
             let rounds = NonZeroU32::new(iterations).unwrap();
             assert_eq!(
@@ -98,14 +101,14 @@ mod tests {
     #[test]
     fn salted_password_is_pbkdf2_with_hmac_sha256() {
         let rounds = NonZeroU32::new(4096).unwrap();
-        let made = salted(
+        let salted_password = salted(
             ScramMechanism::Sha256,
             &Secret::new("pencil"),
             b"W22ZaJ0SNY7soEsUEjb6gQ",
             rounds,
         );
         assert_eq!(
-            hex(made.expose()),
+            hex(salted_password.expose()),
             "c72e6ddcca22959393c8c5dc14bf7dddb47f57e8b0590e727cc58c66e3067af0"
         );
     }
@@ -121,9 +124,11 @@ mod tests {
                 count,
             )
         };
+
         for count in [0, 1, 4095, 16385, u32::MAX] {
             assert_eq!(attempt(count), Err(ScramError::Iterations(count)));
         }
+
         for count in [4096, 16384] {
             let upsert = attempt(count).unwrap();
             assert_eq!(upsert.iterations, i32::try_from(count).unwrap());
@@ -133,7 +138,9 @@ mod tests {
 
     #[test]
     fn salts_differ() {
-        let (first, second) = (random_salt().unwrap(), random_salt().unwrap());
+        let first = random_salt().unwrap();
+        let second = random_salt().unwrap();
+
         assert_eq!(first.len(), 32);
         assert_ne!(first, second);
     }

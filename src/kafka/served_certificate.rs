@@ -14,20 +14,25 @@ use tokio_rustls::TlsConnector;
 
 /// The server's own certificate in DER; `None` if the server did not present one within `limit`.
 pub async fn certificate(dialer: &dyn Dialer, address: &str, limit: Duration) -> Option<Vec<u8>> {
-    let seen = Arc::new(CertificateRecorder::default());
+    let recorder = Arc::new(CertificateRecorder::default());
     // A server that requires a client certificate ends the handshake after it has presented its own, so the handshake's
     // result does not matter.
-    let _ = timeout(limit, handshake(dialer, address, Arc::clone(&seen))).await;
-    seen.certificate.lock().unwrap_or_else(PoisonError::into_inner).take()
+    let _ = timeout(limit, handshake(dialer, address, Arc::clone(&recorder))).await;
+    recorder
+        .certificate
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .take()
 }
 
-async fn handshake(dialer: &dyn Dialer, address: &str, seen: Arc<CertificateRecorder>) -> Option<()> {
-    let config = ClientConfig::builder_with_provider(Arc::clone(&seen.provider))
+async fn handshake(dialer: &dyn Dialer, address: &str, recorder: Arc<CertificateRecorder>) -> Option<()> {
+    let config = ClientConfig::builder_with_provider(Arc::clone(&recorder.provider))
         .with_safe_default_protocol_versions()
         .ok()?
         .dangerous()
-        .with_custom_certificate_verifier(seen)
+        .with_custom_certificate_verifier(recorder)
         .with_no_client_auth();
+
     let tcp = dialer.dial(address).await.ok()?;
     let name = ServerName::try_from("kafka").ok()?;
     TlsConnector::from(Arc::new(config)).connect(name, tcp).await.ok()?;
@@ -52,7 +57,7 @@ impl Default for CertificateRecorder {
 
 impl CertificateRecorder {
     /// Stores the certificate if the server has its private key.
-    fn proven(
+    fn record_if_proven(
         &self,
         certificate: &CertificateDer<'_>,
         verdict: Result<HandshakeSignatureValid, Error>,
@@ -83,10 +88,8 @@ impl ServerCertVerifier for CertificateRecorder {
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
-        self.proven(
-            certificate,
-            verify_tls12_signature(message, certificate, signed, algorithms),
-        )
+        let verdict = verify_tls12_signature(message, certificate, signed, algorithms);
+        self.record_if_proven(certificate, verdict)
     }
 
     fn verify_tls13_signature(
@@ -96,10 +99,8 @@ impl ServerCertVerifier for CertificateRecorder {
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
-        self.proven(
-            certificate,
-            verify_tls13_signature(message, certificate, signed, algorithms),
-        )
+        let verdict = verify_tls13_signature(message, certificate, signed, algorithms);
+        self.record_if_proven(certificate, verdict)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -19,18 +19,18 @@ pub(super) const LARGEST: usize = 8 * MIB;
 pub(super) const PARTITIONS: usize = 1 << 17;
 /// Entries that several responses to one query may list together: three replicas of 100,000 partitions, or 40 settings
 /// of 10,000 topics.
-const LISTED: usize = 500_000;
+const MAX_LISTED_ENTRIES: usize = 500_000;
 
 /// Memory for a decoded response, and again for the values that are read from it, in bytes: 100,000 partitions with
 /// topic names of 249 characters take 50.5 MB.
 pub(super) const VIEW: usize = 50 * MIB;
 /// Approximate memory of one entry without its name, in bytes.
-const ENTRY: usize = 256;
+const MEMORY_PER_ENTRY: usize = 256;
 /// Allowed length of names, on average over the entries that contain them. Kafka limits topic names to 249 characters
 /// (`Topic.MAX_NAME_LENGTH`).
-const NAME: usize = 256;
+const MAX_AVERAGE_NAME_BYTES: usize = 256;
 /// Extra bytes for longer names, such as those of consumer groups in a few ACLs.
-const LONG_NAMES: usize = MIB;
+const EXTRA_NAME_BYTES: usize = MIB;
 
 /// The largest response to `R`, in bytes.
 pub(super) const fn largest<R: Request>() -> usize {
@@ -60,19 +60,25 @@ pub(super) const fn largest<R: Request>() -> usize {
 /// topic's name once, but every entry that is read from it gets a copy, so a long name takes few bytes and much memory.
 /// `names` has each name with the number of its entries.
 pub(super) fn check_names<'a>(names: impl Iterator<Item = (&'a StrBytes, usize)>) -> Result<usize, ProtocolFault> {
-    let (mut copies, mut entries) = (0_usize, 0_usize);
+    let mut copied_bytes = 0_usize;
+    let mut entries = 0_usize;
     for (name, times) in names {
-        copies = copies.saturating_add(name.len().saturating_mul(times));
+        copied_bytes = copied_bytes.saturating_add(name.len().saturating_mul(times));
         entries = entries.saturating_add(times);
     }
-    let memory = copies.saturating_add(entries.saturating_mul(ENTRY));
-    if memory > VIEW || copies > entries.saturating_mul(NAME).saturating_add(LONG_NAMES) {
+
+    let memory = copied_bytes.saturating_add(entries.saturating_mul(MEMORY_PER_ENTRY));
+    let allowed_bytes = entries
+        .saturating_mul(MAX_AVERAGE_NAME_BYTES)
+        .saturating_add(EXTRA_NAME_BYTES);
+    if memory > VIEW || copied_bytes > allowed_bytes {
         return Err(ProtocolFault::TooMuch { entries, memory });
     }
     Ok(entries)
 }
 
-/// Counts the entries that several responses to one query list together, e.g. pages or the responses of several brokers.
+/// Counts the entries that several responses to one query list together, e.g. pages or the responses of several
+/// brokers.
 #[derive(Debug, Default)]
 pub(crate) struct EntryCount(AtomicUsize);
 
@@ -85,8 +91,9 @@ impl EntryCount {
     pub(super) fn add(&self, entries: usize) -> Result<(), ProtocolFault> {
         let before = self.0.fetch_add(entries, Ordering::Relaxed);
         let entries = before.saturating_add(entries);
-        let memory = entries.saturating_mul(ENTRY);
-        if entries > LISTED {
+        let memory = entries.saturating_mul(MEMORY_PER_ENTRY);
+
+        if entries > MAX_LISTED_ENTRIES {
             return Err(ProtocolFault::TooMuch { entries, memory });
         }
         Ok(())

@@ -1,7 +1,8 @@
 //! Mutual TLS with Kafka: the client trusts one CA and presents one client certificate.
 //!
 //! The crypto provider is passed explicitly, so no process-wide default has to be installed. The system's trust store
-//! is never read: a broker whose certificate was signed only by a public CA is rejected, unless the caller trusts those.
+//! is never read: a broker whose certificate was signed only by a public CA is rejected, unless the caller trusts
+//! those.
 
 use std::sync::Arc;
 
@@ -60,6 +61,7 @@ impl ClientIdentity {
             what: "client key",
             source: Arc::new(source),
         })?;
+
         let mut config = trusting(&self.ca, trust)?
             .with_client_auth_cert(certificates(&self.chain, "client certificate")?, key)
             .map_err(|source| TlsError::Refused {
@@ -91,12 +93,14 @@ fn trusting(ca: &[u8], trust: Trust) -> Result<ConfigBuilder<ClientConfig, Wants
 fn roots(ca: &[u8], trust: Trust) -> Result<RootCertStore, TlsError> {
     let what = "certificate authority";
     let mut store = RootCertStore::empty();
+
     if trust == Trust::AlsoPublic {
         store.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
         if ca.is_empty() {
             return Ok(store);
         }
     }
+
     for certificate in certificates(ca, what)? {
         store
             .add(certificate)
@@ -112,6 +116,7 @@ fn certificates(text: &[u8], what: &'static str) -> Result<Vec<CertificateDer<'s
             what,
             source: Arc::new(source),
         })?;
+
     if found.is_empty() {
         Err(TlsError::Empty { what })
     } else {

@@ -28,18 +28,20 @@ impl QuorumView {
     pub fn is_caught_up(&self, replica: &ReplicaState, within_ms: i64) -> bool {
         let replicas = self.voters.iter().chain(&self.observers);
         let newest = replicas.filter_map(|replica| replica.last_caught_up_ms).max();
+
         let times = replica.last_caught_up_ms.zip(newest);
         times.is_some_and(|(last, newest)| newest - last <= within_ms)
     }
 
-    /// Those of these brokers whose metadata is old, for example because their volume has stalled. Kafka doesn't fence them,
-    /// and they keep answering with the ISRs that they knew last.
+    /// Those of these brokers whose metadata is old, for example because their volume has stalled. Kafka doesn't fence
+    /// them, and they keep answering with the ISRs that they knew last.
     pub fn with_stale_metadata(&self, brokers: impl Iterator<Item = i32>) -> BTreeSet<i32> {
         const MAX_AGE_MS: i64 = 9_000;
 
         let replicas = self.voters.iter().chain(&self.observers);
         let newest = replicas.clone().filter_map(|replica| replica.last_caught_up_ms).max();
         let limit = newest.map(|newest| newest.saturating_sub(MAX_AGE_MS));
+
         let current: BTreeSet<i32> = replicas
             .filter(|replica| replica.last_caught_up_ms >= limit)
             .map(|replica| replica.id)
@@ -60,8 +62,8 @@ impl QuorumView {
     /// Ids of the voters that are caught up, including the leader. A node whose disk was replaced is an observer under
     /// the id of its former voter. It does not count, because it has no vote.
     pub fn caught_up(&self, within_ms: i64) -> BTreeSet<i32> {
-        let near = self.voters.iter().filter(|voter| self.is_caught_up(voter, within_ms));
-        near.map(|voter| voter.id).chain(self.leader_id).collect()
+        let caught_up = self.voters.iter().filter(|voter| self.is_caught_up(voter, within_ms));
+        caught_up.map(|voter| voter.id).chain(self.leader_id).collect()
     }
 }
 
@@ -74,7 +76,8 @@ pub struct ReplicaState {
     pub log_end_offset: i64,
     /// When it last fetched, in milliseconds since the epoch on the leader's clock; `None` if unknown.
     pub last_fetch_ms: Option<i64>,
-    /// When it was last caught up with the leader, in milliseconds since the epoch on the leader's clock; `None` if unknown.
+    /// When it was last caught up with the leader, in milliseconds since the epoch on the leader's clock; `None` if
+    /// unknown.
     pub last_caught_up_ms: Option<i64>,
 }
 
@@ -118,8 +121,8 @@ pub struct PartitionState {
     pub isr: Vec<i32>,
     /// Eligible leader replicas (KIP-966); `None` if the request that was used doesn't report them.
     pub elr: Option<Vec<i32>>,
-    /// The last leader of a partition without one. Kafka elects it once no replica is eligible, whatever records it has.
-    /// It is only reported together with `elr`.
+    /// The last leader of a partition without one. Kafka elects it once no replica is eligible, whatever records it
+    /// has. It is only reported together with `elr`.
     pub last_leader: Option<i32>,
     /// Assigned brokers whose replica is offline.
     pub offline: Vec<i32>,

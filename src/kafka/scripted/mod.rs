@@ -98,6 +98,7 @@ impl Script {
             let request = R::decode(body, version).expect("a request that decodes");
             act::<R>(handler(request, nth), version, correlation_id)
         });
+
         let entry = Entry {
             versions: (ours.min, ours.max),
             header: <R as HeaderVersion>::header_version,
@@ -137,6 +138,7 @@ fn act<R: Request>(step: Step<R::Response>, version: i16, correlation_id: i32) -
         response.encode(&mut body, version).expect("a response that encodes");
         framed(&body)
     };
+
     match step {
         Step::Reply(response) => Act::Frame(Duration::ZERO, reply(&response)),
         Step::ReplyAfter(delay, response) => Act::Frame(delay, reply(&response)),
@@ -194,6 +196,7 @@ impl ScriptedBroker {
     async fn start(script: Script, tls: Option<TlsAcceptor>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let address = listener.local_addr().expect("an address");
+
         let shared = Arc::new(Shared {
             script,
             connections: AtomicUsize::new(0),
@@ -253,6 +256,7 @@ async fn greet(tcp: TcpStream, tls: Option<TlsAcceptor>, shared: Arc<Shared>) {
 async fn serve(stream: impl Stream, shared: Arc<Shared>) {
     let (mut reader, mut writer) = tokio::io::split(stream);
     let (answers, mut queue) = mpsc::unbounded_channel::<Bytes>();
+
     let writing = async {
         while let Some(frame) = queue.recv().await {
             writer.write_all(&frame).await?;
@@ -260,6 +264,7 @@ async fn serve(stream: impl Stream, shared: Arc<Shared>) {
         }
         std::io::Result::Ok(())
     };
+
     let reading = async {
         loop {
             let length = reader.read_i32().await?;
@@ -278,6 +283,7 @@ async fn serve(stream: impl Stream, shared: Arc<Shared>) {
             }
         }
     };
+
     tokio::select! {
         _ = writing => {}
         _ = reading => {}
@@ -289,10 +295,12 @@ impl Shared {
         let key = frame.clone().get_i16();
         let version = frame.slice(2..).get_i16();
         self.seen.lock().expect("no poison").push((key, version));
+
         if key == ApiVersionsRequest::KEY {
             let correlation_id = frame.slice(4..).get_i32();
             return self.api_versions(version, correlation_id);
         }
+
         let entry = self
             .script
             .entries
@@ -308,6 +316,7 @@ impl Shared {
             Greeting::Newest => <ApiVersionsRequest as Message>::VERSIONS.max,
             Greeting::OnlyVersion(version) => version,
         };
+
         let range = |(key, (min, max)): (i16, (i16, i16))| {
             ApiVersion::default()
                 .with_api_key(key)
@@ -319,6 +328,7 @@ impl Shared {
             .chain([(ApiVersionsRequest::KEY, (0, ours))])
             .map(range)
             .collect();
+
         let features = self.script.features.iter().map(|(name, level)| {
             FinalizedFeatureKey::default()
                 .with_name(StrBytes::from_string(name.clone()))
@@ -326,10 +336,12 @@ impl Shared {
                 .with_min_version_level(*level)
         });
         let response = ApiVersionsResponse::default().with_api_keys(keys);
+
         if version > ours {
             let refusal = response.with_error_code(35);
             return act::<ApiVersionsRequest>(Step::Reply(refusal), 0, correlation_id);
         }
+
         let response = response
             .with_finalized_features(features.collect())
             .with_finalized_features_epoch(7);

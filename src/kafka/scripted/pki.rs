@@ -24,6 +24,7 @@ impl TestCa {
         let mut params = CertificateParams::new(Vec::new()).expect("params");
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.distinguished_name.push(DnType::CommonName, "test authority");
+
         let pem = params.self_signed(&key).expect("self-signed").pem();
         Self {
             pem,
@@ -37,6 +38,7 @@ impl TestCa {
         let names = names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
         let mut params = CertificateParams::new(names).expect("params");
         params.distinguished_name.push(DnType::CommonName, "leaf");
+
         let certificate = params.signed_by(&key, &self.issuer).expect("signed");
         (certificate.pem(), key.serialize_pem())
     }
@@ -59,14 +61,17 @@ impl TestCa {
     /// A server for `names` that requires a client certificate signed by this CA.
     pub fn server(&self, names: &[&str]) -> Arc<ServerConfig> {
         let (chain, key) = self.leaf(names);
+
         let mut roots = RootCertStore::empty();
         roots
             .add(CertificateDer::from_pem_slice(self.pem.as_bytes()).expect("ca"))
             .expect("root");
+
         let provider = Arc::new(aws_lc_rs::default_provider());
         let clients = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider))
             .build()
             .expect("verifier");
+
         let config = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .expect("versions")
