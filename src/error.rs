@@ -37,7 +37,8 @@ pub enum ReconcileError {
         problem: String,
     },
     #[error(
-        "{kind} {namespace}/{name} exists already and isn't this resource's (its owner: {owner}): delete that object, or rename the resource"
+        "{kind} {namespace}/{name} exists already and isn't this resource's (its owner: {owner}): delete that object, \
+         or rename the resource"
     )]
     Foreign {
         kind: &'static str,
@@ -46,7 +47,8 @@ pub enum ReconcileError {
         owner: String,
     },
     #[error(
-        "{kind} {namespace}/{name} belongs to cluster {cluster} (label productionkafka.dev/cluster): give this resource or its node pool another name"
+        "{kind} {namespace}/{name} belongs to cluster {cluster} (label productionkafka.dev/cluster): give this \
+         resource or its node pool another name"
     )]
     OtherCluster {
         kind: &'static str,
@@ -115,7 +117,10 @@ pub fn in_kafka(what: &'static str) -> impl Fn(KafkaError) -> ReconcileError + C
 impl ReconcileError {
     /// Whether the API server doesn't know the kind or the object.
     pub fn is_unknown_kind(&self) -> bool {
-        matches!(self, Self::Kubernetes { source, .. } if matches!(source.as_ref(), kube::Error::Api(status) if status.code == 404))
+        let Self::Kubernetes { source, .. } = self else {
+            return false;
+        };
+        matches!(source.as_ref(), kube::Error::Api(status) if status.code == 404)
     }
 
     /// Whether the API server rejects the object as it is.
@@ -175,6 +180,7 @@ impl ReconcileError {
         {
             return format!("{text}: {}", status.message);
         }
+
         let mut source = std::error::Error::source(self);
         while let Some(cause) = source {
             let cause_text = cause.to_string();
@@ -203,6 +209,7 @@ mod tests {
             name: "orders".into(),
             source: Box::new(kube::Error::Api(Box::new(status))),
         };
+
         assert_eq!(error.chain(), "apply Service kafka/orders: no labels");
     }
 }

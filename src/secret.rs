@@ -54,13 +54,8 @@ impl SecretData {
     /// The data of a Secret object as text. Values that aren't text are empty.
     pub fn decoded(secret: &Value) -> Self {
         let text = |value| String::from_utf8(STANDARD.decode(value).unwrap_or_default()).unwrap_or_default();
-        Self(
-            Self::encoded(secret)
-                .0
-                .into_iter()
-                .map(|(key, value)| (key, text(value)))
-                .collect(),
-        )
+        let Self(encoded) = Self::encoded(secret);
+        Self(encoded.into_iter().map(|(key, value)| (key, text(value))).collect())
     }
 }
 

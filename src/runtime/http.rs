@@ -40,12 +40,14 @@ pub async fn exchange(
     largest: usize,
 ) -> io::Result<Response<Bytes>> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
+
     let response = async move {
         let response = sender.send_request(request.map(Full::new)).await;
         let (head, body) = response.map_err(io::Error::other)?.into_parts();
         let body = Limited::new(body, largest).collect().await.map_err(io::Error::other)?;
         Ok(Response::from_parts(head, body.to_bytes()))
     };
+
     // The connection must be polled while the response is read. It ends when its sender is dropped.
     tokio::join!(response, connection).0
 }

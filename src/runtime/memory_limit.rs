@@ -11,11 +11,8 @@ const FILES: [&str; 2] = [
 
 /// The limit in bytes; `None`: there is none, or it can't be read.
 pub fn read() -> Option<usize> {
-    FILES
-        .iter()
-        .find_map(|path| fs::read_to_string(path).ok())
-        .as_deref()
-        .and_then(parse)
+    let text = FILES.iter().find_map(|path| fs::read_to_string(path).ok())?;
+    parse(&text)
 }
 
 /// Version 2 writes `max` for no limit, version 1 a number near the largest that there is.

@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-/// Writes control characters and those that reorder text as `\u001b`, which means the same in a JSON string. Line breaks and
-/// tabs stay.
+/// Writes control characters and those that reorder text as `\u001b`, which means the same in a JSON string. Line
+/// breaks and tabs stay.
 pub fn text(text: &str) -> String {
     let mut printable = String::with_capacity(text.len());
     for letter in text.chars() {

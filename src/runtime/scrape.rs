@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
 /// Maximum size of a response body, in bytes.
-const LARGEST: usize = 1 << 20;
+const MAX_BODY_BYTES: usize = 1 << 20;
 
 /// The response body of `path` at `address` (`host:port`). `None` on any error, or if it isn't complete within `limit`.
 pub async fn text(address: &str, path: &str, limit: Duration) -> Option<String> {
@@ -30,9 +30,12 @@ pub async fn over(
         .header(header::HOST, address)
         .body(Bytes::new())
         .ok()?;
-    let response = exchange(stream, request, LARGEST).await.ok()?;
-    let body = (response.status() == StatusCode::OK).then(|| response.into_body())?;
-    String::from_utf8(body.to_vec()).ok()
+    let response = exchange(stream, request, MAX_BODY_BYTES).await.ok()?;
+    if response.status() != StatusCode::OK {
+        return None;
+    }
+
+    String::from_utf8(response.into_body().to_vec()).ok()
 }
 
 /// The sum of the series of a Prometheus metric whose labels (`{a="b"}`, or empty) match. `None` if there is none.
@@ -40,10 +43,8 @@ pub fn sum(text: &str, name: &str, matches: impl Fn(&str) -> bool) -> Option<f64
     let values = text.lines().filter_map(|line| {
         let rest = line.strip_prefix(name).filter(|rest| rest.starts_with(['{', ' ']))?;
         let (labels, value) = rest.rsplit_once(' ')?;
-        value
-            .parse()
-            .ok()
-            .filter(|value: &f64| value.is_finite() && matches(labels))
+        let value: f64 = value.parse().ok()?;
+        (value.is_finite() && matches(labels)).then_some(value)
     });
     values.reduce(|sum, value| sum + value)
 }
@@ -64,6 +65,7 @@ mod tests {
             stream.write_all(answer).await.unwrap();
             String::from_utf8_lossy(&request[..read]).into_owned()
         });
+
         let text = text(&address, "/metrics?x=y", Duration::from_secs(2)).await;
         assert!(server.await.unwrap().starts_with("GET /metrics?x=y HTTP/1.1\r\n"));
         text

@@ -31,9 +31,14 @@ impl Shutdown {
     /// A token that is set by the first SIGTERM (kubelet) or SIGINT (terminal). Must be called inside a tokio runtime.
     pub fn on_signals() -> std::io::Result<Self> {
         #[cfg(unix)]
-        let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+        let mut terminate = signal(SignalKind::terminate())?;
+        #[cfg(unix)]
+        let mut interrupt = signal(SignalKind::interrupt())?;
         #[cfg(windows)]
-        let (mut terminate, mut interrupt) = (tokio::signal::windows::ctrl_close()?, tokio::signal::windows::ctrl_c()?);
+        let mut terminate = tokio::signal::windows::ctrl_close()?;
+        #[cfg(windows)]
+        let mut interrupt = tokio::signal::windows::ctrl_c()?;
+
         let (trigger, token) = Self::manual();
         tokio::spawn(async move {
             let name = tokio::select! {
@@ -67,6 +72,7 @@ mod tests {
         let (trigger, token) = Shutdown::manual();
         let clone = token.clone();
         assert!(!clone.is_requested());
+
         let waiting = tokio::spawn(async move { clone.requested().await });
         trigger.request();
         waiting.await.unwrap();

@@ -33,6 +33,7 @@ pub fn install(format: LogFormat, filter: &str) -> Result<(), TelemetryError> {
         filter: filter.to_owned(),
         source,
     })?;
+
     let builder = tracing_subscriber::fmt()
         .with_env_filter(env_filter)
         .with_writer(std::io::stderr);
@@ -62,13 +63,14 @@ pub(crate) fn print_error(error: &dyn std::error::Error) {
 /// An error and its causes on one line, without repetitions.
 pub fn with_causes(error: &dyn std::error::Error) -> String {
     let causes = std::iter::successors(error.source(), |cause| cause.source()).map(ToString::to_string);
-    causes.fold(error.to_string(), |text, cause| {
-        if text.contains(&cause) {
-            text
-        } else {
-            format!("{text}: {cause}")
+
+    let mut text = error.to_string();
+    for cause in causes {
+        if !text.contains(&cause) {
+            text = format!("{text}: {cause}");
         }
-    })
+    }
+    text
 }
 
 #[cfg(test)]

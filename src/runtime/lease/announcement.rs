@@ -23,7 +23,7 @@ use tokio::time::Instant;
 /// Annotation with the name of the leader's pod.
 pub const ANNOTATION: &str = "productionkafka.dev/leader";
 /// Interval at which the leader checks the annotation again: `kubectl replace`, for example, removes it.
-const LOOK_AGAIN: Duration = Duration::from_mins(1);
+const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Result of one attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,7 +38,7 @@ pub(super) struct Announcement {
     accounts: Api<ServiceAccount>,
     leases: Api<Lease>,
     account: String,
-    named: Option<Instant>,
+    named_at: Option<Instant>,
     /// Whether the last attempt failed. A failure is logged once, until the next success.
     failed: bool,
 }
@@ -50,7 +50,7 @@ impl Announcement {
             accounts: Api::namespaced(client.clone(), &config.namespace),
             leases: Api::namespaced(client.clone(), &config.namespace),
             account: config.announced_in.clone()?,
-            named: None,
+            named_at: None,
             failed: false,
         })
     }
@@ -59,14 +59,18 @@ impl Announcement {
     /// failure isn't returned: until the next renewal tries again, the API server rejects operations that are reserved
     /// for the leader.
     pub(super) async fn keep(&mut self, config: &LeaseConfig) {
-        if self.named.is_some_and(|at| at.elapsed() < LOOK_AGAIN) {
+        if self
+            .named_at
+            .is_some_and(|named_at| named_at.elapsed() < RECHECK_INTERVAL)
+        {
             return;
         }
-        self.named = None;
-        let outcome = tokio::time::timeout(config.retry_period, Box::pin(self.tell(config))).await;
+
+        self.named_at = None;
+        let outcome = tokio::time::timeout(config.retry_period, Box::pin(self.annotate(config))).await;
         let problem = match outcome {
             Ok(Ok(AnnouncementResult::Named)) => {
-                self.named = Some(Instant::now());
+                self.named_at = Some(Instant::now());
                 self.failed = false;
                 return;
             }
@@ -74,25 +78,33 @@ impl Announcement {
             Ok(Err(error)) => error.to_string(),
             Err(_) => "no answer in time".to_owned(),
         };
-        if !std::mem::replace(&mut self.failed, true) {
+
+        if !self.failed {
+            self.failed = true;
             tracing::warn!(
                 account = self.account,
                 problem,
-                "cannot announce the leader to the admission policy: until then the API server refuses to evict or delete"
+                "cannot announce the leader to the admission policy: until then the API server refuses to evict or \
+                 delete"
             );
         }
     }
 
-    async fn tell(&self, config: &LeaseConfig) -> Result<AnnouncementResult, kube::Error> {
+    async fn annotate(&self, config: &LeaseConfig) -> Result<AnnouncementResult, kube::Error> {
         let metadata = self.accounts.get_metadata(&self.account).await?.metadata;
-        let told = metadata.annotations.as_ref().and_then(|all| all.get(ANNOTATION));
-        if told == Some(&config.identity) {
+        let announced = metadata
+            .annotations
+            .as_ref()
+            .and_then(|annotations| annotations.get(ANNOTATION));
+        if announced == Some(&config.identity) {
             return Ok(AnnouncementResult::Named);
         }
+
         let lease = self.leases.get(&config.name).await?;
         if protocol::holder(&lease) != Some(&config.identity) {
             return Ok(AnnouncementResult::NotUs);
         }
+
         let patch = json!({"metadata": {
             "resourceVersion": metadata.resource_version,
             "annotations": {ANNOTATION: config.identity},
@@ -101,6 +113,7 @@ impl Announcement {
             field_manager: Some("productionkafka".into()),
             ..PatchParams::default()
         };
+
         match self
             .accounts
             .patch_metadata(&self.account, &params, &Patch::Merge(&patch))

@@ -39,11 +39,13 @@ impl LeaseConfig {
     }
 
     pub(crate) fn check(&self) -> Result<(), LeaseError> {
-        let ordered = self.lease_duration >= self.renew_deadline + self.margin
+        let are_durations_ordered = self.lease_duration >= self.renew_deadline + self.margin
             && self.renew_deadline > self.retry_period
             && self.retry_period > Duration::ZERO;
-        let whole = self.lease_duration.subsec_nanos() == 0 && i32::try_from(self.lease_duration.as_secs()).is_ok();
-        if ordered && whole && !self.identity.is_empty() {
+        let is_whole_seconds =
+            self.lease_duration.subsec_nanos() == 0 && i32::try_from(self.lease_duration.as_secs()).is_ok();
+
+        if are_durations_ordered && is_whole_seconds && !self.identity.is_empty() {
             Ok(())
         } else {
             Err(LeaseError::Configuration)

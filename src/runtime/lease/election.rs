@@ -77,6 +77,7 @@ impl LeaderElection {
         {
             return Ok(Attempt::Leading { sent });
         }
+
         let read = self
             .api
             .get_opt(&self.config.name)
@@ -84,6 +85,7 @@ impl LeaderElection {
             .map_err(|source| self.failed("get", source))?;
         let observed_for = self.observe(read.clone());
         let step = protocol::next(read.as_ref(), observed_for, &self.config);
+
         match (step, read) {
             (Step::Wait(left), Some(record)) => Ok(Attempt::Held {
                 by: protocol::holder(&record).unwrap_or_default().to_owned(),
@@ -98,6 +100,7 @@ impl LeaderElection {
             field_manager: Some("productionkafka".into()),
             ..PostParams::default()
         };
+
         let sent = Instant::now();
         let now = jiff::Timestamp::now();
         let (verb, written) = if let Some(record) = read {
@@ -107,6 +110,7 @@ impl LeaderElection {
             let record = protocol::held(self.empty_record(), Step::Create, &self.config, now);
             ("create", self.api.create(&params, &record).await)
         };
+
         match written {
             Ok(record) => {
                 self.observe(Some(record));
@@ -121,7 +125,8 @@ impl LeaderElection {
         }
     }
 
-    /// Clears the holder if it's still this process. A failure is only logged, because the lease then expires by itself.
+    /// Clears the holder if it's still this process. A failure is only logged, because the lease then expires by
+    /// itself.
     pub(super) async fn release(self) {
         match timeout(self.config.renew_deadline / 2, self.try_release()).await {
             Ok(Ok(())) => tracing::info!("released the leader lease"),
@@ -141,6 +146,7 @@ impl LeaderElection {
             let Some(record) = read.filter(|record| protocol::holder(record) == Some(&self.config.identity)) else {
                 return Ok(());
             };
+
             let record = protocol::released(record, jiff::Timestamp::now());
             match self.api.replace(name, &PostParams::default(), &record).await {
                 Ok(_) => return Ok(()),
@@ -166,6 +172,7 @@ impl LeaderElection {
             }
             _ => now,
         };
+
         self.observed = read.map(|record| ObservedLease {
             record,
             since: unchanged_since,
@@ -183,11 +190,10 @@ impl LeaderElection {
     }
 
     fn failed(&self, verb: &'static str, source: kube::Error) -> LeaseError {
-        let (namespace, name) = (self.config.namespace.clone(), self.config.name.clone());
         LeaseError::Request {
             verb,
-            namespace,
-            name,
+            namespace: self.config.namespace.clone(),
+            name: self.config.name.clone(),
             source: Box::new(source),
         }
     }

@@ -56,6 +56,7 @@ impl LeaderElection {
                 () = shutdown.requested() => return Err(LeaseError::ShuttingDown),
                 result = attempt => result,
             };
+
             let mut pause = self.config().retry_period;
             match result {
                 Ok(Attempt::Leading { sent }) => {
@@ -73,6 +74,7 @@ impl LeaderElection {
                     tracing::warn!(error = %error, source, "cannot acquire the leader lease");
                 }
             }
+
             tokio::select! {
                 () = shutdown.requested() => return Err(LeaseError::ShuttingDown),
                 () = sleep(pause) => {}
@@ -106,6 +108,7 @@ impl Leadership {
     pub async fn hold(mut self, drained: impl Future<Output = ()> + Send) -> Outcome {
         tokio::pin!(drained);
         let retry_period = self.election.config().retry_period;
+
         loop {
             let renewal = async {
                 sleep(retry_period).await;
@@ -120,11 +123,14 @@ impl Leadership {
                 () = &mut drained => break,
                 leads = renewal => leads,
             };
+
             if !leads {
                 self.valid_until.send_replace(None);
                 return Outcome::Lost;
             }
         }
+
+        // The fence closes before the Lease is released, because the next leader starts at once.
         self.valid_until.send_replace(None);
         self.election.release().await;
         Outcome::Released
@@ -156,8 +162,6 @@ fn source(error: &LeaseError) -> Option<String> {
 }
 
 fn validity(election: &LeaderElection) -> Duration {
-    election
-        .config()
-        .lease_duration
-        .saturating_sub(election.config().margin)
+    let config = election.config();
+    config.lease_duration.saturating_sub(config.margin)
 }

@@ -27,11 +27,10 @@ pub(super) fn next(record: Option<&Lease>, observed_for: Duration, config: &Leas
     if holder == config.identity {
         return Step::Renew;
     }
+
     // The holder's own duration counts, because another version of the operator may use another one.
-    match duration(record)
-        .unwrap_or(config.lease_duration)
-        .checked_sub(observed_for)
-    {
+    let lease_duration = duration(record).unwrap_or(config.lease_duration);
+    match lease_duration.checked_sub(observed_for) {
         Some(left) if !left.is_zero() => Step::Wait(left),
         _ => Step::TakeOver,
     }
@@ -50,17 +49,21 @@ fn duration(record: &Lease) -> Option<Duration> {
 /// The Lease with this process as holder. The times are only informational; no decision reads them.
 pub(super) fn held(record: Lease, step: Step, config: &LeaseConfig, now: jiff::Timestamp) -> Lease {
     let old = record.spec.unwrap_or_default();
-    let keeps = step == Step::Renew;
-    let transitions = old.lease_transitions.unwrap_or(0);
+    let acquire_time = if step == Step::Renew {
+        old.acquire_time
+    } else {
+        Some(MicroTime(now))
+    };
+    let mut transitions = old.lease_transitions.unwrap_or(0);
+    if step == Step::TakeOver {
+        transitions = transitions.saturating_add(1);
+    }
+
     let spec = LeaseSpec {
-        acquire_time: if keeps { old.acquire_time } else { Some(MicroTime(now)) },
+        acquire_time,
         holder_identity: Some(config.identity.clone()),
         lease_duration_seconds: i32::try_from(config.lease_duration.as_secs()).ok(),
-        lease_transitions: Some(if step == Step::TakeOver {
-            transitions.saturating_add(1)
-        } else {
-            transitions
-        }),
+        lease_transitions: Some(transitions),
         renew_time: Some(MicroTime(now)),
         ..old
     };
@@ -167,6 +170,7 @@ mod tests {
                 Step::Wait(secs(1)),
             ),
         ];
+
         for (case, record, observed_for, expected) in table {
             assert_eq!(next(record.as_ref(), observed_for, &config()), expected, "{case}");
         }
@@ -191,6 +195,7 @@ mod tests {
             (Some(now), Some(now))
         );
         assert_eq!(taken.preferred_holder.as_deref(), Some("kept"));
+
         let later = now + jiff::SignedDuration::from_secs(2);
         let record = Lease {
             spec: Some(taken),
@@ -205,6 +210,7 @@ mod tests {
             ),
             (Some(now), Some(later))
         );
+
         let released = released(record, later);
         assert_eq!(holder(&released), None);
         assert_eq!(next(Some(&released), Duration::ZERO, &config()), Step::TakeOver);

@@ -22,26 +22,26 @@ pub struct BackupGauges {
 }
 
 pub const GAUGES: [Row<BackupGauges>; 6] = [
-    ("backup_ready", "1 if the KafkaBackup is ready", |it| it.ready),
+    ("backup_ready", "1 if the KafkaBackup is ready", |backup| backup.ready),
     (
         "backup_complete_until_timestamp_seconds",
         "Everything before this time is in the bucket (status.completeUntil)",
-        |it| it.complete_until,
+        |backup| backup.complete_until,
     ),
     (
         "backup_verified_timestamp_seconds",
         "When samples of the objects were last read back and found intact",
-        |it| it.verified,
+        |backup| backup.verified,
     ),
     (
         "backup_last_loss_timestamp_seconds",
         "When the backup last found that records are missing",
-        |it| it.last_loss,
+        |backup| backup.last_loss,
     ),
-    ("backup_bytes", "Size of the saved records", |it| it.bytes),
+    ("backup_bytes", "Size of the saved records", |backup| backup.bytes),
     (
         "backup_interval_seconds",
         "Time between two checkpoints (spec.interval)",
-        |it| it.interval,
+        |backup| backup.interval,
     ),
 ];

@@ -276,6 +276,7 @@ impl ClusterMetrics {
     pub(super) fn register(registry: &mut Registry) -> Self {
         let cause = Family::default();
         registry.register("cluster_cause", "1 for the cause of status.nextAction", cause.clone());
+
         let gauges = GAUGES.iter().map(|(name, help, read)| {
             let family = Family::<ClusterLabels, Gauge>::default();
             registry.register(*name, *help, family.clone());
@@ -290,6 +291,7 @@ impl ClusterMetrics {
 
     pub(super) fn set(&self, cluster: &ClusterLabels, report: &ClusterReport) {
         self.set_cause(cluster, report.cause.as_ref());
+
         for (family, read) in &self.gauges {
             match read(report) {
                 Some(value) => {
@@ -313,8 +315,11 @@ impl ClusterMetrics {
                 ("cause", cause),
             ]
         };
+
         let mut causes = self.causes.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(former) = causes.remove(cluster).filter(|former| Some(former) != cause) {
+        if let Some(former) = causes.remove(cluster)
+            && Some(&former) != cause
+        {
             self.cause.remove(&labels(former));
         }
         if let Some(cause) = cause {

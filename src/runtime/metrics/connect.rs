@@ -32,14 +32,16 @@ pub struct ConnectorGauges {
 }
 
 pub const OF_CONNECT: [Row<ConnectGauges>; 3] = [
-    ("connect_ready", "1 if the KafkaConnect is ready", |it| it.ready),
+    ("connect_ready", "1 if the KafkaConnect is ready", |connect| {
+        connect.ready
+    }),
     (
         "connect_desired_workers",
         "Workers that the KafkaConnect should have",
-        |it| it.desired_workers,
+        |connect| connect.desired_workers,
     ),
-    ("connect_ready_workers", "Workers that handle requests", |it| {
-        it.ready_workers
+    ("connect_ready_workers", "Workers that handle requests", |connect| {
+        connect.ready_workers
     }),
 ];
 
@@ -47,17 +49,19 @@ pub const OF_CONNECTOR: [Row<ConnectorGauges>; 4] = [
     (
         "connector_ready",
         "1 if the connector and all its tasks are as the KafkaConnector says",
-        |it| it.ready,
+        |connector| connector.ready,
     ),
-    ("connector_running_tasks", "Tasks that run", |it| it.running_tasks),
+    ("connector_running_tasks", "Tasks that run", |connector| {
+        connector.running_tasks
+    }),
     (
         "connector_failed_tasks",
         "Tasks that have failed, and the connector itself if it has",
-        |it| it.failed_tasks,
+        |connector| connector.failed_tasks,
     ),
     (
         "connector_restarts",
         "How often the operator has restarted failed tasks (status.restarts)",
-        |it| it.restarts,
+        |connector| connector.restarts,
     ),
 ];

@@ -1,4 +1,5 @@
-//! Lag of consumer groups, with one gauge for each reported group. Groups that are no longer reported lose their series.
+//! Lag of consumer groups, with one gauge for each reported group. Groups that are no longer reported lose their
+//! series.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -47,22 +48,21 @@ impl LagMetrics {
             group: group.to_owned(),
         };
         let key = (cluster.namespace.clone(), cluster.name.clone());
-        let now: Vec<GroupLabels> = groups.iter().map(|(group, _)| labels(group)).collect();
+        let current: Vec<GroupLabels> = groups.iter().map(|(group, _)| labels(group)).collect();
+
         let mut named = self.named.lock().unwrap_or_else(PoisonError::into_inner);
-        for gone in named
-            .remove(&key)
-            .into_iter()
-            .flatten()
-            .filter(|one| !now.contains(one))
-        {
-            self.family.remove(&gone);
+        for former in named.remove(&key).unwrap_or_default() {
+            if !current.contains(&former) {
+                self.family.remove(&former);
+            }
         }
-        for (labels, (_, lag)) in now.iter().zip(groups) {
+
+        for (labels, (_, lag)) in current.iter().zip(groups) {
             let lag = i64::try_from(*lag).unwrap_or(i64::MAX);
             self.family.get_or_create(labels).set(lag);
         }
-        if !now.is_empty() {
-            named.insert(key, now);
+        if !current.is_empty() {
+            named.insert(key, current);
         }
     }
 }
@@ -84,9 +84,11 @@ mod tests {
                 .map(|(group, lag)| ((*group).to_owned(), *lag))
                 .collect::<Vec<_>>()
         };
+
         lags.set(&cluster("orders"), &groups(&[("a", 5), ("b", 7)]));
         lags.set(&cluster("audit"), &groups(&[("a", 1)]));
         lags.set(&cluster("orders"), &groups(&[("b", 8)]));
+
         let mut text = String::new();
         prometheus_client::encoding::text::encode(&mut text, &registry).unwrap();
         let series: Vec<&str> = text.lines().filter(|line| !line.starts_with('#')).collect();
@@ -99,6 +101,7 @@ mod tests {
             text.contains(r#"{namespace="kafka",name="audit",group="a"} 1"#),
             "{text}"
         );
+
         lags.set(&cluster("audit"), &[]);
         assert!(lags.named.lock().unwrap().len() == 1);
     }

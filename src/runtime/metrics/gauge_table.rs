@@ -28,8 +28,12 @@ impl<L: Clone + Debug + Eq + Hash + EncodeLabelSet + Send + Sync + 'static, V> G
     pub fn set(&self, labels: &L, values: &V) {
         for (family, read) in &self.0 {
             match read(values) {
-                Some(value) => drop(family.get_or_create(labels).set(value)),
-                None => drop(family.remove(labels)),
+                Some(value) => {
+                    family.get_or_create(labels).set(value);
+                }
+                None => {
+                    family.remove(labels);
+                }
             }
         }
     }

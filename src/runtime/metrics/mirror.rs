@@ -15,7 +15,8 @@ pub struct MirrorLabels {
 /// The last report of a mirror.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MirrorGauges {
-    /// Everything that was written before this time is copied, in seconds since 1970. `None` while a partition has no such time.
+    /// Everything that was written before this time is copied, in seconds since 1970. `None` while a partition has no
+    /// such time.
     pub complete_until: Option<i64>,
     /// `spec.toleratedDelay` in seconds.
     pub tolerated_delay: Option<i64>,

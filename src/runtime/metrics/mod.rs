@@ -146,6 +146,7 @@ impl Metrics {
             connectors: GaugeTable::register(&mut registry, &connect::OF_CONNECTOR),
             registry: Arc::default(),
         };
+
         metrics.register(&mut registry, version);
         Self {
             registry: Arc::new(registry),
@@ -162,6 +163,7 @@ impl Metrics {
             Unit::Seconds,
             self.reconcile_seconds.clone(),
         );
+
         registry.register(
             "kafka_requests",
             "Requests to Kafka clusters",
@@ -173,6 +175,7 @@ impl Metrics {
             Unit::Seconds,
             self.kafka_seconds.clone(),
         );
+
         registry.register("kube_writes", "Writes to the Kubernetes API", self.kube_writes.clone());
         registry.register(
             "leader",
@@ -283,6 +286,7 @@ mod tests {
         metrics.kafka_request("Metadata", "ok", Duration::from_millis(3));
         metrics.kube_write("StatefulSet", Verb::Apply);
         metrics.set_leader(true);
+
         let text = metrics.encode().unwrap();
         for line in [
             r#"productionkafka_build_info{version="1.2.3"} 1"#,
@@ -307,6 +311,7 @@ mod tests {
             offline_partitions: Some(2),
             ..ClusterReport::default()
         };
+
         metrics.set_cluster(&orders(), &known);
         let text = metrics.encode().unwrap();
         assert!(
@@ -321,6 +326,7 @@ mod tests {
             !text.contains(&format!("productionkafka_cluster_quorum_leader{labels}")),
             "{text}"
         );
+
         metrics.set_cluster(&orders(), &ClusterReport::default());
         let text = metrics.encode().unwrap();
         assert!(
@@ -345,9 +351,11 @@ mod tests {
             quorum_leader: Some(1),
             ..ClusterReport::default()
         };
+
         metrics.set_cluster(&orders(), &report);
         metrics.set_cluster(&other, &report);
         metrics.forget(&orders());
+
         let text = metrics.encode().unwrap();
         assert!(!text.contains("orders"), "{text}");
         assert!(

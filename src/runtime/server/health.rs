@@ -45,7 +45,8 @@ impl Gate {
 }
 
 impl Health {
-    /// Registers a heartbeat. Liveness fails while it's older than `max_age`, and the kubelet then restarts the container.
+    /// Registers a heartbeat. Liveness fails while it's older than `max_age`, and the kubelet then restarts the
+    /// container.
     #[must_use]
     pub fn heartbeat(&self, name: &'static str, max_age: Duration) -> Heartbeat {
         let heartbeat = Heartbeat(Arc::new(Mutex::new(Instant::now())));
@@ -80,7 +81,7 @@ impl Health {
         })
     }
 
-    fn locked<T>(&self, act: impl FnOnce(&mut Checks) -> T) -> T {
-        act(&mut self.checks.lock().unwrap_or_else(PoisonError::into_inner))
+    fn locked<T>(&self, action: impl FnOnce(&mut Checks) -> T) -> T {
+        action(&mut self.checks.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }

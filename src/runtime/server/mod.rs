@@ -40,13 +40,13 @@ pub enum ServerError {
 /// Maximum number of connections. One more closes the oldest: health checks and scrapes take only milliseconds.
 const CONNECTIONS: usize = 64;
 /// Maximum size of the request headers, in bytes.
-const HEAD: usize = 16 * 1024;
+const MAX_HEADER_BYTES: usize = 16 * 1024;
 /// Timeout for the request headers.
-const HEAD_WITHIN: Duration = Duration::from_secs(5);
+const HEADER_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum duration of a connection, including the response.
-const LIFE: Duration = Duration::from_secs(30);
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause after a failed `accept`, which usually means that there are no free file descriptors.
-const PAUSE: Duration = Duration::from_millis(100);
+const ACCEPT_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A server that is bound to its address but doesn't accept connections yet.
 #[derive(Debug)]
@@ -66,6 +66,7 @@ impl AdminServer {
         } else {
             TcpListener::bind(address).await
         };
+
         match bound {
             Ok(listener) => Ok(Self { listener }),
             Err(source) => Err(ServerError::Bind { address, source }),
@@ -86,23 +87,25 @@ impl AdminServer {
         let service = TowerToHyperService::new(routes);
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new())
-            .header_read_timeout(HEAD_WITHIN)
-            .max_buf_size(HEAD)
+            .header_read_timeout(HEADER_TIMEOUT)
+            .max_buf_size(MAX_HEADER_BYTES)
             .keep_alive(false);
-        let mut open = Open::default();
+
+        let mut open = OpenConnections::default();
         loop {
             let accepted = tokio::select! {
                 accepted = self.listener.accept() => accepted,
                 () = shutdown.requested() => return,
             };
             let Ok((stream, _)) = accepted else {
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(ACCEPT_RETRY_INTERVAL).await;
                 continue;
             };
+
             let connection = http.serve_connection(TokioIo::new(stream), service.clone());
             open.add(async move {
                 // Clients that are too slow or send invalid requests get no response.
-                let _ = tokio::time::timeout(LIFE, connection).await;
+                let _ = tokio::time::timeout(CONNECTION_TIMEOUT, connection).await;
             });
         }
     }
@@ -119,20 +122,22 @@ fn on_both_families(address: SocketAddr) -> std::io::Result<TcpListener> {
 
 /// Open connections. Dropping this closes them.
 #[derive(Default)]
-struct Open {
+struct OpenConnections {
     tasks: JoinSet<()>,
     oldest: VecDeque<AbortHandle>,
 }
 
-impl Open {
+impl OpenConnections {
     fn add(&mut self, connection: impl Future<Output = ()> + Send + 'static) {
         while self.tasks.try_join_next().is_some() {}
-        self.oldest.retain(|one| !one.is_finished());
+        self.oldest.retain(|task| !task.is_finished());
+
         if self.oldest.len() >= CONNECTIONS
             && let Some(oldest) = self.oldest.pop_front()
         {
             oldest.abort();
         }
+
         self.oldest.push_back(self.tasks.spawn(connection));
     }
 }
