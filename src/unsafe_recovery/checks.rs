@@ -34,16 +34,20 @@ impl FromStr for LogEnd {
 
     fn from_str(text: &str) -> Result<Self, Unreadable> {
         let mut words = text.split_whitespace();
-        let mut word = |name: &str| words.next()?.strip_prefix(name)?.strip_prefix('=').map(str::to_owned);
-        let mut standing = || {
-            Some(Self {
-                id: word("controller")?.parse().ok()?,
-                epoch: word("epoch")?.parse().ok()?,
-                offset: word("offset")?.parse().ok()?,
-            })
+        let mut value_of = |name: &str| {
+            let value = words.next().and_then(|word| word.strip_prefix(name)?.strip_prefix('='));
+            value.map(str::to_owned).ok_or(Unreadable)
         };
-        let standing = standing();
-        standing.filter(|_| words.next().is_none()).ok_or(Unreadable)
+
+        let log_end = Self {
+            id: value_of("controller")?.parse().map_err(|_| Unreadable)?,
+            epoch: value_of("epoch")?.parse().map_err(|_| Unreadable)?,
+            offset: value_of("offset")?.parse().map_err(|_| Unreadable)?,
+        };
+        if words.next().is_some() {
+            return Err(Unreadable);
+        }
+        Ok(log_end)
     }
 }
 
@@ -88,8 +92,8 @@ impl fmt::Display for Objection {
             Self::NotLeaderless => write!(f, "rejected: the quorum may still have a leader"),
             Self::MajorityRuns { running, majority } => write!(
                 f,
-                "{running} controllers may run and {majority} are enough: wait until they elect a leader, or delete their \
-                 pods if they are gone for good"
+                "{running} controllers may run and {majority} are enough: wait until they elect a leader, or delete \
+                 their pods if they are gone for good"
             ),
             Self::IsBroker(id) => write!(
                 f,
@@ -115,9 +119,15 @@ pub fn objections(quorum: &LostQuorum<'_>, chosen: &LogEnd) -> Vec<Objection> {
     if !quorum.leaderless {
         found.push(Objection::NotLeaderless);
     }
+
     let majority = quorum.controllers.len() / 2 + 1;
     // A controller that restarted with an empty volume has no metadata to contribute.
-    let is_blank = |id: &&i32| quorum.standing.iter().any(|one| one.id == **id && one.offset == 0);
+    let is_blank = |id: &&i32| {
+        quorum
+            .standing
+            .iter()
+            .any(|log_end| log_end.id == **id && log_end.offset == 0)
+    };
     let running = quorum
         .controllers
         .intersection(quorum.running)
@@ -126,20 +136,26 @@ pub fn objections(quorum: &LostQuorum<'_>, chosen: &LogEnd) -> Vec<Objection> {
     if running >= majority {
         found.push(Objection::MajorityRuns { running, majority });
     }
+
     found.extend(quorum.brokers.iter().copied().map(Objection::IsBroker));
-    let Some(own) = quorum.standing.iter().find(|one| one.id == chosen.id) else {
+
+    let Some(own) = quorum.standing.iter().find(|log_end| log_end.id == chosen.id) else {
         found.push(Objection::Silent(chosen.id));
         return found;
     };
     if own != chosen {
         found.push(Objection::Moved { now: *own });
     }
-    let others = quorum.standing.iter();
-    let further = others.filter(|one| (one.epoch, one.offset) > (own.epoch, own.offset));
-    found.extend(further.map(|one| Objection::Further {
-        id: one.id,
-        than: own.id,
-    }));
+
+    // Records that only another controller has would be lost. A later epoch counts before a longer log.
+    for other in quorum.standing {
+        if (other.epoch, other.offset) > (own.epoch, own.offset) {
+            found.push(Objection::Further {
+                id: other.id,
+                than: own.id,
+            });
+        }
+    }
     found
 }
 
@@ -159,14 +175,14 @@ mod tests {
 
     fn found(leaderless: bool, brokers: &[i32], running: &[i32], standing: &[LogEnd]) -> Vec<Objection> {
         let set = |ids: &[i32]| ids.iter().copied().collect::<BTreeSet<i32>>();
-        let stranded = LostQuorum {
+        let quorum = LostQuorum {
             leaderless,
             controllers: &set(&[0, 1, 2, 3, 4]),
             brokers: &set(brokers),
             running: &set(running),
             standing,
         };
-        objections(&stranded, &OWN)
+        objections(&quorum, &OWN)
     }
 
     #[test]
@@ -179,18 +195,21 @@ mod tests {
             [],
             "an older epoch has less, however long it is"
         );
+
         assert_eq!(found(false, &[], &[2], &rest), [NotLeaderless]);
         let many = MajorityRuns {
             running: 3,
             majority: 3,
         };
         assert_eq!(found(true, &[], &[1, 2, 3], &rest), [many]);
+
         let blank = [OWN, at(0, 0, 0), at(1, 0, 0)];
         assert_eq!(
             found(true, &[], &[0, 1, 2, 3], &blank),
             [],
             "those with empty disks have nothing to bring in"
         );
+
         assert_eq!(found(true, &[4], &[2], &rest), [IsBroker(4)]);
         assert_eq!(found(true, &[], &[2], &[at(3, 7, 500)]), [Silent(2)]);
         assert_eq!(found(true, &[], &[2], &[at(2, 8, 500)]), [Moved { now: at(2, 8, 500) }]);

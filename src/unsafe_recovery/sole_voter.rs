@@ -1,5 +1,6 @@
-//! Makes this controller the only voter of its quorum, after the volumes of the other controllers are lost for good and a
-//! user has requested it. Appends one record to the metadata log: the newest set of voters, reduced to this controller.
+//! Makes this controller the only voter of its quorum, after the volumes of the other controllers are lost for good and
+//! a user has requested it. Appends one record to the metadata log: the newest set of voters, reduced to this
+//! controller.
 //!
 //! A controller uses the newest set of voters in its log, whether it's committed or not (KIP-853). So it elects itself
 //! and thereby commits its whole log. Records that it never received are lost. The new record has an epoch of its own,
@@ -28,7 +29,7 @@ const PREFIX: usize = 12;
 /// Size of the rest of the batch header, up to the first record.
 const HEADER: usize = 49;
 /// Maximum batch size. Batches of the metadata log are smaller (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`, 8 MiB).
-const LARGEST: usize = 64 << 20;
+const MAX_BATCH_BYTES: usize = 64 << 20;
 
 /// Identifies this controller and the user's decision.
 pub(crate) struct Order<'a> {
@@ -72,20 +73,23 @@ pub enum SoleVoterError {
 
 pub(crate) fn append_sole_voter(order: &Order<'_>) -> Result<Outcome, SoleVoterError> {
     let segments = files(order.partition, "log")?;
-    let mut seen = LogSummary::default();
     let Some((last, earlier)) = segments.split_last() else {
         return Err(SoleVoterError::NoLog {
             path: order.partition.to_owned(),
         });
     };
+
+    let mut seen = LogSummary::default();
     for segment in earlier {
         scan(segment, &mut seen)?;
     }
-    let length = scan(last, &mut seen)?;
+    let valid_length = scan(last, &mut seen)?;
+
     let voters = match seen.voters.take() {
         Some(voters) => voters,
         None => in_snapshot(order.partition)?.ok_or(SoleVoterError::NoVoters)?,
     };
+
     let is_own = |id: i32, directory: uuid::Uuid| id == order.id && directory == order.directory;
     let own = voters
         .voters
@@ -97,22 +101,28 @@ pub(crate) fn append_sole_voter(order: &Order<'_>) -> Result<Outcome, SoleVoterE
             voters: voters.voters.iter().map(|voter| voter.voter_id.0).collect(),
         });
     };
+
     if voters.voters.len() == 1 {
         return Ok(Outcome::Already);
     }
+
+    // The decision is valid only for the log end that the user saw.
     if seen.end != order.log_end {
         return Err(SoleVoterError::Moved {
             found: seen.end,
             decided: order.log_end,
         });
     }
-    seen.epoch = 1 + seen.epoch.max(elected(order.partition)?);
+
+    // With an epoch of its own, the record can't be mistaken for another controller's record at the same offset.
+    seen.epoch = 1 + seen.epoch.max(last_election_epoch(order.partition)?);
     let record = voters.with_voters(vec![own]);
     let batch = batch(&record, &seen, order.now_ms).map_err(|message| SoleVoterError::Unreadable {
         path: last.clone(),
         message,
     })?;
-    append(last, length, &batch).map_err(|source| SoleVoterError::Io {
+
+    append(last, valid_length, &batch).map_err(|source| SoleVoterError::Io {
         path: last.clone(),
         source,
     })?;
@@ -136,13 +146,15 @@ fn files(partition: &Path, extension: &str) -> Result<Vec<PathBuf>, SoleVoterErr
     })
 }
 
-/// Epoch of the last election that this controller took part in (`quorum-state`, KIP-595). The log may have a later one.
-fn elected(partition: &Path) -> Result<i32, SoleVoterError> {
+/// Epoch of the last election that this controller took part in (`quorum-state`, KIP-595). The log may have a later
+/// one.
+fn last_election_epoch(partition: &Path) -> Result<i32, SoleVoterError> {
     let path = partition.join("quorum-state");
     let text = fs::read_to_string(&path).map_err(|source| SoleVoterError::Io {
         path: path.clone(),
         source,
     })?;
+
     let state: Option<serde_json::Value> = serde_json::from_str(&text).ok();
     let epoch = state.and_then(|state| i32::try_from(state.get("leaderEpoch")?.as_i64()?).ok());
     epoch.ok_or_else(|| SoleVoterError::Unreadable {
@@ -179,13 +191,15 @@ fn scan(path: &Path, seen: &mut LogSummary) -> Result<u64, SoleVoterError> {
     };
     let mut reader = BufReader::new(File::open(path).map_err(io)?);
     let mut length = 0;
-    while let Some(batch) = next(&mut reader).map_err(io)? {
+
+    while let Some(batch) = next_batch(&mut reader).map_err(io)? {
         let Some(header) = Header::read(&batch) else { break };
         if header.control
             && let Some(voters) = voters(batch.clone())
         {
             seen.voters = Some(voters);
         }
+
         seen.end = header.last_offset + 1;
         seen.epoch = header.epoch;
         length += batch.len() as u64;
@@ -194,17 +208,19 @@ fn scan(path: &Path, seen: &mut LogSummary) -> Result<u64, SoleVoterError> {
 }
 
 /// Bytes of the next batch; `None` at the end of the file, or if the next batch is incomplete.
-fn next(reader: &mut impl Read) -> io::Result<Option<Bytes>> {
+fn next_batch(reader: &mut impl Read) -> io::Result<Option<Bytes>> {
     let mut batch = vec![0; PREFIX];
     if !fill(reader, &mut batch)? {
         return Ok(None);
     }
+
     let length = batch
         .get(8..PREFIX)
         .and_then(|mut bytes| usize::try_from(bytes.try_get_i32().ok()?).ok());
-    let Some(length) = length.filter(|length| (HEADER..LARGEST).contains(length)) else {
+    let Some(length) = length.filter(|length| (HEADER..MAX_BATCH_BYTES).contains(length)) else {
         return Ok(None);
     };
+
     let mut rest = vec![0; length];
     if !fill(reader, &mut rest)? {
         return Ok(None);
@@ -246,8 +262,9 @@ fn voters(mut batch: Bytes) -> Option<VotersRecord> {
     let records = RecordBatchDecoder::decode(&mut batch).ok()?.records;
     let found = records.into_iter().rev().find_map(|record| {
         let mut key = record.key?;
-        let (_version, kind) = (key.try_get_i16().ok()?, key.try_get_i16().ok()?);
-        record.value.filter(|_| kind == KRAFT_VOTERS)
+        let _version = key.try_get_i16().ok()?;
+        let kind = key.try_get_i16().ok()?;
+        if kind == KRAFT_VOTERS { record.value } else { None }
     });
     VotersRecord::decode(&mut found?, 0).ok()
 }
@@ -256,8 +273,10 @@ fn batch(voters: &VotersRecord, seen: &LogSummary, now_ms: i64) -> Result<BytesM
     let mut key = BytesMut::new();
     key.put_i16(0);
     key.put_i16(KRAFT_VOTERS);
+
     let mut value = BytesMut::new();
     voters.encode(&mut value, 0).map_err(|error| error.to_string())?;
+
     let record = Record {
         transactional: false,
         control: true,
@@ -273,6 +292,7 @@ fn batch(voters: &VotersRecord, seen: &LogSummary, now_ms: i64) -> Result<BytesM
         value: Some(value.freeze()),
         headers: std::iter::empty().collect(),
     };
+
     let options = RecordEncodeOptions {
         version: 2,
         compression: Compression::None,
@@ -284,6 +304,8 @@ fn batch(voters: &VotersRecord, seen: &LogSummary, now_ms: i64) -> Result<BytesM
 
 fn append(path: &Path, length: u64, batch: &[u8]) -> io::Result<()> {
     let mut file = OpenOptions::new().write(true).open(path)?;
+
+    // What a crash left after the last valid batch is cut off, as Kafka would do.
     file.set_len(length)?;
     file.seek(SeekFrom::End(0))?;
     file.write_all(batch)?;
