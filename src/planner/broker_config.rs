@@ -20,77 +20,94 @@ const THROTTLE_KEYS: [&str; 3] = [
 pub type Brokers = BTreeMap<i32, Vec<ConfigEntry>>;
 
 /// The size of this thread pool differs between nodes, and is set in the configuration file of each.
-const OF_NODES: &str = "num.recovery.threads.per.data.dir";
+const PER_NODE_POOL: &str = "num.recovery.threads.per.data.dir";
 
 /// The changes that make the brokers' defaults match the resource, one for each key; empty if they match. `current` is
 /// the cluster-wide configuration. Thread pools change in steps, starting from the sizes that the `brokers` run with.
 pub fn edits(cluster: &Cluster, current: &[ConfigEntry], brokers: &Brokers) -> Vec<ConfigOp> {
     let wanted = cluster.dynamic_config();
-    let set = defaults(current);
+    let overrides = defaults(current);
+
+    // Setting `min.insync.replicas` again, even to the same value, deletes the eligible leader replicas.
+    let is_already_set = |name: &str, value: &str| {
+        let current_value = overrides.get(name).copied().flatten();
+        current_value.is_some_and(|current_value| is_same(current_value, value))
+    };
     let mut edits: Vec<ConfigOp> = wanted
         .iter()
         .map(|(name, value)| (name, stepped(name, value, brokers)))
-        .filter(|(name, value)| {
-            !set.get(name.as_str())
-                .copied()
-                .flatten()
-                .is_some_and(|set| is_same(set, value))
-        })
+        .filter(|(name, value)| !is_already_set(name, value))
         .map(|(name, value)| ConfigOp::Set {
             name: name.clone(),
             value,
         })
         .collect();
-    let left_over = set
+
+    let left_over = overrides
         .iter()
         .filter(|(name, _)| !wanted.contains_key(**name) && !THROTTLE_KEYS.contains(name));
     edits.extend(left_over.filter_map(|(name, value)| removed(name, *value, brokers)));
+
     edits
 }
 
 /// The configuration that is set for all brokers.
 fn defaults(current: &[ConfigEntry]) -> BTreeMap<&str, Option<&str>> {
-    let set = current
+    current
         .iter()
-        .filter(|entry| entry.source == ConfigSource::DynamicDefaultBroker);
-    set.map(|entry| (entry.name.as_str(), entry.value.as_deref())).collect()
+        .filter(|entry| entry.source == ConfigSource::DynamicDefaultBroker)
+        .map(|entry| (entry.name.as_str(), entry.value.as_deref()))
+        .collect()
 }
 
 /// Removes an override that the resource doesn't name. A thread pool gets Kafka's default size instead, in steps, and
 /// keeps that override: without it, a broker would return to the size in the file that it read at start.
-fn removed(name: &str, now: Option<&str>, brokers: &Brokers) -> Option<ConfigOp> {
+fn removed(name: &str, current_value: Option<&str>, brokers: &Brokers) -> Option<ConfigOp> {
     let name = name.to_owned();
-    let Some(own) = kafkas_own(&name, brokers) else {
+    let Some(default_size) = default_pool_size(&name, brokers) else {
         return Some(ConfigOp::Delete { name });
     };
-    let value = stepped(&name, own, brokers);
-    (now != Some(value.as_str())).then_some(ConfigOp::Set { name, value })
+
+    let value = stepped(&name, default_size, brokers);
+    (current_value != Some(value.as_str())).then_some(ConfigOp::Set { name, value })
 }
 
 /// Kafka's default size of a thread pool.
-fn kafkas_own<'b>(name: &str, brokers: &'b Brokers) -> Option<&'b str> {
-    let entries = brokers.values().flatten();
-    let mut pools = entries.filter(|entry| entry.name == name && dynamic_config::is_pool(name) && name != OF_NODES);
-    let own = pools.find_map(|entry| entry.synonyms.iter().find(|one| one.source == ConfigSource::Default));
-    own?.value.as_deref()
+fn default_pool_size<'b>(name: &str, brokers: &'b Brokers) -> Option<&'b str> {
+    if !dynamic_config::is_pool(name) || name == PER_NODE_POOL {
+        return None;
+    }
+
+    let default = brokers
+        .values()
+        .flatten()
+        .filter(|entry| entry.name == name)
+        .flat_map(|entry| &entry.synonyms)
+        .find(|synonym| synonym.source == ConfigSource::Default)?;
+    default.value.as_deref()
 }
 
+/// The value to request next. Kafka rejects a change that more than doubles or halves a thread pool.
 fn stepped(name: &str, wanted: &str, brokers: &Brokers) -> String {
-    let sizes = brokers.values().filter_map(|entries| size(name, entries));
-    let (least, most) = (sizes.clone().min(), sizes.max());
-    match (least.zip(most), wanted.trim().parse()) {
-        (Some((least, most)), Ok(wanted)) => dynamic_config::step(least, most, wanted).to_string(),
+    let sizes = brokers.values().filter_map(|entries| pool_size(name, entries));
+    let smallest = sizes.clone().min();
+    let largest = sizes.max();
+
+    match (smallest.zip(largest), wanted.trim().parse()) {
+        (Some((smallest, largest)), Ok(wanted)) => dynamic_config::step(smallest, largest, wanted).to_string(),
         _ => wanted.to_owned(),
     }
 }
 
 /// The size of a thread pool, unless it is set for this broker alone.
-fn size(name: &str, entries: &[ConfigEntry]) -> Option<u32> {
-    let is_shared = |entry: &&ConfigEntry| entry.name == name && entry.source != ConfigSource::DynamicBroker;
+fn pool_size(name: &str, entries: &[ConfigEntry]) -> Option<u32> {
+    if !dynamic_config::is_pool(name) {
+        return None;
+    }
+
     let entry = entries
         .iter()
-        .filter(|_| dynamic_config::is_pool(name))
-        .find(is_shared)?;
+        .find(|entry| entry.name == name && entry.source != ConfigSource::DynamicBroker)?;
     entry.value.as_ref()?.trim().parse().ok()
 }
 
@@ -104,13 +121,15 @@ pub fn validating_broker(current: &[ConfigEntry], edits: &[ConfigOp], brokers: &
             ConfigOp::Delete { name } => after.remove(name.as_str()),
         };
     }
+
     let accepts = |entries: &[ConfigEntry]| {
         after.iter().all(|(name, value)| {
             let new = value.and_then(|value| value.trim().parse().ok());
-            let pair = size(name, entries).zip(new);
+            let pair = pool_size(name, entries).zip(new);
             pair.is_none_or(|(now, new)| dynamic_config::accepts(now, new))
         })
     };
+
     let accepting = brokers.iter().find(|(_, entries)| accepts(entries));
     accepting.or(brokers.first_key_value()).map(|(id, _)| *id)
 }
@@ -159,7 +178,10 @@ pub mod tests {
 
     fn with(config: &[(&str, &str)]) -> Cluster {
         let mut cluster = valid_cluster();
-        cluster.config = config.iter().map(|(k, v)| ((*k).into(), (*v).into())).collect();
+        cluster.config = config
+            .iter()
+            .map(|(key, value)| ((*key).into(), (*value).into()))
+            .collect();
         cluster
     }
 
@@ -170,6 +192,7 @@ pub mod tests {
             entry(MIN_ISR, "2", ConfigSource::DynamicDefaultBroker),
             entry("log.retention.ms", "1000", ConfigSource::DynamicDefaultBroker),
         ];
+
         assert_eq!(edits(&cluster, &held, &Brokers::new()), []);
         for current in [
             vec![],
@@ -204,6 +227,7 @@ pub mod tests {
             ]
         };
         let runs = |size: &str| running(&[entry("num.io.threads", size, ConfigSource::DynamicDefaultBroker)]);
+
         assert_eq!(
             edits(&cluster, &held("8")[..1], &runs("8")),
             [set("num.io.threads", "16")]
@@ -228,17 +252,18 @@ pub mod tests {
         }
     }
 
-    /// The old size is in the file that each broker has read, so a broker would return to it without an override in Kafka.
+    /// The old size is in the file that each broker has read, so a broker would return to it without an override in
+    /// Kafka.
     #[test]
     fn a_thread_pool_that_is_removed_from_the_resource_gets_kafkas_default_size() {
         let runs = |size: &str| {
-            let own = ConfigSynonym {
+            let default = ConfigSynonym {
                 name: "num.io.threads".into(),
                 value: Some("8".into()),
                 source: ConfigSource::Default,
             };
             running(&[ConfigEntry {
-                synonyms: vec![own],
+                synonyms: vec![default],
                 ..entry("num.io.threads", size, ConfigSource::DynamicDefaultBroker)
             }])
         };
@@ -249,6 +274,7 @@ pub mod tests {
             ]
         };
         let edits = |size: &str| edits(&with(&[]), &held(size), &runs(size));
+
         assert_eq!(edits("40"), [set("num.io.threads", "20")]);
         assert_eq!(edits("10"), [set("num.io.threads", "8")]);
         assert_eq!(edits("8"), []);
@@ -264,9 +290,11 @@ pub mod tests {
             io("40").remove(0),
         ];
         let brokers = Brokers::from([(100, io("8")), (101, io("40"))]);
+
         let first = edits(&cluster, &held, &brokers);
         assert_eq!(first, [set("num.io.threads", "20")]);
         assert_eq!(validating_broker(&held, &first, &brokers), Some(101));
+
         let brokers = Brokers::from([(100, io("8")), (101, io("20"))]);
         let second = edits(&cluster, &held, &brokers);
         assert_eq!(second, [set("num.io.threads", "16")]);

@@ -8,13 +8,13 @@ use crate::model::config_values::is_same;
 use std::collections::BTreeMap;
 
 /// How many differences a message lists.
-const NAMED: usize = 3;
+const MAX_LISTED: usize = 3;
 
 /// A configuration value that a broker runs with, and the wanted one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
     key: String,
-    is: String,
+    actual: String,
     wanted: String,
 }
 
@@ -22,39 +22,46 @@ impl Difference {
     /// Whether the broker has rejected a change: it doesn't run with the value that Kafka has for all brokers
     /// (`held`), either.
     pub fn is_rejected(&self, held: &[ConfigEntry]) -> bool {
-        let set = held
-            .iter()
-            .filter(|entry| entry.source == ConfigSource::DynamicDefaultBroker);
-        let mut values = set
-            .filter(|entry| entry.name == self.key)
-            .filter_map(|entry| entry.value.as_deref());
-        values.any(|value| !is_same(value, &self.is))
+        held.iter()
+            .filter(|entry| entry.source == ConfigSource::DynamicDefaultBroker && entry.name == self.key)
+            .filter_map(|entry| entry.value.as_deref())
+            .any(|value| !is_same(value, &self.actual))
     }
 }
 
 /// The differences between the `wanted` configuration and the `entries` that a broker runs with.
 pub fn differences(wanted: &BTreeMap<String, String>, entries: &[ConfigEntry]) -> Vec<Difference> {
-    let judged = entries
+    let comparable = entries
         .iter()
         .filter(|entry| entry.source != ConfigSource::DynamicBroker && !entry.read_only);
-    let differs = |entry: &ConfigEntry| {
-        let (wanted, is) = (wanted.get(&entry.name)?, entry.value.as_ref()?);
-        (!is_same(wanted, is)).then(|| Difference {
+
+    let difference = |entry: &ConfigEntry| {
+        let wanted = wanted.get(&entry.name)?;
+        let actual = entry.value.as_ref()?;
+        (!is_same(wanted, actual)).then(|| Difference {
             key: entry.name.clone(),
-            is: is.clone(),
+            actual: actual.clone(),
             wanted: wanted.clone(),
         })
     };
-    judged.filter_map(differs).collect()
+    comparable.filter_map(difference).collect()
 }
 
 /// The differences as text that follows the broker's name; `None` if there are none.
 pub fn sentence(all: &[Difference]) -> Option<String> {
-    let named = all.iter().take(NAMED);
-    let named = named.map(|one| format!("{}={} instead of {}", one.key, one.is, one.wanted));
-    let named = named.collect::<Vec<_>>().join(", ");
-    match all.len().saturating_sub(NAMED) {
-        _ if all.is_empty() => None,
+    if all.is_empty() {
+        return None;
+    }
+
+    let describe = |difference: &Difference| {
+        format!(
+            "{}={} instead of {}",
+            difference.key, difference.actual, difference.wanted
+        )
+    };
+    let named = all.iter().take(MAX_LISTED).map(describe).collect::<Vec<_>>().join(", ");
+
+    match all.len().saturating_sub(MAX_LISTED) {
         0 => Some(format!("runs with {named}")),
         more => Some(format!("runs with {named}, and {more} more")),
     }
@@ -88,11 +95,13 @@ mod tests {
             entry("min.insync.replicas", "1", ConfigSource::DynamicDefaultBroker),
             entry("num.io.threads", "16", ConfigSource::StaticBroker),
         ];
+
         let found = differences(&wanted, &runs);
         assert_eq!(
             sentence(&found).as_deref(),
             Some("runs with min.insync.replicas=1 instead of 2")
         );
+
         let held = |value| [entry("min.insync.replicas", value, ConfigSource::DynamicDefaultBroker)];
         assert!(found[0].is_rejected(&held("2")));
         assert!(!found[0].is_rejected(&held("1")), "the change is on its way");
@@ -116,6 +125,7 @@ mod tests {
                 "{wanted_value}"
             );
         }
+
         let runs = [entry("a", "9007199254740992", ConfigSource::Default)];
         assert_eq!(differences(&wanted(&[("a", "9007199254740993")]), &runs).len(), 1);
     }
@@ -127,6 +137,7 @@ mod tests {
             read_only: true,
             ..entry("num.io.threads", "4", ConfigSource::Default)
         };
+
         for runs in [vec![own], vec![fixed], vec![]] {
             assert_eq!(differences(&wanted(&[("num.io.threads", "16")]), &runs), []);
         }

@@ -1,8 +1,9 @@
 //! Decides whether a broker may start with the logs that it has.
 //!
-//! When a partition has no eligible replica left, Kafka elects its last leader, whatever `unclean.leader.election.enable`
-//! says (`PartitionChangeBuilder.canElectLastKnownLeader`). The other replicas then truncate their logs to that one's. A
-//! broker that is neither in the ISR nor the last leader is harmless: Kafka sees that it hasn't stopped cleanly.
+//! When a partition has no eligible replica left, Kafka elects its last leader, whatever
+//! `unclean.leader.election.enable` says (`PartitionChangeBuilder.canElectLastKnownLeader`). The other replicas then
+//! truncate their logs to that one's. A broker that is neither in the ISR nor the last leader is harmless: Kafka sees
+//! that it hasn't stopped cleanly.
 
 use crate::kafka::{PartitionState, ReplicaLogs};
 use serde::{Deserialize, Serialize};
@@ -54,10 +55,14 @@ pub type WaitingReplicas = BTreeMap<String, WaitingReplica>;
 
 pub fn obstacle(own_id: i32, local: LocalLog, state: &PartitionState, logs: &ReplicaLogs) -> Option<StartObstacle> {
     let partition = state.id().to_string();
+
+    // Kafka can make any replica in the ISR the leader, even one that has lost records.
     if state.leader.is_some() {
         let could_lead = local.may_be_stale && state.isr.contains(&own_id) && state.replicas.len() > 1;
         return could_lead.then_some(StartObstacle::InSync { partition });
     }
+
+    // Only the last leader is elected whatever its log contains, so no other broker has to wait.
     if state.waits_for() != Some(own_id) {
         return None;
     }
@@ -86,6 +91,7 @@ pub fn obstacle(own_id: i32, local: LocalLog, state: &PartitionState, logs: &Rep
             end,
         })
     });
+
     obstacles.min()
 }
 

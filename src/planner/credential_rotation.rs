@@ -10,12 +10,14 @@
 //!
 //! Each certificate has its own name in Kafka, and the ACLs follow the rotation.
 //!
-//! Kafka stores one password per user and SCRAM mechanism (KIP-554), so two passwords need two mechanisms: SCRAM-SHA-512 for
-//! the first password, SCRAM-SHA-256 for the second, and so on in turn. After a rotation, both have the new password.
+//! Kafka stores one password per user and SCRAM mechanism (KIP-554), so two passwords need two mechanisms:
+//! SCRAM-SHA-512 for the first password, SCRAM-SHA-256 for the second, and so on in turn. After a rotation, both have
+//! the new password.
 //!
 //! Applications with SCRAM-SHA-512 in their own settings need every password there. For them a rotation goes through
-//! `Preparing` and `Overlapping` twice: first the Secret names SCRAM-SHA-256 with the present password, then SCRAM-SHA-512 with
-//! the new one. A password that the user provides skips the first overlap, because applications may have it already.
+//! `Preparing` and `Overlapping` twice: first the Secret names SCRAM-SHA-256 with the present password, then
+//! SCRAM-SHA-512 with the new one. A password that the user provides skips the first overlap, because applications may
+//! have it already.
 //!
 //! Each phase is written to the Secret before Kafka is changed for it, so that the rotation continues after a crash.
 
@@ -99,7 +101,8 @@ impl Rotation {
     }
 
     /// Continues after a deleted user of the same name, whose certificate number `last` may still be valid: the new
-    /// certificate gets the next number, and the name of the last one gets no ACLs. `None`: the number is already higher.
+    /// certificate gets the next number, and the name of the last one gets no ACLs. `None`: the number is already
+    /// higher.
     pub fn after(&self, last: u32, now: jiff::Timestamp) -> Option<Self> {
         (self.generation <= last).then(|| Self {
             phase: Phase::Ending,
@@ -116,36 +119,36 @@ impl Rotation {
 
     /// The next phase, if the current one is over.
     pub fn next(&self, facts: &Facts<'_>) -> Option<Self> {
-        let asked = self.is_open(facts.request);
-        let later = |phase| {
+        let is_requested = self.is_open(facts.request);
+        let has_reached_all_brokers = facts
+            .in_place_since
+            .is_some_and(|since| time_left(since, SPREAD, facts.now).is_zero());
+        let enter = |phase| {
             Some(Self {
                 phase,
                 since: facts.now,
                 ..self.clone()
             })
         };
+
         match self.phase {
-            Phase::Steady if asked || facts.other_password => Some(Self {
+            Phase::Steady if is_requested || facts.other_password => Some(Self {
                 request: facts.request.map(str::to_owned).or_else(|| self.request.clone()),
-                ..later(Phase::Preparing)?
+                ..enter(Phase::Preparing)?
             }),
-            Phase::Preparing
-                if facts
-                    .in_place_since
-                    .is_some_and(|since| left(since, SPREAD, facts.now).is_zero()) =>
-            {
-                Some(Self {
-                    generation: self.generation.saturating_add(1),
-                    ..later(Phase::Overlapping)?
-                })
-            }
-            Phase::Overlapping if left(self.since, facts.overlap, facts.now).is_zero() => later(Phase::Ending),
-            Phase::Ending if facts.in_place_since.is_some() => later(Phase::Steady),
+            // A client that reads the next credentials from the Secret may connect to any broker.
+            Phase::Preparing if has_reached_all_brokers => Some(Self {
+                generation: self.generation.saturating_add(1),
+                ..enter(Phase::Overlapping)?
+            }),
+            Phase::Overlapping if time_left(self.since, facts.overlap, facts.now).is_zero() => enter(Phase::Ending),
+            Phase::Ending if facts.in_place_since.is_some() => enter(Phase::Steady),
             _ => None,
         }
     }
 
-    /// The next phase for a password. `takes_two_turns`: a request stays open while the first turn changes the mechanism.
+    /// The next phase for a password. `takes_two_turns`: a request stays open while the first turn changes the
+    /// mechanism.
     pub fn next_for_password(&self, facts: &Facts<'_>, takes_two_turns: bool) -> Option<Self> {
         let prepare = |from: &Self| {
             Self {
@@ -154,6 +157,7 @@ impl Rotation {
             }
             .next(facts)
         };
+
         let mut next = match self.next(facts) {
             _ if facts.other_password && self.phase != Phase::Preparing => prepare(self)?,
             Some(next) if next.phase == Phase::Overlapping && next.uses_second_mechanism() && facts.other_password => {
@@ -162,9 +166,11 @@ impl Rotation {
             Some(next) if next.phase == Phase::Ending && next.uses_second_mechanism() => prepare(&next).unwrap_or(next),
             next => next?,
         };
+
         if next.phase == Phase::Preparing && !next.uses_second_mechanism() && takes_two_turns {
             next.request.clone_from(&self.request);
         }
+
         Some(next)
     }
 
@@ -173,8 +179,8 @@ impl Rotation {
     pub fn wait(&self, overlap: Duration, in_place_since: Option<jiff::Timestamp>, now: jiff::Timestamp) -> Duration {
         match self.phase {
             Phase::Steady | Phase::Ending => Duration::ZERO,
-            Phase::Preparing => in_place_since.map_or(Duration::ZERO, |since| left(since, SPREAD, now)),
-            Phase::Overlapping => left(self.since, overlap, now),
+            Phase::Preparing => in_place_since.map_or(Duration::ZERO, |since| time_left(since, SPREAD, now)),
+            Phase::Overlapping => time_left(self.since, overlap, now),
         }
     }
 
@@ -185,18 +191,20 @@ impl Rotation {
 
     /// Generations whose names should have the user's ACLs, and those whose names should have none.
     pub fn generations(&self) -> (Vec<u32>, Vec<u32>) {
-        let (current, before) = (self.generation, self.generation.saturating_sub(1));
+        let current = self.generation;
+        let previous = current.saturating_sub(1);
+
         match self.phase {
             Phase::Preparing => (vec![current, current.saturating_add(1)], Vec::new()),
-            Phase::Overlapping => (vec![before, current], Vec::new()),
-            Phase::Ending => (vec![current], vec![before]),
+            Phase::Overlapping => (vec![previous, current], Vec::new()),
+            Phase::Ending => (vec![current], vec![previous]),
             Phase::Steady => (vec![current], Vec::new()),
         }
     }
 }
 
 /// What is left at `now` of a time of this `length` that began at `since`.
-fn left(since: jiff::Timestamp, length: Duration, now: jiff::Timestamp) -> Duration {
+fn time_left(since: jiff::Timestamp, length: Duration, now: jiff::Timestamp) -> Duration {
     let passed = Duration::try_from(now.duration_since(since)).unwrap_or_default();
     length.saturating_sub(passed)
 }
@@ -207,7 +215,7 @@ fn left(since: jiff::Timestamp, length: Duration, now: jiff::Timestamp) -> Durat
 pub fn principal_name(user: &str, generation: u32) -> String {
     match generation {
         0 | 1 => user.to_owned(),
-        more => format!("{user}~{more}"),
+        number => format!("{user}~{number}"),
     }
 }
 
@@ -234,12 +242,14 @@ mod tests {
     fn a_rotation_goes_through_all_phases() {
         let mut rotation = Rotation::first(None, at(0));
         let mut seen = Vec::new();
+
         for now in 0..300 {
             if let Some(next) = rotation.next(&facts(Some("1"), now)) {
                 rotation = next;
                 seen.push((now, rotation.phase, rotation.uses_second_mechanism()));
             }
         }
+
         assert_eq!((rotation.generation, rotation.request.as_deref()), (2, Some("1")));
         let expected = [
             (0, Phase::Preparing, false),
@@ -260,6 +270,7 @@ mod tests {
             };
             rotation.next(&facts).map(|next| next.phase)
         };
+
         assert_eq!(phase(None, 100), None, "Kafka was unreachable");
         assert_eq!(phase(Some(100), 104), None, "another broker may not have it yet");
         assert_eq!(phase(Some(100), 105), Some(Phase::Overlapping));
@@ -271,6 +282,7 @@ mod tests {
         for request in [None, Some("1")] {
             assert_eq!(rotation.next(&facts(request, 1_000)), None);
         }
+
         let other = Facts {
             other_password: true,
             ..facts(None, 1)
@@ -285,6 +297,7 @@ mod tests {
             let rotation = Rotation::first(None, at(0)).over(is_known, by_first, by_second);
             (rotation.phase, rotation.generation, rotation.uses_second_mechanism())
         };
+
         assert_eq!(over(true, (true, false)), (Phase::Steady, 1, false));
         assert_eq!(over(true, (true, true)), (Phase::Steady, 3, false), "by both");
         assert_eq!(over(true, (false, true)), (Phase::Steady, 3, false), "by both");
@@ -312,7 +325,10 @@ mod tests {
         /// credentials work until their overlap is over.
         #[test]
         fn no_phase_begins_early(steps in prop::collection::vec((any::<bool>(), 0_i64..100, any::<bool>()), 1..60)) {
-            let (mut rotation, mut now, mut in_place_since) = (Rotation::first(None, at(0)), 0, None);
+            let mut rotation = Rotation::first(None, at(0));
+            let mut now = 0;
+            let mut in_place_since = None;
+
             for (count, (in_place, passes, asks)) in steps.into_iter().enumerate() {
                 now += passes;
                 in_place_since = in_place.then(|| in_place_since.unwrap_or(now));

@@ -18,15 +18,18 @@ pub struct DiskReplacement<'a> {
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum ReplacementObstacle {
     #[error(
-        "no other broker has all records of partition {0}, so they would be lost: if it is offline, run `elect`; otherwise wait for its other replicas, or raise the replication factor"
+        "no other broker has all records of partition {0}, so they would be lost: if it is offline, run `elect`; \
+         otherwise wait for its other replicas, or raise the replication factor"
     )]
     OnlyCopy(String),
     #[error(
-        "only {others} other voters of {voters} are caught up, which isn't a majority: repair the other controllers first"
+        "only {others} other voters of {voters} are caught up, which isn't a majority: repair the other controllers \
+         first"
     )]
     NoMajority { others: usize, voters: usize },
     #[error(
-        "partition {0} would have too few in-sync replicas to accept writes: wait for its other replicas, or raise the replication factor"
+        "partition {0} would have too few in-sync replicas to accept writes: wait for its other replicas, or raise the \
+         replication factor"
     )]
     BelowMinimum(String),
     #[error("Kafka hasn't described topic {0}: try again")]
@@ -36,50 +39,54 @@ pub enum ReplacementObstacle {
 impl DiskReplacement<'_> {
     /// The worst first.
     pub fn obstacles(&self) -> BTreeSet<ReplacementObstacle> {
-        let own = self
+        let hosted = self
             .partitions
             .partitions
             .iter()
-            .filter(|one| one.replicas.contains(&self.node));
-        let unknown = self
+            .filter(|partition| partition.replicas.contains(&self.node));
+        let unknown_topics = self
             .partitions
             .errors
             .keys()
             .cloned()
             .map(ReplacementObstacle::UnknownTopic);
-        own.filter_map(|one| self.of_partition(one))
-            .chain(unknown)
-            .chain(self.of_quorum())
+
+        hosted
+            .filter_map(|partition| self.partition_obstacle(partition))
+            .chain(unknown_topics)
+            .chain(self.quorum_obstacle())
             .collect()
     }
 
-    fn others<'a>(&self, nodes: impl IntoIterator<Item = &'a i32>) -> usize {
+    fn count_ready_others<'a>(&self, nodes: impl IntoIterator<Item = &'a i32>) -> usize {
         nodes
             .into_iter()
             .filter(|id| **id != self.node && self.ready.contains(id))
             .count()
     }
 
-    fn of_partition(&self, partition: &PartitionState) -> Option<ReplacementObstacle> {
-        let (others, name) = (
-            self.others(&partition.isr),
-            format!("{}-{}", partition.topic, partition.partition),
-        );
-        match self.min_in_sync.get(&partition.topic) {
-            _ if others == 0 || partition.leader.is_none() => Some(ReplacementObstacle::OnlyCopy(name)),
-            None => Some(ReplacementObstacle::UnknownTopic(partition.topic.clone())),
-            Some(minimum) => (partition.isr.contains(&self.node) && others < *minimum)
-                .then_some(ReplacementObstacle::BelowMinimum(name)),
+    fn partition_obstacle(&self, partition: &PartitionState) -> Option<ReplacementObstacle> {
+        let others = self.count_ready_others(&partition.isr);
+        let name = format!("{}-{}", partition.topic, partition.partition);
+
+        if others == 0 || partition.leader.is_none() {
+            return Some(ReplacementObstacle::OnlyCopy(name));
         }
+        let Some(minimum) = self.min_in_sync.get(&partition.topic) else {
+            return Some(ReplacementObstacle::UnknownTopic(partition.topic.clone()));
+        };
+
+        // The loss of a replica that is already out of sync doesn't shrink the ISR.
+        let falls_below_minimum = partition.isr.contains(&self.node) && others < *minimum;
+        falls_below_minimum.then_some(ReplacementObstacle::BelowMinimum(name))
     }
 
-    fn of_quorum(&self) -> Option<ReplacementObstacle> {
-        let (others, voters) = (
-            self.others(&self.quorum.caught_up(CAUGHT_UP_MS)),
-            self.quorum.voters.len(),
-        );
-        (self.quorum.leader_id.is_none() || others <= voters / 2)
-            .then_some(ReplacementObstacle::NoMajority { others, voters })
+    fn quorum_obstacle(&self) -> Option<ReplacementObstacle> {
+        let others = self.count_ready_others(&self.quorum.caught_up(CAUGHT_UP_MS));
+        let voters = self.quorum.voters.len();
+
+        let has_no_majority = self.quorum.leader_id.is_none() || others <= voters / 2;
+        has_no_majority.then_some(ReplacementObstacle::NoMajority { others, voters })
     }
 }
 
@@ -89,7 +96,7 @@ mod tests {
     use super::*;
     use crate::kafka::{ReplicaState, TopicId};
 
-    fn first(node: i32, isr: &[i32], down: i32) -> Option<ReplacementObstacle> {
+    fn worst_obstacle(node: i32, isr: &[i32], down: i32) -> Option<ReplacementObstacle> {
         let voter = |id| ReplicaState {
             id,
             directory_id: String::new(),
@@ -104,6 +111,7 @@ mod tests {
             voters: [0, 1, 2].map(voter).into(),
             observers: Vec::new(),
         };
+
         let partition = PartitionState {
             topic: "t".into(),
             topic_id: TopicId::default(),
@@ -120,6 +128,7 @@ mod tests {
             partitions: vec![partition],
             errors: BTreeMap::new(),
         };
+
         let ready = [0, 1, 2, 100, 101, 102].into_iter().filter(|id| *id != down).collect();
         DiskReplacement {
             node,
@@ -135,18 +144,19 @@ mod tests {
     #[test]
     fn a_disk_is_replaced_only_if_the_other_nodes_can_do_without_it() {
         let all = [100, 101, 102];
-        assert_eq!(first(100, &all, -1), None);
-        assert_eq!(first(100, &[101], 100), None, "it's out of sync already");
-        assert_eq!(first(100, &[100, 101], -1), Some(BelowMinimum("t-0".into())));
+        assert_eq!(worst_obstacle(100, &all, -1), None);
+        assert_eq!(worst_obstacle(100, &[101], 100), None, "it's out of sync already");
+        assert_eq!(worst_obstacle(100, &[100, 101], -1), Some(BelowMinimum("t-0".into())));
         assert_eq!(
-            first(100, &all, 101),
+            worst_obstacle(100, &all, 101),
             Some(BelowMinimum("t-0".into())),
             "Kafka hasn't noticed yet"
         );
         for isr in [&[][..], &[100], &[101]] {
-            assert_eq!(first(100, isr, 101), Some(OnlyCopy("t-0".into())));
+            assert_eq!(worst_obstacle(100, isr, 101), Some(OnlyCopy("t-0".into())));
         }
-        assert_eq!(first(1, &all, 1), None);
-        assert_eq!(first(1, &all, 2), Some(NoMajority { others: 1, voters: 3 }));
+
+        assert_eq!(worst_obstacle(1, &all, 1), None);
+        assert_eq!(worst_obstacle(1, &all, 2), Some(NoMajority { others: 1, voters: 3 }));
     }
 }

@@ -62,39 +62,44 @@ impl fmt::Display for Raise {
 }
 
 /// Decides on the next step.
-pub fn decide(world: &FeatureLevelInput<'_>) -> Decision {
-    let Some(finalized) = world.finalized else {
+pub fn decide(input: &FeatureLevelInput<'_>) -> Decision {
+    let Some(finalized) = input.finalized else {
         return Decision::NotYet;
     };
-    let Some(next) = next(world, finalized) else {
+    let Some(next) = next_raise(input, finalized) else {
         return Decision::Current;
     };
-    if !world.settled {
+
+    if !input.settled {
         return Decision::NotYet;
     }
-    let Some(since) = world.since else {
+    let Some(since) = input.since else {
         return Decision::Remember;
     };
-    let until = since.checked_add(world.soak).unwrap_or(Timestamp::MAX);
-    match world.policy {
+
+    // A `metadata.version` that changes metadata can't be lowered, so the soak time leaves room for a downgrade.
+    let until = since.checked_add(input.soak).unwrap_or(Timestamp::MAX);
+    match input.policy {
         Finalize::Manual => Decision::Manual { next },
-        Finalize::Automatic if world.now < until => Decision::Soak { until, next },
+        Finalize::Automatic if input.now < until => Decision::Soak { until, next },
         Finalize::Automatic => Decision::Raise(next),
     }
 }
 
 /// The first feature below the version's level whose new level the nodes support.
-fn next(world: &FeatureLevelInput<'_>, finalized: &BTreeMap<String, i16>) -> Option<Raise> {
-    let possible = |raise: &Raise| {
-        world
+fn next_raise(input: &FeatureLevelInput<'_>, finalized: &BTreeMap<String, i16>) -> Option<Raise> {
+    let is_supported = |raise: &Raise| {
+        input
             .supported
             .get(raise.feature)
             .is_some_and(|highest| *highest >= raise.to)
     };
-    behind(world.version, finalized).find(possible)
+
+    behind(input.version, finalized).find(is_supported)
 }
 
-/// Features below the version's level, in the order in which they are raised. A feature that Kafka doesn't list has level 0.
+/// Features below the version's level, in the order in which they are raised. A feature that Kafka doesn't list has
+/// level 0.
 pub fn behind(version: KafkaVersion, finalized: &BTreeMap<String, i16>) -> impl Iterator<Item = Raise> {
     version.features().into_iter().filter_map(|(feature, to)| {
         let from = finalized.get(feature).copied().unwrap_or(0);

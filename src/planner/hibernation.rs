@@ -1,13 +1,13 @@
-//! Decides how a cluster hibernates: brokers stop first, because they hand their partitions over to an active controller;
-//! controllers stop last. Everything else that is in progress continues after the cluster is started again: Kafka stores
-//! partition reassignments, and a CA rotation waits for all nodes.
+//! Decides how a cluster hibernates: brokers stop first, because they hand their partitions over to an active
+//! controller; controllers stop last. Everything else that is in progress continues after the cluster is started again:
+//! Kafka stores partition reassignments, and a CA rotation waits for all nodes.
 //!
-//! | blocked by                           | because                                                                 |
-//! |--------------------------------------|-------------------------------------------------------------------------|
-//! | a PVC that somebody has deleted      | Kubernetes deletes the volume once its pod ends                         |
-//! | a change of voters without an answer | the stopped controllers may not agree on who votes                      |
-//! | a recovery with one controller       | until the others have their new volumes, it has the only copy of the metadata |
-//! | a node that is being removed         | its pod stops only when the removal ends, which needs Kafka             |
+//! | blocked by                           | because                                                               |
+//! |--------------------------------------|-----------------------------------------------------------------------|
+//! | a PVC that somebody has deleted      | Kubernetes deletes the volume once its pod ends                       |
+//! | a change of voters without an answer | the stopped controllers may not agree on who votes                    |
+//! | a recovery with one controller       | it has the only copy of the metadata until the others get new volumes |
+//! | a node that is being removed         | its pod stops only when the removal ends, which needs Kafka           |
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -57,7 +57,8 @@ impl fmt::Display for BlockedReason {
         match self {
             Self::VolumeLost(claim) => write!(
                 out,
-                "PVC {claim} was deleted, and its volume is lost once the pod stops (docs/runbooks/deletion.md says what to do)"
+                "PVC {claim} was deleted, and its volume is lost once the pod stops (docs/runbooks/deletion.md says \
+                 what to do)"
             ),
             Self::VotersChange => out.write_str("Kafka hasn't confirmed the last change of voters yet"),
             Self::Recovery => out.write_str("the quorum is being recovered with one controller"),
@@ -91,6 +92,7 @@ pub fn stage(input: &PlannerInput<'_>) -> Stage {
     if input.brokers + input.controllers == 0 {
         return Stage::Hibernated;
     }
+
     if let Some(claim) = input.leaving.first() {
         return Stage::Blocked(BlockedReason::VolumeLost(claim.clone()));
     }
@@ -103,6 +105,8 @@ pub fn stage(input: &PlannerInput<'_>) -> Stage {
     if let Some(node) = input.removing {
         return Stage::Blocked(BlockedReason::Removal(node));
     }
+
+    // Brokers need an active controller to hand their partitions over.
     if input.brokers > 0 {
         Stage::StoppingBrokers
     } else {
@@ -116,10 +120,8 @@ mod tests {
 
     #[test]
     fn brokers_stop_first_and_nothing_stops_while_it_would_lose_something() {
-        let (none, deleted) = (
-            BTreeSet::new(),
-            BTreeSet::from(["data-0-orders-brokers-100-0".to_owned()]),
-        );
+        let none = BTreeSet::new();
+        let deleted = BTreeSet::from(["data-0-orders-brokers-100-0".to_owned()]);
         let input = |brokers, controllers| PlannerInput {
             asked: true,
             brokers,
@@ -130,6 +132,7 @@ mod tests {
             removing: None,
         };
         let lost = BlockedReason::VolumeLost("data-0-orders-brokers-100-0".to_owned());
+
         for (input, expected) in [
             (
                 PlannerInput {

@@ -1,8 +1,8 @@
 //! Finds the loggers of a node whose level isn't the wanted one (KIP-412). Pure.
 //!
-//! Kafka changes only loggers that exist, and forgets all changes when it restarts. So a level for `org.apache.kafka.raft`
-//! is set for each existing logger below that name. Only loggers below a name in the resource are changed, and those below
-//! a name that was there before.
+//! Kafka changes only loggers that exist, and forgets all changes when it restarts. So a level for
+//! `org.apache.kafka.raft` is set for each existing logger below that name. Only loggers below a name in the resource
+//! are changed, and those below a name that was there before.
 
 use crate::api::{Audit, LogLevel};
 use crate::model::log_levels::{ROOT, at_start, covers};
@@ -22,37 +22,47 @@ pub struct DesiredLevels<'a> {
 impl DesiredLevels<'_> {
     /// The level of a logger: that of the longest name above it, in the resource or in the node's file.
     fn level(&self, logger: &str) -> LogLevel {
-        let start = at_start(self.audit);
-        let given = self.levels.iter().map(|(name, level)| (name.as_str(), *level));
-        let all = start.into_iter().chain(given).filter(|(name, _)| covers(name, logger));
+        let in_file = at_start(self.audit);
+        let in_resource = self.levels.iter().map(|(name, level)| (name.as_str(), *level));
+        let covering = in_file
+            .into_iter()
+            .chain(in_resource)
+            .filter(|(name, _)| covers(name, logger));
+
         // The root is above all. With the same name in both, the resource is last and wins.
-        let nearest = all.max_by_key(|(name, _)| if *name == ROOT { 0 } else { name.len() });
+        let nearest = covering.max_by_key(|(name, _)| if *name == ROOT { 0 } else { name.len() });
         nearest.map_or(LogLevel::Info, |(_, level)| level)
     }
 }
 
-/// The levels to set on a node that has these `loggers`. A logger whose parent gets the same level is left out, because it
-/// probably inherits it. If not, the next check finds it.
+/// The levels to set on a node that has these `loggers`. A logger whose parent gets the same level is left out, because
+/// it probably inherits it. If not, the next check finds it.
 pub fn changes(wanted: &DesiredLevels<'_>, loggers: &Levels) -> Levels {
     let mut changed = Levels::new();
-    let mut following = Levels::new();
+    let mut next_levels = Levels::new();
+
     let others = loggers.keys().map(String::as_str).filter(|name| *name != ROOT);
     for logger in std::iter::once(ROOT).chain(others) {
-        let Some(now) = loggers.get(logger) else { continue };
+        let Some(current_level) = loggers.get(logger) else {
+            continue;
+        };
         let level = wanted.level(logger).as_str();
         let is_managed = wanted.managed.iter().any(|name| covers(name, logger));
-        if !is_managed || now == level {
+        if !is_managed || current_level == level {
             continue;
         }
+
         let parent = parent(logger, loggers);
         let inherits = parent.is_some_and(|parent| {
-            following.get(parent).is_some_and(|next| next == level) && loggers.get(parent) == Some(now)
+            next_levels.get(parent).is_some_and(|next| next == level) && loggers.get(parent) == Some(current_level)
         });
         if !inherits {
             changed.insert(logger.to_owned(), level.to_owned());
         }
-        following.insert(logger.to_owned(), level.to_owned());
+
+        next_levels.insert(logger.to_owned(), level.to_owned());
     }
+
     changed
 }
 
@@ -61,6 +71,7 @@ fn parent<'a>(logger: &'a str, loggers: &Levels) -> Option<&'a str> {
     if logger == ROOT {
         return None;
     }
+
     let mut name = logger;
     while let Some((above, _)) = name.rsplit_once('.') {
         if loggers.contains_key(above) {
@@ -68,6 +79,7 @@ fn parent<'a>(logger: &'a str, loggers: &Levels) -> Option<&'a str> {
         }
         name = above;
     }
+
     Some(ROOT)
 }
 
@@ -107,6 +119,7 @@ mod tests {
         let raft = "org.apache.kafka.raft";
         let first = changed(&[(raft, LogLevel::Debug)], &[], &levels(&START));
         assert_eq!(first, levels(&[("org.apache.kafka.raft.KafkaRaftClient", "DEBUG")]));
+
         let mut after = levels(&START);
         after.extend(first);
         let second = changed(&[(raft, LogLevel::Debug)], &[], &after);
@@ -115,6 +128,7 @@ mod tests {
             levels(&[("org.apache.kafka.raft.KafkaRaftClient.Inner", "DEBUG")]),
             "it has a level of its own"
         );
+
         after.extend(second);
         assert_eq!(changed(&[(raft, LogLevel::Debug)], &[], &after), Levels::new());
     }
@@ -132,6 +146,7 @@ mod tests {
             ("kafka.request.logger", "DEBUG"),
             ("org.apache.kafka.rafting", "TRACE"),
         ]));
+
         let changes = changed(&[], &["kafka.request.logger"], &loggers);
         assert_eq!(
             changes,

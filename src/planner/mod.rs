@@ -1,4 +1,5 @@
-//! Decisions of the operator: what to do next, and why. All functions here are pure: the same input gives the same output.
+//! Decisions of the operator: what to do next, and why. All functions here are pure: the same input gives the same
+//! output.
 //!
 //! `controller::cluster::reconcile` gathers the input and carries out the decisions.
 

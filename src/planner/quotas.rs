@@ -39,8 +39,11 @@ fn table(quotas: &Quotas) -> [(&'static str, Option<f64>); 4] {
 
 /// Kafka's keys of the requested quotas.
 pub fn named(quotas: Option<&Quotas>) -> Vec<&'static str> {
-    let all = table(&quotas.cloned().unwrap_or_default()).into_iter();
-    all.filter_map(|(key, value)| value.map(|_| key)).collect()
+    table(&quotas.cloned().unwrap_or_default())
+        .into_iter()
+        .filter(|(_, value)| value.is_some())
+        .map(|(key, _)| key)
+        .collect()
 }
 
 /// The change that gives `entity` these quotas; `None` if there is nothing to change. Keys in `others` weren't set by
@@ -53,14 +56,15 @@ pub fn change(
 ) -> Option<QuotaChange> {
     let table = table(&wanted.cloned().unwrap_or_default()).into_iter();
     let differs = |(key, wanted): &(&str, Option<f64>)| {
-        let is = actual.and_then(|actual| actual.get(*key)).copied();
-        match (wanted, is) {
-            (Some(wanted), Some(is)) => (wanted - is).abs() > f64::EPSILON * wanted.abs(),
+        let current = actual.and_then(|actual| actual.get(*key)).copied();
+        match (wanted, current) {
+            (Some(wanted), Some(current)) => (wanted - current).abs() > f64::EPSILON * wanted.abs(),
             (None, None) => false,
             (None, Some(_)) if others.contains(*key) => false,
             _ => true,
         }
     };
+
     let ops: std::collections::BTreeMap<String, Option<f64>> = table
         .filter(differs)
         .map(|(key, value)| (key.to_owned(), value))
@@ -94,6 +98,7 @@ mod tests {
             Some(change.ops.into_iter().collect::<Vec<_>>())
         };
         let set = |key: &str, value| (key.to_owned(), value);
+
         assert_eq!(
             ops(Some(&wanted), None).unwrap(),
             [
@@ -101,6 +106,7 @@ mod tests {
                 set("request_percentage", Some(50.0))
             ]
         );
+
         let actual = values(&[
             ("producer_byte_rate", 1_048_576.0),
             ("consumer_byte_rate", 1.0),
@@ -111,6 +117,7 @@ mod tests {
             ops(Some(&wanted), Some(&actual)).unwrap(),
             [set("consumer_byte_rate", None), set("request_percentage", Some(50.0))]
         );
+
         let actual = values(&[("producer_byte_rate", 1_048_576.0), ("request_percentage", 50.0)]);
         assert_eq!(ops(Some(&wanted), Some(&actual)), None);
         assert_eq!(ops(None, None), None);

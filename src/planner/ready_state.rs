@@ -80,18 +80,19 @@ impl ReadyState {
 
     /// The kstatus conditions of this state: `Ready`, `Reconciling` and `Stalled`.
     pub fn conditions(&self, old: &[Condition], generation: Option<i64>, now: jiff::Timestamp) -> Vec<Condition> {
-        let is = |flag: bool| {
-            if flag {
+        let status = |is_true: bool| {
+            if is_true {
                 ConditionStatus::True
             } else {
                 ConditionStatus::False
             }
         };
-        let of = |kind, flag| condition(kind, is(flag), self.reason, &self.message, generation);
+        let condition_of = |kind, is_true| condition(kind, status(is_true), self.reason, &self.message, generation);
+
         let new = vec![
-            of(ConditionType::Ready, self.stage == Stage::Ready),
-            of(ConditionType::Reconciling, self.stage == Stage::Waiting),
-            of(ConditionType::Stalled, self.stage == Stage::Refused),
+            condition_of(ConditionType::Ready, self.stage == Stage::Ready),
+            condition_of(ConditionType::Reconciling, self.stage == Stage::Waiting),
+            condition_of(ConditionType::Stalled, self.stage == Stage::Refused),
         ];
         merge(Some(old), new, now)
     }

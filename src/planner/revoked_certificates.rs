@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 /// Maximum number of deleted users in one record. Each takes at most 250 bytes, including metadata of the API server,
 /// and an object can have 1.5 MB.
-const MOST: usize = 5_000;
+const MAX_USERS: usize = 5_000;
 
 /// The certificates of one deleted user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,13 +29,16 @@ pub struct Former(BTreeMap<String, Certificates>);
 impl Former {
     /// Reads the record. Entries that can't be parsed are ignored.
     pub fn read<'a>(texts: impl Iterator<Item = (&'a str, &'a str)>) -> Self {
-        let one = |(user, text): (&str, &str)| Some((user.to_owned(), serde_json::from_str(text).ok()?));
-        Self(texts.filter_map(one).collect())
+        let parse_entry = |(user, text): (&str, &str)| Some((user.to_owned(), serde_json::from_str(text).ok()?));
+        Self(texts.filter_map(parse_entry).collect())
     }
 
     pub fn texts(&self) -> BTreeMap<String, String> {
-        let text = |one: &Certificates| serde_json::to_string(one).unwrap_or_default();
-        self.0.iter().map(|(user, one)| (user.clone(), text(one))).collect()
+        let text = |certificates: &Certificates| serde_json::to_string(certificates).unwrap_or_default();
+        self.0
+            .iter()
+            .map(|(user, certificates)| (user.clone(), text(certificates)))
+            .collect()
     }
 
     /// Adds the certificates of a user that is being deleted. If there are too many users, removes the one whose
@@ -44,17 +47,18 @@ impl Former {
         let known = self.0.entry(user.to_owned()).or_insert(new);
         known.generation = known.generation.max(new.generation);
         known.until = known.until.max(new.until);
-        if self.0.len() > MOST {
-            let first = self.0.iter().min_by_key(|(_, one)| one.until);
-            if let Some(first) = first.map(|(user, _)| user.clone()) {
-                self.0.remove(&first);
+
+        if self.0.len() > MAX_USERS {
+            let first_to_expire = self.0.iter().min_by_key(|(_, certificates)| certificates.until);
+            if let Some(first_to_expire) = first_to_expire.map(|(user, _)| user.clone()) {
+                self.0.remove(&first_to_expire);
             }
         }
     }
 
     /// Removes certificates that have expired.
     pub fn expire(&mut self, now: Timestamp) {
-        self.0.retain(|_, one| one.until > now);
+        self.0.retain(|_, certificates| certificates.until > now);
     }
 
     pub fn of(&self, user: &str) -> Option<&Certificates> {
@@ -67,9 +71,10 @@ impl Former {
             Some((base, number)) => (base, number.parse().ok()?),
             None => (name, 1),
         };
-        let (user, one) = self.0.get_key_value(base)?;
-        let is_one = generation <= one.generation && principal_name(user, generation) == name;
-        is_one.then_some((user.as_str(), one))
+
+        let (user, certificates) = self.0.get_key_value(base)?;
+        let was_issued = generation <= certificates.generation && principal_name(user, generation) == name;
+        was_issued.then_some((user.as_str(), certificates))
     }
 }
 
@@ -81,7 +86,7 @@ mod tests {
         Timestamp::from_second(second).unwrap()
     }
 
-    fn of(generation: u32, until: i64) -> Certificates {
+    fn certificates(generation: u32, until: i64) -> Certificates {
         let until = at(until);
         Certificates { generation, until }
     }
@@ -89,11 +94,16 @@ mod tests {
     #[test]
     fn every_name_of_a_valid_certificate_has_a_holder() {
         let mut former = Former::default();
-        former.add("app", of(2, 100));
-        former.add("app", of(1, 50));
-        former.add("old", of(1, 10));
+        former.add("app", certificates(2, 100));
+        former.add("app", certificates(1, 50));
+        former.add("old", certificates(1, 10));
         former.expire(at(10));
-        assert_eq!(former.of("app"), Some(&of(2, 100)), "the later end, the higher number");
+
+        assert_eq!(
+            former.of("app"),
+            Some(&certificates(2, 100)),
+            "the later end, the higher number"
+        );
         assert_eq!(former.of("old"), None);
         for (name, is_held) in [
             ("app", true),
@@ -104,6 +114,7 @@ mod tests {
         ] {
             assert_eq!(former.holder(name).is_some(), is_held, "{name}");
         }
+
         let texts = former.texts();
         let again = Former::read(texts.iter().map(|(user, text)| (user.as_str(), text.as_str())));
         assert_eq!(again, former);
@@ -113,11 +124,12 @@ mod tests {
     #[test]
     fn the_record_is_limited_in_size() {
         let mut former = Former::default();
-        for number in 0..=MOST {
+        for number in 0..=MAX_USERS {
             let until = i64::try_from(number).unwrap();
-            former.add(&format!("{number:060}"), of(1, until));
+            former.add(&format!("{number:060}"), certificates(1, until));
         }
-        assert_eq!(former.0.len(), MOST);
+
+        assert_eq!(former.0.len(), MAX_USERS);
         assert_eq!(former.of(&format!("{:060}", 0)), None, "it ends first");
         let bytes: usize = former.texts().iter().map(|(user, text)| user.len() + text.len()).sum();
         assert!(bytes < 1024 * 1024, "{bytes}");

@@ -1,5 +1,6 @@
-//! Passwords of SCRAM users. Of a credential, Kafka only reports the number of iterations, so that number shows which of
-//! a user's passwords the credential has. It is random, because everyone who knows the user's name can ask Kafka for it.
+//! Passwords of SCRAM users. Of a credential, Kafka only reports the number of iterations, so that number shows which
+//! of a user's passwords the credential has. It is random, because everyone who knows the user's name can ask Kafka for
+//! it.
 
 use aws_lc_rs::digest::{SHA256, digest};
 
@@ -7,37 +8,41 @@ use aws_lc_rs::digest::{SHA256, digest};
 pub const OWN_LENGTH: std::ops::RangeInclusive<usize> = 16..=256;
 
 /// The smallest number of iterations, and how many numbers there are. A generated password has 256 random bits, so
-/// Kafka's minimum is sufficient. A password that a person may have chosen gets twice as many (Kafka allows up to 16384).
-const fn range(is_generated: bool) -> (u32, u32) {
+/// Kafka's minimum is sufficient. A password that a person may have chosen gets twice as many (Kafka allows up to
+/// 16384).
+const fn iteration_range(is_generated: bool) -> (u32, u32) {
     if is_generated { (4096, 4096) } else { (8192, 8192) }
 }
 
 /// The number of iterations for a new password, chosen by a random number. Skips numbers in `taken`, which this
 /// user's other credentials have.
 pub fn iterations(random: u16, is_generated: bool, taken: &[u32]) -> u32 {
-    let (least, count) = range(is_generated);
-    let mut numbers = (0..count).map(|step| least + (u32::from(random) + step) % count);
-    numbers.find(|number| !taken.contains(number)).unwrap_or(least)
+    let (minimum, count) = iteration_range(is_generated);
+    let mut numbers = (0..count).map(|step| minimum + (u32::from(random) + step) % count);
+    numbers.find(|number| !taken.contains(number)).unwrap_or(minimum)
 }
 
 /// The number of iterations of a password for which none was stored: version 0.1.0 derived it from the password's hash.
 pub fn derived_iterations(password: &str, is_generated: bool) -> u32 {
-    let (least, count) = range(is_generated);
+    let (minimum, count) = iteration_range(is_generated);
+
     let hash = digest(&SHA256, password.as_bytes());
     let bits = hash
         .as_ref()
         .iter()
         .take(2)
         .fold(0_u32, |bits, byte| (bits << 8) | u32::from(*byte));
-    least + bits % count
+
+    minimum + bits % count
 }
 
 /// What is wrong with a password from a Secret. One that `is_old` is already in use, so everything that Kafka accepts
 /// is allowed, except for likely mistakes in the Secret.
 pub fn problem(password: &str, is_old: bool) -> Option<&'static str> {
     if is_old {
-        let is_slip = password.is_empty() || password.trim() != password || password.chars().any(char::is_control);
-        is_slip.then_some(
+        let is_likely_mistake =
+            password.is_empty() || password.trim() != password || password.chars().any(char::is_control);
+        is_likely_mistake.then_some(
             "is empty, or has a line break, another control character, or a blank at its beginning or end: remove it",
         )
     } else if !OWN_LENGTH.contains(&password.len()) {
@@ -66,6 +71,7 @@ mod tests {
                 }
                 assert!(first != second && second != third && third != first);
             }
+
             let derived = derived_iterations("a", is_generated);
             assert!(range.contains(&derived));
         }

@@ -38,6 +38,7 @@ fn name_rejection(
 ) -> Option<ReadyState> {
     let team = resource.team()?;
     let problem = match prefixes {
+        // One message for both cases, so that it doesn't reveal whether the cluster exists.
         None => {
             format!("spec.clusterNamespace: the cluster doesn't exist, or its spec.teams doesn't list namespace {team}")
         }
@@ -46,6 +47,7 @@ fn name_rejection(
         }
         Some(_) => return None,
     };
+
     Some(rejection(resource, &problem))
 }
 
@@ -68,6 +70,7 @@ pub fn user_rejection(user: &KafkaUser, teams: &[Team]) -> Option<ReadyState> {
         .as_deref()
         .or(user.metadata.name.as_deref())
         .unwrap_or_default();
+
     // Kafka gives such names to the later certificates of another user.
     if user.team().is_some() && name.contains('~') {
         return Some(rejection(
@@ -75,6 +78,7 @@ pub fn user_rejection(user: &KafkaUser, teams: &[Team]) -> Option<ReadyState> {
             "spec.authentication.principalName: the name of a team's user can't contain ~",
         ));
     }
+
     name_rejection(
         user,
         name,
@@ -90,9 +94,11 @@ pub fn allows(team: &Team, acl: &AclBinding) -> bool {
         acl.operation,
         AclOperation::Read | AclOperation::Describe | AclOperation::DescribeConfigs
     );
-    let is_one = acl.pattern_type == AclPatternType::Literal && name != "*";
-    let covers =
-        |shared: &Pattern| shared.matches(if name == "*" { "" } else { name }) && (is_one || shared.prefix().is_some());
+    let names_one_topic = acl.pattern_type == AclPatternType::Literal && name != "*";
+    let covers = |shared: &Pattern| {
+        shared.matches(if name == "*" { "" } else { name }) && (names_one_topic || shared.prefix().is_some())
+    };
+
     match acl.resource_type {
         _ if acl.permission == AclPermission::Deny => true,
         AclResourceType::Topic => {
@@ -107,10 +113,8 @@ pub fn allows(team: &Team, acl: &AclBinding) -> bool {
 
 /// Why the spec of a team's user can't be applied. `limits`: the cluster's default quotas.
 pub fn grant_rejection(user: &KafkaUser, team: &Team, limits: Option<&Quotas>) -> Option<ReadyState> {
-    if let Some(acl) = bindings::bindings(&user.spec, "")
-        .into_iter()
-        .find(|acl| !allows(team, acl))
-    {
+    let acls = bindings::bindings(&user.spec, "");
+    if let Some(acl) = acls.into_iter().find(|acl| !allows(team, acl)) {
         let line = bindings::lines(&[acl].into(), 1).concat();
         let problem = format!(
             "spec.acls or spec.roles: `{line}` is outside of the topics {:?} and the groups {:?} of team {}",
@@ -118,18 +122,23 @@ pub fn grant_rejection(user: &KafkaUser, team: &Team, limits: Option<&Quotas>) -
         );
         return Some(rejection(user, &problem));
     }
-    let values = |all: &Quotas| {
+
+    let values = |quotas: &Quotas| {
         [
-            all.producer_byte_rate,
-            all.consumer_byte_rate,
-            all.request_percentage.map(i64::from),
-            all.controller_mutation_rate.map(i64::from),
+            quotas.producer_byte_rate,
+            quotas.consumer_byte_rate,
+            quotas.request_percentage.map(i64::from),
+            quotas.controller_mutation_rate.map(i64::from),
         ]
     };
-    let pairs = values(user.spec.quotas.as_ref()?).into_iter().zip(values(limits?));
-    let (own, limit) = pairs
+    let requested = values(user.spec.quotas.as_ref()?);
+    let allowed = values(limits?);
+    let (own, limit) = requested
+        .into_iter()
+        .zip(allowed)
         .filter_map(|(own, limit)| own.zip(limit))
         .find(|(own, limit)| own > limit)?;
+
     Some(rejection(
         user,
         &format!("spec.quotas: {own} is above {limit} in the cluster's defaultUserQuotas"),

@@ -68,13 +68,15 @@ pub fn factor(topic: &KafkaTopic, cluster: &Cluster) -> i32 {
 /// The oldest resource that asks for a topic manages it. Resources that are being deleted don't count.
 pub fn owners(topics: &[Arc<KafkaTopic>]) -> Owners {
     let mut owners = Owners::new();
-    let age = |topic: &KafkaTopic| (topic.creation_timestamp(), topic.full_name());
+    let creation_order = |topic: &KafkaTopic| (topic.creation_timestamp(), topic.full_name());
+
     for topic in topics.iter().filter(|topic| !is_deleted(topic)) {
         let owner = owners.entry(name_of(topic)).or_insert_with(|| Arc::clone(topic));
-        if age(topic) < age(owner) {
+        if creation_order(topic) < creation_order(owner) {
             *owner = Arc::clone(topic);
         }
     }
+
     owners
 }
 
@@ -82,36 +84,45 @@ pub fn owners(topics: &[Arc<KafkaTopic>]) -> Owners {
 pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Option<ReadyState> {
     let name = name_of(topic);
     let wanted = factor(topic, cluster);
+
     if is_internal(&name) {
         let message = format!("spec.topicName: {name} is a topic of Kafka itself: choose another name");
         return Some(ReadyState::refused("InternalTopic", &message));
     }
+
     let other = owners.get(&name).filter(|owner| owner.full_name() != topic.full_name());
     if let Some(other) = other {
         let message = format!(
-            "KafkaTopic {0} manages topic {name}; this resource takes the topic over, with its records, once KafkaTopic {0} is deleted",
+            "KafkaTopic {0} manages topic {name}; this resource takes the topic over, with its records, once \
+             KafkaTopic {0} is deleted",
             other.full_name()
         );
         return Some(ReadyState::refused("NameTaken", &message));
     }
+
     if let Some(ready_state) = ready_state::of_stub(topic) {
         return Some(ready_state);
     }
+
     let is_too_long =
         |(key, value): &(&String, &String)| key.len() > LONGEST_KEY || value.chars().count() > LONGEST_VALUE;
     if let Some((key, _)) = topic.spec.config.iter().find(is_too_long) {
         let message = format!(
-            "spec.config[{key:.60}]: the name of a setting can have at most {LONGEST_KEY} characters, and its value {LONGEST_VALUE}"
+            "spec.config[{key:.60}]: the name of a setting can have at most {LONGEST_KEY} characters, and its value \
+             {LONGEST_VALUE}"
         );
         return Some(ReadyState::refused("Invalid", &message));
     }
-    (wanted > cluster.brokers()).then(|| {
+
+    if wanted > cluster.brokers() {
         let message = format!(
             "spec.replicationFactor: {wanted} replicas need as many brokers, there are {}",
             cluster.brokers()
         );
-        ReadyState::refused("TooFewBrokers", &message)
-    })
+        return Some(ReadyState::refused("TooFewBrokers", &message));
+    }
+
+    None
 }
 
 /// Warns if `min.insync.replicas` is higher than the number of replicas. Kafka then uses the smaller number
@@ -119,10 +130,11 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
 fn high_minimum(found: &ExistingTopic, config: &BTreeMap<String, String>) -> Option<String> {
     let minimum = config.get("min.insync.replicas")?.trim().parse::<i32>().ok()?;
     let (replicas, _) = found.replicas;
+
     (minimum > replicas).then(|| {
         format!(
-            "; warning: min.insync.replicas is {minimum}, but a partition has {replicas} replicas: Kafka acknowledges writes with \
-             acks=all once all {replicas} have them, and rejects them while one is out of sync"
+            "; warning: min.insync.replicas is {minimum}, but a partition has {replicas} replicas: Kafka acknowledges \
+             writes with acks=all once all {replicas} have them, and rejects them while one is out of sync"
         )
     })
 }
@@ -143,12 +155,14 @@ pub fn next_step(
             config: topic.spec.config.clone(),
         });
     };
-    if let Some(refusal) = fewer_partitions(topic, found) {
-        return Step::Report(refusal);
+
+    if let Some(rejected) = fewer_partitions(topic, found) {
+        return Step::Report(rejected);
     }
     if let Some(count) = topic.spec.partitions.filter(|count| *count > found.partitions) {
         return Step::AddPartitions(NewPartitions { topic: name, count });
     }
+
     let Some(config) = &found.config else {
         return Step::Report(ReadyState::waiting(
             "NotObserved",
@@ -158,6 +172,7 @@ pub fn next_step(
     if let Some(change) = topic_config::topic_edits(&name, &topic.spec.config, config, applied) {
         return Step::Configure(change);
     }
+
     if let Some(wanted) = other_factor(topic, found) {
         let (least, most) = found.replicas;
         let is = if least == most {
@@ -171,12 +186,14 @@ pub fn next_step(
         );
         return Step::InPlace(ReadyState::waiting("Reassigning", &message));
     }
+
     let kept = if topic_config::others(&topic.spec.config, config).next().is_some() {
         "; it keeps settings that spec.config doesn't list, see status.otherConfig"
     } else {
         ""
     };
     let warning = high_minimum(found, config).unwrap_or_default();
+
     Step::InPlace(ReadyState::ready(&format!(
         "topic {name} is as specified{kept}{warning}"
     )))
@@ -184,14 +201,18 @@ pub fn next_step(
 
 /// Rejects a resource that asks for fewer partitions than the topic has.
 pub fn fewer_partitions(topic: &KafkaTopic, found: &ExistingTopic) -> Option<ReadyState> {
-    let (wanted, count) = (topic.spec.partitions?, found.partitions);
-    (wanted < count).then(|| {
-        let message = format!(
-            "spec.partitions is {wanted}, but topic {} has {count} partitions and Kafka can't remove any: set it to {count} or more, or remove the field",
-            name_of(topic)
-        );
-        ReadyState::refused("FewerPartitions", &message)
-    })
+    let wanted = topic.spec.partitions?;
+    let count = found.partitions;
+    if wanted >= count {
+        return None;
+    }
+
+    let message = format!(
+        "spec.partitions is {wanted}, but topic {} has {count} partitions and Kafka can't remove any: set it to \
+         {count} or more, or remove the field",
+        name_of(topic)
+    );
+    Some(ReadyState::refused("FewerPartitions", &message))
 }
 
 /// The replication factor in the spec, if the topic has a different one. Without one in the spec, the topic keeps the
@@ -222,7 +243,8 @@ mod tests {
 
     fn topic(spec: &str) -> KafkaTopic {
         let text = format!(
-            "{{apiVersion: productionkafka.dev/v1alpha1, kind: KafkaTopic, metadata: {{name: t, namespace: n}}, spec: {{cluster: orders, {spec}}}}}"
+            "{{apiVersion: productionkafka.dev/v1alpha1, kind: KafkaTopic, metadata: {{name: t, namespace: n}}, \
+             spec: {{cluster: orders, {spec}}}}}"
         );
         yaml::from_str(&text).unwrap()
     }
@@ -245,19 +267,22 @@ mod tests {
     fn each_step_follows_from_what_kafka_has() {
         let cluster = valid_cluster();
         let applied = BTreeSet::from(["b".to_owned()]);
-        let of = |spec: &str, found: Option<ExistingTopic>| next_step(&topic(spec), &cluster, found.as_ref(), &applied);
-        let says = |step: Step| match step {
+        let step_for =
+            |spec: &str, found: Option<ExistingTopic>| next_step(&topic(spec), &cluster, found.as_ref(), &applied);
+        let describe = |step: Step| match step {
             Step::Report(ready_state) | Step::InPlace(ready_state) => format!("{ready_state:?}"),
             other => format!("{other:?}"),
         };
-        let Step::Create(new) = of("partitions: 3, config: {a: '1'}", None) else {
+
+        let Step::Create(new) = step_for("partitions: 3, config: {a: '1'}", None) else {
             panic!()
         };
         assert_eq!(
             (new.partitions, new.replication_factor, new.config.len()),
             (Some(3), Some(3), 1)
         );
-        let more = of("partitions: 3", Some(found(2, (3, 3), None)));
+
+        let more = step_for("partitions: 3", Some(found(2, (3, 3), None)));
         assert_eq!(
             more,
             Step::AddPartitions(NewPartitions {
@@ -265,9 +290,11 @@ mod tests {
                 count: 3
             })
         );
-        assert!(says(of("partitions: 1", Some(found(2, (3, 3), Some(&[]))))).contains("FewerPartitions"));
-        assert!(says(of("partitions: 2", Some(found(2, (3, 3), None)))).contains("NotObserved"));
-        let Step::Configure(change) = of(
+
+        assert!(describe(step_for("partitions: 1", Some(found(2, (3, 3), Some(&[]))))).contains("FewerPartitions"));
+        assert!(describe(step_for("partitions: 2", Some(found(2, (3, 3), None)))).contains("NotObserved"));
+
+        let Step::Configure(change) = step_for(
             "partitions: 2, config: {a: '1'}",
             Some(found(2, (3, 3), Some(&[("b", "2"), ("by-hand", "3")]))),
         ) else {
@@ -278,25 +305,28 @@ mod tests {
             value: "1".into(),
         };
         assert_eq!(change.ops, [set, ConfigOp::Delete { name: "b".into() }]);
+
         for replicas in [(2, 2), (2, 3), (4, 4)] {
-            let step = of(
+            let step = step_for(
                 "partitions: 2, replicationFactor: 3",
                 Some(found(2, replicas, Some(&[]))),
             );
-            assert!(says(step).contains("Reassigning"), "{replicas:?}");
+            assert!(describe(step).contains("Reassigning"), "{replicas:?}");
         }
+
         let high = ("min.insync.replicas", "3");
         for (replicas, warns) in [((2, 2), true), ((3, 3), false)] {
-            let reported = says(of(
+            let reported = describe(step_for(
                 "partitions: 2, config: {min.insync.replicas: '3'}",
                 Some(found(2, replicas, Some(&[high]))),
             ));
             assert!(reported.contains("Ready"), "Kafka takes it: {reported}");
             assert_eq!(reported.contains("min.insync.replicas is 3"), warns, "{reported}");
         }
-        let as_made = of("partitions: 2", Some(found(2, (1, 1), Some(&[]))));
+
+        let as_made = step_for("partitions: 2", Some(found(2, (1, 1), Some(&[]))));
         assert!(
-            says(as_made).contains("as specified"),
+            describe(as_made).contains("as specified"),
             "a factor that isn't named is left as it is"
         );
     }
@@ -312,6 +342,7 @@ mod tests {
             let refused = rejection(&topic(spec), &cluster, &Owners::new()).unwrap();
             assert!(format!("{refused:?}").contains(reason), "{refused:?}");
         }
+
         for spec in [
             "partitions: 1",
             "topicName: __debezium-heartbeat.shop, partitions: 1",
@@ -333,6 +364,7 @@ mod tests {
         let mut leaving = topic("topicName: shared, partitions: 1");
         let time = jiff::Timestamp::from_second(9).unwrap();
         leaving.metadata.deletion_timestamp = Some(k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(time));
+
         let all = [aged("b", 2), aged("a", 3), aged("c", 1), Arc::new(leaving)];
         let owners = owners(&all);
         assert_eq!(owners["shared"].full_name(), "c");

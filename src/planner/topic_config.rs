@@ -18,17 +18,19 @@ pub fn topic_edits(
     current: &BTreeMap<String, String>,
     applied: &BTreeSet<String>,
 ) -> Option<ConfigChange> {
-    let set = wanted
+    let differing = wanted
         .iter()
-        .filter(|(name, value)| !current.get(*name).is_some_and(|set| is_same(set, value)));
-    let mut ops: Vec<ConfigOp> = set
+        .filter(|(name, value)| !current.get(*name).is_some_and(|actual| is_same(actual, value)));
+    let mut ops: Vec<ConfigOp> = differing
         .map(|(name, value)| ConfigOp::Set {
             name: name.clone(),
             value: value.clone(),
         })
         .collect();
-    let others = others(wanted, current).filter(|(name, _)| applied.contains(*name));
-    ops.extend(others.map(|(name, _)| ConfigOp::Delete { name: name.clone() }));
+
+    let removed = others(wanted, current).filter(|(name, _)| applied.contains(*name));
+    ops.extend(removed.map(|(name, _)| ConfigOp::Delete { name: name.clone() }));
+
     (!ops.is_empty()).then(|| ConfigChange {
         resource: ConfigResource::Topic(topic.to_owned()),
         ops,
@@ -67,6 +69,7 @@ mod tests {
             (TOPIC_THROTTLE_KEYS[0], "0:1"),
         ]);
         let applied = ["a", "c", "gone", TOPIC_THROTTLE_KEYS[0]].map(str::to_owned).into();
+
         let ops = topic_edits("t", &wanted, &current, &applied).unwrap().ops;
         assert_eq!(ops, [set("b", "2"), delete("c")]);
         assert_eq!(topic_edits("t", &BTreeMap::new(), &current, &BTreeSet::new()), None);

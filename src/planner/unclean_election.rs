@@ -46,6 +46,7 @@ impl ElectionInput {
     pub fn choose(&self, partition: &PartitionState) -> Election {
         let id = partition.id();
         let last_leader = partition.waits_for();
+
         if let Some(broker) = last_leader
             && !self.abandoned.contains(&broker)
             && let Some(replica) = self
@@ -58,27 +59,29 @@ impl ElectionInput {
         }
 
         let running = self.running.get(&id).cloned().unwrap_or_default();
-        let Some((&best, log)) = running.iter().max_by_key(|(broker, log)| {
-            (
-                log.end,
-                Some(**broker) == last_leader,
-                Some(**broker) == partition.first_online(),
-            )
-        }) else {
+        let newest = running.iter().max_by_key(|(broker, log)| {
+            let was_leader = Some(**broker) == last_leader;
+            let is_first_online = Some(**broker) == partition.first_online();
+            (log.end, was_leader, is_first_online)
+        });
+        let Some((&best, log)) = newest else {
             return Election::NoReplicaRuns;
         };
 
+        // The other replicas truncate their logs to the new leader's, so a stopped broker would lose what only it has.
         let mut stopped = partition
             .replicas
             .iter()
             .filter(|broker| !running.contains_key(broker) && !self.abandoned.contains(broker));
-        if let Some(&broker) = stopped.find(|broker| {
-            self.end_offset(partition, **broker)
+        let may_have_more = |broker: i32| {
+            self.end_offset(partition, broker)
                 .is_none_or(|end| end > log.end.offset)
-        }) {
+        };
+        if let Some(&broker) = stopped.find(|broker| may_have_more(**broker)) {
             return Election::WaitFor { broker };
         }
 
+        // Without an eligible replica, Kafka elects the last leader if it runs, whichever replica is requested.
         let has_eligible = partition.elr.as_ref().is_some_and(|elr| !elr.is_empty());
         match last_leader {
             Some(broker) if broker != best && running.contains_key(&broker) && !has_eligible => {
