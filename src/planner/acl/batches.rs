@@ -43,13 +43,14 @@ impl PrincipalAcls {
 
 /// Size of an ACL in a document, in bytes: its strings, which may need escaping, and the names of its fields.
 pub fn size(binding: &AclBinding) -> usize {
-    const FIELDS: usize = 170;
+    const FIELD_NAMES_SIZE: usize = 170;
+
     let texts = [&binding.principal, &binding.resource_name, &binding.host];
-    texts
+    let escaped_size: usize = texts
         .into_iter()
         .map(|text| text.len() + text.matches(['"', '\\']).count())
-        .sum::<usize>()
-        + FIELDS
+        .sum();
+    escaped_size + FIELD_NAMES_SIZE
 }
 
 /// The principals in Kafka, sorted, with the hash of their ACLs. Works in place, because there may be tens of
@@ -57,9 +58,10 @@ pub fn size(binding: &AclBinding) -> usize {
 pub fn by_principal(mut bindings: Vec<AclBinding>) -> Vec<(String, u64)> {
     bindings.sort_unstable();
     bindings.dedup();
-    let groups = bindings.chunk_by(|one, other| one.principal == other.principal);
-    let of = |group: &[AclBinding]| Some((group.first()?.principal.clone(), hash(group.iter())));
-    groups.filter_map(of).collect()
+
+    let groups = bindings.chunk_by(|left, right| left.principal == right.principal);
+    let principal_and_hash = |group: &[AclBinding]| Some((group.first()?.principal.clone(), hash(group.iter())));
+    groups.filter_map(principal_and_hash).collect()
 }
 
 /// Hash of a principal's sorted ACLs. Only valid within one process.
@@ -159,13 +161,19 @@ impl AclState {
         wanted: impl Iterator<Item = &'a PrincipalAcls>,
         now: jiff::Timestamp,
     ) -> (Vec<&'a PrincipalAcls>, Option<Duration>) {
-        let (mut chosen, mut room, mut wait) = (Vec::new(), DOCUMENT * DOCUMENTS, None::<Duration>);
+        let mut chosen = Vec::new();
+        let mut room = DOCUMENT * DOCUMENTS;
+        let mut shortest_wait: Option<Duration> = None;
+
         for acls in wanted.filter(|acls| !self.has(acls)) {
-            let waits = self.failure(acls).map(|failure| failure.wait(now));
-            if let Some(waits) = waits.filter(|waits| !waits.is_zero()) {
-                wait = Some(wait.map_or(waits, |least| least.min(waits)));
+            if let Some(wait) = self.failure(acls).map(|failure| failure.wait(now))
+                && !wait.is_zero()
+            {
+                shortest_wait = Some(shortest_wait.map_or(wait, |shortest| shortest.min(wait)));
                 continue;
             }
+
+            // The first principal is chosen whatever its size, or its ACLs would never be applied.
             let size = acls.size.max(1);
             if size > room && !chosen.is_empty() {
                 break;
@@ -173,7 +181,8 @@ impl AclState {
             room = room.saturating_sub(size);
             chosen.push(acls);
         }
-        let wait = wait.filter(|_| chosen.is_empty());
+
+        let wait = if chosen.is_empty() { shortest_wait } else { None };
         (chosen, wait)
     }
 }
@@ -184,7 +193,7 @@ mod tests {
     use crate::kafka::{AclOperation, AclPatternType, AclPermission, AclResourceType};
 
     fn bindings(principal: &str, count: usize) -> BTreeSet<AclBinding> {
-        let one = |index| AclBinding {
+        let binding = |index| AclBinding {
             principal: principal.to_owned(),
             resource_type: AclResourceType::Topic,
             resource_name: format!("topic-{index}"),
@@ -193,12 +202,12 @@ mod tests {
             permission: AclPermission::Allow,
             host: "*".to_owned(),
         };
-        (0..count).map(one).collect()
+        (0..count).map(binding).collect()
     }
 
     fn wanted(all: &[(&str, usize)]) -> Vec<PrincipalAcls> {
-        let one = |(principal, count): &(&str, usize)| PrincipalAcls::of(principal, &bindings(principal, *count));
-        all.iter().map(one).collect()
+        let acls = |(principal, count): &(&str, usize)| PrincipalAcls::of(principal, &bindings(principal, *count));
+        all.iter().map(acls).collect()
     }
 
     fn actual(all: &[(&str, usize)]) -> Vec<(String, u64)> {
@@ -226,6 +235,7 @@ mod tests {
             };
             failure.wait(at(1_000 + passed)).as_secs()
         };
+
         let waits: Vec<u64> = [1, 2, 3, 4, 5, 6, 100].map(|count| wait(count, 0)).to_vec();
         assert_eq!(waits, [10, 20, 40, 80, 160, 300, 300]);
         assert_eq!((wait(2, 15), wait(2, 20), wait(2, 500)), (5, 0, 0));
@@ -241,44 +251,52 @@ mod tests {
             ["a", "b", "c", "d"],
             "before a look nothing is known"
         );
+
         known.seen(&actual(&[]));
         assert_eq!(
             names(&known, &wanted, 0),
             (vec!["a", "b", "d"], None),
             "who has nothing and wants nothing is done"
         );
+
         known.changing(&wanted[2]);
         assert!(
             names(&known, &wanted, 0).0.contains(&"c"),
             "a Job may have given it something"
         );
+
         known.seen(&actual(&[("a", 1), ("c", 1), ("d", 2)]));
         assert_eq!(
             names(&known, &wanted, 0).0,
             ["b", "c", "d"],
             "too many rights aren't what is wanted"
         );
+
         known.failed(&wanted[1], "no", at(0));
         assert_eq!(names(&known, &wanted, 1), (vec!["c", "d"], None));
+
         known.note_applied(&wanted[2]);
         known.seen(&actual(&[("a", 1), ("d", 1)]));
         assert_eq!(names(&known, &wanted, 1), (vec![], Some(Duration::from_secs(9))));
         assert_eq!(names(&known, &wanted, 10).0, ["b"]);
+
         assert_eq!(
             names(&known, &self::wanted(&[("b", 3)]), 1).0,
             ["b"],
             "other rights are tried at once"
         );
+
         known.note_applied(&wanted[1]);
         assert!(known.failures.is_empty() && names(&known, &wanted, 1).0.is_empty());
     }
 
     #[test]
     fn a_job_is_limited_in_size_but_includes_at_least_one_principal() {
-        let one = super::size(bindings("a", 1).first().unwrap());
-        let most = DOCUMENT * DOCUMENTS / one;
+        let acl_size = super::size(bindings("a", 1).first().unwrap());
+        let most = DOCUMENT * DOCUMENTS / acl_size;
         let all = wanted(&[("a", most - most / 20), ("b", most / 10), ("c", 1)]);
         assert_eq!(names(&AclState::default(), &all, 0).0, ["a"]);
+
         let large = wanted(&[("a", most + 1), ("b", 1)]);
         assert_eq!(names(&AclState::default(), &large, 0).0, ["a"]);
     }

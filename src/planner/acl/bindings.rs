@@ -29,10 +29,16 @@ fn rules(spec: &KafkaUserSpec) -> impl Iterator<Item = AclRule> {
 
 /// If the rules result in more ACLs than a user may have: their number, and what to do.
 pub fn excess(spec: &KafkaUserSpec) -> Option<(usize, String)> {
-    let most: usize = rules(spec)
+    let upper_bound: usize = rules(spec)
         .map(|rule| rule.operations.len() * rule.hosts.len().max(1))
         .sum();
-    let count = if most > MOST { bindings(spec, "").len() } else { most };
+    // Rules may overlap, and Kafka stores each ACL once.
+    let count = if upper_bound > MOST {
+        bindings(spec, "").len()
+    } else {
+        upper_bound
+    };
+
     let text = format!("spec.acls: come to {count} ACLs in Kafka, more than {MOST}: use prefixes, or fewer hosts");
     (count > MOST).then_some((count, text))
 }
@@ -41,8 +47,15 @@ pub fn excess(spec: &KafkaUserSpec) -> Option<(usize, String)> {
 /// unknown (`None`), nothing that depends on it is reported.
 pub fn finding(spec: &KafkaUserSpec, metadata_version: Option<i32>) -> Option<String> {
     spec.acls.iter().enumerate().find_map(|(index, acl)| {
-        let denied = senseless(acl).filter(|_| acl.permission == api::AclPermission::Deny);
-        let problem = denied.or_else(|| acl.hosts.iter().find_map(|host| wrong_host(host, metadata_version)))?;
+        // Somebody relies on a Deny, so one without an effect is an error. Such an Allow is only a warning.
+        let ineffective_deny = if acl.permission == api::AclPermission::Deny {
+            unsupported_operation(acl)
+        } else {
+            None
+        };
+
+        let problem =
+            ineffective_deny.or_else(|| acl.hosts.iter().find_map(|host| wrong_host(host, metadata_version)))?;
         Some(format!("spec.acls[{index}].{problem}"))
     })
 }
@@ -50,10 +63,10 @@ pub fn finding(spec: &KafkaUserSpec, metadata_version: Option<i32>) -> Option<St
 /// The first Allow without an effect. It's left out and harms nothing, unlike a Deny that somebody relies on.
 pub fn warning(spec: &KafkaUserSpec) -> Option<String> {
     let mut acls = spec.acls.iter().enumerate();
-    acls.find_map(|(index, acl)| Some(format!("spec.acls[{index}].{}", senseless(acl)?)))
+    acls.find_map(|(index, acl)| Some(format!("spec.acls[{index}].{}", unsupported_operation(acl)?)))
 }
 
-fn senseless(acl: &api::AclRule) -> Option<String> {
+fn unsupported_operation(acl: &api::AclRule) -> Option<String> {
     let kind = resource_type(acl.resource.kind);
     let known = supported_operations::operations(kind);
     let odd = acl
@@ -61,7 +74,8 @@ fn senseless(acl: &api::AclRule) -> Option<String> {
         .iter()
         .map(|wanted| operation(*wanted))
         .find(|wanted| !known.contains(wanted))?;
-    let names: Vec<String> = known.iter().map(|one| format!("{one:?}")).collect();
+
+    let names: Vec<String> = known.iter().map(|supported| format!("{supported:?}")).collect();
     Some(format!(
         "operations: Kafka never asks for {odd:?} on a {kind:?}: use {}",
         names.join(", ")
@@ -72,34 +86,42 @@ fn wrong_host(host: &str, metadata_version: Option<i32>) -> Option<String> {
     if host == "*" {
         return None;
     }
+
     if !host.contains('/') {
-        let known = host.parse::<IpAddr>().is_ok();
-        return (!known).then(|| format!("hosts: {host:?} isn't an address: Kafka compares addresses, never names"));
+        let is_address = host.parse::<IpAddr>().is_ok();
+        return (!is_address)
+            .then(|| format!("hosts: {host:?} isn't an address: Kafka compares addresses, never names"));
     }
+
     if host.parse::<ipnet::IpNet>().is_err() {
         return Some(format!(
             "hosts: {host:?} isn't a network in CIDR notation, such as 10.1.0.0/16"
         ));
     }
-    let old = metadata_version.is_some_and(|level| level < NETWORKS);
-    old.then(|| {
-        format!("hosts: {host:?} is a network, which Kafka takes from 4.4 on (metadata.version {NETWORKS}): list addresses, or upgrade")
+
+    let is_too_old = metadata_version.is_some_and(|level| level < NETWORKS);
+    is_too_old.then(|| {
+        format!(
+            "hosts: {host:?} is a network, which Kafka takes from 4.4 on (metadata.version {NETWORKS}): list \
+             addresses, or upgrade"
+        )
     })
 }
 
 /// The ACLs as lines for the user, at most `limit` of them.
 pub fn lines(bindings: &BTreeSet<AclBinding>, limit: usize) -> Vec<String> {
-    let line = |it: &AclBinding| {
-        let prefixed = if it.pattern_type == AclPatternType::Prefixed {
+    let line = |acl: &AclBinding| {
+        let prefixed = if acl.pattern_type == AclPatternType::Prefixed {
             "…"
         } else {
             ""
         };
         format!(
             "{:?} {:?} {:?} {}{prefixed} from {}",
-            it.permission, it.operation, it.resource_type, it.resource_name, it.host
+            acl.permission, acl.operation, acl.resource_type, acl.resource_name, acl.host
         )
     };
+
     bindings.iter().take(limit).map(line).collect()
 }
 
@@ -119,6 +141,7 @@ fn as_kafka_compares(host: &str) -> String {
 fn rule(rule: &api::AclRule) -> AclRule {
     let resource = &rule.resource;
     let known = supported_operations::operations(resource_type(resource.kind));
+
     AclRule {
         resource_type: resource_type(resource.kind),
         resource_name: match resource.kind {
@@ -169,8 +192,8 @@ const fn operation(operation: api::AclOperation) -> AclOperation {
 }
 
 /// Kafka's name for the way in which a pattern matches.
-pub const fn pattern_type(of: api::PatternType) -> AclPatternType {
-    match of {
+pub const fn pattern_type(pattern: api::PatternType) -> AclPatternType {
+    match pattern {
         api::PatternType::Literal => AclPatternType::Literal,
         api::PatternType::Prefixed => AclPatternType::Prefixed,
     }
@@ -190,11 +213,13 @@ mod tests {
     fn a_user_gets_exactly_the_listed_acls() {
         let spec = spec(
             "[{resource: {type: Topic, name: payments}, operations: [Read, Write]}, \
-              {resource: {type: Topic, name: secret-, patternType: Prefixed}, operations: [All], permission: Deny, hosts: [10.0.0.1]}, \
+              {resource: {type: Topic, name: secret-, patternType: Prefixed}, operations: [All], permission: Deny, \
+              hosts: [10.0.0.1]}, \
               {resource: {type: Cluster}, operations: [IdempotentWrite]}]",
         );
+
         let all = bindings(&spec, "User:app");
-        assert!(all.iter().all(|it| it.principal == "User:app"));
+        assert!(all.iter().all(|acl| acl.principal == "User:app"));
         let expected = [
             "Allow Read Topic payments from *",
             "Allow Write Topic payments from *",
@@ -253,6 +278,7 @@ mod tests {
                 "from 4.4 on",
             ),
         ];
+
         for (acls, expected) in table {
             let found = finding(&spec(acls), Some(30)).unwrap();
             assert!(
@@ -260,6 +286,7 @@ mod tests {
                 "{found}"
             );
         }
+
         let network =
             spec("[{resource: {type: Topic, name: t}, operations: [Read], hosts: ['10.0.0.0/8', '::1', '*']}]");
         assert_eq!(finding(&network, Some(NETWORKS)), None);

@@ -17,12 +17,14 @@ pub struct Diff {
 impl Diff {
     /// The changes from `actual` to `desired`. ACLs of principals that aren't `managed` aren't changed.
     pub fn between(desired: &BTreeSet<AclBinding>, actual: &BTreeSet<AclBinding>, managed: &BTreeSet<String>) -> Self {
-        let missing = |from: &BTreeSet<AclBinding>, of: &BTreeSet<AclBinding>| {
-            of.difference(from)
+        let missing = |present: &BTreeSet<AclBinding>, wanted: &BTreeSet<AclBinding>| {
+            wanted
+                .difference(present)
                 .filter(|binding| managed.contains(&binding.principal))
                 .cloned()
                 .collect()
         };
+
         Self {
             grant: missing(actual, desired),
             revoke: missing(desired, actual),
@@ -78,10 +80,10 @@ mod tests {
         granted.difference(&diff.revoke).cloned().collect()
     }
 
-    fn of(bindings: &BTreeSet<AclBinding>, managed: &BTreeSet<String>, wanted: bool) -> BTreeSet<AclBinding> {
+    fn by_managed(bindings: &BTreeSet<AclBinding>, managed: &BTreeSet<String>, wanted: bool) -> BTreeSet<AclBinding> {
         bindings
             .iter()
-            .filter(|it| managed.contains(&it.principal) == wanted)
+            .filter(|binding| managed.contains(&binding.principal) == wanted)
             .cloned()
             .collect()
     }
@@ -95,8 +97,12 @@ mod tests {
         ) {
             let diff = Diff::between(&desired, &actual, &managed);
             let result = applied(&actual, &diff);
-            prop_assert_eq!(of(&result, &managed, true), of(&desired, &managed, true));
-            prop_assert_eq!(of(&result, &managed, false), of(&actual, &managed, false), "foreign ACLs stay");
+            prop_assert_eq!(by_managed(&result, &managed, true), by_managed(&desired, &managed, true));
+            prop_assert_eq!(
+                by_managed(&result, &managed, false),
+                by_managed(&actual, &managed, false),
+                "foreign ACLs stay"
+            );
             prop_assert!(Diff::between(&desired, &result, &managed).is_empty(), "a second diff is empty");
             prop_assert!(diff.grant.is_disjoint(&diff.revoke));
             prop_assert!(diff.grant.is_disjoint(&actual), "nothing is granted twice");

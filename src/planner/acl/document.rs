@@ -32,11 +32,12 @@ impl AclDocument {
     /// Reads a document, and checks that all its ACLs belong to principals that it manages.
     pub fn parse(json: &[u8]) -> Result<Self, DocumentError> {
         let document: Self = serde_json::from_slice(json)?;
-        let stranger = document
+
+        let unmanaged = document
             .bindings
             .iter()
-            .find(|it| !document.managed_principals.contains(&it.principal));
-        match stranger {
+            .find(|binding| !document.managed_principals.contains(&binding.principal));
+        match unmanaged {
             Some(binding) => Err(DocumentError::Unmanaged {
                 principal: binding.principal.clone(),
             }),
@@ -44,26 +45,34 @@ impl AclDocument {
         }
     }
 
-    /// Splits the ACLs into documents of limited size. The Job applies them together, so a principal's ACLs may continue in
-    /// the next document.
+    /// Splits the ACLs into documents of limited size. The Job applies them together, so a principal's ACLs may
+    /// continue in the next document.
     pub fn split(grants: &[PrincipalAcls], bindings: impl Fn(&PrincipalAcls) -> BTreeSet<AclBinding>) -> Vec<Self> {
-        let (mut all, mut last, mut room) = (Vec::new(), Self::default(), DOCUMENT);
+        let mut documents = Vec::new();
+        let mut current = Self::default();
+        let mut room = DOCUMENT;
+
         for grant in grants {
-            last.managed_principals.insert(grant.principal.clone());
+            current.managed_principals.insert(grant.principal.clone());
             room = room.saturating_sub(grant.principal.len());
+
             for binding in bindings(grant) {
                 let size = size(&binding);
                 if size > room {
-                    all.push(std::mem::take(&mut last));
-                    last.managed_principals.insert(grant.principal.clone());
+                    documents.push(std::mem::take(&mut current));
+
+                    // A document is invalid unless it lists the principals of all its ACLs as managed.
+                    current.managed_principals.insert(grant.principal.clone());
                     room = DOCUMENT;
                 }
+
                 room = room.saturating_sub(size);
-                last.bindings.insert(binding);
+                current.bindings.insert(binding);
             }
         }
-        all.push(last);
-        all
+
+        documents.push(current);
+        documents
     }
 
     /// The content hash of several documents together.
@@ -124,6 +133,7 @@ mod tests {
             document.content_hash(),
             "cb581f67cd7951b95e5ea4f66dde25bf28a03f25c2513b39c66e52eda83f4970"
         );
+
         let without = AclDocument {
             bindings: BTreeSet::new(),
             ..document.clone()
@@ -135,11 +145,10 @@ mod tests {
     fn order_and_repetition_do_not_matter() {
         let shuffled = TEXT.replace(r#"["User:app","User:gone"]"#, r#"["User:gone","User:app","User:gone"]"#);
         assert_ne!(shuffled, TEXT);
-        let (one, other) = (
-            AclDocument::parse(TEXT.as_bytes()),
-            AclDocument::parse(shuffled.as_bytes()),
-        );
-        assert_eq!(one.unwrap().content_hash(), other.unwrap().content_hash());
+
+        let original = AclDocument::parse(TEXT.as_bytes()).unwrap();
+        let reordered = AclDocument::parse(shuffled.as_bytes()).unwrap();
+        assert_eq!(original.content_hash(), reordered.content_hash());
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! Keeps applications from writing to topics that are copied from another cluster. A Deny overrides every Allow, so users
-//! keep their ACLs. Pure.
+//! Keeps applications from writing to topics that are copied from another cluster. A Deny overrides every Allow, so
+//! users keep their ACLs. Pure.
 
 use super::bindings::pattern_type;
 use crate::api::{Pattern, PatternType};
@@ -33,7 +33,7 @@ fn allows_writes(acl: &AclBinding) -> bool {
 
 /// Whether there can be a topic that both match.
 fn overlap(acl: &AclBinding, pattern: &Pattern) -> bool {
-    let of_acl = Pattern {
+    let acl_pattern = Pattern {
         name: acl.resource_name.clone(),
         pattern_type: if acl.pattern_type == AclPatternType::Prefixed {
             PatternType::Prefixed
@@ -41,7 +41,7 @@ fn overlap(acl: &AclBinding, pattern: &Pattern) -> bool {
             PatternType::Literal
         },
     };
-    of_acl.overlaps(pattern)
+    acl_pattern.overlaps(pattern)
 }
 
 /// Principals that can still write to the topics, according to all ACLs of Kafka.
@@ -50,10 +50,12 @@ pub fn writers(acls: Vec<AclBinding>, closed: &[Pattern]) -> BTreeSet<String> {
     for acl in acls {
         by_principal.entry(acl.principal.clone()).or_default().insert(acl);
     }
-    let writes = |(principal, acls): &(String, BTreeSet<AclBinding>)| !denials(principal, acls, closed).is_subset(acls);
+
+    let can_write =
+        |(principal, acls): &(String, BTreeSet<AclBinding>)| !denials(principal, acls, closed).is_subset(acls);
     by_principal
         .into_iter()
-        .filter(writes)
+        .filter(can_write)
         .map(|(principal, _)| principal)
         .collect()
 }
@@ -93,6 +95,7 @@ mod tests {
             let all = denials("User:app", &BTreeSet::from([acl.clone()]), &closed);
             all.into_iter().map(|acl| acl.resource_name).collect::<Vec<_>>()
         };
+
         for (name, is_prefix, denied) in [
             ("payments", false, vec!["pay"]),
             ("p", true, vec!["pay"]),

@@ -15,11 +15,16 @@ pub fn write(acl: &AclBinding) -> String {
 /// `None` if the line has another format.
 pub fn read(line: &str, principal: &str) -> Option<AclBinding> {
     let mut words = line.splitn(6, ' ');
-    let (permission, operation) = (word(words.next()?)?, word(words.next()?)?);
-    words.next().filter(|on| *on == "on")?;
-    let (pattern_type, resource_type) = (word(words.next()?)?, word(words.next()?)?);
+    let permission = word(words.next()?)?;
+    let operation = word(words.next()?)?;
+    if words.next()? != "on" {
+        return None;
+    }
+    let pattern_type = word(words.next()?)?;
+    let resource_type = word(words.next()?)?;
     // A host contains no spaces, but a resource name may.
     let (resource_name, host) = words.next()?.rsplit_once(" from ")?;
+
     Some(AclBinding {
         principal: principal.to_owned(),
         resource_type,
@@ -56,6 +61,7 @@ mod tests {
                 assert_eq!(read(&write(&acl), "User:billing"), Some(acl));
             }
         }
+
         assert_eq!(read("Allow Read on Literal Topic payments", "User:billing"), None);
     }
 }

@@ -85,6 +85,7 @@ impl SyncReport {
                 }
             }
         }
+
         done
     }
 
@@ -105,18 +106,21 @@ impl SyncReport {
             ..self.clone()
         };
         let mut room = MESSAGE_LIMIT.saturating_sub(json(&kept).len());
-        let mut by_weight: Vec<_> = self.per_principal.iter().collect();
-        by_weight.sort_by_key(|(name, principal)| (principal.error.is_none(), *name));
-        for (name, principal) in by_weight {
+
+        let mut errors_first: Vec<_> = self.per_principal.iter().collect();
+        errors_first.sort_by_key(|(name, principal)| (principal.error.is_none(), *name));
+        for (name, principal) in errors_first {
             // Plus the colon and the comma of the entry.
             let size = json(name).len() + json(principal).len() + 2;
             if size > room {
                 break;
             }
+
             room -= size;
             kept.omitted -= 1;
             kept.per_principal.insert(name.clone(), principal.clone());
         }
+
         json(&kept)
     }
 }
@@ -170,9 +174,15 @@ mod tests {
             let whole = report(failing, fine);
             let text = whole.to_message();
             assert!(text.len() <= MESSAGE_LIMIT, "{} bytes", text.len());
+
             let read: SyncReport = serde_json::from_str(&text).unwrap();
             assert_eq!(read.per_principal.len() + read.omitted, failing + fine);
-            let kept = read.per_principal.values().filter(|it| it.error.is_some()).count();
+
+            let kept = read
+                .per_principal
+                .values()
+                .filter(|principal| principal.error.is_some())
+                .count();
             let shown_fine = read.per_principal.len() - kept;
             assert!(
                 kept == failing || shown_fine == 0,

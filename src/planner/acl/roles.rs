@@ -21,11 +21,13 @@ use crate::kafka::{AclPatternType, AclPermission, AclResourceType};
 
 const CLUSTER: &str = "kafka-cluster";
 
-/// The rules of a role. A missing field results in no rule; the API server rejects a role without a field that it needs.
+/// The rules of a role. A missing field results in no rule; the API server rejects a role without a field that it
+/// needs.
 pub fn rules(role: &UserRole) -> Vec<AclRule> {
-    let topic = role.topic.as_ref().map(of);
-    let group = role.group.as_ref().map(of);
-    let transactional = role.transactional_id.as_ref().map(of);
+    let topic = role.topic.as_ref().map(resource_pattern);
+    let group = role.group.as_ref().map(resource_pattern);
+    let transactional = role.transactional_id.as_ref().map(resource_pattern);
+
     let all = match role.kind {
         RoleType::Producer => vec![
             rule(AclResourceType::Topic, topic, &[Write, Describe]),
@@ -44,7 +46,7 @@ pub fn rules(role: &UserRole) -> Vec<AclRule> {
 
 type ResourcePattern = (String, AclPatternType);
 
-fn of(pattern: &Pattern) -> ResourcePattern {
+fn resource_pattern(pattern: &Pattern) -> ResourcePattern {
     let kind = match pattern.pattern_type {
         PatternType::Literal => AclPatternType::Literal,
         PatternType::Prefixed => AclPatternType::Prefixed,
@@ -69,30 +71,37 @@ fn rule(
 }
 
 fn streams(id: Option<&str>) -> Vec<Option<AclRule>> {
-    let inner = id.map(|id| (format!("{id}-"), AclPatternType::Prefixed));
-    let topics = [Create, Delete, Describe, DescribeConfigs, Read, Write];
+    let prefix = id.map(|id| (format!("{id}-"), AclPatternType::Prefixed));
+    let topic_operations = [Create, Delete, Describe, DescribeConfigs, Read, Write];
     let group = id.map(|id| (id.to_owned(), AclPatternType::Literal));
+
     vec![
-        rule(AclResourceType::Topic, inner.clone(), &topics),
+        rule(AclResourceType::Topic, prefix.clone(), &topic_operations),
         rule(AclResourceType::Group, group, &[Read, Describe, Delete]),
-        rule(AclResourceType::TransactionalId, inner, &[Write, Describe]),
+        rule(AclResourceType::TransactionalId, prefix, &[Write, Describe]),
     ]
 }
 
 fn connect(group: Option<&Pattern>) -> Vec<Option<AclRule>> {
-    let begins = |text: String| Some((text, AclPatternType::Prefixed));
     let Some(group) = group else { return Vec::new() };
-    let topics = [Create, Describe, DescribeConfigs, Read, Write];
-    let named = of(group);
+
+    let prefix = |text: String| Some((text, AclPatternType::Prefixed));
+    let topic_operations = [Create, Describe, DescribeConfigs, Read, Write];
+    let named = resource_pattern(group);
     let workers = (format!("connect-cluster-{}", group.name), named.1);
+
     vec![
-        rule(AclResourceType::Topic, begins(format!("{}-", group.name)), &topics),
+        rule(
+            AclResourceType::Topic,
+            prefix(format!("{}-", group.name)),
+            &topic_operations,
+        ),
         rule(AclResourceType::Group, Some(named), &[Read, Describe]),
-        rule(AclResourceType::Group, begins("connect-".into()), &[Read, Describe]),
+        rule(AclResourceType::Group, prefix("connect-".into()), &[Read, Describe]),
         rule(AclResourceType::TransactionalId, Some(workers), &[Write, Describe]),
         rule(
             AclResourceType::TransactionalId,
-            begins(format!("{}-", group.name)),
+            prefix(format!("{}-", group.name)),
             &[Write, Describe],
         ),
     ]
@@ -101,9 +110,10 @@ fn connect(group: Option<&Pattern>) -> Vec<Option<AclRule>> {
 fn admin() -> Vec<Option<AclRule>> {
     let every = || Some(("*".to_owned(), AclPatternType::Literal));
     let cluster = Some((CLUSTER.to_owned(), AclPatternType::Literal));
-    let topics = [Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs];
+    let topic_operations = [Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs];
+
     vec![
-        rule(AclResourceType::Topic, every(), &topics),
+        rule(AclResourceType::Topic, every(), &topic_operations),
         rule(AclResourceType::Group, every(), &[Describe, Delete]),
         rule(AclResourceType::TransactionalId, every(), &[Describe]),
         rule(AclResourceType::Cluster, cluster, &[Describe, DescribeConfigs]),

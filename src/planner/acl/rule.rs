@@ -1,4 +1,5 @@
-//! An ACL rule as users write it (one resource, several operations and hosts), and the ACLs in Kafka that it results in.
+//! An ACL rule as users write it (one resource, several operations and hosts), and the ACLs in Kafka that it results
+//! in.
 
 use crate::kafka::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
 
@@ -18,8 +19,12 @@ pub struct AclRule {
 impl AclRule {
     /// One ACL per operation and host.
     pub fn bindings<'a>(&'a self, principal: &'a str) -> impl Iterator<Item = AclBinding> + 'a {
-        let every = self.hosts.is_empty().then_some("*");
-        let hosts: Vec<&str> = self.hosts.iter().map(String::as_str).chain(every).collect();
+        let hosts: Vec<&str> = if self.hosts.is_empty() {
+            vec!["*"]
+        } else {
+            self.hosts.iter().map(String::as_str).collect()
+        };
+
         let pairs = self
             .operations
             .iter()
@@ -52,10 +57,12 @@ mod tests {
         };
         let short = |rule: &AclRule| -> Vec<String> {
             let all = rule.bindings("User:app");
-            all.map(|it| format!("{:?} {:?} {}", it.permission, it.operation, it.host))
+            all.map(|acl| format!("{:?} {:?} {}", acl.permission, acl.operation, acl.host))
                 .collect()
         };
+
         assert_eq!(short(&rule), ["Deny Read *", "Deny Describe *"]);
+
         rule.hosts = vec!["10.0.0.1".into(), "10.1.0.0/16".into()];
         let all = [
             "Read 10.0.0.1",
@@ -64,6 +71,7 @@ mod tests {
             "Describe 10.1.0.0/16",
         ];
         assert_eq!(short(&rule), all.map(|line| format!("Deny {line}")));
+
         let binding = rule.bindings("User:app").next().unwrap();
         assert_eq!(
             (binding.principal.as_str(), binding.resource_name.as_str()),

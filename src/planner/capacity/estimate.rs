@@ -17,12 +17,12 @@ use crate::model::workload::Workload;
 /// How much of a broker's capacity the estimate uses, in percent.
 const BUSY: u64 = 80;
 /// How many seconds of a broker's writes the page cache should hold.
-const CACHED: Seconds = Seconds(30);
+const PAGE_CACHE_TIME: Seconds = Seconds(30);
 /// `log.roll.ms`: a segment is closed after this time.
-const ROLL: Seconds = Seconds(7 * 86_400);
+const SEGMENT_ROLL_TIME: Seconds = Seconds(7 * 86_400);
 /// Maximum number of replicas on a broker. With more, restarts and elections take long (recommended by managed Kafka
 /// services).
-const REPLICAS: u64 = 4_000;
+const MAX_REPLICAS_PER_BROKER: u64 = 4_000;
 /// Number of files per segment: the records and two indexes.
 const FILES: u64 = 3;
 
@@ -63,7 +63,8 @@ impl Figure {
     /// Message for a condition: the needed and the available amount. `None` if there is enough.
     pub fn shortage(&self) -> Option<String> {
         let offered = self.offered.filter(|offered| *offered < self.needed)?;
-        let (needed, offered) = (self.text(self.needed), self.text(offered));
+        let needed = self.text(self.needed);
+        let offered = self.text(offered);
         Some(format!("{}: {needed} needed, {offered} there", self.title))
     }
 }
@@ -84,15 +85,15 @@ impl Estimate {
 
 /// Estimates what the workload needs from a cluster with this `supply`.
 pub fn estimate(workload: &Workload, supply: &Supply) -> Estimate {
-    let sum = Sum::new(workload, supply);
-    let figures = [sum.ingress(), sum.partitions(), sum.disk()].into_iter();
-    let brokers = sum.brokers();
-    let rest = [sum.replicas(), sum.memory(), sum.descriptors(), sum.maps()];
+    let totals = Totals::new(workload, supply);
+    let figures = [totals.ingress(), totals.partitions(), totals.disk()].into_iter();
+    let brokers = totals.brokers();
+    let rest = [totals.replicas(), totals.memory(), totals.descriptors(), totals.maps()];
     Estimate(figures.chain(brokers).chain(rest).collect())
 }
 
 /// Values that several numbers use.
-struct Sum<'a> {
+struct Totals<'a> {
     workload: &'a Workload,
     supply: &'a Supply,
     ingress: Rate,
@@ -103,7 +104,7 @@ struct Sum<'a> {
     open: Bytes,
 }
 
-impl<'a> Sum<'a> {
+impl<'a> Totals<'a> {
     fn new(workload: &'a Workload, supply: &'a Supply) -> Self {
         let ingress = Rate(workload.message_bytes) * workload.messages_per_second;
         let partitions = workload
@@ -111,7 +112,8 @@ impl<'a> Sum<'a> {
             .unwrap_or_else(|| wanted_partitions(workload, ingress));
         let replicas = partitions.saturating_mul(supply.factor);
         let retained = ingress * Seconds(workload.retention.as_secs()) * supply.factor;
-        let written = ingress.each_of(partitions) * ROLL;
+        let written = ingress.each_of(partitions) * SEGMENT_ROLL_TIME;
+
         Self {
             workload,
             supply,
@@ -129,6 +131,7 @@ impl<'a> Sum<'a> {
             message_bytes,
             ..
         } = self.workload;
+
         Figure {
             name: "ingress",
             title: "written by producers",
@@ -140,22 +143,24 @@ impl<'a> Sum<'a> {
     }
 
     fn partitions(&self) -> Figure {
-        let by = |rate: Option<u64>, who: &str| rate.map(|rate| format!("{} ÷ {} {who}", self.ingress, Rate(rate)));
-        let by = [
-            by(self.workload.producer_partition, "written to one"),
-            by(self.workload.consumer_partition, "read from one"),
+        let describe =
+            |rate: Option<u64>, who: &str| rate.map(|rate| format!("{} ÷ {} {who}", self.ingress, Rate(rate)));
+        let terms = [
+            describe(self.workload.producer_partition, "written to one"),
+            describe(self.workload.consumer_partition, "read from one"),
         ];
-        let by: Vec<String> = by.into_iter().flatten().collect();
+        let terms: Vec<String> = terms.into_iter().flatten().collect();
+
         Figure {
             name: "partitions",
             title: "partitions",
             unit: Unit::Count,
             needed: wanted_partitions(self.workload, self.ingress),
             offered: self.workload.partitions,
-            arithmetic: if by.is_empty() {
+            arithmetic: if terms.is_empty() {
                 "one: nothing is said about what a partition can take".to_owned()
             } else {
-                format!("the larger of: {}", by.join(", "))
+                format!("the larger of: {}", terms.join(", "))
             },
         }
     }
@@ -166,7 +171,9 @@ impl<'a> Sum<'a> {
         } = *self.supply;
         let days = self.workload.retention.as_secs();
         let headroom = self.workload.headroom;
-        let (open, replicas) = (self.open, self.replicas);
+        let open = self.open;
+        let replicas = self.replicas;
+
         Figure {
             name: "disk",
             title: "disk, all brokers",
@@ -174,7 +181,8 @@ impl<'a> Sum<'a> {
             needed: (self.retained + self.open).0,
             offered: Some((disk * brokers).0),
             arithmetic: format!(
-                "{} B/s × {days} s × {factor} copies + {headroom} % = {} B, and {open} in the open segments of {replicas} replicas",
+                "{} B/s × {days} s × {factor} copies + {headroom} % = {} B, and {open} in the open segments of \
+                 {replicas} replicas",
                 self.ingress.0, self.retained.0
             ),
         }
@@ -189,6 +197,7 @@ impl<'a> Sum<'a> {
         let by_size = (disk.0 > 0).then(|| (total.0.div_ceil(disk.0.max(1)), format!("{total} ÷ {disk}")));
         let stored = self.ingress * factor;
         let sent = self.ingress * (factor - 1 + self.workload.consumer_groups);
+
         let limits = [
             ("brokersByDisk", "brokers, by size of disks", by_size),
             (
@@ -202,6 +211,7 @@ impl<'a> Sum<'a> {
                 self.supply.network.map(|limit| with_one_lost(stored.max(sent), limit)),
             ),
         ];
+
         let figure = |name, title, needed, arithmetic, offered| Figure {
             name,
             title,
@@ -210,28 +220,36 @@ impl<'a> Sum<'a> {
             offered,
             arithmetic,
         };
-        let known = limits
-            .into_iter()
-            .filter_map(|(name, title, limit)| Some((name, title, limit?)));
-        let mut all: Vec<Figure> = known
-            .map(|(name, title, (needed, arithmetic))| figure(name, title, needed, arithmetic, None))
-            .collect();
-        let most = all.iter().map(|one| one.needed).max().unwrap_or(1).max(factor);
-        let why = format!("the largest of these, and at least one for each of {factor} copies");
-        all.push(figure("brokers", "brokers", most, why, Some(brokers)));
-        all
+        let mut figures = Vec::new();
+        for (name, title, limit) in limits {
+            if let Some((needed, arithmetic)) = limit {
+                figures.push(figure(name, title, needed, arithmetic, None));
+            }
+        }
+
+        let needed = figures
+            .iter()
+            .map(|figure| figure.needed)
+            .max()
+            .unwrap_or(1)
+            .max(factor);
+        let arithmetic = format!("the largest of these, and at least one for each of {factor} copies");
+        figures.push(figure("brokers", "brokers", needed, arithmetic, Some(brokers)));
+        figures
     }
 
     fn replicas(&self) -> Figure {
         let brokers = self.supply.brokers;
-        let each = self.replicas.div_ceil(brokers.max(1));
-        let (partitions, factor) = (self.partitions, self.supply.factor);
+        let per_broker = self.replicas.div_ceil(brokers.max(1));
+        let partitions = self.partitions;
+        let factor = self.supply.factor;
+
         Figure {
             name: "replicasPerBroker",
             title: "replicas on a broker",
             unit: Unit::Count,
-            needed: each,
-            offered: Some(REPLICAS),
+            needed: per_broker,
+            offered: Some(MAX_REPLICAS_PER_BROKER),
             arithmetic: format!(
                 "{partitions} partitions × {factor} copies ÷ {brokers} brokers; more make restarts slow"
             ),
@@ -242,24 +260,30 @@ impl<'a> Sum<'a> {
         let others = self.supply.brokers.saturating_sub(1);
         let written = (self.ingress * self.supply.factor).each_of(others);
         let heap = self.supply.heap;
+
         Figure {
             name: "memoryPerBroker",
             title: "memory of a broker",
             unit: Unit::Bytes,
-            needed: (heap + written * CACHED).0,
+            needed: (heap + written * PAGE_CACHE_TIME).0,
             offered: Some(self.supply.memory.0).filter(|memory| *memory > 0),
             arithmetic: format!("heap {heap} + 30 s × {written} with one broker lost"),
         }
     }
 
     fn segments(&self) -> u64 {
-        let each = self.retained.each_of(self.supply.brokers);
+        let per_broker = self.retained.each_of(self.supply.brokers);
         let replicas = self.replicas.div_ceil(self.supply.brokers.max(1));
-        each.0.div_ceil(self.supply.segment.0.max(1)).saturating_add(replicas)
+        per_broker
+            .0
+            .div_ceil(self.supply.segment.0.max(1))
+            .saturating_add(replicas)
     }
 
     fn descriptors(&self) -> Figure {
-        let (segments, connections) = (self.segments(), self.supply.connections);
+        let segments = self.segments();
+        let connections = self.supply.connections;
+
         Figure {
             name: "fileDescriptorsPerBroker",
             title: "file descriptors of a broker",
@@ -292,9 +316,12 @@ fn with_one_lost(rate: Rate, limit: Rate) -> (u64, String) {
 }
 
 fn wanted_partitions(workload: &Workload, ingress: Rate) -> u64 {
-    let by = [workload.producer_partition, workload.consumer_partition];
-    let by = by.into_iter().flatten().map(|rate| ingress.0.div_ceil(rate.max(1)));
-    by.max().unwrap_or(1).max(1)
+    let partition_rates = [workload.producer_partition, workload.consumer_partition];
+    let counts = partition_rates
+        .into_iter()
+        .flatten()
+        .map(|rate| ingress.0.div_ceil(rate.max(1)));
+    counts.max().unwrap_or(1).max(1)
 }
 
 #[cfg(test)]

@@ -5,9 +5,9 @@ use crate::api::Quantity;
 use crate::model::{Cluster, Pool, quantities};
 
 /// Kafka's default of `log.segment.bytes`.
-const SEGMENT: u64 = 1 << 30;
+const DEFAULT_SEGMENT_BYTES: u64 = 1 << 30;
 /// `max.connections` of a broker, as the operator sets it.
-const CONNECTIONS: u64 = 10_000;
+const DEFAULT_MAX_CONNECTIONS: u64 = 10_000;
 
 /// If brokers differ, the values are those of the smallest one, because replicas are spread evenly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,18 +36,19 @@ impl Supply {
             .iter()
             .filter(|pool| pool.roles.broker && pool.replicas > 0)
             .collect();
-        let least = |of: fn(&Pool) -> u64| brokers.iter().map(|pool| of(pool)).min().unwrap_or_default();
-        let set = |key: &str| cluster.config.get(key).and_then(|value| value.parse().ok());
+        let smallest = |measure: fn(&Pool) -> u64| brokers.iter().map(|pool| measure(pool)).min().unwrap_or_default();
+        let configured = |key: &str| cluster.config.get(key).and_then(|value| value.parse().ok());
+
         Self {
             brokers: u64::from(cluster.brokers().max(0).unsigned_abs()),
             factor: u64::from(cluster.replication_factor.max(1).unsigned_abs()),
-            disk: Bytes(least(disk)),
-            memory: Bytes(least(memory)),
-            heap: Bytes(least(|pool| pool.heap_mib << 20)),
+            disk: Bytes(smallest(disk)),
+            memory: Bytes(smallest(memory)),
+            heap: Bytes(smallest(|pool| pool.heap_mib << 20)),
             disk_rate: cluster.broker_limits.disk.map(Rate),
             network: cluster.broker_limits.network.map(Rate),
-            segment: Bytes(set("log.segment.bytes").unwrap_or(SEGMENT)),
-            connections: set("max.connections").unwrap_or(CONNECTIONS),
+            segment: Bytes(configured("log.segment.bytes").unwrap_or(DEFAULT_SEGMENT_BYTES)),
+            connections: configured("max.connections").unwrap_or(DEFAULT_MAX_CONNECTIONS),
         }
     }
 }

@@ -5,14 +5,14 @@ use super::usage::Usage;
 use std::collections::{BTreeMap, VecDeque};
 
 /// Seconds between two samples.
-const STEP: i64 = 1_800;
+const SAMPLE_INTERVAL_SECONDS: i64 = 1_800;
 /// Number of samples in a day.
-const KEPT: usize = 48;
+const MAX_SAMPLES: usize = 48;
 /// Minimum time between the first and the last sample for a forecast, in seconds.
-const LEAST: i64 = 3_600;
-const DAY: f64 = 86_400.0;
+const MIN_SPAN_SECONDS: i64 = 3_600;
+const SECONDS_PER_DAY: f64 = 86_400.0;
 /// Longest forecast, in days. Trends don't last longer.
-const FARTHEST: f64 = 90.0;
+const MAX_FORECAST_DAYS: f64 = 90.0;
 
 /// When the first volume is full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,14 +32,24 @@ pub struct Trend(BTreeMap<(i32, String), VecDeque<(i64, u64)>>);
 impl Trend {
     /// Adds a sample of each volume, and removes volumes that don't exist any more.
     pub fn add(&mut self, second: i64, usage: &Usage) {
-        let seen = |node: i32, path: &str| usage.volumes.iter().any(|one| one.node == node && one.path == path);
-        self.0.retain(|(node, path), _| seen(*node, path));
+        let exists = |node: i32, path: &str| {
+            usage
+                .volumes
+                .iter()
+                .any(|volume| volume.node == node && volume.path == path)
+        };
+        self.0.retain(|(node, path), _| exists(*node, path));
+
         for volume in &usage.volumes {
             let samples = self.0.entry((volume.node, volume.path.clone())).or_default();
-            if samples.back().is_some_and(|(last, _)| second - last < STEP) {
+            if samples
+                .back()
+                .is_some_and(|(last, _)| second - last < SAMPLE_INTERVAL_SECONDS)
+            {
                 continue;
             }
-            if samples.len() == KEPT {
+
+            if samples.len() == MAX_SAMPLES {
                 samples.pop_front();
             }
             samples.push_back((second, volume.used.0));
@@ -51,45 +61,54 @@ impl Trend {
         if !self.0.values().any(is_enough) {
             return Forecast::Unknown;
         }
+
         let days = usage.volumes.iter().filter_map(|volume| {
             let samples = self.0.get(&(volume.node, volume.path.clone()))?;
             let growth = growth(samples)?;
             Some(float(volume.total.0.saturating_sub(volume.used.0)) / growth)
         });
-        let first = days.fold(f64::INFINITY, f64::min);
-        if first > FARTHEST {
+
+        let soonest = days.fold(f64::INFINITY, f64::min);
+        if soonest > MAX_FORECAST_DAYS {
             return Forecast::NotSoon;
         }
         #[expect(clippy::cast_possible_truncation, reason = "between 0 and 90")]
-        Forecast::Days(coarse(first.max(0.0) as i32))
+        Forecast::Days(round_distant(soonest.max(0.0) as i32))
     }
 }
 
 /// Whether there are enough samples for a forecast.
 fn is_enough(samples: &VecDeque<(i64, u64)>) -> bool {
     let span = samples.front().zip(samples.back());
-    span.is_some_and(|((first, _), (last, _))| last - first >= LEAST)
+    span.is_some_and(|((first, _), (last, _))| last - first >= MIN_SPAN_SECONDS)
 }
 
 /// Rounds distant forecasts down to weeks, so that the status isn't written for each day of difference.
-fn coarse(days: i32) -> i32 {
+fn round_distant(days: i32) -> i32 {
     if days <= 14 { days } else { days - days % 7 }
 }
 
 /// Growth in bytes per day; `None` if the volume doesn't grow or there aren't enough samples.
 fn growth(samples: &VecDeque<(i64, u64)>) -> Option<f64> {
-    let first = samples.front().filter(|_| is_enough(samples))?.0;
-    let count = float(u64::try_from(samples.len()).ok()?);
-    let at = |second: i64| float((second - first).unsigned_abs());
-    let mean_time = samples.iter().map(|(second, _)| at(*second)).sum::<f64>() / count;
-    let mean_used = samples.iter().map(|(_, used)| float(*used)).sum::<f64>() / count;
-    let (mut along, mut square) = (0.0, 0.0);
-    for (second, used) in samples {
-        let time = at(*second) - mean_time;
-        along += time * (float(*used) - mean_used);
-        square += time * time;
+    if !is_enough(samples) {
+        return None;
     }
-    let slope = along / square * DAY;
+
+    let first = samples.front()?.0;
+    let count = float(u64::try_from(samples.len()).ok()?);
+    let elapsed = |second: i64| float((second - first).unsigned_abs());
+    let mean_time = samples.iter().map(|(second, _)| elapsed(*second)).sum::<f64>() / count;
+    let mean_used = samples.iter().map(|(_, used)| float(*used)).sum::<f64>() / count;
+
+    let mut covariance = 0.0;
+    let mut variance = 0.0;
+    for (second, used) in samples {
+        let time = elapsed(*second) - mean_time;
+        covariance += time * (float(*used) - mean_used);
+        variance += time * time;
+    }
+
+    let slope = covariance / variance * SECONDS_PER_DAY;
     (slope > 0.0).then_some(slope)
 }
 
@@ -125,7 +144,8 @@ mod tests {
             last = used(gib(minute.unsigned_abs() / 60));
             trend.add(minute * 60, &last);
         }
-        assert!(trend.0.values().all(|samples| samples.len() <= KEPT));
+
+        assert!(trend.0.values().all(|samples| samples.len() <= MAX_SAMPLES));
         trend.forecast(&last)
     }
 
@@ -159,6 +179,6 @@ mod tests {
 
     #[test]
     fn distant_forecasts_are_rounded_to_weeks() {
-        assert_eq!([0, 14, 15, 20, 21, 90].map(coarse), [0, 14, 14, 14, 21, 84]);
+        assert_eq!([0, 14, 15, 20, 21, 90].map(round_distant), [0, 14, 14, 14, 21, 84]);
     }
 }

@@ -66,11 +66,9 @@ impl Bytes {
     /// Adds this many percent, rounded up.
     #[must_use]
     pub fn and_percent(self, more: u64) -> Self {
-        let more = u128::from(self.0) * u128::from(more);
-        Self(
-            self.0
-                .saturating_add(u64::try_from(more.div_ceil(100)).unwrap_or(u64::MAX)),
-        )
+        let product = u128::from(self.0) * u128::from(more);
+        let extra = u64::try_from(product.div_ceil(100)).unwrap_or(u64::MAX);
+        Self(self.0.saturating_add(extra))
     }
 }
 
@@ -90,9 +88,11 @@ impl fmt::Display for Rate {
 /// Writes the value with a binary unit and two decimals, rounded down.
 fn binary(value: u64, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     const UNITS: [(&str, u32); 5] = [("PiB", 50), ("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10)];
+
     let Some((unit, shift)) = UNITS.iter().find(|(_, shift)| value >> shift > 0) else {
         return write!(f, "{value} B");
     };
+
     let hundredths = (u128::from(value) * 100) >> shift;
     write!(f, "{}.{:02} {unit}", hundredths / 100, hundredths % 100)
 }

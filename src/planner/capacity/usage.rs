@@ -2,10 +2,11 @@
 
 use super::units::Bytes;
 use crate::kafka::LogDir;
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// How many topics are listed at most.
-const NAMED: usize = 10;
+const MAX_LISTED_TOPICS: usize = 10;
 
 /// The volume of one log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,12 +50,14 @@ impl Usage {
     pub fn of<'a>(answers: impl IntoIterator<Item = (i32, &'a [LogDir])>) -> Self {
         let mut usage = Self::default();
         let mut topics: BTreeMap<&str, u64> = BTreeMap::new();
+
         for (node, dirs) in answers {
             for dir in dirs {
                 usage.volumes.extend(volume(node, dir));
                 if dir.error.is_some() {
                     usage.failed_dirs.entry(node).or_default().push(dir.path.clone());
                 }
+
                 for replica in &dir.replicas {
                     let size = u64::try_from(replica.size_bytes).unwrap_or_default();
                     let sum = topics.entry(&replica.partition.topic).or_default();
@@ -63,14 +66,16 @@ impl Usage {
                 }
             }
         }
+
         let mut topics: Vec<(&str, u64)> = topics.into_iter().collect();
-        topics.sort_by(|(one, few), (other, many)| many.cmp(few).then(one.cmp(other)));
-        topics.truncate(NAMED);
+        topics.sort_by_key(|&(topic, bytes)| (Reverse(bytes), topic));
+        topics.truncate(MAX_LISTED_TOPICS);
         let named = topics.into_iter().map(|(topic, bytes)| TopicSize {
             topic: topic.to_owned(),
             bytes: Bytes(bytes),
         });
         usage.topics = named.collect();
+
         usage
     }
 
@@ -83,6 +88,7 @@ impl Usage {
 fn volume(node: i32, dir: &LogDir) -> Option<Volume> {
     let total = u64::try_from(dir.total_bytes?).ok().filter(|total| *total > 0)?;
     let usable = u64::try_from(dir.usable_bytes?).ok()?;
+
     dir.error.is_none().then(|| Volume {
         node,
         path: dir.path.clone(),

@@ -7,50 +7,55 @@ use super::verdict::{ControlResult, Verdict, items, name, text, unless};
 use crate::api::ConditionType;
 use crate::api::DELETION_PROTECTION;
 
-fn rules(seen: &LiveObjects, against: impl Fn(&[Rule]) -> Vec<String>, fine: &str) -> ControlResult {
+fn rules(seen: &LiveObjects, find_problems: impl Fn(&[Rule]) -> Vec<String>, fine: &str) -> ControlResult {
     match &seen.rules {
         None => (
             Verdict::NotChecked,
             "asking in the name of the operator's account isn't allowed".into(),
         ),
         Some(rules) if rules.is_empty() => (Verdict::NotChecked, "no such account has rights here".into()),
-        Some(rules) => unless(&against(rules), fine.to_owned()),
+        Some(rules) => unless(&find_problems(rules), fine.to_owned()),
     }
 }
 
-fn has(list: &[String], wanted: &str) -> bool {
-    list.iter().any(|one| one == wanted || one == "*")
+fn covers(list: &[String], wanted: &str) -> bool {
+    list.iter().any(|entry| entry == wanted || entry == "*")
 }
 
 /// All `verbs` on `resources` that the rules allow, as text.
-fn may<'a>(rules: &'a [Rule], verbs: &'a [&'a str], resources: &'a [&'a str]) -> impl Iterator<Item = String> + 'a {
+fn permitted<'a>(
+    rules: &'a [Rule],
+    verbs: &'a [&'a str],
+    resources: &'a [&'a str],
+) -> impl Iterator<Item = String> + 'a {
     let pairs = resources
         .iter()
         .flat_map(move |resource| verbs.iter().map(move |verb| (*verb, *resource)));
     let allowed = move |(verb, resource): &(&str, &str)| {
         rules
             .iter()
-            .any(|rule| has(&rule.verbs, verb) && has(&rule.resources, resource))
+            .any(|rule| covers(&rule.verbs, verb) && covers(&rule.resources, resource))
     };
+
     pairs
         .filter(allowed)
         .map(|(verb, resource)| format!("it may {verb} {resource}"))
 }
 
 pub fn no_wildcards(seen: &LiveObjects) -> ControlResult {
-    let against = |rules: &[Rule]| {
-        let wild = |rule: &&Rule| {
+    let find_problems = |rules: &[Rule]| {
+        let has_wildcard = |rule: &&Rule| {
             [&rule.groups, &rule.resources, &rule.verbs]
                 .into_iter()
-                .any(|list| list.iter().any(|one| one == "*"))
+                .any(|list| list.iter().any(|entry| entry == "*"))
         };
         rules
             .iter()
-            .filter(wild)
+            .filter(has_wildcard)
             .map(|rule| format!("a rule on {} has *", rule.resources.join(", ")))
             .collect()
     };
-    rules(seen, against, "no rule of the operator's account has *")
+    rules(seen, find_problems, "no rule of the operator's account has *")
 }
 
 /// Resources that grant permissions.
@@ -70,19 +75,19 @@ pub fn no_roles(seen: &LiveObjects) -> ControlResult {
     const VERBS: &[&str] = &["create", "update", "patch", "delete", "bind", "escalate"];
     rules(
         seen,
-        |rules| may(rules, VERBS, ROLES).collect(),
+        |rules| permitted(rules, VERBS, ROLES).collect(),
         "the operator's account can't change rights",
     )
 }
 
 pub fn no_exec(seen: &LiveObjects) -> ControlResult {
-    let against = |rules: &[Rule]| {
-        let other = may(rules, &["impersonate"], &["users", "groups", "serviceaccounts"]);
-        may(rules, &["create", "get"], INTO_PODS).chain(other).collect()
+    let find_problems = |rules: &[Rule]| {
+        let other = permitted(rules, &["impersonate"], &["users", "groups", "serviceaccounts"]);
+        permitted(rules, &["create", "get"], INTO_PODS).chain(other).collect()
     };
     rules(
         seen,
-        against,
+        find_problems,
         "the operator's account can't enter pods or act as somebody else",
     )
 }
@@ -90,7 +95,7 @@ pub fn no_exec(seen: &LiveObjects) -> ControlResult {
 pub fn no_listing_of_secrets(seen: &LiveObjects) -> ControlResult {
     rules(
         seen,
-        |rules| may(rules, SECRET_LISTS, &["secrets"]).collect(),
+        |rules| permitted(rules, SECRET_LISTS, &["secrets"]).collect(),
         "the operator's account reads Secrets by name only",
     )
 }
@@ -99,11 +104,12 @@ fn policy(seen: &LiveObjects, ends: &[&str], fine: &str) -> ControlResult {
     let Some(bound) = &seen.admission else {
         return (Verdict::NotChecked, "admission policies can't be read".into());
     };
+
     let missing = ends.iter().filter(|end| !bound.iter().any(|name| name.ends_with(*end)));
-    let against: Vec<String> = missing
+    let problems: Vec<String> = missing
         .map(|end| format!("no admission policy …{end} is bound"))
         .collect();
-    unless(&against, fine.to_owned())
+    unless(&problems, fine.to_owned())
 }
 
 pub fn jailed(seen: &LiveObjects) -> ControlResult {
@@ -115,22 +121,24 @@ pub fn jailed(seen: &LiveObjects) -> ControlResult {
 }
 
 pub fn protected(seen: &LiveObjects) -> ControlResult {
-    let on = seen
+    let is_enabled = seen
         .resource
         .pointer("/spec/maintenance/deletionProtection")
         .and_then(serde_json::Value::as_bool);
-    if on != Some(true) {
+    if is_enabled != Some(true) {
         return (Verdict::Fail, "maintenance.deletionProtection is off".into());
     }
+
     let finalizers = seen
         .resource
         .pointer("/metadata/finalizers")
         .and_then(serde_json::Value::as_array);
-    let held = finalizers.is_some_and(|all| all.iter().any(|one| one == DELETION_PROTECTION));
-    if !held {
+    let has_finalizer = finalizers.is_some_and(|names| names.iter().any(|finalizer| finalizer == DELETION_PROTECTION));
+    if !has_finalizer {
         let why = format!("the finalizer {DELETION_PROTECTION} isn't set; the operator's log says why");
         return (Verdict::Fail, why);
     }
+
     let owned = seen
         .claims
         .iter()
@@ -141,6 +149,7 @@ pub fn protected(seen: &LiveObjects) -> ControlResult {
     if !owned.is_empty() {
         return unless(&owned, String::new());
     }
+
     policy(
         seen,
         &["-protected-clusters", "-protected-data", "-protected-content"],
@@ -150,11 +159,13 @@ pub fn protected(seen: &LiveObjects) -> ControlResult {
 
 fn condition(seen: &LiveObjects, kind: ConditionType, is_fine: impl Fn(&str, &str) -> bool) -> ControlResult {
     let kind = kind.as_str();
-    let mut all = items(&seen.resource, "/status/conditions").filter(|one| text(one, "/type") == kind);
-    let Some(found) = all.next() else {
+    let found = items(&seen.resource, "/status/conditions").find(|condition| text(condition, "/type") == kind);
+    let Some(found) = found else {
         return (Verdict::Fail, format!("the status has no condition {kind}"));
     };
-    let (status, reason) = (text(found, "/status"), text(found, "/reason"));
+
+    let status = text(found, "/status");
+    let reason = text(found, "/reason");
     let evidence = format!("{kind}={status}, {reason}: {}", text(found, "/message"));
     let verdict = if status == "Unknown" {
         Verdict::NotChecked
@@ -163,6 +174,7 @@ fn condition(seen: &LiveObjects, kind: ConditionType, is_fine: impl Fn(&str, &st
     } else {
         Verdict::Fail
     };
+
     (verdict, evidence.chars().take(300).collect())
 }
 
@@ -180,26 +192,31 @@ pub fn at_rest(seen: &LiveObjects) -> ControlResult {
 
 /// Policies must select every pod for both directions. Then Kubernetes denies all traffic that no policy allows.
 pub fn default_deny(seen: &LiveObjects) -> ControlResult {
-    let closed = |pod: &serde_json::Value, direction: &str| {
+    let is_closed = |pod: &serde_json::Value, direction: &str| {
         seen.policies.iter().any(|policy| {
             selects(policy.pointer("/spec/podSelector"), pod)
-                && items(policy, "/spec/policyTypes").any(|one| one == direction)
+                && items(policy, "/spec/policyTypes").any(|policy_type| policy_type == direction)
         })
     };
-    let mut against = Vec::new();
+
+    let mut problems = Vec::new();
     for pod in &seen.pods {
         let open = ["Ingress", "Egress"]
             .into_iter()
-            .find(|direction| !closed(pod, direction));
-        against.extend(open.map(|direction| format!("no NetworkPolicy selects {} for {direction}", name(pod))));
+            .find(|direction| !is_closed(pod, direction));
+        if let Some(direction) = open {
+            problems.push(format!("no NetworkPolicy selects {} for {direction}", name(pod)));
+        }
     }
-    let wide = seen.policies.iter().filter(|policy| {
+
+    let without_ports = seen.policies.iter().filter(|policy| {
         let mut rules = items(policy, "/spec/ingress");
         rules.any(|rule| rule.get("ports").is_none())
     });
-    against.extend(wide.map(|policy| format!("NetworkPolicy {} opens every port", name(policy))));
+    problems.extend(without_ports.map(|policy| format!("NetworkPolicy {} opens every port", name(policy))));
+
     unless(
-        &against,
+        &problems,
         format!(
             "{} NetworkPolicies select every pod for both directions",
             seen.policies.len()

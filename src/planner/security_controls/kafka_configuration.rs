@@ -22,22 +22,24 @@ fn properties(seen: &LiveObjects) -> Vec<(&str, Properties<'_>)> {
     seen.pods.iter().map(of_pod).collect()
 }
 
-/// Fails for each pod in whose configuration `what` finds a problem.
-fn each(seen: &LiveObjects, what: impl Fn(&Properties<'_>) -> Option<String>, fine: &str) -> ControlResult {
+/// Fails for each pod in whose configuration `find_problem` finds a problem.
+fn each_pod(seen: &LiveObjects, find_problem: impl Fn(&Properties<'_>) -> Option<String>, fine: &str) -> ControlResult {
     let all = properties(seen);
     if all.is_empty() {
         return (Verdict::Fail, "there are no pods".into());
     }
-    let of = |(pod, properties): &(&str, Properties<'_>)| {
+
+    let describe = |(pod, properties): &(&str, Properties<'_>)| {
         let why = if properties.is_empty() {
             Some("mounts no server.properties".to_owned())
         } else {
-            what(properties)
+            find_problem(properties)
         };
         why.map(|why| format!("{pod}: {why}"))
     };
-    let against: Vec<String> = all.iter().filter_map(of).collect();
-    unless(&against, format!("{fine} on {} nodes", all.len()))
+
+    let problems: Vec<String> = all.iter().filter_map(describe).collect();
+    unless(&problems, format!("{fine} on {} nodes", all.len()))
 }
 
 fn is_broker(properties: &Properties<'_>) -> bool {
@@ -46,16 +48,16 @@ fn is_broker(properties: &Properties<'_>) -> bool {
         .is_some_and(|roles| roles.contains("broker"))
 }
 
-fn wants(seen: &LiveObjects, key: &str, value: &str) -> ControlResult {
+fn has_setting(seen: &LiveObjects, key: &str, value: &str) -> ControlResult {
     let differs = |properties: &Properties<'_>| {
         let is = properties.get(key).copied().unwrap_or("not set");
         (is != value).then(|| format!("{key} is {is}"))
     };
-    each(seen, differs, &format!("{key}={value}"))
+    each_pod(seen, differs, &format!("{key}={value}"))
 }
 
 pub fn no_plaintext(seen: &LiveObjects) -> ControlResult {
-    each(
+    each_pod(
         seen,
         |properties| {
             let map = properties.get("listener.security.protocol.map").copied().unwrap_or("");
@@ -69,7 +71,7 @@ pub fn no_plaintext(seen: &LiveObjects) -> ControlResult {
 }
 
 pub fn tls_versions(seen: &LiveObjects) -> ControlResult {
-    each(
+    each_pod(
         seen,
         |properties| {
             let versions = properties.get("ssl.enabled.protocols").copied().unwrap_or("");
@@ -83,13 +85,13 @@ pub fn tls_versions(seen: &LiveObjects) -> ControlResult {
 }
 
 pub fn mutual_tls(seen: &LiveObjects) -> ControlResult {
-    each(
+    each_pod(
         seen,
         |properties| {
-            let broker = is_broker(properties);
+            let has_broker_role = is_broker(properties);
             let mut internal = ["controller", "replication"]
                 .into_iter()
-                .filter(|listener| broker || *listener == "controller");
+                .filter(|listener| has_broker_role || *listener == "controller");
             let open = internal.find(|listener| {
                 properties.get(format!("listener.name.{listener}.ssl.client.auth").as_str()) != Some(&"required")
             });
@@ -100,11 +102,11 @@ pub fn mutual_tls(seen: &LiveObjects) -> ControlResult {
 }
 
 pub fn host_names(seen: &LiveObjects) -> ControlResult {
-    wants(seen, "ssl.endpoint.identification.algorithm", "https")
+    has_setting(seen, "ssl.endpoint.identification.algorithm", "https")
 }
 
 pub fn authorizer(seen: &LiveObjects) -> ControlResult {
-    wants(
+    has_setting(
         seen,
         "authorizer.class.name",
         "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -112,11 +114,11 @@ pub fn authorizer(seen: &LiveObjects) -> ControlResult {
 }
 
 pub fn deny_by_default(seen: &LiveObjects) -> ControlResult {
-    wants(seen, "allow.everyone.if.no.acl.found", "false")
+    has_setting(seen, "allow.everyone.if.no.acl.found", "false")
 }
 
 /// A listener whose clients get their names from a system outside of Kafka.
-fn gives_any_name<'p>(properties: &Properties<'p>) -> Option<&'p str> {
+fn listener_with_external_names<'p>(properties: &Properties<'p>) -> Option<&'p str> {
     let mut mechanisms = properties
         .iter()
         .filter(|(key, _)| key.ends_with(".sasl.enabled.mechanisms"));
@@ -129,19 +131,22 @@ pub fn super_users(seen: &LiveObjects) -> ControlResult {
     let asked: Vec<&str> = items(&seen.resource, "/spec/security/authorization/superUsers")
         .filter_map(|user| user.as_str())
         .collect();
-    let against = |properties: &Properties<'_>| {
+
+    let find_problem = |properties: &Properties<'_>| {
         let users = properties.get("super.users").copied().unwrap_or("");
-        let mut all = users.split(';').filter(|user| !user.is_empty());
-        if let Some(listener) = gives_any_name(properties)
-            && all.clone().any(|user| user.ends_with(principals::NODE.subject))
+        let mut super_users = users.split(';').filter(|user| !user.is_empty());
+
+        if let Some(listener) = listener_with_external_names(properties)
+            && super_users.clone().any(|user| user.ends_with(principals::NODE.subject))
         {
             return Some(format!(
-                "a client of listener {listener} that calls itself {} is a super user; annotate the ProductionKafka with \
-                 {RESERVE_PRINCIPALS}=true, and every node restarts twice",
+                "a client of listener {listener} that calls itself {} is a super user; annotate the ProductionKafka \
+                 with {RESERVE_PRINCIPALS}=true, and every node restarts twice",
                 principals::NODE.subject
             ));
         }
-        all.find(|user| !own.iter().any(|own| own == user)).map(|user| {
+
+        super_users.find(|user| !own.iter().any(|own| own == user)).map(|user| {
             let by = if asked.contains(&user) {
                 ", as the resource asks"
             } else {
@@ -150,19 +155,21 @@ pub fn super_users(seen: &LiveObjects) -> ControlResult {
             format!("{user} is a super user{by}")
         })
     };
-    each(seen, against, "nodes and the operator alone are super users")
+
+    each_pod(seen, find_problem, "nodes and the operator alone are super users")
 }
 
 pub fn creation_and_elections(seen: &LiveObjects) -> ControlResult {
-    each(
+    each_pod(
         seen,
         |properties| {
             if !is_broker(properties) {
                 return None;
             }
+
             let mut keys = ["auto.create.topics.enable", "unclean.leader.election.enable"].into_iter();
-            let on = keys.find(|key| properties.get(key) != Some(&"false"));
-            on.map(|key| format!("{key} isn't false"))
+            let enabled = keys.find(|key| properties.get(key) != Some(&"false"));
+            enabled.map(|key| format!("{key} isn't false"))
         },
         "topics aren't created by accident, and no leader is elected uncleanly",
     )
@@ -175,6 +182,7 @@ pub fn durability(seen: &LiveObjects) -> ControlResult {
         .count();
     let factor = number("/spec/highAvailability/replicationFactor").unwrap_or(3);
     let minimum = number("/spec/highAvailability/minInSyncReplicas").unwrap_or(2);
+
     let evidence = format!("replication factor {factor}, {minimum} in sync, {brokers} brokers");
     if factor >= 3 && minimum >= 2 {
         (Verdict::Pass, evidence)
@@ -188,32 +196,42 @@ pub fn properties_of_java(seen: &LiveObjects) -> ControlResult {
         "-Dorg.apache.kafka.automatic.config.providers=none",
         "-Dorg.apache.kafka.allowed.login.modules=",
     ];
-    let mut against = Vec::new();
+
+    let mut problems = Vec::new();
     for pod in &seen.pods {
         let kafka = items(pod, "/spec/containers").filter(|container| text(container, "/name") == "kafka");
         let options: String = kafka
             .flat_map(|container| items(container, "/env"))
-            .map(|one| text(one, "/value"))
+            .map(|variable| text(variable, "/value"))
             .collect();
+
         let missing = NEEDED.into_iter().find(|needed| !options.contains(needed));
-        against.extend(missing.map(|needed| format!("{} lacks {needed}", name(pod))));
+        if let Some(needed) = missing {
+            problems.push(format!("{} lacks {needed}", name(pod)));
+        }
     }
-    unless(&against, "login modules and configuration providers are limited".into())
+
+    unless(
+        &problems,
+        "login modules and configuration providers are limited".into(),
+    )
 }
 
 pub fn no_jmx(seen: &LiveObjects) -> ControlResult {
     let opens = |pod: &&serde_json::Value| {
-        let all = items(pod, "/spec/containers").flat_map(|container| items(container, "/env"));
-        all.map(|one| text(one, "/value"))
+        let variables = items(pod, "/spec/containers").flat_map(|container| items(container, "/env"));
+        variables
+            .map(|variable| text(variable, "/value"))
             .any(|value| value.contains("com.sun.management.jmxremote"))
     };
-    let against: Vec<String> = seen
+
+    let problems: Vec<String> = seen
         .pods
         .iter()
         .filter(opens)
         .map(|pod| format!("{} opens JMX", name(pod)))
         .collect();
-    unless(&against, "no JVM opens JMX".into())
+    unless(&problems, "no JVM opens JMX".into())
 }
 
 pub fn connection_limits(seen: &LiveObjects) -> ControlResult {
@@ -224,12 +242,14 @@ pub fn connection_limits(seen: &LiveObjects) -> ControlResult {
         "connections.max.reauth.ms",
         "socket.request.max.bytes",
     ];
-    each(
+
+    each_pod(
         seen,
         |properties| {
             if !is_broker(properties) {
                 return None;
             }
+
             let missing = KEYS.into_iter().find(|key| !properties.contains_key(key));
             missing.map(|key| format!("{key} isn't set"))
         },
@@ -238,7 +258,7 @@ pub fn connection_limits(seen: &LiveObjects) -> ControlResult {
 }
 
 pub fn denials_are_logged(seen: &LiveObjects) -> ControlResult {
-    let logs = |file: &String| {
+    let logs_denials = |file: &String| {
         let mut lines = file
             .lines()
             .skip_while(|line| !line.contains("kafka.authorizer.logger"));
@@ -246,12 +266,13 @@ pub fn denials_are_logged(seen: &LiveObjects) -> ControlResult {
             .nth(1)
             .is_some_and(|line| line.contains("level: INFO") || line.contains("level: DEBUG"))
     };
-    let against: Vec<String> = seen
+
+    let problems: Vec<String> = seen
         .files
         .iter()
         .filter(|(_, files)| files.contains_key("server.properties"))
-        .filter(|(_, files)| !files.get("log4j2.yaml").is_some_and(logs))
+        .filter(|(_, files)| !files.get("log4j2.yaml").is_some_and(logs_denials))
         .map(|(map, _)| format!("{map} doesn't log denied requests"))
         .collect();
-    unless(&against, "denied requests are logged".into())
+    unless(&problems, "denied requests are logged".into())
 }

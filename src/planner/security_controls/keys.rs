@@ -21,26 +21,27 @@ pub fn secrets(cluster: &str, pods: &[Value]) -> BTreeSet<String> {
         .iter()
         .flat_map(|pod| [mounted(pod, "tls"), mounted(pod, "server-tls")]);
     let mut all: BTreeSet<String> = mounted.flatten().map(str::to_owned).collect();
-    all.extend([authority(cluster), clients_authority(cluster)]);
+    all.extend([cluster_ca_secret(cluster), clients_ca_secret(cluster)]);
     all
 }
 
-fn authority(cluster: &str) -> String {
+fn cluster_ca_secret(cluster: &str) -> String {
     format!("{cluster}-cluster-ca-cert")
 }
 
-fn clients_authority(cluster: &str) -> String {
+fn clients_ca_secret(cluster: &str) -> String {
     format!("{cluster}-clients-ca")
 }
 
 /// The Secret of a pod's volume.
-fn mounted<'a>(pod: &'a Value, volume: &str) -> Option<&'a str> {
-    let mut volumes = items(pod, "/spec/volumes").filter(|one| text(one, "/name") == volume);
-    volumes.next().map(|one| text(one, "/secret/secretName"))
+fn mounted<'a>(pod: &'a Value, volume_name: &str) -> Option<&'a str> {
+    let volume = items(pod, "/spec/volumes").find(|volume| text(volume, "/name") == volume_name)?;
+    Some(text(volume, "/secret/secretName"))
 }
 
-fn certificate<'a>(all: &'a Certificates, secret: &str, key: &str) -> &'a str {
-    all.get(secret)
+fn certificate<'a>(certificates: &'a Certificates, secret: &str, key: &str) -> &'a str {
+    certificates
+        .get(secret)
         .and_then(|keys| keys.get(key))
         .map_or("", String::as_str)
 }
@@ -64,9 +65,11 @@ fn problem(pem: &str, usages: Option<Usages>) -> Option<String> {
         usages: found,
         ..
     } = facts;
+
     if !is_strong(public_key) {
         return Some(format!("has a weak key ({public_key})"));
     }
+
     match usages {
         None => (!is_ca).then(|| "isn't a CA certificate".into()),
         Some(_) if is_ca => Some("has a CA certificate".into()),
@@ -76,24 +79,25 @@ fn problem(pem: &str, usages: Option<Usages>) -> Option<String> {
 
 pub fn strong_and_for_one_purpose(seen: &LiveObjects) -> ControlResult {
     let cluster = name(&seen.resource);
-    seen.certificates.judge(|all| {
+    seen.certificates.judge(|certificates| {
         let mut judged = vec![
-            (authority(cluster), "ca.crt", None),
-            (clients_authority(cluster), "ca.crt", None),
+            (cluster_ca_secret(cluster), "ca.crt", None),
+            (clients_ca_secret(cluster), "ca.crt", None),
         ];
         for pod in &seen.pods {
-            let between = mounted(pod, "tls").map(|secret| (secret.to_owned(), "node.pem", Some(Usages::Both)));
-            let clients =
+            let node = mounted(pod, "tls").map(|secret| (secret.to_owned(), "node.pem", Some(Usages::Both)));
+            let server =
                 mounted(pod, "server-tls").map(|secret| (secret.to_owned(), "server.pem", Some(Usages::Server)));
-            judged.extend([between, clients].into_iter().flatten());
+            judged.extend([node, server].into_iter().flatten());
         }
-        let against = judged.iter().filter_map(|(secret, key, usages)| {
-            let problem = problem(certificate(all, secret, key), *usages)?;
+
+        let problems = judged.iter().filter_map(|(secret, key, usages)| {
+            let problem = problem(certificate(certificates, secret, key), *usages)?;
             Some(format!("{key} of Secret {secret} {problem}"))
         });
-        let against: Vec<String> = against.collect();
+        let problems: Vec<String> = problems.collect();
         unless(
-            &against,
+            &problems,
             format!("{} certificates with strong keys, each for one purpose", judged.len()),
         )
     })
@@ -101,38 +105,45 @@ pub fn strong_and_for_one_purpose(seen: &LiveObjects) -> ControlResult {
 
 pub fn one_authority_is_trusted(seen: &LiveObjects) -> ControlResult {
     let cluster = name(&seen.resource);
-    seen.certificates.judge(|all| {
+    seen.certificates.judge(|certificates| {
         // The first certificate in each file is the CA; the others are the CAs that have signed it.
-        let files = all
-            .get(&clients_authority(cluster))
+        let files = certificates
+            .get(&clients_ca_secret(cluster))
             .into_iter()
             .flat_map(BTreeMap::values);
         let own = files.filter_map(|pem| pem.split_inclusive(END).next());
         let own: BTreeSet<_> = own.flat_map(trusts).collect();
         if own.is_empty() {
-            let secret = clients_authority(cluster);
+            let secret = clients_ca_secret(cluster);
             return (Verdict::Fail, format!("Secret {secret} has no certificate"));
         }
+
         let brokers = seen.pods.iter().filter_map(|pod| mounted(pod, "server-tls"));
         let brokers: Vec<&str> = brokers.collect();
-        let others = |secret: &&&str| !trusts(certificate(all, secret, "clients-ca.crt")).is_subset(&own);
-        let against = brokers.iter().filter(others);
-        let against: Vec<String> = against
+        let trusts_another_ca =
+            |secret: &&&str| !trusts(certificate(certificates, secret, "clients-ca.crt")).is_subset(&own);
+        let problems = brokers.iter().filter(trusts_another_ca);
+        let problems: Vec<String> = problems
             .map(|secret| format!("clients-ca.crt of Secret {secret} has another CA"))
             .collect();
-        unless(&against, format!("{} brokers trust only the clients CA", brokers.len()))
+
+        unless(
+            &problems,
+            format!("{} brokers trust only the clients CA", brokers.len()),
+        )
     })
 }
 
 pub fn readers_of_keys(seen: &LiveObjects) -> ControlResult {
     seen.readers.judge(|readers| {
-        let against = readers.iter().filter(|reader| !reader.administrator);
-        let against: Vec<String> = against
+        let problems = readers.iter().filter(|reader| !reader.administrator);
+        let problems: Vec<String> = problems
             .map(|reader| format!("{} may read the keys of the CAs", reader.who))
             .collect();
+
         let administrators = readers.iter().filter(|reader| reader.administrator).count();
         unless(
-            &against,
+            &problems,
             format!("the operator, and {administrators} accounts or groups that may do everything"),
         )
     })

@@ -120,7 +120,8 @@ pub const CONTROLS: [Control; 50] = [
         17,
         "the operator has no permissions elsewhere",
         operator::nothing_elsewhere,
-        "kubectl auth can-i --list --as=system:serviceaccount:OPERATOR-NS:productionkafka -n kube-system; limit it with watchNamespaces",
+        "kubectl auth can-i --list --as=system:serviceaccount:OPERATOR-NS:productionkafka -n kube-system; limit it \
+         with watchNamespaces",
     ),
     control(
         18,
@@ -132,13 +133,15 @@ pub const CONTROLS: [Control; 50] = [
         19,
         "resources name no other namespace without consent",
         resources::nothing_in_other_namespaces,
-        "the definitions have no field for a namespace, except for teams: kubectl get crd productionkafkas.productionkafka.dev -o yaml",
+        "the definitions have no field for a namespace, except for teams: kubectl get crd \
+         productionkafkas.productionkafka.dev -o yaml",
     ),
     control(
         20,
         "dangerous configuration is rejected",
         resources::dangerous_settings_are_rejected,
-        "kubectl apply --dry-run=server with such a key; broker keys need the chart value admissionPolicies.enabled, or only the status rejects them",
+        "kubectl apply --dry-run=server with such a key; broker keys need the chart value admissionPolicies.enabled, \
+         or only the status rejects them",
     ),
     control(
         21,
@@ -299,7 +302,8 @@ pub const CONTROLS: [Control; 50] = [
         47,
         "mirrors use TLS and log in to their source",
         resources::sources_of_mirrors,
-        "set spec.source.tls and spec.source.authentication of the KafkaMirror, or delete it once its migration is over",
+        "set spec.source.tls and spec.source.authentication of the KafkaMirror, or delete it once its migration is \
+         over",
     ),
     control(
         48,

@@ -49,7 +49,7 @@ pub fn failing(seen: &LiveObjects, ids: &[u8]) -> Vec<Outcome> {
     let wanted = CONTROLS.iter().filter(|control| ids.contains(&control.id));
     wanted
         .map(|control| outcome(control, seen))
-        .filter(|one| one.verdict == Verdict::Fail)
+        .filter(|result| result.verdict == Verdict::Fail)
         .collect()
 }
 
@@ -63,6 +63,7 @@ fn outcome(control: &Control, seen: &LiveObjects) -> Outcome {
         Some(check) => check(seen),
         None => (Verdict::NotChecked, "no object shows it".to_owned()),
     };
+
     let settled = matches!(verdict, Verdict::Pass | Verdict::NotApplicable);
     Outcome {
         id: control.id,

@@ -1,4 +1,5 @@
-//! Controls of the operator itself: how its Deployment runs it, and whether its account has more permissions than it needs.
+//! Controls of the operator itself: how its Deployment runs it, and whether its account has more permissions than it
+//! needs.
 
 use super::environment::{INTO_PODS, ROLES, SECRET_LISTS};
 use super::live_objects::{LiveObjects, Rule};
@@ -98,8 +99,9 @@ fn container(deployment: &Value) -> &Value {
 /// The namespaces that the operator watches. If empty, it watches all.
 pub fn served(deployment: &Value) -> BTreeSet<&str> {
     let mut variables = items(container(deployment), "/env");
-    let names = variables.find(|one| text(one, "/name") == "WATCH_NAMESPACES");
-    let names = names.map_or("", |one| text(one, "/value"));
+    let names = variables.find(|variable| text(variable, "/name") == "WATCH_NAMESPACES");
+    let names = names.map_or("", |variable| text(variable, "/value"));
+
     names
         .split(',')
         .map(str::trim)
@@ -108,7 +110,7 @@ pub fn served(deployment: &Value) -> BTreeSet<&str> {
 }
 
 /// Each combination of group, resource and verb in some rules.
-fn pairs(rules: &[Rule]) -> impl Iterator<Item = (&str, &str, &str)> {
+fn permissions(rules: &[Rule]) -> impl Iterator<Item = (&str, &str, &str)> {
     rules.iter().flat_map(|rule| {
         let resources = rule
             .groups
@@ -128,14 +130,16 @@ pub fn nothing_elsewhere(seen: &LiveObjects) -> ControlResult {
             let why = "the operator serves all namespaces; the chart's watchNamespaces limits it to some";
             return (Verdict::NotApplicable, why.into());
         }
+
         seen.elsewhere.judge(|places| {
-            let against = places.iter().filter_map(|place| {
-                let mut all = pairs(&place.rules).filter(|(_, resource, _)| !WITHOUT_NAMESPACE.contains(resource));
+            let problems = places.iter().filter_map(|place| {
+                let mut all =
+                    permissions(&place.rules).filter(|(_, resource, _)| !WITHOUT_NAMESPACE.contains(resource));
                 let (_, resource, verb) = all.next()?;
                 Some(format!("it may {verb} {resource} in namespace {}", place.namespace))
             });
-            let against: Vec<String> = against.collect();
-            unless(&against, format!("no right in {} other namespaces", places.len()))
+            let problems: Vec<String> = problems.collect();
+            unless(&problems, format!("no right in {} other namespaces", places.len()))
         })
     })
 }
@@ -145,21 +149,27 @@ pub fn nothing_unused(seen: &LiveObjects) -> ControlResult {
         if rules.is_empty() {
             return (Verdict::NotChecked, "no such account has rights here".into());
         }
+
         let deletes_volumes = match &seen.operator.0 {
-            Ok(deployment) => items(container(deployment), "/args").any(|one| one == "--delete-volumes"),
+            Ok(deployment) => items(container(deployment), "/args").any(|argument| argument == "--delete-volumes"),
             Err(_) => true,
         };
+
         let is_used = |(group, resource, verb): &(&str, &str, &str)| {
-            let mut used = USED.iter().filter(|one| one.0 == *group && one.1 == *resource);
+            let is_listed = USED.iter().any(|(used_group, used_resource, used_verbs)| {
+                used_group == group && used_resource == resource && used_verbs.contains(verb)
+            });
             let needs_flag = (*resource, *verb) == ("persistentvolumeclaims", "delete");
-            used.any(|one| one.2.contains(verb)) && (deletes_volumes || !needs_flag)
+            is_listed && (deletes_volumes || !needs_flag)
         };
-        let more = pairs(rules).filter(|one| !is_used(one) && !has_its_own_control(*one));
-        let against: Vec<String> = more
+
+        let unused = permissions(rules).filter(|permission| !is_used(permission) && !has_its_own_control(*permission));
+        let problems: Vec<String> = unused
             .map(|(_, resource, verb)| format!("it may {verb} {resource}, which it never does"))
             .collect();
+
         unless(
-            &against,
+            &problems,
             "the operator's account may do what the operator does, and no more".into(),
         )
     })
@@ -176,26 +186,32 @@ fn has_its_own_control((group, resource, verb): (&str, &str, &str)) -> bool {
 
 pub fn hardened(seen: &LiveObjects) -> ControlResult {
     seen.operator.judge(|deployment| {
-        let inner = LiveObjects {
+        let operator_pod = LiveObjects {
             pods: vec![pods::of_workload("operator", deployment)],
             ..LiveObjects::default()
         };
         for check in [pods::restricted, pods::read_only_root, pods::memory_limit] {
-            let judged = check(&inner);
+            let judged = check(&operator_pod);
             if judged.0 == Verdict::Fail {
                 return judged;
             }
         }
+
         let containers = items(deployment, "/spec/template/spec/containers");
         let ports = containers.flat_map(|container| items(container, "/ports")).count();
-        let root = deployment.pointer("/spec/template/spec/securityContext/runAsNonRoot") != Some(&Value::Bool(true));
-        let against = [
-            (ports != 1).then(|| format!("the operator's pod opens {ports} ports instead of one")),
-            root.then(|| "the operator's pod may run as root".to_owned()),
-        ];
-        let against: Vec<String> = against.into_iter().flatten().collect();
+        let is_non_root =
+            deployment.pointer("/spec/template/spec/securityContext/runAsNonRoot") == Some(&Value::Bool(true));
+
+        let mut problems = Vec::new();
+        if ports != 1 {
+            problems.push(format!("the operator's pod opens {ports} ports instead of one"));
+        }
+        if !is_non_root {
+            problems.push("the operator's pod may run as root".to_owned());
+        }
+
         unless(
-            &against,
+            &problems,
             "one port, a read-only root file system, no privileges, not root".into(),
         )
     })

@@ -15,6 +15,7 @@ fn namespace_fields(schema: &Value, path: &str, found: &mut Vec<String>) {
         }
         namespace_fields(inner, &path, found);
     }
+
     for inner in ["items", "additionalProperties"]
         .into_iter()
         .filter_map(|key| schema.get(key))
@@ -25,15 +26,16 @@ fn namespace_fields(schema: &Value, path: &str, found: &mut Vec<String>) {
 
 pub fn nothing_in_other_namespaces(seen: &LiveObjects) -> ControlResult {
     seen.definitions.judge(|definitions| {
-        let mut against = Vec::new();
+        let mut problems = Vec::new();
         for definition in definitions {
             for version in items(definition, "/spec/versions") {
                 let schema = version.pointer("/schema/openAPIV3Schema").unwrap_or(&Value::Null);
-                namespace_fields(schema, text(definition, "/spec/names/kind"), &mut against);
+                namespace_fields(schema, text(definition, "/spec/names/kind"), &mut problems);
             }
         }
+
         unless(
-            &against,
+            &problems,
             format!(
                 "{} definitions, whose only fields for a namespace are those of teams",
                 definitions.len()
@@ -44,12 +46,13 @@ pub fn nothing_in_other_namespaces(seen: &LiveObjects) -> ControlResult {
 
 pub fn dangerous_settings_are_rejected(seen: &LiveObjects) -> ControlResult {
     seen.attempts.judge(|attempts| {
-        let against = attempts.iter().filter(|attempt| !attempt.rejected);
-        let against: Vec<String> = against
+        let problems = attempts.iter().filter(|attempt| !attempt.rejected);
+        let problems: Vec<String> = problems
             .map(|attempt| format!("the API server accepts {}", attempt.setting))
             .collect();
+
         unless(
-            &against,
+            &problems,
             format!("the API server rejects all of {} dangerous settings", attempts.len()),
         )
     })
@@ -65,16 +68,15 @@ fn administration(user: &Value) -> impl Iterator<Item = String> {
     let asked = rules
         .flat_map(|rule| items(rule, "/operations"))
         .filter_map(Value::as_str);
+
     // `Allow Alter on Literal Cluster kafka-cluster from *`
     let others = items(user, "/status/otherAcls").filter_map(Value::as_str);
     let others = others.filter_map(|line| {
         let (operation, resource) = line.strip_prefix("Allow ")?.split_once(" on ")?;
-        resource
-            .split(' ')
-            .nth(1)
-            .filter(|kind| *kind == "Cluster")
-            .map(|_| operation)
+        let is_on_cluster = resource.split(' ').nth(1) == Some("Cluster");
+        is_on_cluster.then_some(operation)
     });
+
     let all = asked
         .chain(others)
         .filter(|operation| ADMINISTRATION.contains(operation));
@@ -86,14 +88,16 @@ pub fn administration_of_kafka(seen: &LiveObjects) -> ControlResult {
         let of_cluster = users
             .iter()
             .filter(|user| text(user, "/spec/cluster") == name(&seen.resource));
-        let against: Vec<String> = of_cluster.flat_map(administration).collect();
+        let problems: Vec<String> = of_cluster.flat_map(administration).collect();
+
         let prunes = seen.resource.pointer("/spec/security/authorization/prune") == Some(&Value::Bool(true));
-        if against.is_empty() && !prunes {
+        if problems.is_empty() && !prunes {
             let why = "no KafkaUser may; ACLs of others stay in Kafka, since security.authorization.prune is off";
             return (Verdict::NotChecked, why.into());
         }
+
         unless(
-            &against,
+            &problems,
             "no KafkaUser may, and ACLs that no KafkaUser lists are removed".into(),
         )
     })
@@ -114,9 +118,10 @@ pub fn sources_of_mirrors(seen: &LiveObjects) -> ControlResult {
         let of_cluster = mirrors
             .iter()
             .filter(|mirror| text(mirror, "/spec/cluster") == name(&seen.resource));
-        let against: Vec<String> = of_cluster.flat_map(weaknesses).collect();
+        let problems: Vec<String> = of_cluster.flat_map(weaknesses).collect();
+
         unless(
-            &against,
+            &problems,
             "no KafkaMirror of this cluster does without TLS or a login".into(),
         )
     })

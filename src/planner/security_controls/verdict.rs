@@ -27,15 +27,17 @@ impl Verdict {
 pub type ControlResult = (Verdict, String);
 
 /// Passes if there are no problems; otherwise fails with the first three.
-pub(crate) fn unless(against: &[String], fine: String) -> ControlResult {
-    if against.is_empty() {
+pub(crate) fn unless(problems: &[String], fine: String) -> ControlResult {
+    if problems.is_empty() {
         return (Verdict::Pass, fine);
     }
-    let more = against.len().saturating_sub(3);
-    let mut text = against.iter().take(3).cloned().collect::<Vec<_>>().join("; ");
+
+    let more = problems.len().saturating_sub(3);
+    let mut text = problems.iter().take(3).cloned().collect::<Vec<_>>().join("; ");
     if more > 0 {
         text = format!("{text}; and {more} more");
     }
+
     (Verdict::Fail, text)
 }
 

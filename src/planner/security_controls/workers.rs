@@ -17,13 +17,13 @@ fn of_workers(seen: &LiveObjects, judge: impl Fn(&LiveObjects) -> ControlResult)
 }
 
 /// Fails for each worker in whose pod, settings or NetworkPolicy there is a problem.
-fn each(
+fn each_worker(
     seen: &LiveObjects,
     problem: impl Fn(&Value, &Properties, &Value) -> Option<&'static str>,
     fine: &str,
 ) -> ControlResult {
     of_workers(seen, |workers| {
-        let against = workers.pods.iter().filter_map(|pod| {
+        let problems = workers.pods.iter().filter_map(|pod| {
             let content = items(pod, "/spec/volumes").find_map(|volume| {
                 workers
                     .files
@@ -35,11 +35,16 @@ fn each(
                 .iter()
                 .find(|policy| pods::selects(policy.pointer("/spec/podSelector"), pod));
             let settings = Properties::parse(content.map_or("", String::as_str));
-            let why = policy.map_or(Some("has no NetworkPolicy"), |policy| problem(pod, &settings, policy))?;
+
+            let why = match policy {
+                Some(policy) => problem(pod, &settings, policy)?,
+                None => "has no NetworkPolicy",
+            };
             Some(format!("{} {why}", name(pod)))
         });
+
         unless(
-            &against.collect::<Vec<_>>(),
+            &problems.collect::<Vec<_>>(),
             format!("{} workers {fine}", workers.pods.len()),
         )
     })
@@ -49,18 +54,20 @@ pub fn closed_rest_api(seen: &LiveObjects) -> ControlResult {
     let problem = |_: &Value, settings: &Properties, policy: &Value| {
         let is_https = settings
             .get("listeners")
-            .is_some_and(|all| all.split(',').all(|one| one.starts_with("https:")));
+            .is_some_and(|listeners| listeners.split(',').all(|listener| listener.starts_with("https:")));
         if !is_https
             || settings.get("admin.listeners").is_some()
             || settings.get("listeners.https.ssl.client.auth") != Some("required")
         {
             return Some("accepts requests without a client certificate");
         }
+
         items(policy, "/spec/ingress")
             .any(|rule| items(rule, "/from").next().is_none())
             .then_some("accepts connections from anywhere")
     };
-    each(seen, problem, "require a client certificate, behind a NetworkPolicy")
+
+    each_worker(seen, problem, "require a client certificate, behind a NetworkPolicy")
 }
 
 pub fn confined_connectors(seen: &LiveObjects) -> ControlResult {
@@ -70,7 +77,8 @@ pub fn confined_connectors(seen: &LiveObjects) -> ControlResult {
             .collect();
         let providers = settings
             .get("config.providers")
-            .map(|all| (all, settings.get("config.providers.secret.param.allowed.paths")));
+            .map(|providers| (providers, settings.get("config.providers.secret.param.allowed.paths")));
+
         let findings = [
             (
                 providers.is_some_and(|found| found != ("secret", Some(SECRETS)))
@@ -92,7 +100,8 @@ pub fn confined_connectors(seen: &LiveObjects) -> ControlResult {
         ];
         findings.into_iter().find_map(|(is_found, why)| is_found.then_some(why))
     };
-    each(
+
+    each_worker(
         seen,
         problem,
         "limit the files, client settings and addresses of connectors",
