@@ -54,8 +54,8 @@ enum SetupError {
     #[error("there's no ACL document in {}", .0.display())]
     NoDocument(PathBuf),
     #[error(
-        "somebody has changed the ConfigMaps of this Job: they have another hash than the Job names. No ACL was changed; the \
-         operator tries again with new ones"
+        "somebody has changed the ConfigMaps of this Job: they have another hash than the Job names. No ACL was \
+         changed; the operator tries again with new ones"
     )]
     OtherDocuments,
 }
@@ -70,16 +70,18 @@ pub async fn run(args: Args) -> ExitCode {
     };
     let report = match args.timeout {
         None => work.await,
-        Some(longest) => tokio::time::timeout(longest, work)
+        Some(timeout) => tokio::time::timeout(timeout, work)
             .await
-            .unwrap_or_else(|_| SyncReport::failed(&format!("not done after {} s", longest.as_secs()))),
+            .unwrap_or_else(|_| SyncReport::failed(&format!("not done after {} s", timeout.as_secs()))),
     };
+
     let message = report.to_message();
     println!("{message}");
     if let Err(error) = tokio::fs::write(&args.termination_log, &message).await {
         eprintln!("write {}: {error}", args.termination_log.display());
         return ExitCode::FAILURE;
     }
+
     if report.is_success() {
         ExitCode::SUCCESS
     } else {
@@ -102,29 +104,33 @@ fn expected(args: &Args, document: AclDocument) -> Result<AclDocument, SetupErro
     }
 }
 
-/// Reads all `*.json` files of the directory as one document. A mounted ConfigMap also has entries that begin with a dot.
+/// Reads all `*.json` files of the directory as one document. A mounted ConfigMap also has entries that begin with a
+/// dot.
 async fn documents(dir: &Path) -> Result<AclDocument, SetupError> {
     let unreadable = |source| SetupError::Read {
         path: dir.to_owned(),
         source,
     };
     let mut entries = tokio::fs::read_dir(dir).await.map_err(unreadable)?;
-    let mut all = AclDocument::default();
+    let mut merged = AclDocument::default();
     let mut count = 0;
+
     while let Some(entry) = entries.next_entry().await.map_err(unreadable)? {
         let path = entry.path();
         if path.extension().is_none_or(|extension| extension != "json") {
             continue;
         }
+
         let text = bootstrap::read(&path).await?;
-        let one = AclDocument::parse(&text).map_err(|source| SetupError::Document { path, source })?;
-        all = all.and(one);
+        let document = AclDocument::parse(&text).map_err(|source| SetupError::Document { path, source })?;
+        merged = merged.and(document);
         count += 1;
     }
+
     if count == 0 {
         return Err(SetupError::NoDocument(dir.to_owned()));
     }
-    Ok(all)
+    Ok(merged)
 }
 
 async fn synchronise(admin: &dyn KafkaAdmin, document: &AclDocument) -> SyncReport {
@@ -132,6 +138,7 @@ async fn synchronise(admin: &dyn KafkaAdmin, document: &AclDocument) -> SyncRepo
     if let Err(error) = change(admin, document, &mut report).await {
         report.error.get_or_insert_with(|| error.explain());
     }
+
     report
 }
 
@@ -139,12 +146,15 @@ async fn change(admin: &dyn KafkaAdmin, document: &AclDocument, report: &mut Syn
     let actual = all_acls(admin).await?;
     let diff = document.diff(&actual);
     report.unchanged = document.bindings.intersection(&actual).count();
+
+    // New ACLs are created first, so that a client keeps its access while one ACL replaces another.
     if !diff.grant.is_empty() {
         report.record_grants(&admin.create_acls(diff.grant.iter().cloned().collect()).await?);
     }
     if !diff.revoke.is_empty() {
         report.record_revocations(&admin.delete_acls(diff.revoke.iter().cloned().collect()).await?);
     }
+
     if !diff.is_empty() && report.is_success() {
         verify(admin, document, report).await?;
     }
@@ -152,26 +162,28 @@ async fn change(admin: &dyn KafkaAdmin, document: &AclDocument, report: &mut Syn
 }
 
 async fn verify(admin: &dyn KafkaAdmin, document: &AclDocument, report: &mut SyncReport) -> Result<(), KafkaError> {
-    let mut left = Diff::default();
+    let mut remaining = Diff::default();
     for attempt in 0..VERIFY_ATTEMPTS {
         if attempt > 0 {
             tokio::time::sleep(VERIFY_PAUSE).await;
         }
-        left = document.diff(&all_acls(admin).await?);
-        if left.is_empty() {
+
+        remaining = document.diff(&all_acls(admin).await?);
+        if remaining.is_empty() {
             return Ok(());
         }
     }
-    let principals = left
+
+    let principals = remaining
         .grant
         .iter()
-        .chain(&left.revoke)
+        .chain(&remaining.revoke)
         .map(|binding| binding.principal.as_str())
         .collect();
     let why = format!(
         "after the change {} ACLs are missing and {} remain",
-        left.grant.len(),
-        left.revoke.len()
+        remaining.grant.len(),
+        remaining.revoke.len()
     );
     report.record_mismatch(&principals, &why);
     Ok(())

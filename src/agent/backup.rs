@@ -39,11 +39,13 @@ pub async fn run(args: Args) -> ExitCode {
 async fn work(args: Args) -> Result<(), Box<dyn Error>> {
     telemetry::install(LogFormat::Text, &args.log)?;
     let shutdown = Shutdown::on_signals()?;
+
     let settings: Settings = serde_json::from_slice(&std::fs::read(&args.settings)?)?;
-    let number = args.pod.rsplit('-').next().unwrap_or_default().parse()?;
+    let pod_ordinal = args.pod.rsplit('-').next().unwrap_or_default().parse()?;
+
     let task = async {
         match &settings.task {
-            Task::Backup(schedule) => save::run(&settings, *schedule, number, &args.tls, &args.secret).await,
+            Task::Backup(schedule) => save::run(&settings, *schedule, pod_ordinal, &args.tls, &args.secret).await,
             Task::Restore(request) => restore::run(&settings, request, &args.tls, &args.secret).await,
         }
     };

@@ -53,13 +53,14 @@ pub async fn run(args: Args) -> ExitCode {
 async fn copy(args: Args) -> Result<(), CopyError> {
     telemetry::install(LogFormat::Text, &args.log)?;
     let shutdown = Shutdown::on_signals().map_err(CopyError::Signals)?;
+
     let path = args.settings;
-    let text = tokio::fs::read(&path).await;
-    let text = text.map_err(|source| CopyError::Read {
+    let text = tokio::fs::read(&path).await.map_err(|source| CopyError::Read {
         path: path.clone(),
         source,
     })?;
     let settings: Settings = serde_json::from_slice(&text).map_err(|source| CopyError::Settings { path, source })?;
+
     crate::mirror::run(settings, &args.tls, &args.source, &shutdown).await?;
     Ok(())
 }

@@ -25,7 +25,7 @@ const ALLOWED: [&str; 9] = [
     "vm.swappiness",
 ];
 /// Limits that are only raised, because something else on the Kubernetes node may need a higher value.
-const LEAST: [&str; 6] = [
+const ONLY_RAISED: [&str; 6] = [
     "fs.file-max",
     "fs.nr_open",
     "net.core.netdev_max_backlog",
@@ -60,13 +60,14 @@ fn setting(text: &str) -> Result<(String, u64), String> {
 /// Runs until the process gets a signal to stop. If a parameter can't be written, that is reported each time, and the
 /// others are written nevertheless.
 pub async fn run(args: Args) -> ExitCode {
-    let end = match Shutdown::on_signals() {
-        Ok(end) => end,
+    let shutdown = match Shutdown::on_signals() {
+        Ok(shutdown) => shutdown,
         Err(error) => {
             print_error(&error);
             return ExitCode::FAILURE;
         }
     };
+
     loop {
         for (key, value) in &args.set {
             match apply(&args.root, key, *value) {
@@ -75,8 +76,9 @@ pub async fn run(args: Args) -> ExitCode {
                 Err(error) => eprintln!("productionkafka: set {key}: {error}"),
             }
         }
+
         tokio::select! {
-            () = end.requested() => return ExitCode::SUCCESS,
+            () = shutdown.requested() => return ExitCode::SUCCESS,
             () = tokio::time::sleep(Duration::from_secs(args.interval.max(1))) => {}
         }
     }
@@ -87,7 +89,8 @@ fn apply(root: &Path, key: &str, value: u64) -> std::io::Result<Option<u64>> {
     let file = root.join(key.replace('.', "/"));
     let text = fs::read_to_string(&file)?;
     let before: u64 = text.trim().parse().map_err(std::io::Error::other)?;
-    let is_enough = if LEAST.contains(&key) {
+
+    let is_enough = if ONLY_RAISED.contains(&key) {
         before >= value
     } else {
         before == value
@@ -95,6 +98,7 @@ fn apply(root: &Path, key: &str, value: u64) -> std::io::Result<Option<u64>> {
     if is_enough {
         return Ok(None);
     }
+
     fs::write(&file, value.to_string())?;
     Ok(Some(before))
 }
@@ -111,11 +115,14 @@ mod tests {
         let read = |name: &str| fs::read_to_string(root.path().join("vm").join(name)).unwrap();
         write("max_map_count", "65530\n");
         write("swappiness", "60\n");
+
         assert_eq!(apply(root.path(), "vm.max_map_count", 262_144).unwrap(), Some(65_530));
         assert_eq!(apply(root.path(), "vm.max_map_count", 100_000).unwrap(), None);
         assert_eq!(read("max_map_count"), "262144");
+
         assert_eq!(apply(root.path(), "vm.swappiness", 1).unwrap(), Some(60));
         assert_eq!(apply(root.path(), "vm.swappiness", 1).unwrap(), None);
+
         assert!(apply(root.path(), "vm.dirty_ratio", 60).is_err());
     }
 

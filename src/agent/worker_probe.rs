@@ -1,4 +1,5 @@
-//! The readiness probe of a Connect worker. The kubelet can't ask the worker itself, because it has no client certificate.
+//! The readiness probe of a Connect worker. The kubelet can't ask the worker itself, because it has no client
+//! certificate.
 
 use crate::connect::{ConnectClient, Worker};
 use crate::kafka::bootstrap;
@@ -10,7 +11,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 /// The kubelet's own limit is a little longer.
-const LIMIT: Duration = Duration::from_secs(4);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(4);
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -39,5 +40,5 @@ async fn probe(args: Args) -> Result<(), Box<dyn Error>> {
         address: format!("127.0.0.1:{}", ports::CONNECT),
     };
     let tls = bootstrap::tls_config(&args.tls).await?;
-    Ok(ConnectClient::new(worker, tls, LIMIT).health().await?)
+    Ok(ConnectClient::new(worker, tls, PROBE_TIMEOUT).health().await?)
 }

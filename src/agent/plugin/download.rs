@@ -36,6 +36,7 @@ impl Archive {
     pub fn download(&self, ca: Option<&Path>, to: &mut impl Write) -> Result<(), Problem> {
         let body = agent(ca)?.get(&self.url).call()?.into_body();
         let mut body = BufReader::with_capacity(1 << 16, body.into_with_config().limit(LARGEST).reader());
+
         let mut digest = Context::new(&SHA512);
         while let bytes @ [_, ..] = body.fill_buf().map_err(ureq::Error::from)? {
             digest.update(bytes);
@@ -43,6 +44,7 @@ impl Archive {
             let count = bytes.len();
             body.consume(count);
         }
+
         let found: String = digest
             .finish()
             .as_ref()
@@ -68,10 +70,12 @@ fn agent(ca: Option<&Path>) -> Result<ureq::Agent, Problem> {
         }
         roots = certificates.into();
     }
+
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let tls = TlsConfig::builder()
         .unversioned_rustls_crypto_provider(provider)
         .root_certs(roots);
+
     let config = ureq::Agent::config_builder()
         .tls_config(tls.build())
         .timeout_connect(Some(Duration::from_secs(15)))

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::path::{Component, Path};
 
 /// What any archive may unpack to, in bytes.
-const SMALL: u64 = 1 << 20;
+const MIN_UNPACK_LIMIT: u64 = 1 << 20;
 
 pub struct Installation<'a> {
     directory: &'a Path,
@@ -31,6 +31,7 @@ impl<'a> Installation<'a> {
             fs::remove_dir_all(directory)?;
         }
         fs::create_dir_all(directory)?;
+
         Ok(Self {
             directory,
             entries: 0,
@@ -42,22 +43,25 @@ impl<'a> Installation<'a> {
 
     /// Returns how many bytes an archive of this size may have when it's unpacked.
     pub fn begin_archive(&mut self, size: u64) -> u64 {
-        self.limit = (self.bytes + size.saturating_mul(EXPANSION).max(SMALL)).min(LARGEST);
+        self.limit = (self.bytes + size.saturating_mul(EXPANSION).max(MIN_UNPACK_LIMIT)).min(LARGEST);
         self.limit - self.bytes
     }
 
     pub fn add(&mut self, path: &Path, kind: Kind, content: impl Read) -> Result<(), Problem> {
         let name = || format!("{:.100}", path.to_string_lossy());
+
         self.entries += 1;
         if self.entries > MOST_FILES {
             return Err(Problem::TooLarge);
         }
-        if !path
+
+        let is_inside = path
             .components()
-            .all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
-        {
+            .all(|component| matches!(component, Component::Normal(_) | Component::CurDir));
+        if !is_inside {
             return Err(Problem::Outside(name()));
         }
+
         match kind {
             Kind::File => self.write(&self.directory.join(path), content),
             Kind::Directory => Ok(()),
@@ -67,8 +71,14 @@ impl<'a> Installation<'a> {
 
     fn write(&mut self, path: &Path, content: impl Read) -> Result<(), Problem> {
         fs::create_dir_all(path.parent().unwrap_or(self.directory))?;
-        self.bytes += io::copy(&mut content.take(self.limit - self.bytes + 1), &mut File::create(path)?)?;
-        self.has_code |= path.extension().is_some_and(|end| end == "jar" || end == "class");
+
+        // One byte beyond the limit is read, to tell a file that exceeds the limit from one that just fits.
+        let mut limited = content.take(self.limit - self.bytes + 1);
+        self.bytes += io::copy(&mut limited, &mut File::create(path)?)?;
+        self.has_code |= path
+            .extension()
+            .is_some_and(|extension| extension == "jar" || extension == "class");
+
         match self.bytes {
             bytes if bytes > LARGEST => Err(Problem::TooLarge),
             bytes if bytes > self.limit => Err(Problem::Compression),

@@ -31,12 +31,14 @@ pub struct Args {
 
 pub fn run(args: &Args) -> Result<(), PluginError> {
     let mut installation = Installation::new(&args.to).map_err(PluginError::of(args.to.display()))?;
+
     if let Some(directory) = &args.directory {
         unpack::directory(directory, Path::new(""), &mut installation).map_err(PluginError::of(directory.display()))?;
     }
     for archive in &args.archives {
         install(args, archive, &mut installation).map_err(PluginError::of(archive.file_name()))?;
     }
+
     installation.finish().map_err(PluginError::of(args.to.display()))
 }
 
@@ -50,6 +52,7 @@ fn install(args: &Args, archive: &Archive, installation: &mut Installation<'_>) 
         .open(&path)?;
     // The open file stays readable.
     fs::remove_file(&path)?;
+
     archive.download(args.ca.as_deref(), &mut file)?;
     unpack::archive(archive.file_name(), file, installation)
 }

@@ -11,13 +11,16 @@ use tar::EntryType;
 /// The format follows from the content, because many addresses don't end with the name of their file.
 pub fn archive(name: &str, mut file: File, installation: &mut Installation<'_>) -> Result<(), Problem> {
     let room = installation.begin_archive(file.metadata()?.len());
+
     let mut head = Vec::new();
     file.rewind()?;
     (&file).take(512).read_to_end(&mut head)?;
     file.rewind()?;
-    let (name, file) = (Path::new(name), BufReader::new(file));
+
+    let name = Path::new(name);
+    let file = BufReader::new(file);
     match head.as_slice() {
-        [b'P', b'K', ..] if name.extension().is_some_and(|end| end == "jar") => {
+        [b'P', b'K', ..] if name.extension().is_some_and(|extension| extension == "jar") => {
             installation.add(name, Kind::File, file)
         }
         [b'P', b'K', ..] => zip(file, installation),
@@ -45,6 +48,7 @@ fn tar(plain: impl Read, installation: &mut Installation<'_>) -> Result<(), Prob
             EntryType::XGlobalHeader => continue,
             _ => Kind::Other,
         };
+
         let path = entry.path()?.into_owned();
         installation.add(&path, kind, entry)?;
     }
@@ -55,11 +59,14 @@ fn zip(file: impl Read + Seek, installation: &mut Installation<'_>) -> Result<()
     let mut archive = zip::ZipArchive::new(file)?;
     for index in 0..archive.len() {
         let entry = archive.by_index(index)?;
-        let kind = match (entry.is_symlink(), entry.is_dir()) {
-            (true, _) => Kind::Other,
-            (_, true) => Kind::Directory,
-            _ => Kind::File,
+        let kind = if entry.is_symlink() {
+            Kind::Other
+        } else if entry.is_dir() {
+            Kind::Directory
+        } else {
+            Kind::File
         };
+
         let path = PathBuf::from(String::from_utf8_lossy(entry.name_raw()).replace('\\', "/"));
         installation.add(&path, kind, entry)?;
     }
@@ -70,7 +77,9 @@ fn zip(file: impl Read + Seek, installation: &mut Installation<'_>) -> Result<()
 pub fn directory(root: &Path, inner: &Path, installation: &mut Installation<'_>) -> Result<(), Problem> {
     for entry in fs::read_dir(root.join(inner))? {
         let entry = entry?;
-        let (path, kind) = (inner.join(entry.file_name()), entry.file_type()?);
+        let path = inner.join(entry.file_name());
+        let kind = entry.file_type()?;
+
         if kind.is_dir() {
             installation.add(&path, Kind::Directory, io::empty())?;
             directory(root, &path, installation)?;

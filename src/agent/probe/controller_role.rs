@@ -37,19 +37,19 @@ pub(crate) async fn role(args: &Args, node: Node, own: &dyn KafkaAdmin, until: I
         Ok(Err(error)) if error.code() == Some(ErrorCode::UNSUPPORTED_VERSION) => return Ok(Role::Mute),
         Ok(Err(_)) | Err(_) => return Ok(Role::Untold),
     };
+
     let leader = match leader(node, &controllers) {
         Leader::Nobody => return Ok(Role::Leaderless),
         Leader::Own => return Ok(Role::Leads),
         Leader::Unknown => return Ok(Role::Untold),
         Leader::Other(endpoint) => endpoint,
     };
+
     let leader = client(args, leader).await?;
-    Ok(
-        match timeout_at(until, leader.describe_quorum(Target::Controllers)).await {
-            Ok(Ok(quorum)) => Role::Follows(quorum),
-            Ok(Err(_)) | Err(_) => Role::Untold,
-        },
-    )
+    match timeout_at(until, leader.describe_quorum(Target::Controllers)).await {
+        Ok(Ok(quorum)) => Ok(Role::Follows(quorum)),
+        Ok(Err(_)) | Err(_) => Ok(Role::Untold),
+    }
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -68,13 +68,14 @@ pub(crate) fn leader(node: Node, controllers: &ClusterView) -> Leader {
     if leader == node.id {
         return Leader::Own;
     }
-    let registered = controllers.brokers.iter().find(|controller| controller.id == leader);
-    registered.map_or(Leader::Unknown, |controller| {
-        Leader::Other(Endpoint {
-            node_id: None,
-            address: format!("{}:{}", controller.host, controller.port),
-            server_name: controller.host.clone(),
-        })
+
+    let Some(controller) = controllers.brokers.iter().find(|controller| controller.id == leader) else {
+        return Leader::Unknown;
+    };
+    Leader::Other(Endpoint {
+        node_id: None,
+        address: format!("{}:{}", controller.host, controller.port),
+        server_name: controller.host.clone(),
     })
 }
 
@@ -90,21 +91,22 @@ pub(crate) fn judge(id: i32, role: &Role) -> Verdict {
 /// Checks whether the controller has caught up with its leader. After a disk was lost, there are two replicas with this
 /// id, and the one on the lost disk will never catch up.
 fn follower(id: i32, view: &QuorumView) -> Verdict {
-    let own = view.voters.iter().chain(&view.observers).filter(|one| one.id == id);
-    let own: Vec<_> = own.collect();
-    if own.iter().any(|one| view.is_caught_up(one, CAUGHT_UP_MS)) {
+    let replicas = view.voters.iter().chain(&view.observers);
+    let own: Vec<_> = replicas.filter(|replica| replica.id == id).collect();
+    if own.iter().any(|replica| view.is_caught_up(replica, CAUGHT_UP_MS)) {
         return Verdict::Yes;
     }
-    let Some(furthest) = own.iter().map(|one| one.log_end_offset).max() else {
+
+    let Some(furthest) = own.iter().map(|replica| replica.log_end_offset).max() else {
         return Verdict::No(format!("the leader doesn't know controller {id} yet"));
     };
-    let end = view
+    let log_end_offset = view
         .voters
         .iter()
-        .map(|one| one.log_end_offset)
+        .map(|voter| voter.log_end_offset)
         .max()
         .unwrap_or(furthest);
-    let lag = end.saturating_sub(furthest);
+    let lag = log_end_offset.saturating_sub(furthest);
     Verdict::No(format!("controller {id} is {lag} records behind the leader"))
 }
 
@@ -164,6 +166,7 @@ mod tests {
                 no("the leader doesn't know controller 2 yet"),
             ),
         ];
+
         for (role, expected) in cases {
             assert_eq!(judge(2, &role), expected, "{role:?}");
         }
@@ -182,9 +185,11 @@ mod tests {
                 fenced: false,
             }],
         };
+
         assert_eq!(leader(NODE, &view(None)), Leader::Nobody);
         assert_eq!(leader(NODE, &view(Some(2))), Leader::Own);
         assert_eq!(leader(NODE, &view(Some(0))), Leader::Unknown);
+
         let Leader::Other(endpoint) = leader(NODE, &view(Some(1))) else {
             panic!("another one leads")
         };

@@ -47,17 +47,21 @@ async fn probe(args: &Args) -> Result<Verdict, ProbeError> {
     let node = Node::parse(&args.config, &read(&args.config).await?)?;
     let address = format!("127.0.0.1:{}", node.port());
     let deadline = Instant::now() + LIMIT;
-    let seen = match args.kind {
+
+    let result = match args.kind {
         Kind::Live => connect(&address).await,
         Kind::Startup | Kind::Ready => {
             let client = client(args, own(args, address)).await?;
             ask(&client, args.kind == Kind::Ready && node.broker).await
         }
     };
-    let verdict = judge(args.kind, node, &seen);
-    if args.kind != Kind::Ready || !node.controller || verdict != Verdict::Yes {
+
+    let verdict = judge(args.kind, node, &result);
+    let needs_quorum_check = args.kind == Kind::Ready && node.controller && verdict == Verdict::Yes;
+    if !needs_quorum_check {
         return Ok(verdict);
     }
+
     let own = client(args, own(args, format!("127.0.0.1:{CONTROLLER_PORT}"))).await?;
     let role = controller_role::role(args, node, &own, deadline).await?;
     Ok(controller_role::judge(node.id, &role))
@@ -93,14 +97,15 @@ async fn ask(client: &dyn KafkaAdmin, about_the_cluster: bool) -> ProbeResult {
     if !about_the_cluster {
         return ProbeResult::Speaks;
     }
+
     match timeout_at(deadline, client.describe_cluster(true)).await {
         Ok(Ok(cluster)) => ProbeResult::Cluster(cluster),
         Ok(Err(_)) | Err(_) => ProbeResult::Speaks,
     }
 }
 
-fn judge(kind: Kind, node: Node, seen: &ProbeResult) -> Verdict {
-    match (kind, seen) {
+fn judge(kind: Kind, node: Node, result: &ProbeResult) -> Verdict {
+    match (kind, result) {
         (_, ProbeResult::Refused) => Verdict::No(format!("port {} refuses connections", node.port())),
         (Kind::Startup | Kind::Ready, ProbeResult::Mute(why)) => Verdict::No(why.clone()),
         (Kind::Ready, ProbeResult::Cluster(cluster)) => membership(node.id, cluster),
@@ -110,8 +115,8 @@ fn judge(kind: Kind, node: Node, seen: &ProbeResult) -> Verdict {
     }
 }
 
-/// Checks that the broker is registered and not fenced. Kafka reports no controller if it knows no live broker. A fenced
-/// broker then stays ready, because the cause may be the cluster and not the broker.
+/// Checks that the broker is registered and not fenced. Kafka reports no controller if it knows no live broker. A
+/// fenced broker then stays ready, because the cause may be the cluster and not the broker.
 fn membership(id: i32, cluster: &ClusterView) -> Verdict {
     let own = cluster.brokers.iter().find(|broker| broker.id == id);
     match own {

@@ -71,6 +71,7 @@ pub(crate) async fn transport(dir: &Path) -> Result<Transport, ProbeError> {
         key: Secret::new(pem.clone()),
         chain: pem,
     };
+
     let config = identity.client_config().map_err(|source| ProbeError::Tls {
         dir: dir.to_owned(),
         source,
@@ -92,6 +93,7 @@ pub(crate) async fn client(args: &Args, endpoint: Endpoint) -> Result<KafkaClien
         brokers: vec![endpoint.clone()],
         controllers: vec![endpoint],
     };
+
     Ok(KafkaClient::new(transport(&args.tls).await?, endpoints, options))
 }
 
@@ -116,17 +118,18 @@ impl Node {
                     key,
                 })
         };
-        let id = value("node.id")?.parse();
-        let id = id.map_err(|_| ProbeError::Missing {
+
+        let id = value("node.id")?.parse().map_err(|_| ProbeError::Missing {
             path: path.to_owned(),
             key: "numeric node.id",
         })?;
+
         let roles = value("process.roles")?;
-        let has = |name: &str| roles.split(',').any(|role| role.trim() == name);
+        let has_role = |name: &str| roles.split(',').any(|role| role.trim() == name);
         Ok(Self {
             id,
-            broker: has("broker"),
-            controller: has("controller"),
+            broker: has_role("broker"),
+            controller: has_role("controller"),
         })
     }
 
@@ -141,7 +144,8 @@ pub(crate) enum Verdict {
     No(String),
 }
 
-/// Time limit of one call, including connect, TLS handshake and `ApiVersions`. It is shorter than the limit of the probe.
+/// Time limit of one call, including connect, TLS handshake and `ApiVersions`. It is shorter than the limit of the
+/// probe.
 pub(crate) const GREETING_LIMIT: Duration = Duration::from_millis(2500);
 
 /// Largest response to a probe, in bytes.
