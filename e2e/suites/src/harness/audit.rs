@@ -121,17 +121,19 @@ impl Entry {
         let Some(object) = &self.object_ref else {
             return String::new();
         };
+
         let group = if object.api_group.is_empty() {
             String::new()
         } else {
             format!(".{}", object.api_group)
         };
-        let sub = if object.subresource.is_empty() {
+        let subresource = if object.subresource.is_empty() {
             String::new()
         } else {
             format!("/{}", object.subresource)
         };
-        format!("{}{group}{sub}", object.resource)
+
+        format!("{}{group}{subresource}", object.resource)
     }
 }
 
@@ -149,6 +151,7 @@ impl Audit {
     /// Answered requests of users whose name contains `user`, received at or after `since`.
     pub fn since(&self, since: Timestamp, user: &str) -> Result<Vec<Entry>> {
         let file = File::open(&self.path).with_context(|| format!("open {}", self.path.display()))?;
+
         let mut found = Vec::new();
         for line in BufReader::new(file).lines() {
             let line = line?;
@@ -169,7 +172,7 @@ impl Audit {
         file.seek(SeekFrom::End(0))?;
         Ok(Follower {
             lines: BufReader::new(file),
-            half: String::new(),
+            partial_line: String::new(),
         })
     }
 }
@@ -178,20 +181,24 @@ impl Audit {
 pub struct Follower {
     lines: BufReader<File>,
     /// Start of a line that isn't completely written yet.
-    half: String,
+    partial_line: String,
 }
 
 impl Follower {
     /// Requests since the last call, of users whose name contains `user`.
     pub fn news(&mut self, user: &str) -> Result<Vec<Entry>> {
         let mut found = Vec::new();
-        while self.lines.read_line(&mut self.half)? > 0 {
-            if !self.half.ends_with('\n') {
+        while self.lines.read_line(&mut self.partial_line)? > 0 {
+            if !self.partial_line.ends_with('\n') {
                 break;
             }
-            let line = std::mem::take(&mut self.half);
-            let entry = serde_json::from_str::<Entry>(&line).ok();
-            found.extend(entry.filter(|entry| entry.counts_for(user)));
+
+            let line = std::mem::take(&mut self.partial_line);
+            if let Ok(entry) = serde_json::from_str::<Entry>(&line)
+                && entry.counts_for(user)
+            {
+                found.push(entry);
+            }
         }
         Ok(found)
     }
@@ -211,10 +218,12 @@ mod tests {
         std::fs::write(file.path(), format!("{LINE}\n{{\"half\": ")).unwrap();
         let audit = Audit::at(file.path());
         let at = |text: &str| text.parse::<Timestamp>().unwrap();
+
         let found = audit.since(at("2026-01-01T10:00:00Z"), ":operator").unwrap();
         assert_eq!(found.len(), 1);
         assert!(found[0].is_write());
         assert_eq!(found[0].resource(), "pods/status");
+
         assert!(audit.since(at("2026-01-01T10:00:01Z"), ":operator").unwrap().is_empty());
         assert!(audit.since(at("2026-01-01T10:00:00Z"), "admin").unwrap().is_empty());
     }
@@ -227,6 +236,7 @@ mod tests {
                 .replace("ResponseComplete", stage);
             serde_json::from_str::<Entry>(&line).unwrap()
         };
+
         assert!(entry("watch", "ResponseStarted").counts_for(":operator"));
         assert!(!entry("watch", "ResponseComplete").counts_for(":operator"));
         assert!(!entry("get", "ResponseStarted").counts_for(":operator"));
@@ -239,10 +249,12 @@ mod tests {
         std::fs::write(file.path(), format!("{LINE}\n")).unwrap();
         let mut follower = Audit::at(file.path()).follow().unwrap();
         assert!(follower.news(":operator").unwrap().is_empty());
+
         let mut log = std::fs::OpenOptions::new().append(true).open(file.path()).unwrap();
         let (first, second) = LINE.split_at(100);
         write!(log, "{first}").unwrap();
         assert!(follower.news(":operator").unwrap().is_empty());
+
         write!(log, "{second}\n{LINE}\n").unwrap();
         assert_eq!(follower.news(":operator").unwrap().len(), 2);
         assert!(follower.news(":operator").unwrap().is_empty());

@@ -15,7 +15,7 @@ pub const BIN: &str = "/opt/kafka/bin";
 /// Client settings, one per line, that make a client fail within seconds if a broker rejects its requests.
 pub const HURRY: &str = "max.block.ms=8000\nrequest.timeout.ms=8000\ndelivery.timeout.ms=9000\n";
 
-const PUT: Duration = Duration::from_mins(1);
+const COPY_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// A running client pod.
 pub struct Client<'a> {
@@ -40,8 +40,10 @@ impl<'a> Client<'a> {
             namespace: namespace.to_owned(),
             name: name.to_owned(),
         };
+
         client.delete()?;
         context.apply(&manifest(namespace, name, secrets))?;
+
         let selector = format!("app=kafka-client,client={name}");
         context
             .wait_ready_pods(namespace, &selector, 1, Duration::from_mins(1))
@@ -66,14 +68,18 @@ impl<'a> Client<'a> {
 
     /// Copies a local file into the pod.
     pub fn put(&self, file: &str, to: &str) -> Result<()> {
-        let (namespace, name) = (&self.namespace, &self.name);
+        let namespace = &self.namespace;
+        let name = &self.name;
+
         // A copy, because the file may grow meanwhile, like the log of a running controller.
         let copy = tempfile::NamedTempFile::new()?;
         let expected = std::fs::copy(file, &copy).with_context(|| format!("read {file}"))?;
+
         let from = copy.path().display();
         let line = format!("kubectl -n {namespace} exec -i {name} -- sh -c 'cat > {to} && wc -c < {to}' < {from}");
         // `kubectl exec` occasionally closes the input before it has sent all of it, so the length is checked.
-        self.context.wait_until(&format!("{file} is in the pod"), PUT, || {
+        let what = format!("{file} is in the pod");
+        self.context.wait_until(&what, COPY_TIMEOUT, || {
             let written = self.context.sh(&line)?;
             let written: u64 = written.trim().parse().with_context(|| format!("a length: {written}"))?;
             ensure!(written == expected, "{written} of {expected} bytes arrived");
@@ -97,10 +103,10 @@ impl<'a> Client<'a> {
     fn command(&self, seconds: u32, line: &str) -> Result<Command> {
         let limit = seconds.to_string();
         // If a process in the pod outlives its shell, it keeps the output open, and `kubectl` would not return.
-        let patience = (seconds + 20).to_string();
+        let kubectl_limit = (seconds + 20).to_string();
         let words = [
             "timeout",
-            &patience,
+            &kubectl_limit,
             "kubectl",
             "-n",
             &self.namespace,
@@ -143,13 +149,15 @@ const JVM: &str = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:SharedArchiveFil
     -Xlog:disable -Djava.awt.headless=true";
 
 fn manifest(namespace: &str, name: &str, secrets: &[&str]) -> String {
-    let (mut mounts, mut volumes) = (String::new(), String::new());
+    let mut mounts = String::new();
+    let mut volumes = String::new();
     for (index, secret) in secrets.iter().enumerate() {
         let mount = format!("    - {{name: s{index}, mountPath: /secrets/{secret}, readOnly: true}}\n");
         let volume = format!("  - {{name: s{index}, secret: {{secretName: {secret}, defaultMode: 0440}}}}\n");
         mounts.push_str(&mount);
         volumes.push_str(&volume);
     }
+
     let image = kafka::image_name(DEFAULT_KAFKA);
     format!(
         r#"
@@ -210,6 +218,7 @@ mod tests {
             let line = counted(reader, "a", 2);
             exec::output(Command::new("sh").args(["-c", &line])).unwrap()
         };
+
         assert_eq!(
             count("sh -c 'echo a 1; echo b 1; echo a 1; echo a 2; exec sleep 600'").trim(),
             "2"
@@ -223,6 +232,7 @@ mod tests {
             succeeded: false,
             text: text.to_owned(),
         };
+
         assert!(
             failed("SslAuthenticationException: x")
                 .refused_with(&["SslAuthentication"])
@@ -233,6 +243,7 @@ mod tests {
                 .refused_with(&["SslAuthentication"])
                 .is_err()
         );
+
         let passed = Attempt {
             succeeded: true,
             text: "SslAuthentication".to_owned(),

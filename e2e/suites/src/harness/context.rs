@@ -25,6 +25,7 @@ pub fn inside(target: &Target, words: &[String]) -> Result<Command> {
     if !target.use_current_context {
         return enter::command(&target.name, words);
     }
+
     let (program, arguments) = words.split_first().context("a command has at least one word")?;
     let mut command = Command::new(program);
     command.args(arguments);
@@ -48,6 +49,7 @@ impl Context {
         } else {
             Some(Audit::at(&Spec::read(&target.name)?.audit_log()))
         };
+
         Ok(Self {
             target,
             full,
@@ -108,20 +110,23 @@ impl Context {
         timeout: Duration,
         mut check: impl FnMut() -> Result<Option<T>>,
     ) -> Result<T> {
-        let begun = Instant::now();
-        let deadline = begun + timeout;
+        let started = Instant::now();
+        let deadline = started + timeout;
+
         loop {
             let attempt = check();
             if let Ok(Some(value)) = attempt {
                 return Ok(value);
             }
             if Instant::now() > deadline {
-                let last = attempt
-                    .err()
-                    .map_or_else(|| "not yet".to_owned(), |error| format!("{error:#}"));
+                let last = match attempt {
+                    Ok(_) => "not yet".to_owned(),
+                    Err(error) => format!("{error:#}"),
+                };
                 bail!("waited {} s until {what}: {last}", timeout.as_secs());
             }
-            sleep((begun.elapsed() / 10).clamp(SHORTEST_PAUSE, LONGEST_PAUSE));
+
+            sleep((started.elapsed() / 10).clamp(SHORTEST_PAUSE, LONGEST_PAUSE));
         }
     }
 
@@ -137,6 +142,7 @@ impl Context {
                     .and_then(Value::as_array)
                     .cloned()
                     .unwrap_or_default();
+
                 let ready = pods.iter().filter(|pod| is_ready(pod)).count();
                 if ready == count && pods.len() == count {
                     Ok(Some(()))
@@ -158,12 +164,17 @@ impl Context {
     /// `values` is YAML. The chart is packaged first, as for a release, so it must not need other files.
     pub fn install_chart(&self, release: &str, namespace: &str, values: &str) -> Result<()> {
         let folder = tempfile::tempdir().context("a folder for the packaged chart")?;
-        let (chart, to) = (
-            paths::repository().join("charts").join(release),
-            folder.path().to_string_lossy(),
-        );
-        let words = ["helm", "package", &chart.to_string_lossy(), "--destination", &to];
+        let chart = paths::repository().join("charts").join(release);
+        let destination = folder.path().to_string_lossy();
+        let words = [
+            "helm",
+            "package",
+            &chart.to_string_lossy(),
+            "--destination",
+            &destination,
+        ];
         exec::quietly(&mut self.command(&words)?)?;
+
         let package = folder
             .path()
             .join(format!("{release}-{}.tgz", env!("CARGO_PKG_VERSION")));
@@ -180,6 +191,7 @@ impl Context {
             .canonicalize()
             .with_context(|| format!("find the chart {}", chart.display()))?;
         let chart = chart.to_string_lossy();
+
         let words = [
             "helm",
             "upgrade",

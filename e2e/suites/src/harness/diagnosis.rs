@@ -17,9 +17,11 @@ pub fn print(context: &Context, namespace: &str, operator_namespace: &str) {
             println!("  {}", summary(item));
         }
     }
-    for place in [namespace, operator_namespace] {
-        show(context, &["-n", place, "get", "pods", "-o", "wide"]);
+
+    for pod_namespace in [namespace, operator_namespace] {
+        show(context, &["-n", pod_namespace, "get", "pods", "-o", "wide"]);
     }
+
     let warnings = [
         "-n",
         namespace,
@@ -29,6 +31,7 @@ pub fn print(context: &Context, namespace: &str, operator_namespace: &str) {
         "--sort-by=.lastTimestamp",
     ];
     show(context, &warnings);
+
     println!("  ---- last lines of the operator");
     let deployment = format!("deployment/{RELEASE}");
     show(context, &["-n", operator_namespace, "logs", &deployment, LOG_LINES]);
@@ -60,6 +63,7 @@ pub fn summary(resource: &Value) -> String {
             .unwrap_or("-")
             .to_owned()
     };
+
     let conditions: Vec<String> = resource
         .pointer("/status/conditions")
         .and_then(Value::as_array)
@@ -76,6 +80,7 @@ pub fn summary(resource: &Value) -> String {
             )
         })
         .collect();
+
     format!(
         "{} {}: {}; next: {}",
         text("/kind"),
@@ -88,11 +93,14 @@ pub fn summary(resource: &Value) -> String {
 /// The condition `kind` of a resource, if its status is up to date with the spec.
 pub fn condition<'a>(resource: &'a Value, kind: &str) -> Option<&'a Value> {
     let generation = resource.pointer("/metadata/generation");
-    let current = resource.pointer("/status/observedGeneration") == generation;
+    if resource.pointer("/status/observedGeneration") != generation {
+        return None;
+    }
+
     let conditions = resource.pointer("/status/conditions").and_then(Value::as_array)?;
     conditions
         .iter()
-        .find(|condition| current && condition.get("type") == Some(&kind.into()))
+        .find(|condition| condition.get("type") == Some(&kind.into()))
 }
 
 /// Whether the condition `kind` is True and up to date with the spec.
@@ -118,6 +126,7 @@ mod tests {
             json!({"metadata": {"generation": 2}, "status": {"observedGeneration": observed,
                 "conditions": [{"type": "Ready", "status": "True"}, {"type": "Stalled", "status": "False"}]}})
         };
+
         assert!(holds(&resource(2), "Ready"));
         assert!(!holds(&resource(1), "Ready"));
         assert!(!holds(&resource(2), "Stalled"));

@@ -12,12 +12,14 @@ pub fn all_commands(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     // A block in a list is indented.
     let mut indent = "";
+
     for line in text.lines() {
         if let Some(language) = line.trim_start().strip_prefix("```") {
             indent = line.split('`').next().unwrap_or_default();
-            block = Some(language).filter(|_| block.is_none());
+            block = if block.is_none() { Some(language) } else { None };
             continue;
         }
+
         let line = line.strip_prefix(indent).unwrap_or(line);
         match block {
             Some("sh") => found.push(line),
@@ -34,8 +36,8 @@ mod tests {
 
     #[test]
     fn commands_come_from_one_part_of_the_text() {
-        let text = "# X\n```sh\nbefore\n```\n\n## Now\nText\n```sh\none \\\n  two\n```\nfour\n```console\n$ five\nsix\n```\n\
-             ```yaml\nseven\n```\n## Next\n```sh\nafter\n```\n";
+        let text = "# X\n```sh\nbefore\n```\n\n## Now\nText\n```sh\none \\\n  two\n```\nfour\n\
+                    ```console\n$ five\nsix\n```\n```yaml\nseven\n```\n## Next\n```sh\nafter\n```\n";
         assert_eq!(commands(text, "\n## Now\n"), ["one \\", "  two", "five"]);
     }
 }

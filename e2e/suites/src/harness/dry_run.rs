@@ -25,10 +25,8 @@ impl Planned {
 pub fn merged(context: &Context, (namespace, cluster): (&str, &str), spec: &Value) -> Result<Planned> {
     let patch = json!({"spec": spec}).to_string();
     let words = ["-n", namespace, "patch", "pk", cluster, "--type=merge", "-p", &patch];
-    whole(
-        context,
-        context.kubectl_json(&[&words[..], &["--dry-run=server"]].concat())?,
-    )
+    let patched = context.kubectl_json(&[&words[..], &["--dry-run=server"]].concat())?;
+    whole(context, patched)
 }
 
 /// Plans a complete resource. Fields that the API server and the operator added are removed first.
@@ -39,12 +37,14 @@ pub fn whole(context: &Context, mut wanted: Value) -> Result<Planned> {
     if let Some(metadata) = wanted.pointer_mut("/metadata").and_then(Value::as_object_mut) {
         metadata.retain(|field, _| matches!(field.as_str(), "name" | "namespace" | "annotations"));
     }
+
     let binary = build::operator::binary();
     let line = format!(
         "printf %s '{wanted}' | {} plan - --deletion-protection --output json; code=$?; [ $code -ne 1 ]",
         binary.display()
     );
     let document: Value = serde_json::from_str(&context.sh(&line)?).context("the plan is JSON")?;
+
     let steps = document.pointer("/restarts").and_then(Value::as_array);
     let pods = steps
         .into_iter()
@@ -53,6 +53,7 @@ pub fn whole(context: &Context, mut wanted: Value) -> Result<Planned> {
     let names = pods
         .flatten()
         .filter_map(|pod| pod.get("pod")?.as_str().map(str::to_owned));
+
     Ok(Planned {
         exit_code: document.pointer("/exitCode").and_then(Value::as_i64).unwrap_or(-1),
         pods: names.collect(),

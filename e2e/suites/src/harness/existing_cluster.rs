@@ -18,6 +18,7 @@ pub fn arrive(context: &Context, namespaces: &[&str]) -> Result<()> {
         "jsonpath={.clusters[0].cluster.server}",
     ];
     println!("using the context {} at {}", current.trim(), context.kubectl(&server)?);
+
     for namespace in namespaces {
         let found = context.kubectl(&["get", "namespace", namespace, "--ignore-not-found", "-o", "json"])?;
         if !found.trim().is_empty() && !found.contains(MARK) {
@@ -30,16 +31,18 @@ pub fn arrive(context: &Context, namespaces: &[&str]) -> Result<()> {
 /// Deletes what was created: first the resources, while the operator still runs, then the operator. The CRDs stay,
 /// because deleting them would delete all resources of their kinds in the cluster.
 pub fn leave(context: &Context, namespaces: &[&str]) -> Result<()> {
-    let resources = namespaces.iter().filter(|name| **name != install::NAMESPACE);
-    for namespace in resources {
+    let resource_namespaces = namespaces.iter().filter(|name| **name != install::NAMESPACE);
+    for namespace in resource_namespaces {
         context.delete_namespace(namespace)?;
     }
+
     if namespaces.contains(&install::NAMESPACE) {
         for release in [RELEASE, "productionkafka-crds"] {
             install::uninstall(context, release, install::NAMESPACE)?;
         }
         context.delete_namespace(install::NAMESPACE)?;
     }
+
     println!("removed: {}", namespaces.join(", "));
     Ok(())
 }
@@ -55,6 +58,7 @@ pub fn how_to_leave(namespaces: &[&str]) -> String {
         "kubectl delete namespace --ignore-not-found {}",
         others.join(" ")
     )];
+
     if namespaces.contains(&install::NAMESPACE) {
         let system = install::NAMESPACE;
         lines.push(format!("helm uninstall -n {system} {RELEASE} productionkafka-crds"));

@@ -23,6 +23,7 @@ pub fn operator(context: &Context, values: &str) -> Result<()> {
     context
         .install_operator(NAMESPACE, &format!("{}{values}", image(context)))
         .context("install the charts")?;
+
     // Helm waits until the new pods are ready, but not until the old ones are being terminated.
     let deployment = format!("deployment/{RELEASE}");
     let words = ["-n", NAMESPACE, "rollout", "status", &deployment, "--timeout=120s"];
@@ -33,16 +34,15 @@ pub fn operator(context: &Context, values: &str) -> Result<()> {
 pub fn released(context: &Context, released: &Released) -> Result<()> {
     containerd::load(&context.target().name, &released.archive)?;
     context.restricted_namespace(NAMESPACE)?;
+
     let install = |chart, values: &str| context.install_chart_of(&released.charts, chart, NAMESPACE, values);
     install("productionkafka-crds", "")?;
-    install(
-        RELEASE,
-        &format!(
-            "image: {{repository: {}, tag: {}}}\n",
-            build::operator::REPOSITORY,
-            released::TAG
-        ),
-    )
+    let values = format!(
+        "image: {{repository: {}, tag: {}}}\n",
+        build::operator::REPOSITORY,
+        released::TAG
+    );
+    install(RELEASE, &values)
 }
 
 /// Uninstalls a Helm release if it exists, and waits until its objects are gone.
@@ -64,14 +64,15 @@ pub fn uninstall(context: &Context, release: &str, namespace: &str) -> Result<()
 pub fn pods(context: &Context) -> Result<Vec<Value>> {
     let words = ["-n", NAMESPACE, "get", "pods", "-l", SELECTOR];
     let all = context.kubectl_json(&words)?;
-    let stays = |pod: &&Value| pod.pointer("/metadata/deletionTimestamp").is_none();
-    Ok(diagnosis::items(&all).iter().filter(stays).cloned().collect())
+    let is_not_deleted = |pod: &&Value| pod.pointer("/metadata/deletionTimestamp").is_none();
+    Ok(diagnosis::items(&all).iter().filter(is_not_deleted).cloned().collect())
 }
 
 /// Name of the operator's pod that holds the Lease, unless it is being deleted.
 pub fn leader(context: &Context) -> Result<Option<String>> {
     let lease = context.kubectl_json(&["-n", NAMESPACE, "get", "lease", RELEASE])?;
     let holder = lease.pointer("/spec/holderIdentity").and_then(Value::as_str);
+
     let pods = pods(context)?;
     let mut names = pods.iter().filter_map(|pod| pod.pointer("/metadata/name")?.as_str());
     Ok(names.find(|name| holder == Some(name)).map(str::to_owned))
@@ -79,7 +80,8 @@ pub fn leader(context: &Context) -> Result<Option<String>> {
 
 /// Scales the operator to `count` replicas, and waits until exactly that many pods are ready.
 pub fn scale(context: &Context, count: usize) -> Result<()> {
-    let (deployment, replicas) = (format!("deployment/{RELEASE}"), format!("--replicas={count}"));
+    let deployment = format!("deployment/{RELEASE}");
+    let replicas = format!("--replicas={count}");
     context.kubectl(&["-n", NAMESPACE, "scale", &deployment, &replicas])?;
     context.wait_ready_pods(NAMESPACE, SELECTOR, count, Duration::from_mins(2))
 }
@@ -97,10 +99,10 @@ fn image(context: &Context) -> String {
 /// image.
 fn image_mark() -> String {
     let built = std::fs::metadata(build::operator::archive()).and_then(|file| file.modified());
-    let age = built.ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    age.map_or_else(String::new, |time| {
-        format!("podAnnotations: {{e2e/image-built: \"{}\"}}\n", time.as_secs())
-    })
+    let Some(time) = built.ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok()) else {
+        return String::new();
+    };
+    format!("podAnnotations: {{e2e/image-built: \"{}\"}}\n", time.as_secs())
 }
 
 /// Value of the operator's first metric whose name and labels end with `ends`.
@@ -111,6 +113,7 @@ pub fn metric(context: &Context, ends: &str) -> Result<Option<u64>> {
         .pointer("/metadata/name")
         .and_then(Value::as_str)
         .context("its name")?;
+
     let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{name}:8080/proxy/metrics");
     let text = context.kubectl(&["get", "--raw", &path])?;
     let value = text

@@ -10,7 +10,7 @@ use super::client_pod::{BIN, Client};
 use crate::harness::Context;
 
 /// How long to retry a tool that fails.
-const PATIENCE: Duration = Duration::from_mins(2);
+const RETRY_TIMEOUT: Duration = Duration::from_mins(2);
 const PROPERTIES: &str = "/tmp/admin.properties";
 
 /// A pod with administrator access to one Kafka cluster.
@@ -28,6 +28,7 @@ impl<'a> Admin<'a> {
         let pod = Client::start(context, namespace, "admin", &[&secret])?;
         pod.run(10, &files(&secret))
             .context("write the administrator's files")?;
+
         let bootstrap = format!("{broker}.{cluster}-nodes.{namespace}.svc:9091");
         Ok(Self {
             context,
@@ -104,7 +105,7 @@ impl<'a> Admin<'a> {
     /// Ids of the registered brokers that aren't fenced. Retries, because the tool times out early on a busy machine.
     pub fn brokers(&self) -> Result<BTreeSet<i32>> {
         let ask = || Ok(Some(brokers(&self.tool("kafka-broker-api-versions.sh", "")?)));
-        self.context.wait_until("Kafka tells its brokers", PATIENCE, ask)
+        self.context.wait_until("Kafka tells its brokers", RETRY_TIMEOUT, ask)
     }
 }
 
@@ -133,6 +134,7 @@ fn replicas(text: &str) -> BTreeMap<String, Vec<i32>> {
         let ids = field(line, "Replicas")?;
         Some((name, ids.split(',').filter_map(|id| id.parse().ok()).collect()))
     };
+
     text.lines().filter_map(partition).collect()
 }
 
@@ -144,23 +146,30 @@ fn rights(text: &str) -> BTreeSet<String> {
         let rest = line.split_once(&format!("{name}="))?.1;
         Some(rest.split(end).next()?.trim_end_matches(')').to_owned())
     };
-    let (mut resource, mut all) = (String::new(), BTreeSet::new());
+
+    let mut resource = String::new();
+    let mut acls = BTreeSet::new();
     for line in text.lines() {
         if line.contains("ResourcePattern(") {
-            let of = |name: &str| field(line, name, if name == "patternType" { ")" } else { ", " }).unwrap_or_default();
-            resource = format!("{} {} {}", of("resourceType"), of("name"), of("patternType"));
+            let value = |name: &str| {
+                let end = if name == "patternType" { ")" } else { ", " };
+                field(line, name, end).unwrap_or_default()
+            };
+            resource = format!("{} {} {}", value("resourceType"), value("name"), value("patternType"));
         } else if let Some(principal) = field(line, "principal", ", host=") {
-            let of =
-                |name: &str| field(line, name, if name == "permissionType" { ")" } else { ", " }).unwrap_or_default();
-            all.insert(format!(
+            let value = |name: &str| {
+                let end = if name == "permissionType" { ")" } else { ", " };
+                field(line, name, end).unwrap_or_default()
+            };
+            acls.insert(format!(
                 "{principal} {} {resource} {} {}",
-                of("operation"),
-                of("permissionType"),
-                of("host")
+                value("operation"),
+                value("permissionType"),
+                value("host")
             ));
         }
     }
-    all
+    acls
 }
 
 /// Reads the first column of a table as ids.
@@ -194,7 +203,8 @@ mod tests {
 
     #[test]
     fn acls_are_parsed_with_their_resource() {
-        let text = "Current ACLs for resource `ResourcePattern(resourceType=TOPIC, name=a, patternType=PREFIXED)`: \n \t\
+        let text = "Current ACLs for resource \
+            `ResourcePattern(resourceType=TOPIC, name=a, patternType=PREFIXED)`: \n \t\
             (principal=User:CN=x,O=y, host=*, operation=READ, permissionType=ALLOW)\n \t\
             (principal=User:b, host=10.0.0.1, operation=WRITE, permissionType=DENY) \n";
         let expected = [

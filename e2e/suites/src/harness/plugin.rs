@@ -23,6 +23,7 @@ impl<'a> Plugin<'a> {
         ] {
             std::os::unix::fs::symlink(operator::binary(), folder.path().join(name))?;
         }
+
         Ok(Self {
             context,
             namespace,
@@ -50,10 +51,11 @@ impl<'a> Plugin<'a> {
 
     /// Checks the exit code, and that the command has printed these texts.
     pub fn expect(&self, words: &str, code: i32, texts: &[&str]) -> Result<String> {
-        let ended = self
-            .shell(&format!("kubectl productionkafka -n {} {words}", self.namespace))?
-            .output()?;
-        let [out, errors] = [&ended.stdout, &ended.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+        let line = format!("kubectl productionkafka -n {} {words}", self.namespace);
+        let ended = self.shell(&line)?.output()?;
+        let out = String::from_utf8_lossy(&ended.stdout);
+        let errors = String::from_utf8_lossy(&ended.stderr);
+
         let has_all = texts.iter().all(|text| out.contains(text) || errors.contains(text));
         ensure!(
             ended.status.code() == Some(code) && has_all,
@@ -64,11 +66,8 @@ impl<'a> Plugin<'a> {
     }
 
     pub fn json(&self, words: &str) -> Result<Value> {
-        Ok(serde_json::from_str(&self.expect(
-            &format!("{words} -o json"),
-            0,
-            &[],
-        )?)?)
+        let output = self.expect(&format!("{words} -o json"), 0, &[])?;
+        Ok(serde_json::from_str(&output)?)
     }
 
     /// The same as `expect`, within two minutes.

@@ -10,7 +10,7 @@ use super::Context;
 pub struct Processes<'a> {
     context: &'a Context,
     /// Process ids in the cluster's namespace, separated by spaces.
-    numbers: String,
+    pids: String,
     stopped: bool,
 }
 
@@ -38,7 +38,8 @@ impl<'a> Processes<'a> {
     /// Finds processes by the names of container and program.
     fn find(context: &'a Context, (namespace, pods): (&str, &[&str]), (name, program): (&str, &str)) -> Result<Self> {
         ensure!(context.audit.is_some(), "the cluster's processes are out of reach");
-        let mut numbers = Vec::new();
+
+        let mut process_ids = Vec::new();
         for pod in pods {
             let container = container(context, (namespace, pod), name)?;
             let line = format!(
@@ -48,22 +49,23 @@ impl<'a> Processes<'a> {
             );
             let found = context.sh(&line)?;
             ensure!(found.lines().count() == 1, "processes of {pod}: {found:?}");
-            numbers.push(found.trim().to_owned());
+            process_ids.push(found.trim().to_owned());
         }
+
         Ok(Self {
             context,
-            numbers: numbers.join(" "),
+            pids: process_ids.join(" "),
             stopped: false,
         })
     }
 
     /// The process ids in the cluster's namespace, separated by spaces.
     pub fn ids(&self) -> &str {
-        &self.numbers
+        &self.pids
     }
 
     pub fn is_same(&self, other: &Self) -> bool {
-        self.numbers == other.numbers
+        self.pids == other.pids
     }
 
     /// Sends SIGSTOP. The processes answer nothing, but their connections stay open.
@@ -88,8 +90,10 @@ impl<'a> Processes<'a> {
 
     /// The shell command that sends a signal, for steps that must follow each other faster than separate calls.
     pub fn line(&mut self, signal: &str) -> String {
-        self.stopped |= signal == "STOP";
-        format!("kill -{signal} {}", self.numbers)
+        if signal == "STOP" {
+            self.stopped = true;
+        }
+        format!("kill -{signal} {}", self.pids)
     }
 }
 
@@ -113,6 +117,7 @@ fn container(context: &Context, (namespace, pod): (&str, &str), name: &str) -> R
         .into_iter()
         .flatten()
         .find(|status| status.get("name") == Some(&name.into()));
+
     let id = found.and_then(|status| status.get("containerID").and_then(Value::as_str).map(str::to_owned));
     let id = id.with_context(|| format!("pod {pod} has a container {name}"))?;
     Ok(id.rsplit('/').next().unwrap_or_default().to_owned())

@@ -67,9 +67,11 @@ impl Report {
             self.skipped += 1;
             return true;
         }
+
         let started = Instant::now();
         let result = check();
         let seconds = started.elapsed().as_secs_f64();
+
         match &result {
             Ok(()) => {
                 println!("  ok      {name} ({seconds:.1} s)");
@@ -111,20 +113,24 @@ mod tests {
         assert!(!report.test("first", || Err(anyhow!("broken"))));
         assert!(report.test("second", || Ok(())));
         report.skip("third", "not here");
+
         assert_eq!(
             (report.passed, report.failed.as_slice(), report.skipped),
             (1, ["first: broken".to_owned()].as_slice(), 1)
         );
     }
+
     #[test]
     fn a_long_test_runs_only_with_full() {
         let mut report = Report::default();
         assert!(report.long("rolls", "an hour", || Err(anyhow!("not asked for"))));
+
         let mut full = Report {
             full: true,
             ..Report::default()
         };
         assert!(!full.long("rolls", "an hour", || Err(anyhow!("broken"))));
+
         assert_eq!((report.skipped, report.failed.len(), full.failed.len()), (1, 0, 1));
     }
 
@@ -134,10 +140,12 @@ mod tests {
             only: vec!["drain".to_owned(), "lost".to_owned()],
             ..Report::default()
         };
+
         assert!(report.setup("start", || Ok(())));
         assert!(report.test("upgrade", || Err(anyhow!("not asked for"))));
         assert!(!report.test("every node is drained", || Err(anyhow!("broken"))));
         assert!(report.test("a lost machine", || Ok(())));
+
         assert_eq!((report.passed, report.failed.len(), report.skipped), (2, 1, 1));
     }
 }

@@ -103,11 +103,12 @@ fn stop_pods(context: &Context, namespace: &str) -> Result<()> {
         "--grace-period=1",
         "--wait=false",
     ];
+
     context.wait_until("the pods are gone", Duration::from_mins(2), || {
         orphan(context, namespace, "statefulsets,jobs")?;
         context.kubectl(&delete)?;
-        let left = context.kubectl(&["-n", namespace, "get", "pods", "-o", "name"])?;
-        Ok(left.is_empty().then_some(()))
+        let remaining = context.kubectl(&["-n", namespace, "get", "pods", "-o", "name"])?;
+        Ok(remaining.is_empty().then_some(()))
     })
 }
 
@@ -115,12 +116,12 @@ fn stop_pods(context: &Context, namespace: &str) -> Result<()> {
 pub fn wait_message(context: &Context, namespace: &str, object: &str, words: &[&str]) -> Result<Value> {
     context.wait_until(&format!("{object} says {words:?}"), Duration::from_mins(3), || {
         let resource = context.kubectl_json(&["-n", namespace, "get", object])?;
-        match diagnosis::condition(&resource, "Ready")
-            .filter(|ready| words.iter().all(|word| ready.to_string().contains(word)))
-        {
-            Some(ready) => println!("          {}", ready.get("message").unwrap_or(ready)),
-            None => bail!("{}", diagnosis::summary(&resource)),
-        }
+        let has_words = |ready: &&Value| words.iter().all(|word| ready.to_string().contains(word));
+        let Some(ready) = diagnosis::condition(&resource, "Ready").filter(has_words) else {
+            bail!("{}", diagnosis::summary(&resource));
+        };
+
+        println!("          {}", ready.get("message").unwrap_or(ready));
         Ok(Some(resource))
     })
 }

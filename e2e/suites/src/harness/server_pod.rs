@@ -52,6 +52,7 @@ pub const SILENT: ServerPod = ServerPod {
 
 pub fn start(context: &Context, namespace: &str, all: &[ServerPod]) -> Result<()> {
     containerd::load(&context.target().name, &servers::image()?)?;
+
     for ServerPod { name, port, script } in all {
         let metadata = json!({"name": name, "namespace": namespace, "labels": {"app": name, "role": "server"}});
         let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {
@@ -66,12 +67,16 @@ pub fn start(context: &Context, namespace: &str, all: &[ServerPod]) -> Result<()
             }],
             "volumes": [{"name": "data", "emptyDir": {}}],
         }});
-        let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": {"app": name}, "ports": [{"port": port}]}});
+        let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {
+            "selector": {"app": name}, "ports": [{"port": port}],
+        }});
         context.apply(&json!({"apiVersion": "v1", "kind": "List", "items": [pod, service]}).to_string())?;
     }
-    all.iter().try_for_each(|server| {
-        context.wait_ready_pods(namespace, &format!("app={}", server.name), 1, Duration::from_mins(2))
-    })
+
+    for server in all {
+        context.wait_ready_pods(namespace, &format!("app={}", server.name), 1, Duration::from_mins(2))?;
+    }
+    Ok(())
 }
 
 /// Creates a Secret with the keys of the S3 server.
