@@ -174,6 +174,7 @@ mod tests {
             panic!("not kubectl")
         };
         assert_eq!(words, ["get", "pods", "-A", "-o", "json"]);
+
         let cli = Cli::try_parse_from(["e2e", "sh", "--", "sh", "-c", "exit 3"]).unwrap();
         let Command::Sh(Passthrough { words }) = cli.command else {
             panic!("not sh")

@@ -17,6 +17,7 @@ pub fn run(cli: Cli) -> Result<ExitCode> {
     let Cli { target, command } = cli;
     let name = target.name.as_str();
     fits(&target, &command)?;
+
     match command {
         cli::Command::Up(arguments) => up::up(name, &arguments)?,
         cli::Command::Down => down::down(name)?,
@@ -38,6 +39,7 @@ pub fn run(cli: Cli) -> Result<ExitCode> {
         cli::Command::Init => boot::init(name)?,
         cli::Command::Boot => boot::boot(name)?,
     }
+
     Ok(ExitCode::SUCCESS)
 }
 
@@ -69,6 +71,7 @@ fn status(name: &str) -> Result<()> {
     if !enter::is_up(name)? {
         bail!("cluster {name} is not up");
     }
+
     let spec = Spec::read(name)?;
     println!("cluster     {name}");
     println!("nodes       {}", spec.nodes);
@@ -77,6 +80,7 @@ fn status(name: &str) -> Result<()> {
     println!("kubeconfig  {}", spec.admin_kubeconfig().display());
     println!("audit log   {}", spec.audit_log().display());
     println!("logs        {}", spec.logs().display());
+
     let words = ["kubectl", "get", "nodes", "-L", "topology.kubernetes.io/zone"].map(str::to_owned);
     enter::replace(enter::command(name, &words)?)
 }
@@ -84,6 +88,7 @@ fn status(name: &str) -> Result<()> {
 fn images(target: &Target) -> Result<()> {
     let archive = operator::image_for(operator::Purpose::Suites)?;
     println!("{} is in {}", operator::image_name(), archive.display());
+
     if target.use_current_context || !enter::is_up(&target.name)? {
         return Ok(());
     }
@@ -93,6 +98,7 @@ fn images(target: &Target) -> Result<()> {
 fn logs(name: &str, wanted: Option<&str>) -> Result<()> {
     let folder = paths::cluster(name)?.join("log");
     let files = local_cluster::digest::files(&folder).with_context(|| format!("cluster {name} has no logs"))?;
+
     for file in files {
         let log = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         match wanted {
@@ -116,10 +122,12 @@ mod tests {
             let cli = Cli::try_parse_from([&["e2e"], words].concat()).unwrap();
             fits(&cli.target, &cli.command).is_ok()
         };
+
         for command in ["up", "down", "status", "logs"] {
             assert!(fits(&[command]), "{command}");
             assert!(!fits(&[command, "--use-current-context"]), "{command}");
         }
+
         let image = ["demo", "--kafka-image", "r/k:1"];
         assert!(!fits(&image));
         assert!(fits(&[&image[..], &["--use-current-context"]].concat()));

@@ -1,4 +1,5 @@
-//! `cargo e2e`: the project's tasks. Checks, releases and the demo are here; the local cluster and the suites are crates of their own.
+//! `cargo e2e`: the project's tasks. Checks, releases and the demo are here; the local cluster and the suites are
+//! crates of their own.
 
 mod checks;
 mod cli;

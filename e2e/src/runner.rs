@@ -15,10 +15,10 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 /// Name of the temporary cluster that is started if no cluster is running and `--name` isn't given.
-const FRESH: &str = "test";
+const TEMPORARY_CLUSTER: &str = "test";
 
-/// Cores that two clusters need. On two cores, they leave no time to the slow checks, and some tests take three times as
-/// long.
+/// Cores that two clusters need. On two cores, they leave no time to the slow checks, and some tests take three times
+/// as long.
 const CORES_FOR_TWO: usize = 4;
 
 /// Runs suites and prints a summary line for each. The exit code is a failure if a test failed.
@@ -28,12 +28,14 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
         suites.retain(|suite| !suites::LONG.contains(&suite.name));
         println!("skipped suites {}: --full", suites::LONG.join(", "));
     }
+
     if arguments.check {
         let quick = checks::check(CheckArgs::only(Part::Quick))?;
         if quick != ExitCode::SUCCESS {
             return Ok(quick);
         }
     }
+
     let begun = Instant::now();
     let is_measured = arguments.full || suites.iter().any(|suite| suites::MEASURING.contains(&suite.name));
     let purpose = if is_measured {
@@ -41,55 +43,68 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
     } else {
         Purpose::Suites
     };
+
     let passed = on_cluster(target, arguments, &suites, purpose, |context| {
-        let slow = arguments
-            .check
-            .then(|| Beside::slow_checks(arguments.full))
-            .transpose()?;
-        let mut closing = vec![format!("cluster and images: {:.0} s", begun.elapsed().as_secs_f64())];
+        let slow = if arguments.check {
+            Some(Beside::slow_checks(arguments.full)?)
+        } else {
+            None
+        };
+
+        let mut summary = vec![format!("cluster and images: {:.0} s", begun.elapsed().as_secs_f64())];
         let mut failures = Vec::new();
+
         let has_cores = std::thread::available_parallelism().is_ok_and(|cores| cores.get() >= CORES_FOR_TWO);
         let is_shared = arguments.suites.is_empty() && has_cores && !arguments.one_cluster && context.is_local();
-        let mut second = is_shared
-            .then(|| SecondCluster::start(context, arguments))
-            .transpose()?;
-        for suite in suites
-            .iter()
-            .filter(|suite| !(is_shared && suites::ON_SECOND_CLUSTER.contains(&suite.name)))
-        {
+        let mut second = if is_shared {
+            Some(SecondCluster::start(context, arguments)?)
+        } else {
+            None
+        };
+
+        for suite in &suites {
+            if is_shared && suites::ON_SECOND_CLUSTER.contains(&suite.name) {
+                continue;
+            }
+
             if suite.name == suites::LAST
                 && let Some(others) = second.as_mut().and_then(|second| second.suites.take())
             {
                 let failed = others.finish()?;
                 let result = if failed.is_empty() { "passed" } else { "failed" };
-                closing.push(format!("{}: {result}", suites::ON_SECOND_CLUSTER.join(", ")));
+                summary.push(format!("{}: {result}", suites::ON_SECOND_CLUSTER.join(", ")));
                 failures.extend(failed);
             }
+
             println!("suite {}: {}", suite.name, suite.about);
             let started = Instant::now();
             let report = run_suite(suite, context);
             let line = closing_line(suite, &report, started);
             println!("{line}");
-            closing.push(line);
+            summary.push(line);
             failures.extend(report.failed);
         }
         drop(second);
+
         if let Some(slow) = slow {
             failures.extend(slow.finish()?);
         }
-        if closing.len() > 2 {
+
+        if summary.len() > 2 {
             println!(
                 "all in all, {:.0} s:\n  {}",
                 begun.elapsed().as_secs_f64(),
-                closing.join("\n  ")
+                summary.join("\n  ")
             );
         }
+
         // Their own lines may be far above, and CI systems often show only the end of a log.
         for failure in &failures {
             println!("failed: {failure:.600}");
         }
         Ok(failures.is_empty())
     })?;
+
     Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -107,11 +122,13 @@ impl SecondCluster {
         } = Spec::read(&context.target().name)?;
         let name = context.second_cluster();
         ensure_down(&name)?;
+
         let mut second = Self {
             name,
             keep: arguments.keep,
             suites: None,
         };
+
         up::up(&second.name, &UpArgs { nodes, kafka, network })?;
         containerd::load(&second.name, &operator::archive())?;
         second.suites = Some(Beside::suites(&second.name, suites::ON_SECOND_CLUSTER, arguments)?);
@@ -145,7 +162,9 @@ fn end(cluster: &str, keep: bool) -> Result<()> {
 
 /// Summary line of a suite.
 fn closing_line(suite: &Suite, report: &Report, started: Instant) -> String {
-    let (name, passed, failed) = (suite.name, report.passed, report.failed.len());
+    let name = suite.name;
+    let passed = report.passed;
+    let failed = report.failed.len();
     let seconds = started.elapsed().as_secs_f64();
 
     format!("{name}: {passed} passed, {failed} failed ({seconds:.0} s)")
@@ -204,9 +223,11 @@ fn on_cluster(
 ) -> Result<bool> {
     let purpose = needs_operator(suites).then_some(purpose);
     let nodes = suites.iter().map(|suite| suite.nodes).max().unwrap_or(1);
+
     if target.use_current_context {
         return as_guest(target, arguments, suites, work);
     }
+
     if enter::is_up(&target.name)? {
         let spec = Spec::read(&target.name)?;
         if spec.nodes < nodes {
@@ -216,46 +237,45 @@ fn on_cluster(
                 spec.nodes
             );
         }
+
         let missing = suites
             .iter()
             .flat_map(|suite| suite.kafka)
-            .find(|version| !spec.kafka.iter().any(|have| have == **version));
+            .find(|version| !spec.kafka.iter().any(|loaded| loaded == **version));
         if let Some(version) = missing {
             bail!(
                 "these suites need Kafka {version}, which cluster {} was started without (--kafka)",
                 spec.name
             );
         }
-        if let Some(purpose) = purpose.filter(|_| !arguments.image_loaded) {
+
+        if let Some(purpose) = purpose
+            && !arguments.image_loaded
+        {
             containerd::load(&target.name, &operator::image_for(purpose)?)?;
         }
         return work(&Context::new(target.clone(), arguments.full, arguments.only.clone())?);
     }
-    let asked_for = target.name != local_cluster::args::DEFAULT_CLUSTER;
+
+    let is_named = target.name != local_cluster::args::DEFAULT_CLUSTER;
     let fresh = Target {
-        name: if asked_for {
+        name: if is_named {
             target.name.clone()
         } else {
-            FRESH.to_owned()
+            TEMPORARY_CLUSTER.to_owned()
         },
         ..target.clone()
     };
     let name = &fresh.name;
     ensure_down(name)?;
+
     let kafka: BTreeSet<&str> = suites.iter().flat_map(|suite| suite.kafka).copied().collect();
     let kafka = kafka.into_iter().map(str::to_owned).collect();
-    let loaded = operator::image_beside(purpose, || {
-        up::up(
-            name,
-            &UpArgs {
-                nodes,
-                kafka,
-                network: local_cluster::args::Network::default(),
-            },
-        )
-    })
-    .and_then(|archive| archive.map_or(Ok(()), |archive| containerd::load(name, &archive)));
+    let network = local_cluster::args::Network::default();
+    let loaded = operator::image_beside(purpose, || up::up(name, &UpArgs { nodes, kafka, network }))
+        .and_then(|archive| archive.map_or(Ok(()), |archive| containerd::load(name, &archive)));
     let result = loaded.and_then(|()| work(&Context::new(fresh.clone(), arguments.full, arguments.only.clone())?));
+
     end(name, arguments.keep)?;
     result
 }
@@ -273,8 +293,10 @@ fn as_guest(
     if needs_operator(suites) {
         namespaces.push(install::NAMESPACE);
     }
+
     existing_cluster::arrive(&context, &namespaces)?;
     let result = work(&context);
+
     if !arguments.keep && matches!(result, Ok(true)) {
         existing_cluster::leave(&context, &namespaces)?;
     } else {

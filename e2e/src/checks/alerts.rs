@@ -23,23 +23,29 @@ pub fn judged(promtool: &Path) -> Result<()> {
 /// Checks that each alert has a runbook, and a test in which it fires.
 pub fn complete() -> Result<()> {
     let read = |path: &Path| fs::read_to_string(path).with_context(|| format!("read {}", path.display()));
-    let (rules, tests) = (read(&alert_rules())?, read(&tests())?);
+    let rules = read(&alert_rules())?;
+    let tests = read(&tests())?;
+
     let alerts: BTreeSet<&str> = after(&rules, "- alert: ").collect();
     ensure!(alerts.len() > 15, "only {} alerts were found", alerts.len());
+
     let fired: BTreeSet<&str> = tests
         .split("alertname: ")
         .skip(1)
-        .filter_map(|part| part.lines().next().filter(|_| fires(part)))
+        .filter(|part| fires(part))
+        .filter_map(|part| part.lines().next())
         .collect();
     let untested: Vec<&&str> = alerts.difference(&fired).collect();
     ensure!(
         untested.is_empty(),
         "alerts without a test in which they fire: {untested:?}"
     );
-    let books = paths::repository().join("docs/runbooks");
+
+    let runbooks = paths::repository().join("docs/runbooks");
     for link in after(&rules, "runbook_url: RUNBOOKS/") {
-        ensure!(books.join(link).is_file(), "docs/runbooks/{link} doesn't exist");
+        ensure!(runbooks.join(link).is_file(), "docs/runbooks/{link} doesn't exist");
     }
+
     let links = after(&rules, "runbook_url: ").count();
     let all = after(&rules, "- alert: ").count();
     ensure!(links == all, "{all} alerts and {links} links to runbooks");
@@ -48,8 +54,7 @@ pub fn complete() -> Result<()> {
 
 /// Whether this part of the tests expects its alert to fire.
 fn fires(part: &str) -> bool {
-    let mut next = part.lines().skip(1);
-    next.next().is_some_and(|line| line.trim() == "exp_alerts:")
+    part.lines().nth(1).is_some_and(|line| line.trim() == "exp_alerts:")
 }
 
 fn after<'a>(text: &'a str, mark: &'a str) -> impl Iterator<Item = &'a str> {

@@ -33,6 +33,7 @@ impl Beside {
         if full {
             command.envs(THOROUGH);
         }
+
         Self::start("slow checks", command)
     }
 
@@ -41,8 +42,11 @@ impl Beside {
         let mut command = Command::new("setpriv");
         command.args(["--pdeathsig", "TERM"]).arg(std::env::current_exe()?);
         command.args(["--name", cluster, "test", "--image-loaded"]).args(names);
-        command.args(arguments.full.then_some("--full"));
+        if arguments.full {
+            command.arg("--full");
+        }
         command.args(arguments.only.iter().map(|only| format!("--only={only}")));
+
         Self::start("other suites", command)
     }
 
@@ -52,6 +56,7 @@ impl Beside {
         let log = folder.join(format!("{}.log", what.replace(' ', "-")));
         let file = File::create(&log).with_context(|| format!("write {}", log.display()))?;
         println!("at the same time: the {what}, in {}", log.display());
+
         let child = command
             .stdout(file.try_clone()?)
             .stderr(file)
@@ -66,12 +71,15 @@ impl Beside {
             .child
             .wait()
             .with_context(|| format!("wait for the {}", self.what))?;
+
         println!("the {}, which ran at the same time", self.what);
         let output = String::from_utf8_lossy(&fs::read(&self.log)?).into_owned();
         print!("{output}");
+
         if status.success() {
             return Ok(Vec::new());
         }
+
         let failed = output
             .lines()
             .filter_map(|line| line.strip_prefix("  FAILED  ").map(str::to_owned));

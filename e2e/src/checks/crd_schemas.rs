@@ -13,12 +13,14 @@ use tempfile::TempDir;
 pub fn folder() -> Result<TempDir> {
     let folder = tempfile::tempdir().context("make a folder for the schemas of our kinds")?;
     let crds = paths::repository().join("crds");
+
     let mut count = 0;
     for path in digest::files(&crds)? {
         let text = fs::read_to_string(&path).with_context(|| format!("read {}", path.display()))?;
         let definition: Value = serde_saphyr::from_str(&text).with_context(|| format!("parse {}", path.display()))?;
         count += write(folder.path(), &definition).with_context(|| format!("schemas of {}", path.display()))?;
     }
+
     ensure!(count > 0, "{} holds no definition", crds.display());
     Ok(folder)
 }
@@ -26,10 +28,13 @@ pub fn folder() -> Result<TempDir> {
 /// Writes the schema of each version of a CRD, and returns their number.
 fn write(folder: &Path, definition: &Value) -> Result<usize> {
     let text = |pointer: &str| definition.pointer(pointer).and_then(Value::as_str);
-    let (group, kind) = (text("/spec/group"), text("/spec/names/kind"));
-    let (group, kind) = (group.context("a group")?, kind.context("a kind")?);
-    let versions = definition.pointer("/spec/versions").and_then(Value::as_array);
-    let versions = versions.context("versions")?;
+    let group = text("/spec/group").context("a group")?;
+    let kind = text("/spec/names/kind").context("a kind")?;
+    let versions = definition
+        .pointer("/spec/versions")
+        .and_then(Value::as_array)
+        .context("versions")?;
+
     for version in versions {
         let name = version
             .get("name")
@@ -39,6 +44,7 @@ fn write(folder: &Path, definition: &Value) -> Result<usize> {
         let file = folder.join(kubernetes_schemas::file(kind, group, name));
         fs::write(&file, resource(schema).to_string()).with_context(|| format!("write {}", file.display()))?;
     }
+
     Ok(versions.len())
 }
 
@@ -62,15 +68,19 @@ fn strict(schema: &Value) -> Value {
         .iter()
         .map(|(name, value)| (name.clone(), inner(name, value)))
         .collect();
+
     let open = ["additionalProperties", "x-kubernetes-preserve-unknown-fields"];
-    if fields.contains_key("properties") && !open.iter().any(|name| fields.contains_key(*name)) {
+    let allows_unknown_fields = open.iter().any(|name| fields.contains_key(*name));
+    if fields.contains_key("properties") && !allows_unknown_fields {
         fields.insert("additionalProperties".to_owned(), json!(false));
     }
+
     if fields.get("nullable") == Some(&json!(true))
         && let Some(kind) = fields.get("type").cloned()
     {
         fields.insert("type".to_owned(), json!([kind, "null"]));
     }
+
     Value::Object(fields)
 }
 
@@ -78,8 +88,9 @@ fn strict(schema: &Value) -> Value {
 /// they are, because they only restrict the schema that contains them.
 fn inner(name: &str, value: &Value) -> Value {
     match (name, value) {
-        ("properties", Value::Object(all)) => Value::Object(
-            all.iter()
+        ("properties", Value::Object(properties)) => Value::Object(
+            properties
+                .iter()
                 .map(|(name, schema)| (name.clone(), strict(schema)))
                 .collect(),
         ),
@@ -100,6 +111,7 @@ mod tests {
             "map": {"additionalProperties": {"properties": {}}},
         }});
         let strict = resource(&schema);
+
         for pointer in [
             "",
             "/properties/properties",
@@ -109,8 +121,9 @@ mod tests {
             let place = strict.pointer(pointer).unwrap();
             assert_eq!(place["additionalProperties"], json!(false), "{pointer}");
         }
-        let a = strict.pointer("/properties/properties/properties/a/type").unwrap();
-        assert_eq!(a, &json!(["string", "null"]));
+
+        let nullable_type = strict.pointer("/properties/properties/properties/a/type").unwrap();
+        assert_eq!(nullable_type, &json!(["string", "null"]));
         assert_eq!(strict.pointer("/properties/metadata/type").unwrap(), "object");
     }
 

@@ -1,4 +1,5 @@
-//! Renders the charts and examples as other tools do: Flux and Argo CD from Git, and Helm as dependencies of another chart.
+//! Renders the charts and examples as other tools do: Flux and Argo CD from Git, and Helm as dependencies of another
+//! chart.
 
 use super::manifests::CHARTS;
 use super::manifests::Kubeconform;
@@ -36,6 +37,7 @@ impl Checkout {
                 .current_dir(paths::repository()),
         )?;
         exec::quietly(Command::new("find").arg(root.path()).args(["-type", "l", "-delete"]))?;
+
         Ok(Self {
             root,
             helm: helm.to_owned(),
@@ -50,6 +52,7 @@ impl Checkout {
             .map(|object| self.render(object))
             .collect::<Result<_>>()?;
         let rendered = rendered.join("\n---\n");
+
         kubeconform.accepts(&rendered)?;
         for kind in ["CustomResourceDefinition", "Deployment", "ProductionKafka"] {
             ensure!(rendered.contains(&format!("\nkind: {kind}\n")), "it installs no {kind}");
@@ -69,6 +72,7 @@ impl Checkout {
                 .with_context(|| format!("{pointer} in {object}"))
         };
         let folder = |pointer: &str| text(pointer).map(|path| self.root.path().join(path));
+
         match text("/kind")? {
             "GitRepository" => Ok(String::new()),
             "Kustomization" => kustomize(&folder("/spec/path")?),
@@ -85,15 +89,13 @@ impl Checkout {
                 if let Ok(file) = text("/spec/source/directory/include") {
                     return Ok(fs::read_to_string(source.join(file))?);
                 }
-                let values = object.pointer("/spec/source/helm/valuesObject");
-                self.template(
-                    &source,
-                    &Release {
-                        name: text("/metadata/name")?,
-                        namespace: text("/spec/destination/namespace")?,
-                        values,
-                    },
-                )
+
+                let release = Release {
+                    name: text("/metadata/name")?,
+                    namespace: text("/spec/destination/namespace")?,
+                    values: object.pointer("/spec/source/helm/valuesObject"),
+                };
+                self.template(&source, &release)
             }
             kind => bail!("this check doesn't know how a {kind} is rendered"),
         }
@@ -133,6 +135,7 @@ impl Checkout {
             });
             let chart =
                 json!({"apiVersion": "v2", "name": "platform", "version": "1.0.0", "dependencies": dependencies});
+
             let folder = tempfile::tempdir()?;
             fs::write(folder.path().join("Chart.yaml"), chart.to_string())?;
             exec::quietly(
@@ -141,6 +144,7 @@ impl Checkout {
                     .arg(paths::repository().join("charts"))
                     .arg(folder.path()),
             )?;
+
             let rendered = self.template(
                 folder.path(),
                 &Release {
@@ -175,8 +179,10 @@ fn objects(yaml: &str) -> Result<Vec<Value>> {
 fn has_valid_names(yaml: &str) -> Result<()> {
     let mut seen = BTreeSet::new();
     for object in objects(yaml)? {
-        let [kind, name] =
-            ["/kind", "/metadata/name"].map(|field| object.pointer(field).map(Value::to_string).unwrap_or_default());
+        let text = |field: &str| object.pointer(field).map(Value::to_string).unwrap_or_default();
+        let kind = text("/kind");
+        let name = text("/metadata/name");
+
         ensure!(name == name.to_lowercase(), "{kind} {name} has capital letters");
         ensure!(seen.insert(format!("{kind} {name}")), "{kind} {name} is rendered twice");
     }

@@ -14,13 +14,17 @@ const NAME: &str = "productionkafka-install-check";
 /// folder.
 pub fn from_git() -> Result<()> {
     let _lock = lock(NAME)?;
+
     // Always the same address, so that Cargo replaces what it compiled for the last commit.
     let repository = paths::cache()?.join(NAME);
     remove(&repository)?;
     commit(&repository)?;
+
     let work = tempfile::tempdir().context("an empty folder")?;
-    let (root, empty) = (work.path().join("root"), work.path().join("empty"));
+    let root = work.path().join("root");
+    let empty = work.path().join("empty");
     fs::create_dir_all(&empty)?;
+
     let mut install = Command::new(cargo());
     install.args(["install", "--quiet", "--locked", "--debug", "--git"]);
     install.arg(format!("file://{}", repository.display()));
@@ -28,18 +32,20 @@ pub fn from_git() -> Result<()> {
     install.args(["--config", "profile.dev.package.productionkafka.opt-level=0", "--root"]);
     install.arg(&root).env("CARGO_TARGET_DIR", target()).current_dir(&empty);
     let installed = exec::quietly(&mut install);
+
     forget()?;
     remove(&repository)?;
     installed?;
-    let said = exec::output(
+
+    let output = exec::output(
         Command::new(root.join("bin/productionkafka"))
             .arg("--version")
             .current_dir(&empty),
     )?;
     let expected = concat!("productionkafka ", env!("CARGO_PKG_VERSION"));
     ensure!(
-        said.trim().split('+').next() == Some(expected),
-        "the program says {said:?}, not {expected:?}"
+        output.trim().split('+').next() == Some(expected),
+        "the program says {output:?}, not {expected:?}"
     );
     Ok(())
 }
@@ -72,6 +78,7 @@ fn commit(repository: &Path) -> Result<()> {
         git.env("GIT_COMMITTER_DATE", "2026-01-01T00:00:00Z");
         exec::quietly(git.args(words).current_dir(paths::repository()))
     };
+
     git(&["add", "--all"])?;
     git(&["commit", "--quiet", "--no-verify", "--message", "this checkout"])
 }
@@ -81,10 +88,14 @@ fn forget() -> Result<()> {
     let home = env::var_os("CARGO_HOME").map(PathBuf::from);
     let home = home.or_else(|| Some(PathBuf::from(env::var_os("HOME")?).join(".cargo")));
     let git = home.context("neither CARGO_HOME nor HOME is set")?.join("git");
+
     for folder in ["db", "checkouts"] {
         let copies = fs::read_dir(git.join(folder)).into_iter().flatten().flatten();
-        let ours = copies.filter(|copy| copy.file_name().to_string_lossy().starts_with(NAME));
-        ours.map(|copy| copy.path()).try_for_each(|path| remove(&path))?;
+        for copy in copies {
+            if copy.file_name().to_string_lossy().starts_with(NAME) {
+                remove(&copy.path())?;
+            }
+        }
     }
     Ok(())
 }

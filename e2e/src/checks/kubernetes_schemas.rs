@@ -21,6 +21,7 @@ pub fn folder() -> Result<PathBuf> {
             .get("definitions")
             .and_then(Value::as_object)
             .context("definitions")?;
+
         fs::create_dir_all(scratch)?;
         definitions
             .keys()
@@ -58,7 +59,7 @@ fn document() -> Result<PathBuf> {
 fn write(folder: &Path, definitions: &Map<String, Value>, name: &str) -> Result<()> {
     let kinds = definitions
         .get(name)
-        .and_then(|it| it.get("x-kubernetes-group-version-kind"));
+        .and_then(|definition| definition.get("x-kubernetes-group-version-kind"));
     let Some(kinds) = kinds.and_then(Value::as_array) else {
         return Ok(());
     };
@@ -66,6 +67,7 @@ fn write(folder: &Path, definitions: &Map<String, Value>, name: &str) -> Result<
     if kinds.len() != 1 {
         return Ok(());
     }
+
     let text = |kind: &Value, field: &str| {
         kind.get(field)
             .and_then(Value::as_str)
@@ -74,7 +76,8 @@ fn write(folder: &Path, definitions: &Map<String, Value>, name: &str) -> Result<
     };
     for kind in kinds {
         let schema = json!({"$ref": format!("{PREFIX}{name}"), "definitions": closure(definitions, name)});
-        let (group, version) = (text(kind, "group"), text(kind, "version"));
+        let group = text(kind, "group");
+        let version = text(kind, "version");
         let file = file(&text(kind, "kind"), &group, &version);
         fs::write(folder.join(&file), schema.to_string()).with_context(|| format!("write {file}"))?;
     }
@@ -83,14 +86,16 @@ fn write(folder: &Path, definitions: &Map<String, Value>, name: &str) -> Result<
 
 /// A definition and all others that it refers to, directly or indirectly.
 fn closure(definitions: &Map<String, Value>, name: &str) -> Map<String, Value> {
-    let (mut found, mut open) = (Map::new(), BTreeSet::from([name.to_owned()]));
-    while let Some(name) = open.pop_first() {
+    let mut found = Map::new();
+    let mut pending = BTreeSet::from([name.to_owned()]);
+
+    while let Some(name) = pending.pop_first() {
         let Some(definition) = definitions.get(&name) else {
             continue;
         };
-        references(definition, &mut open);
+        references(definition, &mut pending);
         found.insert(name.clone(), strict(&name, definition));
-        open.retain(|name| !found.contains_key(name));
+        pending.retain(|name| !found.contains_key(name));
     }
     found
 }
@@ -119,6 +124,7 @@ fn strict(name: &str, definition: &Value) -> Value {
     if name.ends_with(".JSONSchemaProps") {
         return json!({"type": "object"});
     }
+
     let mut definition = definition.clone();
     if let Some(fields) = definition.as_object_mut()
         && fields.contains_key("properties")
@@ -140,6 +146,7 @@ mod tests {
             "a.Other": {"properties": {}},
         });
         let closure = closure(definitions.as_object().unwrap(), "a.Pod");
+
         let names: Vec<&String> = closure.keys().collect();
         assert_eq!(names, ["a.Pod", "a.Spec"]);
         assert_eq!(closure["a.Spec"]["additionalProperties"], json!(false));

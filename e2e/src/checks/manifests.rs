@@ -54,13 +54,16 @@ impl Kubeconform {
         for folder in [self.own.path(), &self.kubernetes] {
             command.args(["-schema-location", &kubernetes_schemas::location(folder)]);
         }
+
         let output = exec::fed(&mut command, yaml)?;
         let answer: Value = serde_json::from_slice(&output.stdout).with_context(|| {
-            let said = String::from_utf8_lossy(&output.stderr).into_owned();
-            format!("parse the answer of kubeconform: {said}")
+            let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+            format!("parse the answer of kubeconform: {stderr}")
         })?;
+
         let faults = faults(&answer);
         ensure!(faults.is_empty() && output.status.success(), "{}", faults.join("; "));
+
         let count = |what: &str| {
             let count = answer.pointer(&format!("/summary/{what}")).and_then(Value::as_u64);
             count.with_context(|| format!("kubeconform counts what is {what}: {answer}"))

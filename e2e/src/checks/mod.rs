@@ -31,12 +31,16 @@ const VARIANTS: [(&str, &str); 3] = [
     ("default values", ""),
     (
         "listed namespaces, two replicas, monitoring",
-        "watchNamespaces: [team-a, team-b]\nreplicas: 2\nstatusPage: {enabled: true, from: [{podSelector: {}}]}\nmanualUrl: https://manual.example/\npodMonitor: {enabled: true}\nprometheusRule: {enabled: true, runbooks: https://runbooks.example/kafka}\ndashboards: {enabled: true}\nrbac: {readNodes: false, userRoles: false}\nadmissionPolicies: {images: [registry.example/]}\n",
+        "watchNamespaces: [team-a, team-b]\nreplicas: 2\nstatusPage: {enabled: true, from: [{podSelector: {}}]}\n\
+         manualUrl: https://manual.example/\npodMonitor: {enabled: true}\n\
+         prometheusRule: {enabled: true, runbooks: https://runbooks.example/kafka}\ndashboards: {enabled: true}\n\
+         rbac: {readNodes: false, userRoles: false}\nadmissionPolicies: {images: [registry.example/]}\n",
     ),
     (
         "no cluster-wide objects, other names, own security contexts",
         "fullnameOverride: kafka-operator\ncommonLabels: {team: platform}\nreplicas: 3\nwatchNamespaces: [team-a]\n\
-         rbac: {clusterScoped: false}\nadmissionPolicies: {enabled: false}\nserviceAccount: {create: false, name: kafka}\n\
+         rbac: {clusterScoped: false}\nadmissionPolicies: {enabled: false}\n\
+         serviceAccount: {create: false, name: kafka}\n\
          image: {registry: registry.example}\nimagePullSecrets: [{name: a}, b]\n\
          podSecurityContext: {runAsUser: null, runAsGroup: null}\nserviceMonitor: {enabled: true}\n\
          dashboards: {enabled: true, namespace: monitoring, annotations: {grafana_folder: Kafka}}\n\
@@ -86,6 +90,7 @@ pub fn check(arguments: CheckArgs) -> Result<ExitCode> {
     if matches!(arguments.part, None | Some(Part::Slow)) {
         slow(&mut steps, arguments.manifests);
     }
+
     println!("check: {} passed, {} failed", steps.passed, steps.failed);
     Ok(if steps.failed == 0 {
         ExitCode::SUCCESS
@@ -97,7 +102,9 @@ pub fn check(arguments: CheckArgs) -> Result<ExitCode> {
 /// Charts, examples and workflows. These steps need Helm, kubeconform and actionlint, which are installed first if
 /// they're missing.
 fn quick(steps: &mut Steps) -> Result<()> {
-    let (helm, kubeconform) = (tool("helm")?, Kubeconform::new()?);
+    let helm = tool("helm")?;
+    let kubeconform = Kubeconform::new()?;
+
     for chart in CHARTS {
         charts(steps, (&helm, &kubeconform), chart);
     }
@@ -105,6 +112,7 @@ fn quick(steps: &mut Steps) -> Result<()> {
     steps.step("chart productionkafka: its notes need no checkout", || {
         notes(&helm, &kubeconform)
     });
+
     let checkout = gitops::Checkout::new(&helm)?;
     for example in ["flux.yaml", "argocd.yaml"] {
         steps.step(&format!("examples/gitops/{example}: rendered as its tool does"), || {
@@ -114,6 +122,7 @@ fn quick(steps: &mut Steps) -> Result<()> {
     steps.step("the charts as dependencies of another chart", || {
         checkout.as_dependencies(&kubeconform)
     });
+
     for (file, text) in examples()? {
         steps.step(&format!("{file}: kubeconform"), || kubeconform.accepts(&text).map(drop));
     }
@@ -161,7 +170,7 @@ fn javascript() -> Result<()> {
 
 /// Checks the dependencies against `deny.toml`. Published vulnerabilities are checked only by `cargo e2e release`,
 /// because that result can change from day to day.
-pub fn dependencies(judges: &[&str]) -> Result<()> {
+pub fn dependencies(checks: &[&str]) -> Result<()> {
     let mut deny = Command::new(crates::program("cargo-deny", versions::CARGO_DENY)?);
     deny.args([
         "--workspace",
@@ -171,7 +180,7 @@ pub fn dependencies(judges: &[&str]) -> Result<()> {
         "--allow",
         "duplicate",
     ]);
-    exec::quietly(deny.args(judges).current_dir(paths::repository()))
+    exec::quietly(deny.args(checks).current_dir(paths::repository()))
 }
 
 fn charts(steps: &mut Steps, (helm, kubeconform): (&Path, &Kubeconform), chart: &str) {
@@ -179,6 +188,7 @@ fn charts(steps: &mut Steps, (helm, kubeconform): (&Path, &Kubeconform), chart: 
         if chart != "productionkafka" && !values.is_empty() {
             continue;
         }
+
         steps.step(&format!("chart {chart}, {what}: lint"), || lint(helm, chart, values));
         steps.step(&format!("chart {chart}, {what}: kubeconform"), || {
             let checked = kubeconform.accepts(&template(helm, chart, values)?)?;
@@ -199,6 +209,7 @@ impl Steps {
         let started = Instant::now();
         let result = work();
         let seconds = started.elapsed().as_secs_f64();
+
         match result {
             Ok(()) => {
                 println!("  ok      {name} ({seconds:.1} s)");
@@ -250,8 +261,8 @@ fn template(helm: &Path, chart: &str, values: &str) -> Result<String> {
     exec::output_with_input(&mut command, values)
 }
 
-/// Checks the text that Helm prints after the installation. Its manifests must be valid, and it must not name files that
-/// only a checkout has.
+/// Checks the text that Helm prints after the installation. Its manifests must be valid, and it must not name files
+/// that only a checkout has.
 fn notes(helm: &Path, kubeconform: &Kubeconform) -> Result<()> {
     for (namespaces, documents) in [("[]", 2), ("[team-b, team-a]", 1)] {
         let mut install = Command::new(helm);
@@ -259,9 +270,11 @@ fn notes(helm: &Path, kubeconform: &Kubeconform) -> Result<()> {
         let values = format!("watchNamespaces: {namespaces}\n");
         let text = exec::output_with_input(install.arg(chart_folder("productionkafka")), &values)?;
         let (_, notes) = text.split_once("\nNOTES:\n").context("the chart prints no notes")?;
+
         for folder in ["examples/", "docs/", "charts/"] {
             ensure!(!notes.contains(folder), "the notes name a file in {folder}: {notes}");
         }
+
         let (_, manifest) = notes.split_once("<<'END'\n").context("no manifest")?;
         let (manifest, _) = manifest.split_once("\nEND\n").context("no end of the manifest")?;
         let checked = kubeconform.accepts(manifest)?;

@@ -25,7 +25,7 @@ const GLOSSARY: [(&str, &str); 15] = [
 ];
 
 /// Phrases that contain such a word but are allowed.
-const RIGHT: [&str; 3] = ["certificate authority", "certificate authorities", "virtual machine"];
+const ALLOWED_PHRASES: [&str; 3] = ["certificate authority", "certificate authorities", "virtual machine"];
 
 /// Checks all pages of the documentation and all messages of the operator.
 pub fn check() -> Result<()> {
@@ -37,17 +37,19 @@ pub fn check() -> Result<()> {
     for folder in ["docs", "docs/runbooks"] {
         for entry in fs::read_dir(root.join(folder))? {
             let path = entry?.path();
-            if path.extension().is_some_and(|end| end == "md") {
+            if path.extension().is_some_and(|extension| extension == "md") {
                 pages.push(path);
             }
         }
     }
+
     let mut wrong = Vec::new();
     for page in pages {
         let text = fs::read_to_string(&page).with_context(|| format!("read {}", page.display()))?;
         let found = problems(&text).into_iter();
         wrong.extend(found.map(|problem| format!("{}:{problem}", shown(&page))));
     }
+
     if wrong.is_empty() {
         return Ok(());
     }
@@ -69,14 +71,20 @@ fn problems(text: &str) -> Vec<String> {
         if line.trim_start().starts_with("```") {
             is_code = !is_code;
         }
+        if is_code {
+            continue;
+        }
+
         let mut words = format!(" {} ", words_of(line));
-        for phrase in RIGHT {
+        for phrase in ALLOWED_PHRASES {
             words = words.replace(&format!(" {phrase} "), " ");
         }
-        let hits = GLOSSARY
-            .iter()
-            .filter(|(word, _)| !is_code && words.contains(&format!(" {word} ")));
-        found.extend(hits.map(|(word, better)| format!("{}: {word:?}: write {better}", index + 1)));
+
+        for (word, better) in GLOSSARY {
+            if words.contains(&format!(" {word} ")) {
+                found.push(format!("{}: {word:?}: write {better}", index + 1));
+            }
+        }
     }
     found
 }
@@ -85,8 +93,8 @@ fn problems(text: &str) -> Vec<String> {
 fn without_values(line: &str) -> String {
     let mut parts = line.split('{');
     let first = parts.next().unwrap_or_default().to_owned();
-    parts.fold(first, |all, part| {
-        all + part.split_once('}').map_or(part, |(_, rest)| rest)
+    parts.fold(first, |text, part| {
+        text + part.split_once('}').map_or(part, |(_, rest)| rest)
     })
 }
 
@@ -94,6 +102,7 @@ fn without_values(line: &str) -> String {
 fn words_of(line: &str) -> String {
     let line = without_values(line);
     let prose: String = line.split('`').step_by(2).collect::<Vec<_>>().join(" . ");
+
     let mut parts = prose.split("](");
     let first = parts.next().unwrap_or_default().to_owned();
     let after = parts.map(|part| part.split_once(')').map_or("", |(_, rest)| rest));
@@ -101,8 +110,9 @@ fn words_of(line: &str) -> String {
         .chain(after)
         .collect::<Vec<_>>()
         .join(" ");
-    let letters = |letter: char| !letter.is_alphanumeric() && letter != '\'';
-    let words = text.split(letters).filter(|word| !word.is_empty());
+
+    let is_separator = |character: char| !character.is_alphanumeric() && character != '\'';
+    let words = text.split(is_separator).filter(|word| !word.is_empty());
     words.collect::<Vec<_>>().join(" ").to_lowercase()
 }
 

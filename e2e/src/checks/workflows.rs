@@ -22,11 +22,12 @@ const BROKEN: [(&str, &str); 3] = [
     ),
 ];
 
-/// Checks all workflows: their syntax, the versions of their actions, and that they limit their permissions. Also checks
-/// that actionlint finds mistakes at all.
+/// Checks all workflows: their syntax, the versions of their actions, and that they limit their permissions. Also
+/// checks that actionlint finds mistakes at all.
 pub fn check(actionlint: &Path) -> Result<()> {
     let files = files()?;
     ensure!(!files.is_empty(), "there are no workflows");
+
     for file in &files {
         let text = fs::read_to_string(file).with_context(|| format!("read {}", file.display()))?;
         let unpinned = unpinned(&text);
@@ -35,10 +36,13 @@ pub fn check(actionlint: &Path) -> Result<()> {
             "{}: name a commit, because a tag can change: {unpinned:?}",
             file.display()
         );
+
         let limited = text.contains("\npermissions:");
         ensure!(limited, "{} has all permissions: limit them", file.display());
     }
+
     exec::quietly(lint(actionlint).args(files))?;
+
     for (workflow, fault) in BROKEN {
         let Err(error) = exec::output_with_input(lint(actionlint).arg("-"), workflow) else {
             bail!("`{fault}` is accepted in {workflow}");
@@ -69,12 +73,13 @@ fn unpinned(workflow: &str) -> Vec<&str> {
         let commit = version.split(' ').next().unwrap_or_default();
         commit.len() == 40 && commit.chars().all(|digit| digit.is_ascii_hexdigit())
     };
-    let action = |line: &&str| {
+    let is_unpinned = |line: &&str| {
         line.trim_start_matches([' ', '-'])
             .strip_prefix("uses: ")
-            .is_some_and(|it| !is_commit(it))
+            .is_some_and(|action| !is_commit(action))
     };
-    workflow.lines().filter(action).collect()
+
+    workflow.lines().filter(is_unpinned).collect()
 }
 
 #[cfg(test)]

@@ -24,16 +24,19 @@ pub fn demo(target: &Target) -> Result<()> {
     let clock = Clock(Instant::now());
     let target = chosen(target);
     cluster(&clock, &target)?;
+
     let context = Context::new(target.clone(), false, Vec::new())?;
     if !context.is_local() {
         existing_cluster::arrive(&context, NAMESPACES)?;
         clock.say("this cluster must be able to pull the images of operator and Kafka");
     }
+
     let result = on_cluster(&clock, &context);
     if result.is_err() {
         diagnosis::print(&context, NAMESPACE, install::NAMESPACE);
     }
     result?;
+
     println!("{}", steps::what_next(&target));
     Ok(())
 }
@@ -51,27 +54,32 @@ fn cluster(clock: &Clock, target: &Target) -> Result<()> {
     if target.use_current_context {
         return Ok(());
     }
+
     let running = enter::is_up(&target.name)?;
     if !running {
         clock.say(&format!(
-            "starting the local Kubernetes `{}`, and building the operator image; the first time takes about {FIRST_TIME}",
+            "starting the local Kubernetes `{}`, and building the operator image; the first time takes about \
+                 {FIRST_TIME}",
             target.name
         ));
     }
+
     let archive = operator::image_beside(Some(operator::Purpose::Suites), || {
+        if running {
+            return Ok(());
+        }
+
         let arguments = UpArgs {
             nodes: 1,
             kafka: vec![versions::DEFAULT_KAFKA.to_owned()],
             network: Network::default(),
         };
-        if running {
-            return Ok(());
-        }
         up::up(&target.name, &arguments).context("start the local cluster")
     })?;
     if let Some(archive) = archive {
         containerd::load(&target.name, &archive)?;
     }
+
     clock.say("the images of operator and Kafka are in");
     Ok(())
 }
@@ -82,13 +90,16 @@ fn on_cluster(clock: &Clock, context: &Context) -> Result<()> {
         "charts productionkafka-crds and productionkafka are installed in {}",
         install::NAMESPACE
     ));
+
     steps::apply_example(context)?;
     clock.say("examples/production.yaml is applied: 3 controllers, 3 brokers, a topic, two users");
     steps::wait_ready(context, clock)?;
+
     for kind in ["KafkaTopic", "KafkaUser"] {
         steps::wait_all_ready(context, kind, Duration::from_mins(2))?;
         clock.say(&format!("every {kind} is Ready"));
     }
+
     steps::write_and_read(context, clock)?;
     println!("{}", context.kubectl(&["get", "pkafka", "-A"])?);
     Ok(())

@@ -37,23 +37,25 @@ pub fn apply_example(context: &Context) -> Result<()> {
 
 /// Waits until the Kafka cluster is ready, and prints the operator's next actions meanwhile.
 pub fn wait_ready(context: &Context, clock: &Clock) -> Result<()> {
-    let mut said = String::new();
+    let mut last_action = String::new();
     context.wait_until("the ProductionKafka is Ready", Duration::from_mins(5), || {
         let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", "orders"])?;
         let next = resource
             .pointer("/status/nextAction")
             .and_then(Value::as_str)
             .unwrap_or_default();
-        if !next.is_empty() && next != said {
+        if !next.is_empty() && next != last_action {
             clock.say(&format!("  next: {next}"));
-            next.clone_into(&mut said);
+            next.clone_into(&mut last_action);
         }
+
         if diagnosis::holds(&resource, "Ready") {
             return Ok(Some(()));
         }
         sleep(Duration::from_secs(1));
         Ok(None)
     })?;
+
     clock.say("ProductionKafka orders is Ready");
     Ok(())
 }
@@ -76,20 +78,24 @@ pub fn wait_all_ready(context: &Context, kind: &str, timeout: Duration) -> Resul
 pub fn write_and_read(context: &Context, clock: &Clock) -> Result<()> {
     let client = Client::start(context, NAMESPACE, "demo-client", &[CREDENTIALS])?;
     clock.say("a pod with Kafka's console tools runs, the user's Secret mounted");
+
     let run = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
     let connect = format!(
         "--bootstrap-server $(cat /secrets/{CREDENTIALS}/bootstrap.servers) \
          --command-config /secrets/{CREDENTIALS}/client.properties --topic payments"
     );
+
     let write = format!(
         "{} | {BIN}/kafka-console-producer.sh {connect}",
         numbered(&format!("payment {run}"), RECORDS)
     );
     client.run(90, &write).context("write as payments-app")?;
     clock.say(&format!("{RECORDS} records written over TLS with SCRAM-SHA-512"));
+
     let read = read(&client, &connect, &format!("payment {run} "))?;
     ensure!(read == RECORDS, "{read} of {RECORDS} different records were read");
     clock.say(&format!("{RECORDS} records read"));
+
     client.delete()
 }
 
@@ -100,6 +106,7 @@ fn read(client: &Client<'_>, connect: &str, tag: &str) -> Result<usize> {
         "{BIN}/kafka-console-consumer.sh {connect} --group payments-demo --from-beginning \
          --max-messages {RECORDS} --timeout-ms 30000"
     );
+
     let mut found = std::collections::BTreeSet::new();
     for _ in 0..5 {
         let text = client.run(90, &line).context("read as payments-app")?;
@@ -122,6 +129,7 @@ pub fn what_next(target: &Target) -> String {
             format!("cargo e2e --name {name} down"),
         )
     };
+
     format!(
         "Try next:
   {kubectl} -n kafka describe pk orders                       # conditions, quorum, nodes, events

@@ -17,9 +17,11 @@ pub struct Registry {
 impl Registry {
     pub fn of(arguments: &ReleaseArgs) -> Self {
         let image = arguments.image_repository.to_lowercase();
-        let beside = || format!("{}/charts", image.rsplit_once('/').map_or("", |(parent, _)| parent));
-        let charts = arguments.chart_repository.as_ref();
-        let charts = charts.map_or_else(beside, |charts| charts.to_lowercase());
+        let parent = image.rsplit_once('/').map_or("", |(parent, _)| parent);
+        let charts = match &arguments.chart_repository {
+            Some(charts) => charts.to_lowercase(),
+            None => format!("{parent}/charts"),
+        };
         Self { image, charts }
     }
 }

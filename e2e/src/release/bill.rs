@@ -12,6 +12,7 @@ use std::process::Command;
 pub fn write(work: &Path, to: &Path) -> Result<()> {
     let source = work.join("source");
     sources::copy(&source)?;
+
     let cyclonedx = crates::program("cargo-cyclonedx", versions::CYCLONEDX)?;
     let mut command = Command::new(cyclonedx);
     command.args([
@@ -27,6 +28,7 @@ pub fn write(work: &Path, to: &Path) -> Result<()> {
     command.arg("--manifest-path").arg(source.join("Cargo.toml"));
     command.env("SOURCE_DATE_EPOCH", pack::EPOCH.to_string());
     exec::quietly(&mut command)?;
+
     let text = fs::read_to_string(source.join("bill.json")).context("the bill of materials")?;
     let mut bill: Value = serde_json::from_str(&text.replace(&source.display().to_string(), "/source"))?;
     let components = bill
@@ -36,6 +38,7 @@ pub fn write(work: &Path, to: &Path) -> Result<()> {
     components.push(exporter());
     println!("sbom.cdx.json: {} components", components.len());
     ensure!(components.len() > 50, "too few to be all");
+
     // The serial number is random, and the file must be reproducible.
     if let Some(fields) = bill.as_object_mut() {
         fields.remove("serialNumber");

@@ -32,16 +32,19 @@ metadata:
 /// Writes the packaged charts, `install.yaml` and the example `dev.yaml`. Returns the packages.
 pub fn write(registry: &Registry, digest: &str, work: &Path, to: &Path) -> Result<Vec<PathBuf>> {
     let helm = go::one("helm")?;
+
     let mut packages = Vec::new();
     for (chart, runs_image) in CHARTS {
         let folder = work.join("charts");
         copy_chart(chart, &folder)?;
         let folder = folder.join(chart);
+
         if runs_image {
             let path = folder.join("values.yaml");
             let pinned = pinned(&fs::read_to_string(&path)?, &registry.image, digest)?;
             fs::write(&path, pinned)?;
         }
+
         exec::quietly(
             Command::new(&helm)
                 .arg("package")
@@ -51,12 +54,14 @@ pub fn write(registry: &Registry, digest: &str, work: &Path, to: &Path) -> Resul
         )?;
         packages.push(to.join(format!("{chart}-{VERSION}.tgz")));
     }
+
     let install = install_yaml(&helm, to)?;
     let image = format!("{}:{VERSION}@{digest}", registry.image);
     ensure!(install.contains(&image), "install.yaml doesn't run {image}");
     let checked = Kubeconform::new()?.accepts(&install).context("check install.yaml")?;
     println!("install.yaml: {} objects", checked.valid);
     fs::write(to.join("install.yaml"), install).context("write install.yaml")?;
+
     let example = paths::repository().join("examples/dev.yaml");
     fs::copy(&example, to.join("dev.yaml")).with_context(|| format!("copy {}", example.display()))?;
     Ok(packages)
@@ -123,6 +128,7 @@ mod tests {
                 "registry.example/kafka",
                 "sha256:0123",
             );
+
             assert_eq!(text.is_ok(), runs_image, "{chart}");
             let text = text.unwrap_or_default();
             assert_eq!(text.contains("  repository: registry.example/kafka\n"), runs_image);
@@ -132,12 +138,14 @@ mod tests {
 
     #[test]
     fn install_yaml_runs_the_image_by_its_digest() {
-        let (work, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let work = tempfile::tempdir().unwrap();
+        let to = tempfile::tempdir().unwrap();
         let registry = Registry {
             image: "r.example/operator".into(),
             charts: "r.example/charts".into(),
         };
         let digest = format!("sha256:{}", "0".repeat(64));
+
         let packages = write(&registry, &digest, work.path(), to.path()).unwrap();
         assert!(packages.iter().all(|package| package.is_file()));
         assert!(

@@ -15,7 +15,10 @@ const PROGRAM: &str = "productionkafka-";
 /// Writes the image and the command line for this computer's architecture into `to`.
 pub fn build(repository: &str, work: &Path, to: &Path) -> Result<()> {
     let image = operator::image_named(&tagged(repository));
-    let [layer, again, archive] = ["layer", "again", "operator.tar"].map(|name| work.join(name));
+    let layer = work.join("layer");
+    let again = work.join("again");
+    let archive = work.join("operator.tar");
+
     println!("compiling the operator twice (minutes)");
     // At the same time, because link-time optimisation uses one core.
     thread::scope(|scope| {
@@ -23,12 +26,14 @@ pub fn build(repository: &str, work: &Path, to: &Path) -> Result<()> {
         operator::fill_shared(&layer, &paths::repository(), Purpose::Release)?;
         second.join().unwrap_or_else(|_| bail!("compiling the copy crashed"))
     })?;
+
     let other = oci::archive(&image, &[again], &work.join("again.tar"))?;
     let digest = oci::archive(&image, std::slice::from_ref(&layer), &archive)?;
     ensure!(
         digest == other,
         "the same source gave {digest} and {other}: nobody could make the image again"
     );
+
     let system = architecture();
     copy(&archive, &to.join(format!("operator-{VERSION}-{system}.tar")))?;
     copy(
@@ -54,6 +59,7 @@ pub fn combine(repository: &str, parts: &Path, to: &Path) -> Result<Built> {
         "{} has no image of version {VERSION}",
         parts.display()
     );
+
     let archive = to.join(format!("operator-{VERSION}.tar"));
     let digest = oci::combined(&tagged(repository), &images, &archive)?;
     let reference = format!("{}@{digest}", tagged(repository));
@@ -69,7 +75,10 @@ fn tagged(repository: &str) -> String {
 /// Writes the image's files into `layer`, compiled from a copy of the source in a target folder of its own.
 fn compile_a_copy(layer: &Path) -> Result<()> {
     const NAME: &str = "operator-release-copy";
-    let (_lock, folder) = (lock(NAME)?, paths::cache()?.join(NAME));
+
+    let _lock = lock(NAME)?;
+    let folder = paths::cache()?.join(NAME);
+
     sources::copy(&folder.join("source"))?;
     operator::fill(layer, &folder.join("source"), &folder.join("target"), Purpose::Release)
 }
@@ -86,11 +95,13 @@ mod tests {
     #[test]
     fn only_images_and_programs_of_this_version_are_released() {
         let work = tempfile::tempdir().unwrap();
-        let [parts, to] = ["parts", "to"].map(|name| work.path().join(name));
+        let parts = work.path().join("parts");
+        let to = work.path().join("to");
         for folder in [&parts, &to] {
             fs::create_dir_all(folder).unwrap();
         }
         assert!(combine("r.example/operator", &parts, &to).is_err());
+
         let layer = work.path().join("layer");
         fs::create_dir_all(&layer).unwrap();
         fs::write(layer.join("productionkafka"), "x").unwrap();
@@ -98,6 +109,7 @@ mod tests {
         oci::archive(&image, &[layer], &parts.join(format!("operator-{VERSION}-amd64.tar"))).unwrap();
         fs::write(parts.join("operator-0.0.1-amd64.tar"), "an older image").unwrap();
         fs::write(parts.join("productionkafka-linux-amd64"), "a program").unwrap();
+
         let built = combine("r.example/operator", &parts, &to).unwrap();
         let names: Vec<_> = fs::read_dir(&to)
             .unwrap()

@@ -11,6 +11,7 @@ use std::process::Command;
 /// Packs the programs in `release`. `downloads` is the address at which its files will be.
 pub fn write(release: &Path, downloads: Option<&str>) -> Result<()> {
     let downloads = downloads.map_or_else(|| format!("file://{}", release.display()), str::to_owned);
+
     let mut platforms = Vec::new();
     for (system, ending) in [("linux", ""), ("darwin", ""), ("windows", ".exe")] {
         for architecture in ["amd64", "arm64"] {
@@ -18,10 +19,9 @@ pub fn write(release: &Path, downloads: Option<&str>) -> Result<()> {
             if !program.exists() {
                 continue;
             }
-            let (name, archive) = (
-                format!("productionkafka{ending}"),
-                format!("kubectl-productionkafka-{system}-{architecture}.tar.gz"),
-            );
+
+            let name = format!("productionkafka{ending}");
+            let archive = format!("kubectl-productionkafka-{system}-{architecture}.tar.gz");
             pack(&program, &name, &release.join(&archive))?;
             platforms.push(json!({
                 "selector": {"matchLabels": {"os": system, "arch": architecture}}, "bin": name,
@@ -29,16 +29,17 @@ pub fn write(release: &Path, downloads: Option<&str>) -> Result<()> {
             }));
         }
     }
-    Ok(fs::write(
-        release.join("productionkafka.yaml"),
-        serde_saphyr::to_string(&manifest(&platforms))?,
-    )?)
+
+    let yaml = serde_saphyr::to_string(&manifest(&platforms))?;
+    fs::write(release.join("productionkafka.yaml"), yaml)?;
+    Ok(())
 }
 
 fn pack(program: &Path, name: &str, archive: &Path) -> Result<()> {
     let folder = tempfile::tempdir()?;
     fs::copy(program, folder.path().join(name))?;
     fs::copy(paths::repository().join("LICENSE"), folder.path().join("LICENSE"))?;
+
     // The files of a workflow's other jobs have lost their modes.
     let flags = ["--mode=755", "--owner=0", "--group=0", "--mtime=@0", "-czf"];
     exec::quietly(
@@ -52,10 +53,12 @@ fn pack(program: &Path, name: &str, archive: &Path) -> Result<()> {
 
 fn manifest(platforms: &[Value]) -> Value {
     json!({
-        "apiVersion": "krew.googlecontainertools.github.com/v1alpha2", "kind": "Plugin", "metadata": {"name": "productionkafka"},
+        "apiVersion": "krew.googlecontainertools.github.com/v1alpha2", "kind": "Plugin",
+        "metadata": {"name": "productionkafka"},
         "spec": {
             "version": format!("v{VERSION}"), "shortDescription": "See and operate ProductionKafka clusters",
-            "description": "Shows the health of Kafka clusters, mirrors, Connect and backups, and what a change would do.",
+            "description":
+                "Shows the health of Kafka clusters, mirrors, Connect and backups, and what a change would do.",
             "platforms": platforms,
         },
     })
@@ -75,9 +78,11 @@ mod tests {
         ] {
             fs::write(folder.path().join(name), name).unwrap();
         }
+
         write(folder.path(), None).unwrap();
         let manifest: Value =
             serde_saphyr::from_str(&fs::read_to_string(folder.path().join("productionkafka.yaml")).unwrap()).unwrap();
+
         let platforms = manifest["spec"]["platforms"].as_array().unwrap();
         assert_eq!(platforms.len(), 2);
         for platform in platforms {

@@ -1,8 +1,8 @@
 //! `cargo e2e release --to DIR` builds the files of a release: the operator image, the command line, a bill of
 //! materials, charts that install the image by its digest, `install.yaml`, and the release notes.
 //!
-//! It releases the binary that the benchmarks measure. It compiles a copy of the source in another folder, too, and fails
-//! unless both images have the same digest.
+//! It releases the binary that the benchmarks measure. It compiles a copy of the source in another folder, too, and
+//! fails unless both images have the same digest.
 //!
 //! An image for several architectures is built in two steps. `--only-image` runs on a computer of each architecture.
 //! `--built` then puts their files together.
@@ -30,14 +30,16 @@ use std::process::ExitCode;
 pub fn release(arguments: &ReleaseArgs) -> Result<ExitCode> {
     let to = std::path::absolute(&arguments.to)?;
     fs::create_dir_all(&to).with_context(|| format!("create {}", to.display()))?;
-    matches(arguments.tag.as_deref())?;
+    check_tag(arguments.tag.as_deref())?;
+
     let registry = Registry::of(arguments);
     let work = tempfile::tempdir().context("a folder to work in")?;
     if arguments.only_image {
         image::build(&registry.image, work.path(), &to)?;
         return Ok(ExitCode::SUCCESS);
     }
-    judge(arguments)?;
+
+    check_dependencies(arguments)?;
     let parts = if let Some(parts) = &arguments.built {
         std::path::absolute(parts)?
     } else {
@@ -46,19 +48,21 @@ pub fn release(arguments: &ReleaseArgs) -> Result<ExitCode> {
         image::build(&registry.image, work.path(), &parts)?;
         parts
     };
+
     let built = image::combine(&registry.image, &parts, &to)?;
     let charts = charts::write(&registry, &built.digest, work.path(), &to)?;
     krew::write(&to, arguments.download_url.as_deref())?;
     notes::write(&registry, &to)?;
     bill::write(work.path(), &to)?;
-    sums(&to)?;
+    write_checksums(&to)?;
     println!("the release is in {}", to.display());
+
     push::all(&registry, (&built, &charts), arguments)?;
     Ok(ExitCode::SUCCESS)
 }
 
 /// Fails unless the Git tag names the version of this code.
-fn matches(tag: Option<&str>) -> Result<()> {
+fn check_tag(tag: Option<&str>) -> Result<()> {
     let expected = format!("v{VERSION}");
     let found = tag.unwrap_or(&expected);
     ensure!(
@@ -68,18 +72,18 @@ fn matches(tag: Option<&str>) -> Result<()> {
     Ok(())
 }
 
-fn judge(arguments: &ReleaseArgs) -> Result<()> {
-    let judges = if arguments.without_advisories {
+fn check_dependencies(arguments: &ReleaseArgs) -> Result<()> {
+    let deny_checks = if arguments.without_advisories {
         println!("published vulnerabilities of the dependencies are NOT checked");
         checks::OF_THE_SOURCE
     } else {
         &["all"]
     };
-    checks::dependencies(judges).context("what the release is compiled from")
+    checks::dependencies(deny_checks).context("what the release is compiled from")
 }
 
 /// Writes `SHA256SUMS` for all other files in the folder.
-fn sums(folder: &Path) -> Result<()> {
+fn write_checksums(folder: &Path) -> Result<()> {
     let mut lines = String::new();
     for file in digest::files(folder)? {
         let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -112,6 +116,7 @@ mod tests {
         let found = registry(&["--image-repository", "ghcr.io/Some-Owner/operator"]);
         assert_eq!(found.image, "ghcr.io/some-owner/operator");
         assert_eq!(found.charts, "ghcr.io/some-owner/charts");
+
         let found = registry(&["--repository", "r.example/a/b", "--chart-repository", "r.example/c"]);
         assert_eq!(
             (found.image.as_str(), found.charts.as_str()),
@@ -121,9 +126,9 @@ mod tests {
 
     #[test]
     fn the_tag_names_the_version() {
-        assert!(matches(None).is_ok());
-        assert!(matches(Some(&format!("v{VERSION}"))).is_ok());
-        assert!(matches(Some(VERSION)).is_err());
-        assert!(matches(Some("v0.0.1")).is_err());
+        assert!(check_tag(None).is_ok());
+        assert!(check_tag(Some(&format!("v{VERSION}"))).is_ok());
+        assert!(check_tag(Some(VERSION)).is_err());
+        assert!(check_tag(Some("v0.0.1")).is_err());
     }
 }

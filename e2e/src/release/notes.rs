@@ -11,22 +11,16 @@ use std::path::Path;
 use std::process::Command;
 
 /// Number of commits to list. GitHub accepts 125 000 characters.
-const MOST: usize = 1000;
+const MAX_COMMITS: usize = 1000;
 /// Heading of commits whose subject doesn't begin with an area.
 const OTHERS: &str = "other";
 
 /// Writes `notes.md` into `to`.
 pub fn write(registry: &Registry, to: &Path) -> Result<()> {
-    let last = last_release(&git(&[
-        "tag",
-        "--list",
-        "v*",
-        "--merged",
-        "HEAD",
-        "--sort=-version:refname",
-    ])?);
+    let tags = git(&["tag", "--list", "v*", "--merged", "HEAD", "--sort=-version:refname"])?;
     // The first releases have no tags.
-    let last = last.unwrap_or_else(|| format!("{LAST_RELEASE:.8}"));
+    let last = last_release(&tags).unwrap_or_else(|| format!("{LAST_RELEASE:.8}"));
+
     let subjects = git(&[
         "log",
         "--no-merges",
@@ -70,10 +64,11 @@ The image `{image}:{VERSION}` and the charts are signed with cosign. `image.txt`
 /// The subjects of the commits, grouped by area.
 fn changes(last: &str, subjects: &str) -> String {
     let mut areas: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for subject in subjects.lines().take(MOST) {
+    for subject in subjects.lines().take(MAX_COMMITS) {
         let (area, change) = split(subject);
         areas.entry(area).or_default().push(change);
     }
+
     let mut text = format!("## Changes since {last}\n");
     for (area, changes) in areas {
         let _ = writeln!(text, "\n**{}**\n", escaped(area));
@@ -81,7 +76,8 @@ fn changes(last: &str, subjects: &str) -> String {
             let _ = writeln!(text, "- {}", escaped(change));
         }
     }
-    let more = subjects.lines().count().saturating_sub(MOST);
+
+    let more = subjects.lines().count().saturating_sub(MAX_COMMITS);
     if more > 0 {
         let _ = writeln!(text, "\nAnd {more} more commits.");
     }
@@ -99,13 +95,13 @@ fn split(subject: &str) -> (&str, &str) {
 
 /// Text without meaning for Markdown.
 fn escaped(text: &str) -> String {
-    let special = |sign: char| "\\`*_[]<>#|~&".contains(sign);
+    let is_special = |character: char| "\\`*_[]<>#|~&".contains(character);
     let mut escaped = String::new();
-    for sign in text.chars() {
-        if special(sign) {
+    for character in text.chars() {
+        if is_special(character) {
             escaped.push('\\');
         }
-        escaped.push(sign);
+        escaped.push(character);
     }
     escaped
 }
@@ -116,7 +112,8 @@ mod tests {
 
     #[test]
     fn changes_are_grouped_by_area_and_escaped() {
-        let subjects = "users: keep <x>\ncharts: allow three replicas\nusers: renew a_b\na subject without any area: it stays whole";
+        let subjects = "users: keep <x>\ncharts: allow three replicas\nusers: renew a_b\n\
+                        a subject without any area: it stays whole";
         let text = changes("v0.1.0", subjects);
         let expected = "## Changes since v0.1.0
 
@@ -138,8 +135,8 @@ mod tests {
 
     #[test]
     fn long_lists_end_with_the_number_of_other_commits() {
-        let text = changes("v0.1.0", &"tests: one more\n".repeat(MOST + 7));
-        assert_eq!(text.matches("- one more").count(), MOST);
+        let text = changes("v0.1.0", &"tests: one more\n".repeat(MAX_COMMITS + 7));
+        assert_eq!(text.matches("- one more").count(), MAX_COMMITS);
         assert!(text.ends_with("And 7 more commits.\n"));
     }
 

@@ -17,16 +17,19 @@ pub fn all(registry: &Registry, (image, charts): (&Built, &[PathBuf]), arguments
         }
         return Ok(());
     }
+
     exec::quietly(&mut push_image(registry, image)).context("push the image")?;
     let mut pushed = vec![format!("{}@{}", registry.image, image.digest)];
+
     let helm = go::one("helm")?;
     for chart in charts {
         let output = exec::fed(&mut push_chart(&helm, registry, chart), "")?;
         // Which of the two has the digest depends on the version of Helm.
-        let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        ensure!(output.status.success(), "push {}: {said}", chart.display());
-        pushed.push(chart_reference(&said).with_context(|| format!("find the chart's digest in {said:?}"))?);
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        ensure!(output.status.success(), "push {}: {text}", chart.display());
+        pushed.push(chart_reference(&text).with_context(|| format!("find the chart's digest in {text:?}"))?);
     }
+
     for reference in &pushed {
         println!("pushed {reference}");
         if arguments.sign {
@@ -64,8 +67,8 @@ fn is_local(repository: &str) -> bool {
 }
 
 /// Repository and digest of a chart, from what `helm push` prints.
-fn chart_reference(said: &str) -> Option<String> {
-    let after = |mark: &str| said.lines().find_map(|line| line.strip_prefix(mark)).map(str::trim);
+fn chart_reference(output: &str) -> Option<String> {
+    let after = |mark: &str| output.lines().find_map(|line| line.strip_prefix(mark)).map(str::trim);
     let (repository, _tag) = after("Pushed: ")?.rsplit_once(':')?;
     Some(format!("{repository}@{}", after("Digest: ")?))
 }
@@ -82,9 +85,9 @@ mod tests {
 
     #[test]
     fn a_chart_is_signed_by_its_digest() {
-        let said = "Pushed: r.example:5000/charts/x:0.2.0\nDigest: sha256:ab\n";
+        let output = "Pushed: r.example:5000/charts/x:0.2.0\nDigest: sha256:ab\n";
         assert_eq!(
-            chart_reference(said).as_deref(),
+            chart_reference(output).as_deref(),
             Some("r.example:5000/charts/x@sha256:ab")
         );
         assert_eq!(chart_reference("Error: unauthorized"), None);
