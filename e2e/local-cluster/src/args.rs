@@ -68,9 +68,9 @@ pub enum IpFamily {
 
 /// Checks a cluster name. It becomes part of folder and cgroup names.
 pub fn cluster_name(text: &str) -> Result<String, String> {
-    let allowed = |character: char| character.is_ascii_lowercase() || character.is_ascii_digit() || character == '-';
-    let starts_well = text.starts_with(|first: char| first.is_ascii_lowercase());
-    if starts_well && text.len() <= 20 && text.chars().all(allowed) {
+    let is_allowed = |character: char| character.is_ascii_lowercase() || character.is_ascii_digit() || character == '-';
+    let starts_with_letter = text.starts_with(|first: char| first.is_ascii_lowercase());
+    if starts_with_letter && text.len() <= 20 && text.chars().all(is_allowed) {
         return Ok(text.to_owned());
     }
     Err("use at most 20 lower-case letters, digits and dashes, beginning with a letter".to_owned())

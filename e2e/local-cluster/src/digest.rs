@@ -31,6 +31,7 @@ pub fn key(folder: &Path, settings: &[&str]) -> Result<String> {
         hasher.update(setting.len().to_le_bytes());
         hasher.update(setting);
     }
+
     for path in files(folder)? {
         let name = path
             .strip_prefix(folder)
@@ -43,6 +44,7 @@ pub fn key(folder: &Path, settings: &[&str]) -> Result<String> {
             hasher.update(part);
         }
     }
+
     Ok(lower_hex(&hasher.finalize()).chars().take(12).collect())
 }
 
@@ -74,11 +76,14 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path();
         fs::write(path.join("a"), "1").unwrap();
+
         let first = key(path, &["x"]).unwrap();
         assert_eq!(first, key(path, &["x"]).unwrap());
         assert_ne!(first, key(path, &["y"]).unwrap());
+
         fs::write(path.join("a"), "2").unwrap();
         assert_ne!(first, key(path, &["x"]).unwrap());
+
         fs::write(path.join("a"), "1").unwrap();
         fs::rename(path.join("a"), path.join("b")).unwrap();
         assert_ne!(first, key(path, &["x"]).unwrap());

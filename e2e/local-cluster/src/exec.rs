@@ -49,10 +49,12 @@ pub fn fed(command: &mut Command, input: &str) -> Result<Output> {
     let mut child = command
         .spawn()
         .with_context(|| format!("start `{}`", describe(command)))?;
+
     let mut pipe = child.stdin.take().context("standard input is piped")?;
     let bytes = input.as_bytes().to_vec();
     // A thread writes the input, because a program that doesn't read it would block this process.
     let writer = std::thread::spawn(move || pipe.write_all(&bytes));
+
     let result = child
         .wait_with_output()
         .with_context(|| format!("wait for `{}`", describe(command)))?;
@@ -80,6 +82,7 @@ fn text(command: &Command, result: &Output) -> Result<String> {
     if result.status.success() {
         return Ok(stdout);
     }
+
     let stderr = String::from_utf8_lossy(&result.stderr);
     let detail = if stderr.trim().is_empty() {
         stdout.trim()

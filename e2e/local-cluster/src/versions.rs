@@ -131,6 +131,7 @@ mod tests {
             "k8s.io/kubernetes",
             KUBERNETES
         ));
+
         let programs = include_str!("../../go/programs/go.mod");
         for (module, version) in [
             ("github.com/coredns/coredns", COREDNS),
@@ -141,6 +142,7 @@ mod tests {
         ] {
             assert!(requires(programs, module, version), "{module} {version}");
         }
+
         let actionlint = include_str!("../../go/actionlint/go.mod");
         assert!(requires(actionlint, "github.com/rhysd/actionlint", ACTIONLINT));
     }

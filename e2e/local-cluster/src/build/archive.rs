@@ -17,12 +17,15 @@ pub fn train(layers: &[PathBuf], script: &Path, layer: &Path) -> Result<()> {
     let archives = layer.join("opt/kafka");
     fs::create_dir_all(&archives)?;
     fs::create_dir_all(root.join("archive"))?;
+
     for source in layers {
         // Hard links keep the modification times and copy no data.
         exec::quietly(Command::new("cp").arg("-al").arg(source.join(".")).arg(&root))?;
     }
+
     fs::copy(script, root.join("train.sh")).with_context(|| format!("copy {}", script.display()))?;
     certificate(&root.join("training"))?;
+
     let run = exec::quietly(&mut isolated(&root, &archives));
     let removed = remove(&root);
     run.context("training run for the class-data archives")?;
@@ -36,6 +39,7 @@ fn certificate(folder: &Path) -> Result<()> {
     parameters.distinguished_name.push(DnType::CommonName, "training");
     let key = KeyPair::generate()?;
     let certificate = parameters.self_signed(&key)?.pem();
+
     fs::write(folder.join("node.pem"), key.serialize_pem() + &certificate)?;
     Ok(fs::write(folder.join("ca.crt"), certificate)?)
 }

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 pub fn lock(what: &str) -> Result<File> {
     let folder = paths::built()?.join(".locks");
     fs::create_dir_all(&folder).with_context(|| format!("create {}", folder.display()))?;
+
     let path = folder.join(what);
     let file = File::create(&path).with_context(|| format!("open {}", path.display()))?;
     file.lock().with_context(|| format!("lock {}", path.display()))?;
@@ -21,10 +22,14 @@ pub fn cached(name: &str, make: impl FnOnce(&Path) -> Result<()>) -> Result<Path
     if entry.exists() {
         return Ok(entry);
     }
+
     let _lock = lock(name)?;
+
+    // Another command may have built the entry while this one waited for the lock.
     if entry.exists() {
         return Ok(entry);
     }
+
     let scratch = paths::built()?.join(format!(".making-{name}"));
     remove(&scratch)?;
     make(&scratch).with_context(|| format!("build {name}"))?;

@@ -15,6 +15,7 @@ pub fn gives<'a>(packages: &[&str], programs: impl Iterator<Item = &'a str>, to:
     if packages.is_empty() || !exec::succeeds(Command::new("micromamba").arg("--version")) {
         return Ok(false);
     }
+
     let Err(error) = install(packages, programs, to) else {
         return Ok(true);
     };
@@ -28,6 +29,7 @@ pub fn gives<'a>(packages: &[&str], programs: impl Iterator<Item = &'a str>, to:
 pub fn unpack(packages: &[&str], unpacked: &Path) -> Result<PathBuf> {
     remove(unpacked)?;
     let prefix = unpacked.join("programs");
+
     let mut create = Command::new("micromamba");
     create
         .args([
@@ -47,13 +49,15 @@ pub fn unpack(packages: &[&str], unpacked: &Path) -> Result<PathBuf> {
     Ok(prefix)
 }
 
-fn install<'a>(packages: &[&str], mut programs: impl Iterator<Item = &'a str>, to: &Path) -> Result<()> {
+fn install<'a>(packages: &[&str], programs: impl Iterator<Item = &'a str>, to: &Path) -> Result<()> {
     let unpacked = to.with_extension("unpacked");
     let prefix = unpack(packages, &unpacked)?;
+
     fs::create_dir_all(to).with_context(|| format!("create {}", to.display()))?;
-    programs.try_for_each(|name| {
+    for name in programs {
         fs::rename(prefix.join("bin").join(name), to.join(name))
-            .with_context(|| format!("find {name} in {}", packages.join(", ")))
-    })?;
+            .with_context(|| format!("find {name} in {}", packages.join(", ")))?;
+    }
+
     remove(&unpacked)
 }

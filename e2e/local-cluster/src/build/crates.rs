@@ -16,6 +16,7 @@ pub fn program(name: &str, version: &str) -> Result<PathBuf> {
         if conda::gives(&[&format!("{name}={version}")], iter::once(name), &scratch.join("bin"))? {
             return Ok(());
         }
+
         println!("compiling {name} {version} (minutes the first time)");
         let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         // A debug build: an optimised one would take longer to compile than it saves.

@@ -37,6 +37,7 @@ pub fn layer(root: &Path, packages: &[&str]) -> Result<()> {
     for folder in ["bin", "sbin", "lib", "lib64"] {
         symlink(format!("usr/{folder}"), root.join(folder))?;
     }
+
     download(root, packages)?;
     for clutter in [
         "usr/share/doc",
@@ -49,6 +50,7 @@ pub fn layer(root: &Path, packages: &[&str]) -> Result<()> {
     ] {
         remove(&root.join(clutter))?;
     }
+
     let applets = exec::output(Command::new(root.join("usr/bin/busybox")).arg("--list"))?;
     for applet in applets.lines().filter(|applet| *applet != "busybox") {
         let path = root.join("usr/bin").join(applet);
@@ -59,7 +61,8 @@ pub fn layer(root: &Path, packages: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// A program of a package that is only unpacked, because its installation would start a service or change the kernel's settings.
+/// A program of a package that is only unpacked, because its installation would start a service or change the kernel's
+/// settings.
 pub fn program(package: &str, name: &str) -> Result<PathBuf> {
     let root = cached(&format!("debian-{package}"), |root| {
         fs::create_dir_all(root)?;
@@ -76,6 +79,7 @@ fn download(root: &Path, packages: &[&str]) -> Result<()> {
             .args(packages)
             .current_dir(archives.path()),
     )?;
+
     for package in digest::files(archives.path())? {
         unpack(&package, root)?;
     }
@@ -91,6 +95,7 @@ fn unpack(package: &Path, root: &Path) -> Result<()> {
             .arg(package)
             .stdout(files.reopen()?),
     )?;
+
     exec::quietly(
         Command::new("tar")
             .arg("-C")

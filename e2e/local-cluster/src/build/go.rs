@@ -174,7 +174,7 @@ pub fn all() -> Result<Programs> {
 
 /// Builds only the family that contains `program`.
 pub fn one(program: &str) -> Result<PathBuf> {
-    let holds = |family: &&Family| family.programs.iter().any(|(_, name)| *name == program);
+    let has_program = |family: &&Family| family.programs.iter().any(|(_, name)| *name == program);
     let others = [
         &KUBECONFORM,
         &PEERS,
@@ -186,9 +186,10 @@ pub fn one(program: &str) -> Result<PathBuf> {
         &S3,
         &GCS,
     ];
-    let Some(family) = FAMILIES.iter().chain(others).find(holds) else {
+    let Some(family) = FAMILIES.iter().chain(others).find(has_program) else {
         bail!("{program} is not one of the programs that this command builds");
     };
+
     Ok(build(family)?.join(program))
 }
 
@@ -198,17 +199,19 @@ fn build(family: &Family) -> Result<PathBuf> {
     let names = family.names().collect::<Vec<_>>().join(" ");
     let key = digest::key(&module, &[&flags, TAGS, compiler_flags(&module), &names])?;
     let name = family.names().next().unwrap_or(family.folder);
+
     cached(&format!("{name}-{}-{key}", family.version), |scratch| {
         if conda::gives(family.packages, family.names(), scratch)? {
             return Ok(());
         }
+
         require_go()?;
         println!("compiling {names} (minutes the first time)");
         fs::create_dir_all(scratch)?;
-        family
-            .programs
-            .iter()
-            .try_for_each(|(package, name)| compile(&module, package, &flags, &scratch.join(name)))
+        for (package, name) in family.programs {
+            compile(&module, package, &flags, &scratch.join(name))?;
+        }
+        Ok(())
     })
 }
 
@@ -234,6 +237,7 @@ pub fn command(module: &Path) -> Command {
 
 /// Build tag that leaves service discovery out of Prometheus. No other program uses it.
 const TAGS: &str = "remove_all_sd";
+
 /// Flags of the compiler. The linker would strip debug information anyway. Only Kubernetes and etcd run long enough to
 /// pay for the time that optimisation takes.
 fn compiler_flags(module: &Path) -> &'static str {
@@ -245,11 +249,11 @@ fn compiler_flags(module: &Path) -> &'static str {
 }
 
 /// Collect garbage less often: by default it takes a tenth of the compiler's time.
-const COLLECTOR: (&str, &str) = ("GOGC", "800");
+const GARBAGE_COLLECTION: (&str, &str) = ("GOGC", "800");
 
 fn compile(module: &Path, package: &str, flags: &str, to: &Path) -> Result<()> {
     let mut go = command(module);
-    go.env(COLLECTOR.0, COLLECTOR.1)
+    go.env(GARBAGE_COLLECTION.0, GARBAGE_COLLECTION.1)
         .args([
             "build",
             "-trimpath",
@@ -270,10 +274,12 @@ fn link_flags(folder: &str) -> String {
     if folder != "kubernetes" {
         return "-s -w".to_owned();
     }
+
     // The linker sets the version of Kubernetes. Version skew checks and `kubectl version` need it.
     let version = versions::KUBERNETES;
     let mut numbers = version.split('.');
-    let (major, minor) = (numbers.next().unwrap_or("1"), numbers.next().unwrap_or("0"));
+    let major = numbers.next().unwrap_or("1");
+    let minor = numbers.next().unwrap_or("0");
     let base = "-X k8s.io/component-base/version";
     format!(
         "-s -w {base}.gitVersion=v{version} {base}.gitMajor={major} {base}.gitMinor={minor} \
@@ -286,7 +292,7 @@ fn source(folder: &str) -> PathBuf {
 }
 
 /// The Go version in `go/programs/go.mod`, which Prometheus requires.
-const OLDEST: [u32; 3] = [1, 26, 7];
+const MIN_GO_VERSION: [u32; 3] = [1, 26, 7];
 
 fn require_go() -> Result<()> {
     let answer = exec::output(
@@ -297,13 +303,15 @@ fn require_go() -> Result<()> {
     );
     let version = answer.context("the local cluster is compiled from Go modules: install Go 1.26.7 or later")?;
     let version = version.trim();
-    let numbers = version
+
+    let numbers: Vec<u32> = version
         .trim_start_matches("go")
         .split('.')
-        .map_while(|number| number.parse::<u32>().ok());
-    let numbers: Vec<u32> = numbers.collect();
+        .map_while(|number| number.parse().ok())
+        .collect();
+
     // The version of a release candidate, such as 1.27rc1, has only one number here and is accepted.
-    if numbers.len() > 1 && numbers.as_slice() < OLDEST.as_slice() {
+    if numbers.len() > 1 && numbers.as_slice() < MIN_GO_VERSION.as_slice() {
         bail!("Go 1.26.7 or later is needed to compile the local cluster, found {version}");
     }
     Ok(())

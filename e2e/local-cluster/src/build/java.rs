@@ -12,10 +12,12 @@ use crate::{digest, exec};
 /// Compiles the Java files in `sources` against the client library of Kafka, and packs them into `jar`.
 pub fn jar(sources: &Path, jar: &Path) -> Result<()> {
     packages::for_images()?;
+
     let work = tempfile::tempdir()?;
     let libraries = work.path().join("libs");
     let release = versions::kafka(DEFAULT_KAFKA).context("the default release is known")?;
     kafka::libraries(release, &libraries).context("fetch the libraries of Kafka")?;
+
     // The other jars refer to missing classes, and javac would warn about them.
     let clients = [libraries.join(format!("kafka-clients-{DEFAULT_KAFKA}.jar"))];
     jar_against(sources, &clients, jar)
@@ -28,11 +30,13 @@ pub fn jar_against(sources: &Path, libraries: &[PathBuf], jar: &Path) -> Result<
     let files = digest::files(sources)?;
     let files = files.iter().filter(|path| path.extension() == Some("java".as_ref()));
     let home = jdk::home()?;
+
     let mut compile = Command::new(home.join("bin/javac"));
     compile.args(["--release", "17", "-Xlint:all", "-Werror", "-cp"]);
     compile.arg(std::env::join_paths(libraries)?);
     compile.arg("-d").arg(&classes).args(files);
     exec::quietly(&mut compile).context("compile Java")?;
+
     remove(jar)?;
     let mut pack = Command::new(home.join("bin/jar"));
     pack.arg("--create")

@@ -16,12 +16,13 @@ pub fn home() -> Result<PathBuf> {
         .context("no JDK of version 17 or later in JAVA_HOME or /usr/lib/jvm")
 }
 
-/// The JDK for the Kafka image: the version of `apache/kafka`, from this computer or from conda-forge. Without both, the
-/// newest one.
+/// The JDK for the Kafka image: the version of `apache/kafka`, from this computer or from conda-forge. Without both,
+/// the newest one.
 pub fn of_image() -> Result<PathBuf> {
     if let Some((_, home)) = installed().into_iter().filter(|(version, _)| *version == JAVA).max() {
         return Ok(home);
     }
+
     let downloaded = cached(&format!("jdk-{JAVA}"), |entry| {
         let unpacked = entry.with_extension("unpacked");
         // Its dependencies are for desktops.
@@ -29,6 +30,7 @@ pub fn of_image() -> Result<PathBuf> {
         fs::rename(prefix.join("lib/jvm"), entry)?;
         remove(&unpacked)
     });
+
     downloaded.or_else(|error| {
         println!("the Kafka image gets another Java than apache/kafka; install JDK {JAVA} or micromamba: {error:#}");
         home()

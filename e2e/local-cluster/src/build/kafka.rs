@@ -40,7 +40,7 @@ jdk.xml.dom,jdk.zipfs";
 
 /// Contents of `images/kafka/image.json`.
 #[derive(Deserialize)]
-struct Look {
+struct ImageDescription {
     config: Value,
     owners: BTreeMap<String, u64>,
     /// File modes as octal text.
@@ -54,9 +54,10 @@ pub fn image_name(version: &str) -> String {
 
 /// Whether the image is already built.
 pub fn is_cached(kafka: Kafka) -> bool {
-    entry(kafka)
-        .and_then(|entry| Ok(paths::built()?.join(entry).exists()))
-        .unwrap_or(false)
+    let Ok(entry) = entry(kafka) else {
+        return false;
+    };
+    paths::built().is_ok_and(|built| built.join(entry).exists())
 }
 
 /// Builds the image of a Kafka release, and returns its docker archive.
@@ -90,21 +91,24 @@ fn assemble(kafka: Kafka, work: &Path, archive: &Path) -> Result<()> {
     java_layer(&layer("java")).context("Java layer")?;
     kafka_layer(kafka, &layer("kafka")).context("Kafka layer")?;
     let mut layers = vec![layer("base"), layer("java"), layer("kafka")];
+
     set_times(work)?;
     archive::train(&layers, &source().join("train.sh"), &layer("archive"))?;
     layers.push(layer("archive"));
+
     let text = fs::read_to_string(source().join("image.json"))?;
-    let look: Look = serde_json::from_str(&text).context("parse images/kafka/image.json")?;
-    let modes = look
+    let description: ImageDescription = serde_json::from_str(&text).context("parse images/kafka/image.json")?;
+    let modes = description
         .modes
         .into_iter()
         .map(|(path, mode)| Ok((path, u32::from_str_radix(&mode, 8)?)));
     let image = Image {
         name: image_name(kafka.version),
-        config: look.config,
-        owners: look.owners,
+        config: description.config,
+        owners: description.owners,
         modes: modes.collect::<Result<_>>()?,
     };
+
     pack::docker_archive(&image, &layers, archive)
 }
 
@@ -114,7 +118,8 @@ fn base_layer(root: &Path) -> Result<()> {
 }
 
 fn account_files(root: &Path) -> Result<()> {
-    let users = "root:x:0:0:root:/root:/bin/sh\nappuser:x:1000:1000::/home/appuser:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n";
+    let users = "root:x:0:0:root:/root:/bin/sh\nappuser:x:1000:1000::/home/appuser:/bin/sh\n\
+                 nobody:x:65534:65534::/:/bin/false\n";
     fs::write(root.join("etc/passwd"), users)?;
     fs::write(root.join("etc/group"), "root:x:0:\nappuser:x:1000:\nnobody:x:65534:\n")?;
     fs::write(
@@ -131,6 +136,7 @@ fn java_layer(root: &Path) -> Result<()> {
     let jdk = jdk::of_image()?;
     let home = root.join("opt/java/openjdk");
     fs::create_dir_all(root.join("opt/java"))?;
+
     // Before version 21, jlink expects a number.
     let compress = if jdk::version(&jdk).is_some_and(|version| version >= 21) {
         "zip-6"
@@ -146,6 +152,7 @@ fn java_layer(root: &Path) -> Result<()> {
         "--no-man-pages",
     ]);
     exec::quietly(link.arg(format!("--compress={compress}")).arg("--output").arg(&home))?;
+
     // jlink doesn't include the JDK's default class-data archive.
     exec::quietly(Command::new(home.join("bin/java")).arg("-Xshare:dump"))?;
     for unused in [
@@ -174,6 +181,7 @@ fn kafka_layer(kafka: Kafka, root: &Path) -> Result<()> {
     ] {
         fs::create_dir_all(root.join(folder))?;
     }
+
     libraries(kafka, &home.join("libs"))?;
     for file in digest::files(&source().join("bin"))? {
         install(&file, &home.join("bin"), 0o755)?;
@@ -200,12 +208,15 @@ pub(super) fn libraries(kafka: Kafka, to: &Path) -> Result<()> {
         .arg(format!("-Dkafka.version={}", kafka.version))
         .arg(format!("-Dlog4j.version={}", kafka.log4j));
     maven.arg(format!("-Dlibs.dir={}", to.display()));
-    maven.args((kafka.version == crate::versions::MIRROR_MAKER).then_some("-Dwith.mirror.maker"));
+    if kafka.version == crate::versions::MIRROR_MAKER {
+        maven.arg("-Dwith.mirror.maker");
+    }
     if !kafka.shell {
         maven.arg("-Dwithout.shell");
     }
     // Two Maven processes must not write to the same local repository.
     let _lock = super::lock("maven")?;
+
     exec::quietly(maven.arg("prepare-package"))
 }
 
@@ -234,16 +245,13 @@ fn launchers(version: &str, folder: &Path) -> Result<()> {
     let list = fs::read_to_string(source().join("tools.tsv")).context("read images/kafka/tools.tsv")?;
     for line in list.lines() {
         let mut fields = line.split('\t');
-        let (name, class) = (fields.next().unwrap_or_default(), fields.next().unwrap_or_default());
+        let name = fields.next().unwrap_or_default();
+        let class = fields.next().unwrap_or_default();
+        let heap = fields.next().unwrap_or_default();
+        let service = fields.next().unwrap_or_default();
+
         let path = folder.join(name);
-        fs::write(
-            &path,
-            launcher(
-                class_in(version, class),
-                fields.next().unwrap_or_default(),
-                fields.next().unwrap_or_default(),
-            ),
-        )?;
+        fs::write(&path, launcher(class_in(version, class), heap, service))?;
         fs::set_permissions(&path, fs::Permissions::from_mode(0o755))?;
     }
     Ok(())
@@ -260,6 +268,7 @@ fn launcher(class: &str, heap: &str, service: &str) -> String {
     } else {
         format!("-name {service} ")
     };
+
     format!("#!/bin/sh\n{heap}exec \"$(dirname \"$0\")/kafka-run-class.sh\" {service}{class} \"$@\"\n")
 }
 
@@ -295,9 +304,9 @@ mod tests {
     #[test]
     fn the_image_description_is_complete() {
         let text = fs::read_to_string(source().join("image.json")).unwrap();
-        let look: Look = serde_json::from_str(&text).unwrap();
-        assert_eq!(look.config["User"], "appuser");
-        assert_eq!(look.owners["/opt/kafka"], 1000);
-        assert_eq!(u32::from_str_radix(&look.modes["/tmp"], 8).unwrap(), 0o1777);
+        let description: ImageDescription = serde_json::from_str(&text).unwrap();
+        assert_eq!(description.config["User"], "appuser");
+        assert_eq!(description.owners["/opt/kafka"], 1000);
+        assert_eq!(u32::from_str_radix(&description.modes["/tmp"], 8).unwrap(), 0o1777);
     }
 }

@@ -39,18 +39,22 @@ impl Variant {
         let source = paths::repository().join("e2e").join(self.folder);
         let kafka = kafka::image(versions::kafka(DEFAULT_KAFKA).context("the default release is known")?)?;
         let key = digest::key(&source, &[&kafka.to_string_lossy(), self.start.unwrap_or_default()])?;
+
         cached(&format!("image-{}-{key}.tar", self.folder), |archive| {
             let layer = archive.with_extension("layer");
             remove(&layer)?;
+
             let jar = layer.join(self.jar);
             fs::create_dir_all(jar.parent().unwrap_or(&layer))?;
             java::jar(&source, &jar)?;
+
             if let Some(start) = self.start {
                 let script = layer.join("opt/kafka/bin/kafka-server-start.sh");
                 fs::create_dir_all(layer.join("opt/kafka/bin"))?;
                 fs::write(&script, start)?;
                 fs::set_permissions(&script, fs::Permissions::from_mode(0o755))?;
             }
+
             pack::on_top_of(&kafka, self.image, &layer, archive)?;
             remove(&layer)
         })

@@ -47,6 +47,7 @@ pub fn program() -> Result<Program> {
     let jar = cached(&format!("mirror-tests-{key}.jar"), |jar| {
         java::jar_against(&source(), &imported(&current)?, jar)
     })?;
+
     Ok(Program {
         class_path: format!("{}:{}/*", jar.display(), current.display()),
         libraries,
@@ -67,8 +68,10 @@ fn libraries() -> Result<PathBuf> {
     let recipe = digest::file(&source().join("pom.xml"))?;
     cached(&format!("mirror-libraries-{versions}-{recipe:.12}"), |entry| {
         packages::for_maven()?;
-        SETS.iter()
-            .try_for_each(|(folder, artefact, version)| download(artefact, version, &entry.join(folder)))
+        for (folder, artefact, version) in SETS {
+            download(artefact, version, &entry.join(folder))?;
+        }
+        Ok(())
     })
 }
 
@@ -81,6 +84,8 @@ fn download(artefact: &str, version: &str, to: &Path) -> Result<()> {
         format!("-Dkafka.version={version}"),
         format!("-Dlibs.dir={}", to.display()),
     ]);
+
+    // Two Maven processes must not write to the same local repository.
     let _lock = super::lock("maven")?;
     exec::quietly(maven.arg("prepare-package")).with_context(|| format!("download {artefact} {version}"))
 }

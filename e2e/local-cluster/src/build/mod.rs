@@ -51,6 +51,7 @@ pub fn all(kafka: &[Kafka]) -> Result<Artefacts> {
     if kafka.iter().any(|kafka| !kafka::is_cached(*kafka)) {
         packages::for_images()?;
     }
+
     let (programs, kafka_images) = thread::scope(|scope| {
         let images = scope.spawn(|| {
             kafka
@@ -59,13 +60,12 @@ pub fn all(kafka: &[Kafka]) -> Result<Artefacts> {
                 .collect::<Result<Vec<_>>>()
         });
         let programs = go::all();
-        (
-            programs,
-            images
-                .join()
-                .unwrap_or_else(|_| Err(anyhow!("building the Kafka image crashed"))),
-        )
+        let images = images
+            .join()
+            .unwrap_or_else(|_| Err(anyhow!("building the Kafka image crashed")));
+        (programs, images)
     });
+
     let programs = programs?;
     let mut archives = vec![system::pause()?];
     archives.extend(kafka_images?);

@@ -9,11 +9,10 @@ use std::process::Command;
 /// Returns the folder that contains `node_modules`.
 pub fn install(name: &str, versions: &[&str]) -> Result<PathBuf> {
     packages::for_npm()?;
-    cached(
-        &format!("{name}-{:.12}", digest::hex(versions.concat().as_bytes())),
-        |to| {
-            let flags = ["install", "--ignore-scripts", "--no-audit", "--prefix"];
-            exec::quietly(Command::new("npm").args(flags).arg(to).args(versions))
-        },
-    )
+
+    let entry = format!("{name}-{:.12}", digest::hex(versions.concat().as_bytes()));
+    cached(&entry, |to| {
+        let flags = ["install", "--ignore-scripts", "--no-audit", "--prefix"];
+        exec::quietly(Command::new("npm").args(flags).arg(to).args(versions))
+    })
 }

@@ -18,19 +18,23 @@ pub fn archive(image: &Image, layers: &[PathBuf], to: &Path) -> Result<String> {
     let scratch = tempfile::tempdir_in(to.parent().context("the archive has a folder")?)?;
     let packed = write_layers(image, layers, scratch.path())?;
     let config = configuration(image, packed.iter().map(|(digest, _)| digest.as_str()))?;
-    let mut described = Vec::new();
+
+    let mut descriptors = Vec::new();
     for (digest, file) in &packed {
         let size = fs::metadata(file)?.len();
-        described.push(descriptor("application/vnd.oci.image.layer.v1.tar", digest, size));
+        descriptors.push(descriptor("application/vnd.oci.image.layer.v1.tar", digest, size));
     }
+
     let manifest = serde_json::to_vec(&json!({
         "schemaVersion": 2, "mediaType": MANIFEST,
-        "config": descriptor("application/vnd.oci.image.config.v1+json", &digest::hex(&config), config.len() as u64),
-        "layers": described,
+        "config": descriptor(
+            "application/vnd.oci.image.config.v1+json", &digest::hex(&config), config.len() as u64
+        ),
+        "layers": descriptors,
     }))?;
     let name = digest::hex(&manifest);
-    let mut described_manifest = descriptor(MANIFEST, &name, manifest.len() as u64);
-    if let Some(fields) = described_manifest.as_object_mut() {
+    let mut manifest_descriptor = descriptor(MANIFEST, &name, manifest.len() as u64);
+    if let Some(fields) = manifest_descriptor.as_object_mut() {
         fields.insert(
             "platform".into(),
             json!({"architecture": architecture(), "os": "linux"}),
@@ -42,7 +46,7 @@ pub fn archive(image: &Image, layers: &[PathBuf], to: &Path) -> Result<String> {
         ("oci-layout".to_owned(), LAYOUT.to_vec()),
         (
             "index.json".to_owned(),
-            index(&[named(described_manifest, &image.name)])?,
+            index(&[named(manifest_descriptor, &image.name)])?,
         ),
         (blob(&name), manifest),
         (blob(&digest::hex(&config)), config),
@@ -101,19 +105,23 @@ pub fn combined(name: &str, archives: &[PathBuf], to: &Path) -> Result<String> {
         tar::Archive::new(File::open(archive)?)
             .unpack(&folder)
             .with_context(|| format!("read {}", archive.display()))?;
+
         let index: Value = serde_json::from_slice(&fs::read(folder.join("index.json"))?)?;
         let mut manifest = index.pointer("/manifests/0").cloned().context("an image")?;
         if let Some(fields) = manifest.as_object_mut() {
             fields.remove("annotations");
         }
+
         let platform = manifest.pointer("/platform/architecture").and_then(Value::as_str);
         let platform = platform.context("an architecture")?.to_owned();
         let other = manifests.insert(platform.clone(), manifest);
         ensure!(other.is_none(), "there are two images for {platform}");
+
         for file in digest::files(&folder.join("blobs/sha256"))? {
             blobs.insert(file.file_name().unwrap_or_default().to_owned(), file);
         }
     }
+
     let list = index(&manifests.into_values().collect::<Vec<_>>())?;
     let digest = digest::hex(&list);
     let outer = index(&[named(descriptor(INDEX, &digest, list.len() as u64), name)])?;
@@ -162,25 +170,28 @@ mod tests {
             ..Image::default()
         };
         let file = work.path().join("image.tar");
+
         let digest = archive(&image, &[layer], &file).unwrap();
         let files = contents(&file);
         let blobs: Vec<_> = files.iter().filter(|(path, _)| path.starts_with("blobs/")).collect();
         assert_eq!(blobs.len(), 3);
         assert!(blobs.iter().all(|(path, bytes)| **path == blob(&digest::hex(bytes))));
-        let at = |digest: &Value| {
+
+        let read_blob = |digest: &Value| {
             let bytes = &files[&blob(digest.as_str().unwrap().trim_start_matches("sha256:"))];
             (
                 bytes.len() as u64,
                 serde_json::from_slice::<Value>(bytes).unwrap_or_default(),
             )
         };
+
         let index: Value = serde_json::from_slice(&files["index.json"]).unwrap();
         let listed = &index["manifests"][0];
         assert_eq!(listed["digest"], digest.as_str());
         assert_eq!(listed["annotations"]["org.opencontainers.image.ref.name"], "7");
-        let (size, manifest) = at(&listed["digest"]);
+        let (size, manifest) = read_blob(&listed["digest"]);
         assert_eq!(listed["size"], size);
-        let (size, config) = at(&manifest["config"]["digest"]);
+        let (size, config) = read_blob(&manifest["config"]["digest"]);
         assert_eq!(manifest["config"]["size"], size);
         assert_eq!(config["rootfs"]["diff_ids"][0], manifest["layers"][0]["digest"]);
     }
@@ -196,7 +207,9 @@ mod tests {
             name: "docker.io/example/thing:7".to_owned(),
             ..Image::default()
         };
+
         let here = archive(&image, &[layer], &path("here.tar")).unwrap();
+
         // The same image, as a computer of another architecture would name it.
         let other = path("other");
         tar::Archive::new(File::open(path("here.tar")).unwrap())
@@ -214,10 +227,11 @@ mod tests {
         let outer: Value = serde_json::from_slice(&files["index.json"]).unwrap();
         assert_eq!(outer["manifests"][0]["digest"], digest.as_str());
         let list: Value = serde_json::from_slice(&files[&blob(digest.trim_start_matches("sha256:"))]).unwrap();
-        let platforms = [0, 1].map(|at| list["manifests"][at]["platform"]["architecture"].clone());
+        let platforms = [0, 1].map(|position| list["manifests"][position]["platform"]["architecture"].clone());
         assert_eq!(platforms, [architecture(), "other"]);
         assert_eq!(list["manifests"][0]["digest"], here.as_str());
         assert!(files.contains_key(&blob(here.trim_start_matches("sha256:"))));
+
         let twice = [path("here.tar"), path("here.tar")];
         assert!(combined("x:1", &twice, &path("twice.tar")).is_err());
     }

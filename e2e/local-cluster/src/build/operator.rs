@@ -84,9 +84,9 @@ pub fn binary_for_release() -> Result<PathBuf> {
     Ok(binary)
 }
 
-/// Starts a cluster with `start`, and builds the operator image at the same time if it has a `purpose`. On a new machine
-/// both take minutes, and the cluster's images spend much of theirs on downloads. If both fail, the cluster's error is
-/// returned.
+/// Starts a cluster with `start`, and builds the operator image at the same time if it has a `purpose`. On a new
+/// machine both take minutes, and the cluster's images spend much of theirs on downloads. If both fail, the cluster's
+/// error is returned.
 pub fn image_beside(purpose: Option<Purpose>, start: impl FnOnce() -> Result<()>) -> Result<Option<PathBuf>> {
     thread::scope(|scope| {
         let building = purpose.map(|purpose| scope.spawn(move || image_for(purpose)));
@@ -96,6 +96,7 @@ pub fn image_beside(purpose: Option<Purpose>, start: impl FnOnce() -> Result<()>
                 .join()
                 .unwrap_or_else(|_| bail!("building the operator image crashed"))
         });
+
         started?;
         built.transpose()
     })
@@ -135,6 +136,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.current_dir(source);
+
     // A static binary also runs inside the Kafka image, whatever libc that has.
     let mut flags = vec!["-C target-feature=+crt-static".to_owned()];
     let dockerfile = fs::read_to_string(source.join(DOCKERFILE))
@@ -143,7 +145,8 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
         Purpose::Measurement | Purpose::Suites => {
             // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.
             cargo.env("CARGO_PROFILE_RELEASE_LTO", "off");
-            // A released version is compiled once. The other setting also keeps its files apart from those of the checkout.
+            // A released version is compiled once. The other setting also keeps its files apart from those of the
+            // checkout.
             let is_checkout = source == paths::repository();
             cargo.env("CARGO_PROFILE_RELEASE_INCREMENTAL", is_checkout.to_string());
             if purpose == Purpose::Suites {
@@ -159,6 +162,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
             profile_of(&dockerfile)
         }
     };
+
     cargo.args([
         "rustc",
         "--profile",
@@ -178,6 +182,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     }
     cargo.env("RUSTFLAGS", flags.join(" "));
     exec::run(&mut cargo).context("compile the operator")?;
+
     let binary = target.join(triple).join(profile).join("productionkafka");
     fs::copy(&binary, to).with_context(|| format!("copy {}", binary.display()))?;
     Ok(())
@@ -217,6 +222,7 @@ fn exporter() -> Result<PathBuf> {
     cached(&format!("jmx-exporter-{}.jar", versions::JMX_EXPORTER), |scratch| {
         packages::for_maven()?;
         let folder = tempfile::tempdir_in(scratch.parent().unwrap_or(Path::new("/tmp")))?;
+
         let mut maven = Command::new("mvn");
         maven
             .args([
@@ -236,8 +242,11 @@ fn exporter() -> Result<PathBuf> {
         maven
             .arg(format!("-DoutputDirectory={}", folder.path().display()))
             .current_dir(folder.path());
+
+        // Two Maven processes must not write to the same local repository.
         let _lock = super::lock("maven")?;
         exec::quietly(&mut maven)?;
+
         let jars = digest::files(folder.path())?;
         let jar = jars.first().context("Maven copied the jar")?;
         let found = digest::file(jar)?;

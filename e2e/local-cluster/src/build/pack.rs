@@ -54,6 +54,7 @@ pub fn on_top_of(below: &Path, name: &str, layer: &Path, to: &Path) -> Result<()
     let scratch = tempfile::tempdir_in(to.parent().context("the archive has a folder")?)?;
     let unpacked = scratch.path().join("below");
     tar::Archive::new(File::open(below)?).unpack(&unpacked)?;
+
     let read = |name: &str| -> Result<Value> { Ok(serde_json::from_slice(&fs::read(unpacked.join(name))?)?) };
     let manifest = read("manifest.json")?;
     let config = manifest
@@ -65,18 +66,17 @@ pub fn on_top_of(below: &Path, name: &str, layer: &Path, to: &Path) -> Result<()
         config: read(config)?.get("config").cloned().unwrap_or_default(),
         ..Image::default()
     };
+
     let layers = manifest
         .pointer("/0/Layers")
         .and_then(Value::as_array)
         .into_iter()
         .flatten();
-    let known = |file: &str| {
-        (
-            file.split('/').next().unwrap_or_default().to_owned(),
-            unpacked.join(file),
-        )
+    let digest_and_path = |file: &str| {
+        let digest = file.split('/').next().unwrap_or_default().to_owned();
+        (digest, unpacked.join(file))
     };
-    let mut packed: Vec<_> = layers.filter_map(Value::as_str).map(known).collect();
+    let mut packed: Vec<_> = layers.filter_map(Value::as_str).map(digest_and_path).collect();
     packed.extend(write_layers(&image, &[layer.to_owned()], scratch.path())?);
     write_archive(&image, &packed, to).with_context(|| format!("write {}", to.display()))
 }
@@ -102,6 +102,7 @@ fn write_archive(image: &Image, layers: &[(String, PathBuf)], to: &Path) -> Resu
     for (name, (_, file)) in names.iter().zip(layers) {
         append(&mut archive, name, fs::metadata(file)?.len(), File::open(file)?)?;
     }
+
     let manifest = serde_json::to_vec(&manifest)?;
     append(
         &mut archive,
@@ -138,10 +139,12 @@ fn write_layer(image: &Image, folder: &Path, to: &Path) -> Result<String> {
         inner: BufWriter::new(File::create(to)?),
         hasher: Sha256::new(),
     });
+
     for path in entries(folder)? {
         let relative = path.strip_prefix(folder)?;
         append_entry(&mut layer, image, &path, relative)?;
     }
+
     let mut written = layer.into_inner()?;
     written.flush()?;
     Ok(crate::digest::lower_hex(&written.hasher.finalize()))
@@ -154,21 +157,24 @@ fn append_entry(layer: &mut Builder<impl Write>, image: &Image, path: &Path, rel
         header.set_uid(image.owner(&inside));
         header.set_gid(image.owner(&inside));
     };
+
     if metadata.is_symlink() {
         let mut header = plain_header(EntryType::Symlink, 0o777);
         set_owner(&mut header);
         layer.append_link(&mut header, relative, fs::read_link(path)?)?;
         return Ok(());
     }
+
     let executable = metadata.is_dir() || metadata.permissions().mode() & 0o111 != 0;
-    let usual = if executable { 0o755 } else { 0o644 };
-    let mode = image.modes.get(&inside).copied().unwrap_or(usual);
+    let default_mode = if executable { 0o755 } else { 0o644 };
+    let mode = image.modes.get(&inside).copied().unwrap_or(default_mode);
     if metadata.is_dir() {
         let mut header = plain_header(EntryType::Directory, mode);
         set_owner(&mut header);
         layer.append_data(&mut header, relative, io::empty())?;
         return Ok(());
     }
+
     let mut header = plain_header(EntryType::Regular, mode);
     set_owner(&mut header);
     header.set_size(metadata.len());
@@ -267,22 +273,28 @@ mod tests {
             docker_archive(&image(), &[layer], &archive).unwrap();
             archives.push(fs::read(archive).unwrap());
         }
+
         assert!(archives[0] == archives[1]);
     }
 
     #[test]
     fn adding_a_layer_gives_the_same_archive_as_packing_all_layers() {
         let work = tempfile::tempdir().unwrap();
-        let [lower, upper] = ["lower", "upper"].map(|name| work.path().join(name));
+        let lower = work.path().join("lower");
+        let upper = work.path().join("upper");
         tree(&lower, &["opt/kafka/a"]);
         fs::create_dir_all(upper.join("opt")).unwrap();
         fs::write(upper.join("opt/more"), "x").unwrap();
-        let [below, whole, added] = ["below.tar", "whole.tar", "added.tar"].map(|name| work.path().join(name));
+        let below = work.path().join("below.tar");
+        let whole = work.path().join("whole.tar");
+        let added = work.path().join("added.tar");
+
         let image = Image {
             config: json!({"User": "1000"}),
             name: "docker.io/example/thing:2".to_owned(),
             ..Image::default()
         };
+
         docker_archive(&image, std::slice::from_ref(&lower), &below).unwrap();
         docker_archive(&image, &[lower, upper.clone()], &whole).unwrap();
         on_top_of(&below, &image.name, &upper, &added).unwrap();
@@ -294,8 +306,10 @@ mod tests {
         let work = tempfile::tempdir().unwrap();
         let layer = work.path().join("layer");
         tree(&layer, &["opt/kafka/a", "opt/b", "opt/kafkaesque"]);
+
         let file = work.path().join("layer.tar");
         write_layer(&image(), &layer, &file).unwrap();
+
         let mut archive = tar::Archive::new(File::open(file).unwrap());
         let found: BTreeMap<String, (u64, u32, u64)> = archive
             .entries()
@@ -310,6 +324,7 @@ mod tests {
                 )
             })
             .collect();
+
         assert_eq!(found["opt/kafka/a"], (1000, 0o644, EPOCH));
         assert_eq!(found["opt/kafkaesque"], (1, 0o644, EPOCH));
         assert_eq!(found["tmp"], (0, 0o1777, EPOCH));

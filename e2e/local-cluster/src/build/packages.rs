@@ -102,6 +102,7 @@ fn present(proof: &str) -> bool {
     if proof.starts_with('/') {
         return Path::new(proof).exists();
     }
+
     let path = env::var_os("PATH").unwrap_or_default();
     env::split_paths(&path)
         .chain(["/usr/sbin", "/sbin"].map(Into::into))
@@ -116,6 +117,7 @@ fn install(packages: &[&str]) -> Result<()> {
     if !present("apt-get") {
         bail!("these programs are missing and this is not a Debian system: {names}");
     }
+
     println!("installing packages of the operating system: {names}");
     exec::quietly(&mut apt(&["update"])).context("refresh the package lists")?;
     let mut command = apt(&["install", "--yes", "--no-install-recommends"]);

@@ -55,9 +55,11 @@ pub fn image() -> Result<PathBuf> {
     let provider = go::one("oidc")?;
     let key = digest::hex(format!("{} {PACKAGES:?} 2", provider.display()).as_bytes());
     let name = format!("image-peers-{}.tar", key.get(..12).unwrap_or(&key));
+
     cached(&name, |archive| {
         println!("assembling the image of an OpenID provider, a Kerberos KDC and a Gateway's proxy");
         packages::for_images()?;
+
         let layer = archive.with_extension("layer");
         remove(&layer)?;
         debian::layer(&layer, &PACKAGES)?;
@@ -67,6 +69,7 @@ pub fn image() -> Result<PathBuf> {
             layer.join("etc/passwd"),
             "root:x:0:0::/root:/bin/sh\nappuser:x:1000:1000::/tmp:/bin/sh\n",
         )?;
+
         let image = Image {
             name: IMAGE.to_owned(),
             config: json!({"User": "1000:1000", "Env": ["PATH=/usr/sbin:/usr/bin"]}),

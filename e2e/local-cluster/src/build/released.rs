@@ -28,11 +28,13 @@ pub fn operator(commit: &str, purpose: Purpose) -> Result<Option<Released>> {
         Purpose::Measurement => format!("release-{commit}"),
         Purpose::Suites => format!("release-unoptimised-{commit}"),
     };
+
     // The archive contains the image's name.
     let name = format!("{name}-{:.8}", digest::hex(operator::REPOSITORY.as_bytes()));
     if !paths::built()?.join(&name).exists() && !is_in_history(commit)? {
         return Ok(None);
     }
+
     let entry = cached(&name, |entry| make(entry, commit, purpose))?;
     Ok(Some(Released {
         archive: entry.join("operator.tar"),
@@ -77,7 +79,9 @@ fn is_in_history(commit: &str) -> Result<bool> {
 
 fn make(entry: &Path, commit: &str, purpose: Purpose) -> Result<()> {
     println!("compiling the released operator (minutes, only the first time)");
-    let (source, layer) = (entry.join("source"), entry.join("layer"));
+
+    let source = entry.join("source");
+    let layer = entry.join("layer");
     fs::create_dir_all(&source)?;
     let archive = entry.join("source.tar");
     exec::quietly(git(&["archive", "--output"]).arg(&archive).arg(commit))?;
@@ -89,12 +93,18 @@ fn make(entry: &Path, commit: &str, purpose: Purpose) -> Result<()> {
             .arg("-C")
             .arg(&source),
     )?;
+
     operator::fill_shared(&layer, &source, purpose)?;
     let image = operator::image_named(&format!("{}:{TAG}", operator::REPOSITORY));
     docker_archive(&image, std::slice::from_ref(&layer), &entry.join("operator.tar"))?;
+
     // The charts link to files in the folders beside them.
     for folder in ["charts", "crds", "examples"] {
         fs::rename(source.join(folder), entry.join(folder)).with_context(|| format!("keep {folder} of the release"))?;
     }
-    [archive, source, layer].iter().try_for_each(|path| remove(path))
+
+    for path in [archive, source, layer] {
+        remove(&path)?;
+    }
+    Ok(())
 }

@@ -1,4 +1,5 @@
-//! Images for connectors and backups: one with PostgreSQL, an S3 server and Debezium's archive, and one with Iceberg's sink.
+//! Images for connectors and backups: one with PostgreSQL, an S3 server and Debezium's archive, and one with Iceberg's
+//! sink.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,11 +18,14 @@ pub const IMAGE: &str = "localhost/servers:1";
 pub const ICEBERG: &str = "localhost/iceberg-sink:1";
 
 pub fn image() -> Result<PathBuf> {
-    let (s3, plugins) = (go::one("versitygw")?, plugins()?);
+    let s3 = go::one("versitygw")?;
+    let plugins = plugins()?;
+
     build(IMAGE, &format!("{} {} 1", s3.display(), plugins.display()), |layer| {
         packages::for_images()?;
         let all = postgres_packages()?;
         debian::layer(layer, &all.iter().map(String::as_str).collect::<Vec<_>>())?;
+
         fs::copy(&s3, layer.join("usr/bin/versitygw"))?;
         fs::create_dir_all(layer.join("www"))?;
         fs::copy(plugins.join("debezium.tar.gz"), layer.join("www/debezium.tar.gz"))?;
@@ -46,23 +50,22 @@ pub fn azurite() -> Result<PathBuf> {
 }
 
 fn build(name: &str, recipe: &str, fill: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
-    cached(
-        &format!("image-servers-{:.12}.tar", digest::hex(recipe.as_bytes())),
-        |archive| {
-            println!("assembling {name}");
-            let layer = archive.with_extension("layer");
-            remove(&layer)?;
-            fill(&layer)?;
-            let image = Image {
-                name: name.to_owned(),
-                config: json!({"User": "1000:1000", "Env": ["PATH=/usr/bin"]}),
-                modes: BTreeMap::from([("/tmp".to_owned(), 0o1777)]),
-                ..Image::default()
-            };
-            docker_archive(&image, std::slice::from_ref(&layer), archive)?;
-            remove(&layer)
-        },
-    )
+    let entry = format!("image-servers-{:.12}.tar", digest::hex(recipe.as_bytes()));
+    cached(&entry, |archive| {
+        println!("assembling {name}");
+        let layer = archive.with_extension("layer");
+        remove(&layer)?;
+        fill(&layer)?;
+
+        let image = Image {
+            name: name.to_owned(),
+            config: json!({"User": "1000:1000", "Env": ["PATH=/usr/bin"]}),
+            modes: BTreeMap::from([("/tmp".to_owned(), 0o1777)]),
+            ..Image::default()
+        };
+        docker_archive(&image, std::slice::from_ref(&layer), archive)?;
+        remove(&layer)
+    })
 }
 
 /// The distribution's PostgreSQL with its libraries, except for the large ones that it doesn't need here.
@@ -74,6 +77,7 @@ fn postgres_packages() -> Result<Vec<String>> {
             .args(["depends", "--recurse", "postgresql"])
             .args(only_depends),
     )?;
+
     let needed = all
         .lines()
         .filter(|name| name.starts_with("lib") || name.starts_with("postgresql-"));
@@ -98,6 +102,8 @@ fn plugins() -> Result<PathBuf> {
             "-Dmaven.repo.local={}",
             paths::cache()?.join("maven").display()
         ));
+
+        // Two Maven processes must not write to the same local repository.
         let _lock = super::lock("maven")?;
         exec::quietly(maven.arg(format!("-Dlibs.dir={}", to.display())))
     })

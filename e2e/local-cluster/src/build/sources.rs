@@ -44,8 +44,8 @@ mod tests {
     fn sources_match_the_dockerignore_file() {
         let path = paths::repository().join("images/operator/Dockerfile.dockerignore");
         let text = fs::read_to_string(path).unwrap();
-        let let_in: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix('!')).collect();
-        assert_eq!(let_in, SOURCES);
+        let included: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix('!')).collect();
+        assert_eq!(included, SOURCES);
     }
 
     #[test]

@@ -22,12 +22,14 @@ pub fn unpacked(archives: &[PathBuf]) -> Result<PathBuf> {
         .iter()
         .map(|archive| archive.file_name().unwrap_or_default().to_string_lossy().into_owned());
     let key = digest::hex(names.chain([version]).collect::<Vec<_>>().join("\n").as_bytes());
+
     cached(&format!("store-{}", key.get(..12).unwrap_or(&key)), |root| {
         println!("unpacking the images for the nodes");
         let state = root.with_extension("state");
         remove(&state)?;
         fs::create_dir_all(root)?;
         fs::create_dir_all(&state)?;
+
         let imported = import(root, &state, archives);
         remove(&state)?;
         imported
@@ -39,11 +41,12 @@ pub fn unpacked(archives: &[PathBuf]) -> Result<PathBuf> {
 pub fn link(store: &Path, root: &Path) -> Result<()> {
     fs::create_dir_all(root).with_context(|| format!("create {}", root.display()))?;
     exec::quietly(Command::new("cp").arg("-al").arg(store.join(".")).arg(root))?;
+
     for plugin in fs::read_dir(store)?.flatten().filter(|entry| entry.path().is_dir()) {
-        for file in fs::read_dir(plugin.path())?
+        let databases = fs::read_dir(plugin.path())?
             .flatten()
-            .filter(|entry| entry.path().extension() == Some("db".as_ref()))
-        {
+            .filter(|entry| entry.path().extension() == Some("db".as_ref()));
+        for file in databases {
             let to = root.join(plugin.file_name()).join(file.file_name());
             remove(&to)?;
             fs::copy(file.path(), &to).with_context(|| format!("copy {}", file.path().display()))?;
@@ -71,6 +74,7 @@ fn import(root: &Path, state: &Path, archives: &[PathBuf]) -> Result<()> {
         }
         sleep(Duration::from_millis(50));
     }
+
     for archive in archives {
         let mut import = daemon.ctr();
         import
@@ -78,6 +82,7 @@ fn import(root: &Path, state: &Path, archives: &[PathBuf]) -> Result<()> {
             .arg(format!("--snapshotter={}", snapshotter(root)));
         exec::quietly(import.arg(archive)).with_context(|| format!("import {}", archive.display()))?;
     }
+
     daemon.stop()
 }
 
@@ -99,6 +104,7 @@ impl Daemon {
         );
         let path = state.join("config.toml");
         fs::write(&path, config)?;
+
         let log = fs::File::create(state.join("log"))?;
         let mut command = Command::new("setpriv");
         command

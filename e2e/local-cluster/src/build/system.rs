@@ -21,6 +21,7 @@ pub fn pause_image() -> String {
 pub fn pause() -> Result<PathBuf> {
     cached(&format!("image-pause-{}.tar", versions::PAUSE), |archive| {
         packages::for_images()?;
+
         let mut list = go::command(&Programs::kubernetes_module());
         list.args(["mod", "download", "-json", "k8s.io/kubernetes"]);
         let answer: Value =
@@ -29,12 +30,14 @@ pub fn pause() -> Result<PathBuf> {
             .get("Dir")
             .and_then(Value::as_str)
             .context("find the Kubernetes module")?;
+
         let layer = archive.with_extension("layer");
         remove(&layer)?;
         fs::create_dir_all(&layer)?;
         let mut compiler = Command::new("cc");
         compiler.args(["-O2", "-static", "-o"]).arg(layer.join("pause"));
         exec::quietly(compiler.arg(format!("{module}/build/pause/linux/pause.c")))?;
+
         let config = json!({"Entrypoint": ["/pause"], "User": "65535:65535"});
         let image = Image {
             name: pause_image(),

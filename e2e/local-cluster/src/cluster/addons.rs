@@ -14,7 +14,8 @@ pub fn manifest(spec: &Spec) -> String {
 /// Configuration of `CoreDNS`. It has no upstream server, because nothing outside of the cluster is reachable. The
 /// TTL is short so that clients soon see a pod's new address.
 pub fn corefile(spec: &Spec) -> String {
-    let (kubeconfig, control) = (spec.kubeconfig("dns"), spec.addresses().control);
+    let kubeconfig = spec.kubeconfig("dns");
+    let control = spec.addresses().control;
     format!(
         ".:53 {{
   bind {control}

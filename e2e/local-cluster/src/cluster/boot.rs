@@ -18,12 +18,13 @@ use super::{addons, cloud_provider, control_plane, kubeconfig, network, node, pk
 use crate::{exec, paths};
 
 /// Time limit of each step of the start.
-const PATIENCE: Duration = Duration::from_mins(2);
+const STEP_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Replaces this process by `unshare`, the cluster's outermost process. Its identity is written first, so that
 /// `down` finds it even if the start fails.
 pub fn launch(name: &str) -> Result<()> {
     State::of_this_process()?.write(&paths::cluster(name)?)?;
+
     let program = std::env::current_exe().context("find this program")?;
     let mut unshare = Command::new("unshare");
     unshare.args([
@@ -48,6 +49,7 @@ pub fn init(name: &str) -> Result<()> {
         .spawn()
         .context("start the boot process")?;
     let boot = i32::try_from(boot.id())?;
+
     loop {
         match waitpid(None, None) {
             Ok(WaitStatus::Exited(pid, 0)) if pid.as_raw() == boot => {}
@@ -66,28 +68,33 @@ pub fn boot(name: &str) -> Result<()> {
     let started = Instant::now();
     let say = |text: &str| println!("{:6.1}s {text}", started.elapsed().as_secs_f64());
     let spec = Spec::read(name)?;
+
     network::prepare(&spec)?;
     pki::write(&spec)?;
     kubeconfig::write(&spec)?;
     volumes::prepare(&spec)?;
     control_plane::start(&spec)?;
     say("networks, certificates and control plane started");
+
     let nodes = spec.node_list();
     thread::scope(|scope| {
         let starting: Vec<_> = nodes
             .iter()
             .map(|node| scope.spawn(|| start_node(&spec, node)))
             .collect();
+
         wait("the API server answers", || api_server_answers(&spec))?;
         say("API server ready");
         exec::output_with_input(kubectl(&spec)?.args(["apply", "-f", "-"]), &addons::manifest(&spec))?;
         control_plane::start_clients(&spec)?;
+
         let crashed = || Err(anyhow!("starting a node crashed"));
         starting
             .into_iter()
             .try_for_each(|node| node.join().unwrap_or_else(|_| crashed()))
     })?;
     say("nodes started");
+
     let mut kubelets = Kubelets::of(&spec);
     let ready = wait("every node is Ready and DNS answers", || {
         kubelets.revive().and_then(|()| nodes_and_dns(&spec))
@@ -97,9 +104,13 @@ pub fn boot(name: &str) -> Result<()> {
         kubelets.explain();
     }
     ready?;
-    for node in nodes.iter().filter(|_| spec.network.external_addresses) {
-        cloud_provider::initialise(&spec, node)?;
+
+    if spec.network.external_addresses {
+        for node in &nodes {
+            cloud_provider::initialise(&spec, node)?;
+        }
     }
+
     say("nodes Ready, cluster DNS serves");
     fs::write(spec.ready_mark(), "").context("mark the cluster as ready")
 }
@@ -119,14 +130,17 @@ fn nodes_and_dns(spec: &Spec) -> Result<()> {
     if spec.nodes == 0 {
         return Ok(());
     }
+
     let template = "jsonpath={range .items[*]}{.status.conditions[?(@.type==\"Ready\")].status}{\" \"}{end}";
     let ready = exec::output(kubectl(spec)?.args(["get", "nodes", "-o", template]))?;
     let count = ready.split_whitespace().filter(|status| *status == "True").count();
     if count < usize::from(spec.nodes) {
         bail!("{count} of {} nodes are Ready", spec.nodes);
     }
+
     // Pods are rejected until their namespace has a default service account.
     exec::quietly(kubectl(spec)?.args(["get", "serviceaccount", "default"]))?;
+
     // Connects over TCP instead of sending a query: a lost UDP packet would cost the resolver's timeout of several
     // seconds.
     let dns = SocketAddr::new(spec.addresses().dns.parse()?, 53);
@@ -144,10 +158,10 @@ fn show(spec: &Spec) {
 }
 
 fn wait(what: &str, mut check: impl FnMut() -> Result<()>) -> Result<()> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + STEP_TIMEOUT;
     while let Err(error) = check() {
         if Instant::now() > deadline {
-            return Err(error.context(format!("waited {} s until {what}", PATIENCE.as_secs())));
+            return Err(error.context(format!("waited {} s until {what}", STEP_TIMEOUT.as_secs())));
         }
         sleep(Duration::from_millis(200));
     }

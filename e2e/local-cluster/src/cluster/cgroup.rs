@@ -38,6 +38,7 @@ pub fn create(cluster: &str, node: &Node) -> Result<()> {
 
 fn make(parent: &Path, group: &Path) -> Result<()> {
     fs::create_dir_all(group).with_context(|| format!("create {}", group.display()))?;
+
     if is_unified() {
         let available = fs::read_to_string(parent.join("cgroup.controllers")).unwrap_or_default();
         let enable: Vec<String> = available
@@ -47,6 +48,7 @@ fn make(parent: &Path, group: &Path) -> Result<()> {
         let path = parent.join("cgroup.subtree_control");
         return fs::write(&path, enable.join(" ")).with_context(|| format!("write {}", path.display()));
     }
+
     // A new cpuset has neither CPUs nor memory nodes, and can't hold processes until it gets them from its parent.
     for file in ["cpuset.cpus", "cpuset.mems"] {
         if let Ok(value) = fs::read_to_string(parent.join(file)) {

@@ -12,6 +12,7 @@ pub fn initialise(spec: &Spec, node: &Node) -> Result<()> {
     // Reserved for documentation (RFC 5737).
     let external = format!("203.0.113.{}", node.number);
     ip(&format!("-n {} addr add {external}/32 dev eth0", node.name))?;
+
     let internal = spec
         .families()
         .iter()
@@ -29,6 +30,7 @@ pub fn initialise(spec: &Spec, node: &Node) -> Result<()> {
         "-p",
         &status,
     ]))?;
+
     exec::quietly(kubectl(spec)?.args([
         "taint",
         "node",

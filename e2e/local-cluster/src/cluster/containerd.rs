@@ -30,12 +30,14 @@ pub fn start(spec: &Spec, node: &Node) -> Result<()> {
     write_network(node)?;
     let config = folder.join("config.toml");
     fs::write(&config, configuration(node, store::snapshotter(&folder)))?;
+
     let mut command = network::on(node, Path::new("containerd"));
     daemon::start(
         spec,
         &format!("containerd-{}", node.number),
         command.arg("--config").arg(config),
     )?;
+
     let deadline = Instant::now() + Duration::from_secs(30);
     while !exec::succeeds(ctr(node).arg("version")) {
         if Instant::now() > deadline {
@@ -64,6 +66,7 @@ pub fn load(name: &str, archive: &Path) -> Result<()> {
     if !enter::is_up(name)? {
         bail!("cluster {name} is not up");
     }
+
     let archive = archive
         .canonicalize()
         .with_context(|| format!("find {}", archive.display()))?;
@@ -81,8 +84,11 @@ fn ctr(node: &Node) -> Command {
 }
 
 fn configuration(node: &Node, snapshotter: &str) -> String {
-    let (folder, pause) = (folder(node), system::pause_image());
-    let (folder, base) = (folder.display(), node.folder.display());
+    let folder = folder(node);
+    let folder = folder.display();
+    let base = node.folder.display();
+    let pause = system::pause_image();
+
     // Lowering a process's oom_score_adj needs CAP_SYS_RESOURCE, which this program may not have inside a container.
     format!(
         r#"version = 2

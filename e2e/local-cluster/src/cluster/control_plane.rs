@@ -23,11 +23,13 @@ const CLIENT_LIMITS: [&str; 2] = ["--kube-api-qps=200", "--kube-api-burst=400"];
 pub fn start(spec: &Spec) -> Result<()> {
     let policy = spec.folder.join("audit-policy.yaml");
     fs::write(&policy, AUDIT_POLICY).with_context(|| format!("write {}", policy.display()))?;
+
     etcd(spec)?;
     api_server(spec)?;
     if spec.nodes == 0 {
         return Ok(());
     }
+
     let mut scheduler = Command::new(spec.program("kube-scheduler")?);
     scheduler
         .arg(kubeconfig(spec, "scheduler"))
@@ -41,16 +43,20 @@ pub fn start_clients(spec: &Spec) -> Result<()> {
     if spec.nodes == 0 {
         return Ok(());
     }
+
     controller_manager(spec)?;
+
     let mut proxy = Command::new(spec.program("kube-proxy")?);
     // Commands in the control network reach Services and cluster DNS through this kube-proxy. It waits 30 s for the
     // node in its configuration, so it gets the name of an existing node.
     proxy.arg(kubeconfig(spec, "proxy")).args(proxy_flags(spec, "node-1"));
     daemon::start(spec, "proxy-control", &mut proxy)?;
+
     let corefile = spec.folder.join("Corefile");
     fs::write(&corefile, addons::corefile(spec)).with_context(|| format!("write {}", corefile.display()))?;
     let mut dns = Command::new(spec.program("coredns")?);
     daemon::start(spec, "dns", dns.arg("-conf").arg(corefile))?;
+
     let mut provisioner = Command::new(spec.program("provisioner")?);
     provisioner
         .arg(kubeconfig(spec, "provisioner"))
@@ -88,6 +94,7 @@ fn api_server(spec: &Spec) -> Result<()> {
     let folder = spec.certificates();
     let file = |name: &str| folder.join(name).display().to_string();
     let (certificate, key) = pki::files(spec, "apiserver");
+
     let mut server = Command::new(spec.program("kube-apiserver")?);
     server.args([
         "--etcd-servers=http://127.0.0.1:2379",
@@ -101,6 +108,7 @@ fn api_server(spec: &Spec) -> Result<()> {
     ]);
     server.args(["--kubelet-preferred-address-types=InternalIP"]);
     server.arg(format!("--advertise-address={}", spec.addresses().control));
+
     server.arg(format!("--tls-cert-file={}", certificate.display()));
     server.arg(format!("--tls-private-key-file={}", key.display()));
     server.arg(format!("--client-ca-file={}", file("ca.crt")));
@@ -110,6 +118,7 @@ fn api_server(spec: &Spec) -> Result<()> {
         file("apiserver-kubelet.crt")
     ));
     server.arg(format!("--kubelet-client-key={}", file("apiserver-kubelet.key")));
+
     server.arg(format!("--service-account-key-file={}", file("service-accounts.pub")));
     server.arg(format!(
         "--service-account-signing-key-file={}",
@@ -118,10 +127,12 @@ fn api_server(spec: &Spec) -> Result<()> {
     server.arg(format!(
         "--service-account-issuer=https://kubernetes.default.svc.{DOMAIN}"
     ));
+
     server.arg(format!(
         "--service-cluster-ip-range={}",
         spec.per_family(|family| family.services.to_owned())
     ));
+
     server.arg(format!(
         "--audit-policy-file={}",
         spec.folder.join("audit-policy.yaml").display()
@@ -129,6 +140,7 @@ fn api_server(spec: &Spec) -> Result<()> {
     server.arg(format!("--audit-log-path={}", spec.audit_log().display()));
     // In megabytes. The log is never rotated, because suites read all of it.
     server.arg("--audit-log-maxsize=100000");
+
     daemon::start(spec, "apiserver", &mut server)
 }
 

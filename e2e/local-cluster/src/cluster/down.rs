@@ -35,6 +35,7 @@ pub fn clean(name: &str) -> Result<()> {
 fn end(state: &State) -> Result<()> {
     let inner = state.inner();
     kill(Pid::from_raw(state.pid), Signal::SIGKILL).with_context(|| format!("kill process {}", state.pid))?;
+
     let deadline = Instant::now() + Duration::from_secs(30);
     while state.is_alive() || inner.is_some_and(super::state::Inner::exists) {
         if Instant::now() > deadline {

@@ -23,9 +23,11 @@ pub fn command(name: &str, words: &[String]) -> Result<Command> {
     if !is_up(name)? {
         bail!("cluster {name} is not up: start it with `cargo e2e --name {name} up`");
     }
+
     let spec = Spec::read(name)?;
     let state = State::read(&spec.folder).context("read the cluster's state")?;
     let inner = state.inner().context("find the cluster's first process")?;
+
     let mut command = Command::new("nsenter");
     command
         .arg(format!("--target={}", inner.pid))

@@ -39,6 +39,7 @@ pub fn write(spec: &Spec) -> Result<()> {
             "users": [{"name": identity.file, "user": {"client-certificate": certificate, "client-key": key}}],
             "contexts": [{"name": "local", "context": {"cluster": "local", "user": identity.file}}],
         });
+
         let path = spec.kubeconfig(&identity.file);
         fs::write(&path, serde_json::to_vec_pretty(&config)?).with_context(|| format!("write {}", path.display()))?;
     }

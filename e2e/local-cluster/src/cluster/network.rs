@@ -18,6 +18,7 @@ const RESOLVER: &str = "/etc/resolv.conf";
 pub fn prepare(spec: &Spec) -> Result<()> {
     private_mounts(spec)?;
     forward(spec, None)?;
+
     for link in [
         "link set lo up",
         "link add lan type bridge mcast_snooping 0",
@@ -25,12 +26,17 @@ pub fn prepare(spec: &Spec) -> Result<()> {
     ] {
         ip(link)?;
     }
+
     for family in spec.families() {
         ip(&format!("addr add {}/{} dev lan", family.control, family.prefix))?;
         // The API server finds its own address through the default route.
         ip(&format!("{} route add default dev lan", family.option))?;
     }
-    spec.node_list().iter().try_for_each(|node| attach(spec, node))
+
+    for node in spec.node_list() {
+        attach(spec, &node)?;
+    }
+    Ok(())
 }
 
 /// A command in the network of `node`. It doesn't use `ip netns exec`, because that remounts /sys and hides the
@@ -42,13 +48,17 @@ pub fn on(node: &Node, program: &Path) -> Command {
 }
 
 fn attach(spec: &Spec, node: &Node) -> Result<()> {
-    let (name, link) = (&node.name, format!("lan{}", node.number));
+    let name = &node.name;
+    let link = format!("lan{}", node.number);
+
     ip(&format!("netns add {name}"))?;
     forward(spec, Some(node))?;
+
     ip(&format!("link add {link} type veth peer name eth0 netns {name}"))?;
     ip(&format!("link set {link} master lan up"))?;
     ip(&format!("-n {name} link set lo up"))?;
     ip(&format!("-n {name} link set eth0 up"))?;
+
     for family in spec.families() {
         let to_pods = |number| format!("route add {} via {}", family.pods_of_node(number), family.node(number));
         ip(&format!(
@@ -69,16 +79,20 @@ fn attach(spec: &Spec, node: &Node) -> Result<()> {
 /// clusters don't share any.
 fn private_mounts(spec: &Spec) -> Result<()> {
     mount(&["--make-rprivate", "/"])?;
-    let of_system = fs::canonicalize(RESOLVER).with_context(|| format!("find {RESOLVER}"))?;
+    let system_resolver = fs::canonicalize(RESOLVER).with_context(|| format!("find {RESOLVER}"))?;
     for folder in ["/run", "/var/log", "/var/lib/cni"] {
         fs::create_dir_all(folder).with_context(|| format!("create {folder}"))?;
         mount(&["-t", "tmpfs", "tmpfs", folder])?;
     }
+
     // With systemd-resolved, as on Ubuntu, it is a link into /run, whose content is hidden now.
-    if !of_system.exists() {
-        of_system.parent().map(fs::create_dir_all).transpose()?;
-        fs::write(&of_system, "")?;
+    if !system_resolver.exists() {
+        if let Some(parent) = system_resolver.parent() {
+            fs::create_dir_all(parent)?;
+        }
+        fs::write(&system_resolver, "")?;
     }
+
     let resolver = spec.folder.join("resolv.conf");
     let text = format!(
         "nameserver {}\nsearch svc.{DOMAIN} {DOMAIN}\noptions ndots:5\n",
@@ -93,7 +107,10 @@ fn mount(arguments: &[&str]) -> Result<()> {
 }
 
 fn forward(spec: &Spec, node: Option<&Node>) -> Result<()> {
-    let mut command = node.map_or_else(|| Command::new("sysctl"), |node| on(node, Path::new("sysctl")));
+    let mut command = match node {
+        Some(node) => on(node, Path::new("sysctl")),
+        None => Command::new("sysctl"),
+    };
     exec::quietly(
         command
             .arg("-qw")

@@ -20,6 +20,7 @@ pub fn join(spec: &Spec, node: &Node) -> Result<()> {
         policies::enforce(spec, node)?;
     }
     start_kubelet(spec, node)?;
+
     let mut proxy = network::on(node, &spec.program("kube-proxy")?);
     proxy
         .arg(control_plane::kubeconfig(spec, "proxy"))
@@ -32,6 +33,7 @@ pub fn start_kubelet(spec: &Spec, node: &Node) -> Result<()> {
     let config = node.folder.join("kubelet.json");
     fs::write(&config, serde_json::to_vec_pretty(&kubelet_configuration(spec, node))?)
         .with_context(|| format!("write {}", config.display()))?;
+
     let root = node.folder.join("kubelet");
     let mut kubelet = network::on(node, &spec.program("kubelet")?);
     kubelet
@@ -44,11 +46,14 @@ pub fn start_kubelet(spec: &Spec, node: &Node) -> Result<()> {
         "--node-ip={}",
         spec.per_family(|family| family.node(node.number))
     ));
-    kubelet.args(spec.network.external_addresses.then_some("--cloud-provider=external"));
+    if spec.network.external_addresses {
+        kubelet.arg("--cloud-provider=external");
+    }
     kubelet.arg(format!(
         "--node-labels=topology.kubernetes.io/region=local,topology.kubernetes.io/zone={}",
         node.zone
     ));
+
     daemon::start(spec, &format!("kubelet-{}", node.number), &mut kubelet)
 }
 
@@ -104,6 +109,7 @@ mod tests {
             program_folders: vec![],
             ..Spec::default()
         };
+
         let nodes = spec.node_list();
         let rendered: Vec<Value> = nodes.iter().map(|node| kubelet_configuration(&spec, node)).collect();
         for key in [

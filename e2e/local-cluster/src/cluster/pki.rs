@@ -49,6 +49,7 @@ pub fn identities(spec: &Spec) -> Vec<Identity> {
             Some("system:masters"),
         ),
     ];
+
     let service = "kubernetes.default.svc";
     all.push(Identity {
         names: [
@@ -65,6 +66,7 @@ pub fn identities(spec: &Spec) -> Vec<Identity> {
             .into(),
         ..Identity::client("apiserver", "kube-apiserver", None)
     });
+
     all.extend(spec.node_list().into_iter().map(|node| Identity {
         names: vec![node.name.clone()],
         addresses: vec![node.address],
@@ -77,14 +79,17 @@ pub fn identities(spec: &Spec) -> Vec<Identity> {
 pub fn write(spec: &Spec) -> Result<()> {
     let folder = spec.certificates();
     fs::create_dir_all(&folder).with_context(|| format!("create {}", folder.display()))?;
+
     let authority = authority("local-cluster-ca")?;
     put(&folder.join("ca.crt"), &authority.pem())?;
+
     for identity in identities(spec) {
         let key = KeyPair::generate()?;
         let certificate = leaf(&identity)?.signed_by(&key, &authority)?;
         put(&folder.join(format!("{}.crt", identity.file)), &certificate.pem())?;
         put(&folder.join(format!("{}.key", identity.file)), &key.serialize_pem())?;
     }
+
     let tokens = KeyPair::generate()?;
     put(&folder.join("service-accounts.key"), &tokens.serialize_pem())?;
     put(&folder.join("service-accounts.pub"), &tokens.public_key_pem())
@@ -129,6 +134,7 @@ fn leaf(identity: &Identity) -> Result<CertificateParams> {
     for address in &identity.addresses {
         parameters.subject_alt_names.push(SanType::IpAddress(address.parse()?));
     }
+
     if let Some(organisation) = &identity.organisation {
         parameters
             .distinguished_name
@@ -137,6 +143,7 @@ fn leaf(identity: &Identity) -> Result<CertificateParams> {
     parameters
         .distinguished_name
         .push(DnType::CommonName, identity.common_name.as_str());
+
     parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth, ExtendedKeyUsagePurpose::ServerAuth];
     Ok(parameters)

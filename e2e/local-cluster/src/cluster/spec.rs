@@ -138,6 +138,7 @@ mod tests {
             program_folders: vec![],
             ..Spec::default()
         };
+
         let nodes = spec.node_list();
         let third = nodes.last().unwrap();
         assert_eq!(

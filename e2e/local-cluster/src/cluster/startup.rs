@@ -13,10 +13,10 @@ use super::node;
 use super::spec::{Node, Spec};
 
 /// How often a kubelet is started before the cluster's start fails.
-const STARTS: u8 = 5;
+const MAX_STARTS: u8 = 5;
 
 /// Number of lines to print from the end of each log.
-const LINES: usize = 25;
+const LOG_LINES: usize = 25;
 
 /// The kubelets, and how often each was started.
 pub struct Kubelets<'a> {
@@ -31,17 +31,19 @@ impl<'a> Kubelets<'a> {
         Self { spec, started }
     }
 
-    /// Restarts kubelets that have ended. Fails if one has ended `STARTS` times.
+    /// Restarts kubelets that have ended. Fails if one has ended `MAX_STARTS` times.
     pub fn revive(&mut self) -> Result<()> {
         for (node, starts) in &mut self.started {
             if !ended(self.spec, &program(node))? {
                 continue;
             }
+
             println!("        the kubelet of {} ended; its last words:", node.name);
             print(self.spec, &program(node));
-            if *starts >= STARTS {
-                bail!("the kubelet of {} ended {STARTS} times", node.name);
+            if *starts >= MAX_STARTS {
+                bail!("the kubelet of {} ended {MAX_STARTS} times", node.name);
             }
+
             node::start_kubelet(self.spec, node)?;
             *starts += 1;
         }
@@ -78,7 +80,7 @@ fn print(spec: &Spec, name: &str) {
     let text = fs::read(spec.logs().join(format!("{name}.log"))).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
     let lines: Vec<&str> = text.lines().collect();
-    for line in lines.get(lines.len().saturating_sub(LINES)..).unwrap_or_default() {
+    for line in lines.get(lines.len().saturating_sub(LOG_LINES)..).unwrap_or_default() {
         println!("        {}", line.chars().take(400).collect::<String>());
     }
 }

@@ -54,10 +54,13 @@ impl State {
     /// The child of `unshare`. Commands enter the cluster's namespaces through it.
     pub fn inner(&self) -> Option<Inner> {
         let processes = fs::read_dir("/proc").ok()?.flatten();
-        let mut numbers = processes.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
-        numbers.find_map(|pid| {
+        let mut pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
+        pids.find_map(|pid| {
             let stat = stat(pid)?;
-            (stat.parent == self.pid && stat.state != 'Z').then_some(Inner {
+            if stat.parent != self.pid || stat.state == 'Z' {
+                return None;
+            }
+            Some(Inner {
                 pid,
                 start_time: stat.start_time,
             })

@@ -18,15 +18,18 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
     if !nix::unistd::geteuid().is_root() {
         bail!("a local cluster needs root: it makes namespaces, mounts and control groups");
     }
+
     let folder = paths::cluster(name)?;
     fs::create_dir_all(paths::clusters()?)?;
     let lock = File::create(paths::clusters()?.join(format!("{name}.lock")))?;
     lock.lock()
         .with_context(|| format!("another command is starting or ending {name}"))?;
+
     if enter::is_up(name)? {
         return already_up(name, arguments);
     }
     down::clean(name)?;
+
     let kafka: Vec<Kafka> = arguments
         .kafka
         .iter()
@@ -37,6 +40,7 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
     if arguments.network.enforce_policies {
         program_folders.extend(build::go::one(policies::PROGRAM)?.parent().map(Path::to_owned));
     }
+
     let spec = Spec {
         name: name.to_owned(),
         nodes: arguments.nodes,
@@ -50,6 +54,7 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
         println!("{error:#}; trying once more");
         attempt(&spec)?;
     }
+
     println!(
         "cluster {name} is up after {:.1} s; `cargo e2e status` shows its files",
         started.elapsed().as_secs_f64()
@@ -59,12 +64,8 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
 
 fn already_up(name: &str, arguments: &UpArgs) -> Result<()> {
     let spec = Spec::read(name)?;
-    let missing: Vec<&String> = arguments
-        .kafka
-        .iter()
-        .filter(|version| !spec.kafka.contains(version))
-        .collect();
-    if spec.nodes != arguments.nodes || spec.network != arguments.network || !missing.is_empty() {
+    let has_all_versions = arguments.kafka.iter().all(|version| spec.kafka.contains(version));
+    if spec.nodes != arguments.nodes || spec.network != arguments.network || !has_all_versions {
         bail!(
             "cluster {name} is up with {} node(s), {:?} and Kafka {}: end it first with `cargo e2e --name {name} down`",
             spec.nodes,
@@ -72,6 +73,7 @@ fn already_up(name: &str, arguments: &UpArgs) -> Result<()> {
             spec.kafka.join(", ")
         );
     }
+
     println!("cluster {name} is up already");
     Ok(())
 }
@@ -100,6 +102,7 @@ fn start(spec: &Spec) -> Result<()> {
         .current_dir("/");
     launch.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
     let mut child = launch.spawn().context("start setsid")?;
+
     let mut shown = 0;
     loop {
         let ended = child.try_wait()?;
@@ -107,6 +110,7 @@ fn start(spec: &Spec) -> Result<()> {
         let complete = text.rfind('\n').map_or(0, |end| end + 1);
         print!("{}", text.get(shown..complete).unwrap_or_default());
         shown = complete.max(shown);
+
         if spec.ready_mark().exists() {
             return Ok(());
         }

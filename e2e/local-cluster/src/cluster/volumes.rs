@@ -12,15 +12,16 @@ use std::path::Path;
 use std::process::Command;
 
 /// Share of the disk that must be free for volumes to use it directly, in percent. Images and records take some more.
-const LEAST_FREE: u64 = 20;
+const MIN_FREE_PERCENT: u64 = 20;
 
 /// Creates the folder. Must run inside the cluster's namespaces: the mount and its loop device end with them.
 pub fn prepare(spec: &Spec) -> Result<()> {
     let folder = spec.folder.join("volumes");
     fs::create_dir_all(&folder)?;
+
     let disk = statvfs(&folder).with_context(|| format!("read the free space of {}", folder.display()))?;
     let free = disk.blocks_available().saturating_mul(100) / disk.blocks().max(1);
-    if free < LEAST_FREE
+    if free < MIN_FREE_PERCENT
         && let Err(error) = mount_file_system(&folder, disk.blocks_available().saturating_mul(disk.fragment_size()))
     {
         println!("only {free} % of the disk is free, so tests that move replicas may fail: {error:#}");
@@ -36,6 +37,7 @@ fn mount_file_system(folder: &Path, bytes: u64) -> Result<()> {
             .args(["-q", "-m0", "-O^has_journal"])
             .arg(&file),
     )?;
+
     exec::quietly(
         Command::new("mount")
             .arg("-oloop,discard,nobarrier,noinit_itable")
