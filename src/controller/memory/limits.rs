@@ -1,5 +1,5 @@
-//! The limit of each kind of resource in one namespace, and what is kept of a resource that exceeds it. A test measures how
-//! much memory resources take (`tests::operator_memory`).
+//! The limit of each kind of resource in one namespace, and what is kept of a resource that exceeds it. A test measures
+//! how much memory resources take (`tests::operator_memory`).
 
 use crate::api::{
     self, Condition, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic,
@@ -12,19 +12,20 @@ use crate::k8s::resource_cache::{Limited, ResourcePhase};
 use crate::planner::ready_state::OVER_LIMIT;
 
 /// Bytes for each cluster: its validated spec, status and metrics.
-const CLUSTER: usize = 300 << 10;
+const BYTES_PER_CLUSTER: usize = 300 << 10;
 
 /// Bytes for each Kafka node: metadata of its objects, and its connection.
-const NODE: usize = 30 << 10;
+const BYTES_PER_NODE: usize = 30 << 10;
 
 /// Up to this size in bytes, an edit of a running cluster that adds no nodes is never over the limit.
-const USUAL_CLUSTER: usize = 256 << 10;
+const USUAL_CLUSTER_BYTES: usize = 256 << 10;
 
-/// Metadata can grow without a new generation. With more bytes than this, a user or topic is checked like an edited one.
-const USUAL_METADATA: usize = 4 << 10;
+/// Metadata can grow without a new generation. With more bytes than this, a user or topic is checked like an edited
+/// one.
+const USUAL_METADATA_BYTES: usize = 4 << 10;
 
 /// A stub keeps all finalizers, so a resource with more than these gets none.
-const FINALIZERS: usize = 32;
+const MAX_STUB_FINALIZERS: usize = 32;
 
 impl Limited for ProductionKafka {
     const LIMIT: Amount = Amount {
@@ -42,7 +43,8 @@ impl Limited for ProductionKafka {
                 ResourcePhase::New
             };
         };
-        if nodes(self) <= reported_nodes(status) && estimate(self) <= USUAL_CLUSTER {
+
+        if nodes(self) <= reported_nodes(status) && estimate(self) <= USUAL_CLUSTER_BYTES {
             ResourcePhase::Accepted
         } else {
             ResourcePhase::Applied
@@ -79,7 +81,7 @@ impl Limited for ProductionKafka {
 
     fn remembered(&self) -> usize {
         let nodes = nodes(self).max(self.status.as_ref().map_or(0, reported_nodes));
-        nodes.saturating_mul(NODE).saturating_add(CLUSTER)
+        nodes.saturating_mul(BYTES_PER_NODE).saturating_add(BYTES_PER_CLUSTER)
     }
 }
 
@@ -87,14 +89,15 @@ fn reported_nodes(status: &ProductionKafkaStatus) -> usize {
     let Some([_, brokers]) = status.broker_counts() else {
         return status.nodes.len();
     };
+
     let controllers = status.nodes.iter().filter(|node| !node.is_broker()).count();
     controllers.saturating_add(usize::try_from(brokers).unwrap_or_default())
 }
 
 fn nodes(cluster: &ProductionKafka) -> usize {
     let pools = cluster.spec.node_pools.iter();
-    pools.fold(0, |all, pool| {
-        all.saturating_add(usize::try_from(pool.replicas).unwrap_or_default())
+    pools.fold(0, |total, pool| {
+        total.saturating_add(usize::try_from(pool.replicas).unwrap_or_default())
     })
 }
 
@@ -116,7 +119,9 @@ impl Limited for KafkaUser {
     }
 
     fn shrink(&mut self) {
-        (self.spec.acls, self.spec.roles, self.spec.secret) = Default::default();
+        self.spec.acls = Vec::new();
+        self.spec.roles = Vec::new();
+        self.spec.secret = api::ExtraMetadata::default();
         self.metadata.annotations = None;
     }
 }
@@ -196,7 +201,11 @@ impl Limited for KafkaConnect {
 
     fn shrink(&mut self) {
         let spec = &mut self.spec;
-        (spec.plugins, spec.acls, spec.egress, spec.config, spec.pods.template) = Default::default();
+        spec.plugins = Vec::new();
+        spec.acls = Vec::new();
+        spec.egress = Vec::new();
+        spec.config.clear();
+        spec.pods.template = None;
         self.metadata.annotations = None;
     }
 }
@@ -274,10 +283,11 @@ impl Limited for KafkaRestore {
 fn standing(resource: &impl Limited, is_applied: bool, observed: Option<i64>, has_finalizer: bool) -> ResourcePhase {
     let metadata = resource.meta();
     let is_accepted =
-        observed == metadata.generation && !resource.says_over_limit() && estimate(metadata) <= USUAL_METADATA;
+        observed == metadata.generation && !resource.says_over_limit() && estimate(metadata) <= USUAL_METADATA_BYTES;
+
     if is_applied && is_accepted {
         ResourcePhase::Accepted
-    } else if (is_applied && resource.finalizers().len() <= FINALIZERS)
+    } else if (is_applied && resource.finalizers().len() <= MAX_STUB_FINALIZERS)
         || (has_finalizer && metadata.deletion_timestamp.is_some())
     {
         ResourcePhase::Applied

@@ -1,5 +1,5 @@
-//! Reports resources that are over the limit of their namespace. A stub is rejected by its own reconciliation. For a resource
-//! of which nothing is kept, only the conditions are written.
+//! Reports resources that are over the limit of their namespace. A stub is rejected by its own reconciliation. For a
+//! resource of which nothing is kept, only the conditions are written.
 
 use crate::controller::context::Context;
 use crate::controller::queue::work_item::WorkItem;
@@ -17,11 +17,13 @@ use serde_json::json;
 const MANAGER: &str = "productionkafka-memory";
 
 /// Statuses that one reconciliation writes at most. The others follow in the next ones.
-const CHUNK: usize = 50;
+const MAX_STATUS_WRITES: usize = 50;
 
 /// Reports the resources of which nothing is kept in the namespace of a work item, of the item's kind.
 pub async fn report(context: &Context, item: &WorkItem) {
-    let (stores, namespace) = (&context.stores, &item.cluster().namespace);
+    let stores = &context.stores;
+    let namespace = &item.cluster().namespace;
+
     match item {
         WorkItem::Cluster(_) => report_each(context, &stores.clusters, namespace).await,
         // These may be in the namespaces of teams.
@@ -48,10 +50,11 @@ pub async fn report(context: &Context, item: &WorkItem) {
 }
 
 async fn report_each<K: Limited + Written>(context: &Context, objects: &ResourceCache<K>, namespace: &str) {
-    let names = objects.take_unreported(namespace, CHUNK).into_iter();
+    let names = objects.take_unreported(namespace, MAX_STATUS_WRITES).into_iter();
     let writes: Vec<_> = names
         .map(|name| write::<K>(context, namespace, name, objects))
         .collect();
+
     for result in bulk::send(writes).await {
         if let Err(error) = result {
             tracing::warn!(error = %error.chain(), "can't report that a resource is over the limit");
@@ -66,6 +69,7 @@ async fn write<K: Limited + Written>(
     objects: &ResourceCache<K>,
 ) -> Result<(), ReconcileError> {
     context.ensure_leader()?;
+
     let api: Api<K> = Api::namespaced(context.client.clone(), namespace);
     let conditions = ReadyState::refused(OVER_LIMIT, &objects.limit_message()).conditions(&[], None, context.now());
     let body = json!({
@@ -74,9 +78,12 @@ async fn write<K: Limited + Written>(
         "metadata": {"name": name},
         "status": {"conditions": conditions},
     });
-    let (patch, parameters) = (Patch::Apply(&body), PatchParams::apply(MANAGER).force());
+
+    let patch = Patch::Apply(&body);
+    let parameters = PatchParams::apply(MANAGER).force();
     let call = api.patch_status(&name, &parameters, &patch);
     bounded("write status of", K::named_kind(), namespace, &name, call).await?;
+
     context.metrics.kube_write(K::named_kind(), Verb::Status);
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! How much memory the operator's caches take, in bytes, as far as that depends on what Kafka and Secrets contain. It isn't
-//! known in advance, so it's counted after each reconciliation.
+//! How much memory the operator's caches take, in bytes, as far as that depends on what Kafka and Secrets contain. It
+//! isn't known in advance, so it's counted after each reconciliation.
 
 use crate::controller::cluster::cache::ClusterCache;
 use crate::controller::cluster::certificates::CertificateCache;
@@ -14,13 +14,13 @@ use std::sync::Arc;
 pub const LIMIT: usize = 48 << 20;
 
 /// Texts of a user's credentials that the estimate for the user covers, in bytes.
-const CREDENTIALS: usize = 2 << 10;
+const USUAL_CREDENTIALS_BYTES: usize = 2 << 10;
 
 /// Texts of a certificate's Secret, three times. Normal are 20 KB.
-const LARGEST_CERTIFICATE: usize = 200 << 10;
+const MAX_CERTIFICATE_BYTES: usize = 200 << 10;
 
 /// Something that Kafka has listed, such as a user or a topic.
-const ENTRY: usize = 200;
+const ENTRY_BYTES: usize = 200;
 
 /// A cache whose size depends on what Kafka and Secrets contain.
 pub trait SizedCache {
@@ -35,7 +35,7 @@ impl SizedCache for ClusterCache {
     fn bytes(&self) -> usize {
         let rendered = self.rendered.as_ref().map_or(0, |rendered| rendered.bytes);
         let partitions = self.observed.kafka.as_ref().map_or(0, |kafka| kafka.partitions_bytes());
-        rendered + partitions + certificates(self)
+        rendered + partitions + certificate_bytes(self)
     }
 
     fn forget(&mut self) {
@@ -45,16 +45,17 @@ impl SizedCache for ClusterCache {
             .kafka
             .as_ref()
             .map(|kafka| Arc::new(kafka.without_partitions()));
+
         // Users and topics need the certificates, unless somebody has put much else into their Secrets.
         let leaves = self.certificates.known.as_ref().map_or(0, |certs| certs.leaves.len());
-        if certificates(self) > leaves * LARGEST_CERTIFICATE {
+        if certificate_bytes(self) > leaves * MAX_CERTIFICATE_BYTES {
             self.certificates = CertificateCache::default();
         }
     }
 }
 
 /// Certificates and keys are kept as text, and again in the rendered Secrets.
-fn certificates(cache: &ClusterCache) -> usize {
+fn certificate_bytes(cache: &ClusterCache) -> usize {
     let leaves = cache.certificates.known.iter().flat_map(|certs| certs.leaves.values());
     leaves.map(|leaf| 3 * length(&leaf.data)).sum()
 }
@@ -67,15 +68,19 @@ impl SizedCache for UsersCache {
     fn bytes(&self) -> usize {
         let own = self.users.values().filter_map(|user| user.own.as_ref());
         let lengths = own.map(|own| own.texts.iter().map(|(_, text)| text.len()).sum::<usize>());
-        let more = lengths.map(|length| length.saturating_sub(CREDENTIALS));
+        let excess = lengths.map(|length| length.saturating_sub(USUAL_CREDENTIALS_BYTES));
+
         let snapshot = self.snapshot.as_ref().map_or(0, |snapshot| {
-            let acls = snapshot.acls.values().map(|acls| acls.len() * ENTRY);
-            (snapshot.scram.len() + snapshot.quotas.len() + snapshot.principals.len()) * ENTRY + acls.sum::<usize>()
+            let acls = snapshot.acls.values().map(|acls| acls.len() * ENTRY_BYTES);
+            (snapshot.scram.len() + snapshot.quotas.len() + snapshot.principals.len()) * ENTRY_BYTES
+                + acls.sum::<usize>()
         });
-        more.sum::<usize>() + snapshot
+
+        excess.sum::<usize>() + snapshot
     }
 
-    /// The credentials stay, because reading thousands of Secrets again takes many reconciliations. Their length has a limit.
+    /// The credentials stay, because reading thousands of Secrets again takes many reconciliations. Their length has a
+    /// limit.
     fn forget(&mut self) {
         self.snapshot = None;
     }
@@ -84,12 +89,12 @@ impl SizedCache for UsersCache {
 impl SizedCache for TopicsCache {
     fn bytes(&self) -> usize {
         let topics = self.snapshot.topics.iter();
-        let settings = |(name, text): (&String, &String)| name.len() + text.len() + ENTRY / 2;
-        let topic = |(name, topic): (&String, &ExistingTopic)| {
+        let setting_bytes = |(name, text): (&String, &String)| name.len() + text.len() + ENTRY_BYTES / 2;
+        let topic_bytes = |(name, topic): (&String, &ExistingTopic)| {
             let config = topic.config.iter().flatten();
-            name.len() + ENTRY + config.map(settings).sum::<usize>()
+            name.len() + ENTRY_BYTES + config.map(setting_bytes).sum::<usize>()
         };
-        topics.map(topic).sum()
+        topics.map(topic_bytes).sum()
     }
 
     fn forget(&mut self) {

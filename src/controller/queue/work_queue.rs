@@ -19,11 +19,11 @@ use tokio::time::Instant;
 /// Triggers of a cluster within this time cause one reconciliation.
 const DEBOUNCE: Duration = Duration::from_millis(40);
 /// The same for users and topics, whose triggers may come by the thousand.
-const GATHERED: Duration = Duration::from_millis(200);
+const BULK_DEBOUNCE: Duration = Duration::from_millis(200);
 /// Reconciliations that run at the same time.
 const CONCURRENCY: usize = 8;
 /// Those of one namespace. Its clusters may all answer slowly.
-const OF_NAMESPACE: usize = 6;
+const NAMESPACE_CONCURRENCY: usize = 6;
 /// Time limit of a reconciliation. Each call in it has a shorter limit of its own.
 const TIME_LIMIT: Duration = Duration::from_mins(2);
 
@@ -75,26 +75,29 @@ struct Slot {
 pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: Shutdown, heartbeat: Heartbeat) {
     let mut slots: HashMap<WorkItem, Slot> = HashMap::new();
     let mut running: JoinSet<(WorkItem, Option<NextReconciliation>)> = JoinSet::new();
+
     while !shutdown.is_requested() && reconcilers.context.leads() {
         heartbeat.beat();
         let now = Instant::now();
         start_due(&reconcilers, &mut slots, &mut running, now);
+
         let latest = now + Duration::from_secs(5);
         let wake = next_due(&slots, now).map_or(latest, |due| due.min(latest));
         tokio::select! {
             () = shutdown.requested() => break,
-            items = triggers.take() => items.into_iter().for_each(|item| note(&mut slots, item)),
+            items = triggers.take() => items.into_iter().for_each(|item| schedule(&mut slots, item)),
             Some(Ok((key, next))) = running.join_next(), if !running.is_empty() => finish(&mut slots, key, next),
             () = tokio::time::sleep_until(wake) => {}
         }
     }
+
     while running.join_next().await.is_some() {}
 }
 
 fn debounce(item: &WorkItem) -> Duration {
     match item {
         WorkItem::Cluster(_) | WorkItem::Mirrors(_) | WorkItem::Backups(_) => DEBOUNCE,
-        WorkItem::Users(_) | WorkItem::Topics(_) | WorkItem::Connect(_) => GATHERED,
+        WorkItem::Users(_) | WorkItem::Topics(_) | WorkItem::Connect(_) => BULK_DEBOUNCE,
     }
 }
 
@@ -104,14 +107,14 @@ struct NextReconciliation {
     failed: bool,
 }
 
-fn note(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem) {
+fn schedule(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem) {
     let debounce = debounce(&key);
     let slot = slots.entry(key).or_default();
     if slot.running {
         slot.again = true;
     } else {
-        let soon = Instant::now() + backoff_of(slot).unwrap_or(debounce);
-        slot.due = Some(slot.due.map_or(soon, |due| due.min(soon)));
+        let triggered = Instant::now() + backoff_of(slot).unwrap_or(debounce);
+        slot.due = Some(slot.due.map_or(triggered, |due| due.min(triggered)));
     }
 }
 
@@ -135,9 +138,11 @@ fn start_due(
             due: None,
             ..*slot
         };
-        let (reconcilers, failures) = (Arc::clone(reconcilers), slot.failures);
+
+        let reconcilers = Arc::clone(reconcilers);
+        let failures = slot.failures;
         running.spawn(async move {
-            let next = one(&reconcilers, &key, failures).await;
+            let next = reconcile_once(&reconcilers, &key, failures).await;
             (key, next)
         });
     }
@@ -146,20 +151,28 @@ fn start_due(
 /// The due item to start next: one of the namespace for which the fewest run, and of those the one that has waited
 /// longest. Only one large item runs at a time. `None`: nothing is due, or it has to wait until another item ends.
 fn next_item(slots: &HashMap<WorkItem, Slot>, now: Instant, is_large: impl Fn(&WorkItem) -> bool) -> Option<WorkItem> {
-    let mut busy: HashMap<&str, usize> = HashMap::new();
+    let mut running_by_namespace: HashMap<&str, usize> = HashMap::new();
     let mut is_large_running = false;
     for (item, slot) in slots.iter().filter(|(_, slot)| slot.running) {
-        *busy.entry(&item.cluster().namespace).or_default() += 1;
+        *running_by_namespace.entry(&item.cluster().namespace).or_default() += 1;
         is_large_running |= slot.large;
     }
-    if busy.values().sum::<usize>() >= CONCURRENCY {
+
+    if running_by_namespace.values().sum::<usize>() >= CONCURRENCY {
         return None;
     }
-    let runs = |item: &WorkItem| busy.get(item.cluster().namespace.as_str()).copied().unwrap_or(0);
+
+    let running_beside = |item: &WorkItem| {
+        running_by_namespace
+            .get(item.cluster().namespace.as_str())
+            .copied()
+            .unwrap_or(0)
+    };
     let idle = slots.iter().filter(|(_, slot)| !slot.running);
     let due = idle.filter_map(|(item, slot)| Some((item, slot.due.filter(|due| *due <= now)?)));
-    let free = due.filter(|(item, _)| runs(item) < OF_NAMESPACE && !(is_large_running && is_large(item)));
-    let next = free.min_by_key(|(item, due)| (runs(item), *due));
+    let startable =
+        due.filter(|(item, _)| running_beside(item) < NAMESPACE_CONCURRENCY && !(is_large_running && is_large(item)));
+    let next = startable.min_by_key(|(item, due)| (running_beside(item), *due));
     next.map(|(item, _)| item.clone())
 }
 
@@ -174,10 +187,11 @@ fn finish(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<NextR
     let Some(next) = next else {
         // The resource may have been created again while this reconciliation found none.
         if slots.remove(&key).is_some_and(|slot| slot.again) {
-            note(slots, key);
+            schedule(slots, key);
         }
         return;
     };
+
     let slot = slots.entry(key).or_default();
     slot.running = false;
     slot.failures = if next.failed {
@@ -185,6 +199,7 @@ fn finish(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<NextR
     } else {
         0
     };
+
     let after = if std::mem::take(&mut slot.again) && !next.failed {
         debounce.min(next.after)
     } else {
@@ -194,28 +209,41 @@ fn finish(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<NextR
 }
 
 /// Runs one reconciliation, and records its duration and outcome. Returns `None` if the resource doesn't exist.
-async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option<NextReconciliation> {
+async fn reconcile_once(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option<NextReconciliation> {
     let started = Instant::now();
-    let place = key.cluster();
+    let cluster = key.cluster();
     let result = tokio::time::timeout(TIME_LIMIT, reconcilers.reconcile(key)).await;
+
     let (outcome, next) = match result {
         Ok(None) => return None,
-        Ok(Some(Ok(ended))) => (
-            ended.outcome,
+        Ok(Some(Ok(requeue))) => (
+            requeue.outcome,
             NextReconciliation {
-                after: jittered(ended.again, place),
+                after: jittered(requeue.again, cluster),
                 failed: false,
             },
         ),
         Ok(Some(Err(error))) => {
             let after = retry(error.first_retry(), failures);
-            let (kind, category) = (key.kind(), <&str>::from(error.category()));
-            tracing::warn!(kind, namespace = %place.namespace, name = %place.name, category, error = %error.chain(), "reconciliation \
-             failed");
+            let kind = key.kind();
+            let category = <&str>::from(error.category());
+            tracing::warn!(
+                kind,
+                namespace = %cluster.namespace,
+                name = %cluster.name,
+                category,
+                error = %error.chain(),
+                "reconciliation failed"
+            );
             (Outcome::Failed, NextReconciliation { after, failed: true })
         }
         Err(_) => {
-            tracing::error!(kind = key.kind(), namespace = %place.namespace, name = %place.name, "reconciliation took too long");
+            tracing::error!(
+                kind = key.kind(),
+                namespace = %cluster.namespace,
+                name = %cluster.name,
+                "reconciliation took too long"
+            );
             (
                 Outcome::Abandoned,
                 NextReconciliation {
@@ -225,6 +253,7 @@ async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option
             )
         }
     };
+
     let metrics = &reconcilers.context.metrics;
     metrics.reconciled(key.kind(), outcome, started.elapsed());
     Some(next)
@@ -232,11 +261,11 @@ async fn one(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option
 
 /// Adds up to a tenth to the wait, depending on the cluster's namespace and name, so that clusters created together
 /// aren't always reconciled at the same time.
-fn jittered(after: Duration, place: &ClusterKey) -> Duration {
-    let spread = place
+fn jittered(after: Duration, cluster: &ClusterKey) -> Duration {
+    let spread = cluster
         .namespace
         .bytes()
-        .chain(place.name.bytes())
+        .chain(cluster.name.bytes())
         .fold(0_u32, |sum, byte| sum.wrapping_mul(31).wrapping_add(u32::from(byte)))
         % 100;
     after + after.mul_f64(f64::from(spread) / 1_000.0)
@@ -248,16 +277,19 @@ mod tests {
 
     #[tokio::test]
     async fn triggers_that_nobody_takes_merge() {
-        let (queue, item) = (WorkQueue::default(), |name: &str| {
+        let queue = WorkQueue::default();
+        let item = |name: &str| {
             WorkItem::Users(ClusterKey {
                 namespace: "kafka".into(),
                 name: name.into(),
             })
-        });
+        };
+
         for _ in 0..1_000 {
             queue.send(item("orders"));
         }
         assert_eq!(queue.take().await, HashSet::from([item("orders")]));
+
         let later = queue.clone();
         let waiting = tokio::spawn(async move { later.take().await });
         tokio::task::yield_now().await;
@@ -293,20 +325,25 @@ mod tests {
             ..Slot::default()
         };
         let mut slots: HashMap<WorkItem, Slot> = (0..20).map(|number| (item("many", number), due(0))).collect();
+
         let start = |slots: &mut HashMap<WorkItem, Slot>, is_large: bool| {
             let later = now + Duration::from_secs(1);
             let next = next_item(slots, later, |_| is_large)?;
             let slot = slots.get_mut(&next).unwrap();
-            (slot.running, slot.large) = (true, is_large);
+            slot.running = true;
+            slot.large = is_large;
             Some(next)
         };
+
         let started = std::iter::from_fn(|| start(&mut slots, false)).count();
-        assert_eq!(started, OF_NAMESPACE);
+        assert_eq!(started, NAMESPACE_CONCURRENCY);
+
         slots.extend((0..4).map(|number| (item("few", number), due(1))));
         assert_eq!(start(&mut slots, true).unwrap().cluster().namespace, "few");
         assert_eq!(start(&mut slots, true), None, "one large item runs at a time");
         assert_eq!(start(&mut slots, false).unwrap().cluster().namespace, "few");
         assert_eq!(start(&mut slots, false), None);
+
         assert_eq!(next_due(&slots, now), Some(now + Duration::from_secs(1)));
         assert_eq!(next_due(&slots, now + Duration::from_secs(1)), None);
     }
@@ -318,12 +355,14 @@ mod tests {
             name: "orders".into(),
         });
         let mut slots = HashMap::new();
+
         for again in [false, true] {
-            note(&mut slots, key.clone());
+            schedule(&mut slots, key.clone());
             slots.get_mut(&key).unwrap().running = true;
             if again {
-                note(&mut slots, key.clone());
+                schedule(&mut slots, key.clone());
             }
+
             finish(&mut slots, key.clone(), None);
             let is_due = slots.get(&key).is_some_and(|slot| slot.due.is_some() && !slot.running);
             assert_eq!(is_due, again);

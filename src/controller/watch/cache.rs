@@ -68,22 +68,21 @@ impl WatchCache {
 
     /// Registers a watch, so that the operator waits for its first list.
     pub fn expect(&self, watch: &str) {
-        lock(&self.namespaces).extend(
-            watch
-                .rsplit_once('/')
-                .map(|(_, share)| share.to_owned())
-                .filter(|share| share != "*"),
-        );
+        if let Some((_, namespace)) = watch.rsplit_once('/')
+            && namespace != "*"
+        {
+            lock(&self.namespaces).insert(namespace.to_owned());
+        }
         lock(&self.pending).insert(watch.to_owned());
     }
 
     /// Notes that the first list of a watch is complete.
     pub fn complete(&self, watch: &str) {
         lock(&self.forbidden).remove(watch);
-        self.go_on_without(&mut lock(&self.pending), watch);
+        self.stop_waiting_for(&mut lock(&self.pending), watch);
     }
 
-    fn go_on_without(&self, pending: &mut BTreeSet<String>, watch: &str) {
+    fn stop_waiting_for(&self, pending: &mut BTreeSet<String>, watch: &str) {
         pending.remove(watch);
         if pending.is_empty() {
             self.ready.notify_waiters();
@@ -97,15 +96,15 @@ impl WatchCache {
         let mut pending = lock(&self.pending);
         if pending.contains(watch) {
             lock(&self.forbidden).insert(watch.to_owned());
-            self.go_on_without(&mut pending, watch);
+            self.stop_waiting_for(&mut pending, watch);
         }
     }
 
     /// Whether all watches of this namespace are permitted, so that its objects are known.
     pub fn covers(&self, namespace: &str) -> bool {
         let forbidden = lock(&self.forbidden);
-        let of = |watch: &String| watch.rsplit_once('/').is_some_and(|(_, share)| share == namespace);
-        !forbidden.iter().any(of)
+        let is_in_namespace = |watch: &String| watch.rsplit_once('/').is_some_and(|(_, scope)| scope == namespace);
+        !forbidden.iter().any(is_in_namespace)
     }
 
     /// Whether the first list of every registered watch is complete. Watches without permission don't count.
@@ -125,37 +124,41 @@ impl WatchCache {
     }
 
     /// Applies an event about a pod. Returns the clusters to reconcile.
-    pub fn pod_event(&self, share: &WatchNamespace, event: Event<Pod>) -> Vec<ClusterKey> {
+    pub fn pod_event(&self, scope: &WatchNamespace, event: Event<Pod>) -> Vec<ClusterKey> {
         let touched = match &event {
             Event::Apply(pod) | Event::InitApply(pod) | Event::Delete(pod) => {
                 cluster_of(&pod.metadata).into_iter().collect()
             }
             _ => Vec::new(),
         };
+
         let row = |pod: &Pod| ((pod.namespace().unwrap_or_default(), pod.name_any()), KafkaPod::of(pod));
         lock(&self.pods)
-            .entry(share.clone())
+            .entry(scope.clone())
             .or_insert_with(Table::new)
             .feed(feed(event, row));
+
         touched
     }
 
     /// Applies an event about an EndpointSlice. Returns the clusters to reconcile.
-    pub fn slice_event(&self, share: &WatchNamespace, event: Event<EndpointSlice>) -> Vec<ClusterKey> {
+    pub fn slice_event(&self, scope: &WatchNamespace, event: Event<EndpointSlice>) -> Vec<ClusterKey> {
         let touched = match &event {
             Event::Apply(slice) | Event::InitApply(slice) | Event::Delete(slice) => {
                 cluster_of(&slice.metadata).into_iter().collect()
             }
             _ => Vec::new(),
         };
+
         let row = |slice: &EndpointSlice| {
             let key = (slice.namespace().unwrap_or_default(), slice.name_any());
             (key, Slice::of(slice))
         };
         lock(&self.slices)
-            .entry(share.clone())
+            .entry(scope.clone())
             .or_insert_with(Table::new)
             .feed(feed(event, row));
+
         touched
     }
 
@@ -163,7 +166,7 @@ impl WatchCache {
     pub fn ready_endpoints(&self, namespace: &str, service: &str) -> Option<usize> {
         let slices = lock(&self.slices);
         let own = rows_of(&slices, namespace).filter(|(_, slice)| slice.service == service);
-        own.map(|(_, slice)| slice.ready).reduce(|one, other| one + other)
+        own.map(|(_, slice)| slice.ready).reduce(|total, ready| total + ready)
     }
 
     /// The cluster's Kafka pods, sorted by name.
@@ -174,7 +177,7 @@ impl WatchCache {
             .filter(|pod| pod.cluster.as_ref() == Some(&cluster.name))
             .cloned()
             .collect();
-        found.sort_by(|one, other| one.name.cmp(&other.name));
+        found.sort_by(|left, right| left.name.cmp(&right.name));
         found
     }
 
@@ -186,6 +189,7 @@ impl WatchCache {
         all.extend(self.connectors.all().map(Observed::Connector));
         all.extend(self.backups.all().map(Observed::Backup));
         all.extend(self.restores.all().map(Observed::Restore));
+
         let missing = [
             self.clusters.unreadable(),
             self.mirrors.unreadable(),
@@ -199,6 +203,7 @@ impl WatchCache {
                 "some resources are unreadable or over a limit, so they are missing here or out of date".into(),
             ));
         }
+
         all
     }
 
@@ -234,9 +239,9 @@ impl WatchCache {
 
     /// The users that a cluster allows.
     pub fn users_of(&self, cluster: &Cluster) -> Vec<Arc<KafkaUser>> {
-        let mut all = self.users.naming(&cluster_key(&cluster.names)).objects;
-        all.retain(|user| teams::user_rejection(user, &cluster.teams).is_none());
-        all
+        let mut users = self.users.naming(&cluster_key(&cluster.names)).objects;
+        users.retain(|user| teams::user_rejection(user, &cluster.teams).is_none());
+        users
     }
 
     /// The mirrors that copy to a cluster, sorted by name.
@@ -248,9 +253,10 @@ impl WatchCache {
 
     /// The topics that a cluster allows.
     pub fn select_topics(&self, cluster: &Cluster) -> Selection<KafkaTopic> {
-        let mut all = self.topics.naming(&cluster_key(&cluster.names));
-        all.objects
+        let mut topics = self.topics.naming(&cluster_key(&cluster.names));
+        topics
+            .objects
             .retain(|topic| teams::topic_rejection(topic, &cluster.teams).is_none());
-        all
+        topics
     }
 }

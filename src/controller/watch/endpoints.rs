@@ -16,7 +16,7 @@ pub struct Slice {
 impl Slice {
     pub fn of(slice: &EndpointSlice) -> Self {
         // An endpoint without this condition counts as ready.
-        let is_ready = |one: &&Endpoint| one.conditions.as_ref().and_then(|state| state.ready) != Some(false);
+        let is_ready = |endpoint: &&Endpoint| endpoint.conditions.as_ref().and_then(|state| state.ready) != Some(false);
         Self {
             service: slice.labels().get(SERVICE).cloned().unwrap_or_default(),
             ready: slice.endpoints.iter().filter(is_ready).count(),

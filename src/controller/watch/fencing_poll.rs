@@ -17,30 +17,31 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Time between polls. A fenced broker is reported within this time and one reconciliation.
-const EVERY: Duration = Duration::from_millis(2_500);
+const POLL_INTERVAL: Duration = Duration::from_millis(2_500);
 /// Time limit for an answer. A late answer is ignored, because the next poll comes soon.
-const PATIENCE: Duration = Duration::from_secs(2);
+const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Clusters that are polled at the same time.
-const ASKED: usize = 16;
+const MAX_CONCURRENT_POLLS: usize = 16;
 
 /// Polls until the process is asked to stop or loses leadership.
 pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: Shutdown) {
     while !shutdown.is_requested() && reconcilers.context.leads() {
         tokio::select! {
             () = shutdown.requested() => return,
-            () = tokio::time::sleep(EVERY) => poll_once(&reconcilers, &triggers).await,
+            () = tokio::time::sleep(POLL_INTERVAL) => poll_once(&reconcilers, &triggers).await,
         }
     }
 }
 
 async fn poll_once(reconcilers: &Reconcilers, triggers: &WorkQueue) {
     let clusters = reconcilers.observed_clusters().into_iter();
-    let asked = clusters.map(|cluster| async move {
+    let polls = clusters.map(|cluster| async move {
         let changed = has_changed(cluster.admin.as_ref(), &cluster.kafka).await;
         changed.then(|| cluster.key.clone())
     });
-    let asked: Vec<_> = asked.collect();
-    let mut changed = futures::stream::iter(asked).buffer_unordered(ASKED);
+    let polls: Vec<_> = polls.collect();
+
+    let mut changed = futures::stream::iter(polls).buffer_unordered(MAX_CONCURRENT_POLLS);
     while let Some(key) = changed.next().await {
         if let Some(key) = key {
             triggers.send(WorkItem::Cluster(key));
@@ -52,14 +53,15 @@ async fn has_changed(admin: &dyn KafkaAdmin, facts: &KafkaSnapshot) -> bool {
     let Some(seen) = &facts.brokers else {
         return false;
     };
-    match tokio::time::timeout(PATIENCE, admin.describe_cluster(true)).await {
-        Ok(Ok(now)) => standing(&now) != standing(seen),
+
+    match tokio::time::timeout(POLL_TIMEOUT, admin.describe_cluster(true)).await {
+        Ok(Ok(current)) => fencing_by_broker(&current) != fencing_by_broker(seen),
         _ => false,
     }
 }
 
 /// The registered brokers, and whether each one is fenced.
-fn standing(view: &ClusterView) -> BTreeMap<i32, bool> {
+fn fencing_by_broker(view: &ClusterView) -> BTreeMap<i32, bool> {
     view.brokers.iter().map(|broker| (broker.id, broker.fenced)).collect()
 }
 
@@ -86,13 +88,21 @@ mod tests {
     #[test]
     fn only_a_change_of_brokers_or_their_fencing_counts() {
         let calm = view(&[(100, false), (101, false)]);
-        assert_eq!(standing(&calm), standing(&view(&[(101, false), (100, false)])));
+        assert_eq!(
+            fencing_by_broker(&calm),
+            fencing_by_broker(&view(&[(101, false), (100, false)]))
+        );
+
         let other_controller = ClusterView {
             controller_id: Some(7),
             ..calm.clone()
         };
-        assert_eq!(standing(&calm), standing(&other_controller));
-        assert_ne!(standing(&calm), standing(&view(&[(100, false), (101, true)])));
-        assert_ne!(standing(&calm), standing(&view(&[(100, false)])));
+        assert_eq!(fencing_by_broker(&calm), fencing_by_broker(&other_controller));
+
+        assert_ne!(
+            fencing_by_broker(&calm),
+            fencing_by_broker(&view(&[(100, false), (101, true)]))
+        );
+        assert_ne!(fencing_by_broker(&calm), fencing_by_broker(&view(&[(100, false)])));
     }
 }

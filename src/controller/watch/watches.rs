@@ -1,5 +1,5 @@
-//! One watch per kind (and namespace, when only some are watched). Each event feeds the stores and triggers the cluster it
-//! belongs to. Secrets are never watched.
+//! One watch per kind (and namespace, when only some are watched). Each event feeds the stores and triggers the cluster
+//! it belongs to. Secrets are never watched.
 
 use super::cache::WatchCache;
 use crate::api::{
@@ -34,14 +34,15 @@ use std::sync::Arc;
 /// How long the apiserver keeps a watch open, in seconds. Renewals are most of a calm operator's requests.
 pub(crate) const WATCH_SECONDS: u32 = 3_000;
 
-/// Objects in one answer to a list. Each may have a megabyte, which whoever may create it chooses, and the answer is read whole.
-const PAGE: u32 = 50;
+/// Objects in one answer to a list. Each may have a megabyte, which whoever may create it chooses, and the answer is
+/// read whole.
+const PAGE_SIZE: u32 = 50;
 
 /// What a watch needs.
 #[derive(Clone)]
 struct WatchContext {
     client: kube::Client,
-    share: WatchNamespace,
+    scope: WatchNamespace,
     stores: Arc<WatchCache>,
     metrics: Metrics,
     triggers: WorkQueue,
@@ -55,29 +56,32 @@ pub fn start(
     metrics: &Metrics,
     triggers: &WorkQueue,
 ) {
-    let shares: Vec<WatchNamespace> = if namespaces.is_empty() {
+    let scopes: Vec<WatchNamespace> = if namespaces.is_empty() {
         vec![None]
     } else {
         namespaces.iter().cloned().map(Some).collect()
     };
-    for share in shares {
-        let watching = WatchContext {
+
+    for scope in scopes {
+        let watches = WatchContext {
             client: client.clone(),
-            share,
+            scope,
             stores: Arc::clone(stores),
             metrics: metrics.clone(),
             triggers: triggers.clone(),
         };
-        watching.child::<ConfigMap>(ObjectKind::ConfigMap);
-        watching.child::<Service>(ObjectKind::Service);
-        watching.child::<NetworkPolicy>(ObjectKind::NetworkPolicy);
-        watching.child::<PodDisruptionBudget>(ObjectKind::PodDisruptionBudget);
-        watching.child::<PersistentVolumeClaim>(ObjectKind::PersistentVolumeClaim);
-        watching.child::<StatefulSet>(ObjectKind::StatefulSet);
-        watching.child::<Job>(ObjectKind::Job);
-        watching.pods();
-        watching.endpoints();
-        watching.resources::<ProductionKafka>(
+
+        watches.child::<ConfigMap>(ObjectKind::ConfigMap);
+        watches.child::<Service>(ObjectKind::Service);
+        watches.child::<NetworkPolicy>(ObjectKind::NetworkPolicy);
+        watches.child::<PodDisruptionBudget>(ObjectKind::PodDisruptionBudget);
+        watches.child::<PersistentVolumeClaim>(ObjectKind::PersistentVolumeClaim);
+        watches.child::<StatefulSet>(ObjectKind::StatefulSet);
+        watches.child::<Job>(ObjectKind::Job);
+        watches.pods();
+        watches.endpoints();
+
+        watches.resources::<ProductionKafka>(
             |stores| &stores.clusters,
             |cluster| {
                 let own = key_of(cluster, cluster.name_any());
@@ -91,34 +95,34 @@ pub fn start(
             },
         );
         // A mirror also decides whether users may write to its topics.
-        watching.resources::<KafkaMirror>(
+        watches.resources::<KafkaMirror>(
             |stores| &stores.mirrors,
             |mirror| {
                 let cluster = key_of(mirror, mirror.spec.cluster.clone());
                 vec![WorkItem::Mirrors(cluster.clone()), WorkItem::Users(cluster)]
             },
         );
-        watching.resources::<KafkaBackup>(
+        watches.resources::<KafkaBackup>(
             |stores| &stores.backups,
             |backup| vec![WorkItem::Backups(key_of(backup, backup.spec.cluster.clone()))],
         );
-        watching.resources::<KafkaRestore>(
+        watches.resources::<KafkaRestore>(
             |stores| &stores.restores,
             |restore| vec![WorkItem::Backups(key_of(restore, restore.spec.cluster.clone()))],
         );
-        watching.resources::<KafkaConnect>(
+        watches.resources::<KafkaConnect>(
             |stores| &stores.connects,
             |connect| vec![WorkItem::Connect(key_of(connect, connect.name_any()))],
         );
-        watching.resources::<KafkaConnector>(
+        watches.resources::<KafkaConnector>(
             |stores| &stores.connectors,
             |connector| vec![WorkItem::Connect(key_of(connector, connector.spec.connect.clone()))],
         );
-        watching.resources::<KafkaUser>(
+        watches.resources::<KafkaUser>(
             |stores| &stores.users,
             |user| vec![WorkItem::Users(ClusterKey::named_by(user))],
         );
-        watching.resources::<KafkaTopic>(
+        watches.resources::<KafkaTopic>(
             |stores| &stores.topics,
             |topic| vec![WorkItem::Topics(ClusterKey::named_by(topic))],
         );
@@ -132,25 +136,27 @@ fn key_of<K: ResourceExt>(object: &K, name: String) -> ClusterKey {
     }
 }
 
-/// Caches the event of an object that the operator created. Returns what to reconcile: its cluster, or the users of its cluster.
+/// Caches the event of an object that the operator created. Returns what to reconcile: its cluster, or the users of its
+/// cluster.
 pub(crate) fn child_keys<K>(
     stores: &WatchCache,
     kind: ObjectKind,
-    share: &WatchNamespace,
+    scope: &WatchNamespace,
     event: Event<PartialObjectMeta<K>>,
 ) -> Vec<WorkItem> {
     let of_users = match &event {
         Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => is_of_users(kind, &object.metadata),
         _ => false,
     };
-    let touched = stores.objects.event(kind, share, event);
-    let key = if of_users { WorkItem::Users } else { WorkItem::Cluster };
-    touched.into_iter().map(key).collect()
+
+    let touched = stores.objects.event(kind, scope, event);
+    let work_item = if of_users { WorkItem::Users } else { WorkItem::Cluster };
+    touched.into_iter().map(work_item).collect()
 }
 
-/// Caches the event of a pod. Returns what to reconcile: its cluster, or the users if it's the pod of an ACL Job. Its end is
-/// known earlier than that of the Job.
-pub(crate) fn pod_keys(stores: &WatchCache, share: &WatchNamespace, event: Event<Pod>) -> Vec<WorkItem> {
+/// Caches the event of a pod. Returns what to reconcile: its cluster, or the users if it's the pod of an ACL Job. Its
+/// end is known earlier than that of the Job.
+pub(crate) fn pod_keys(stores: &WatchCache, scope: &WatchNamespace, event: Event<Pod>) -> Vec<WorkItem> {
     let of_job = match &event {
         Event::Apply(pod) | Event::InitApply(pod) | Event::Delete(pod) => {
             let component = pod.labels().get(COMPONENT);
@@ -158,18 +164,20 @@ pub(crate) fn pod_keys(stores: &WatchCache, share: &WatchNamespace, event: Event
         }
         _ => false,
     };
-    let key = if of_job { WorkItem::Users } else { WorkItem::Cluster };
-    stores.pod_event(share, event).into_iter().map(key).collect()
+
+    let work_item = if of_job { WorkItem::Users } else { WorkItem::Cluster };
+    stores.pod_event(scope, event).into_iter().map(work_item).collect()
 }
 
-/// ACL Jobs and their documents, and the deletion markers of users' credentials: there may be thousands, and they say nothing of nodes.
+/// ACL Jobs and their documents, and the deletion markers of users' credentials: there may be thousands, and they say
+/// nothing of nodes.
 fn is_of_users(kind: ObjectKind, meta: &ObjectMeta) -> bool {
     let name = meta.name.as_deref().unwrap_or_default();
     let cluster = meta.labels.as_ref().and_then(|labels| labels.get(CLUSTER));
     let is_document = cluster.is_some_and(|cluster| ClusterNames::is_acl_document(cluster, name));
-    kind == ObjectKind::Job
-        || (kind == ObjectKind::ConfigMap
-            && (is_document || name.ends_with(&deletion_marker_name(&names::credentials("")))))
+    let is_deletion_marker = name.ends_with(&deletion_marker_name(&names::credentials("")));
+
+    kind == ObjectKind::Job || (kind == ObjectKind::ConfigMap && (is_document || is_deletion_marker))
 }
 
 fn is_forbidden(error: &watcher::Error) -> bool {
@@ -181,7 +189,7 @@ fn is_forbidden(error: &watcher::Error) -> bool {
 
 /// Kinds that came with a later release. The operator works without them if their definition isn't installed yet, or if
 /// its own permissions are older.
-const OPTIONAL: [&str; 5] = [
+const OPTIONAL_KINDS: [&str; 5] = [
     "KafkaBackup",
     "KafkaRestore",
     "KafkaConnect",
@@ -196,61 +204,64 @@ fn is_unavailable(error: &watcher::Error) -> bool {
     matches!(status.code, 403 | 404)
 }
 
-fn ours() -> watcher::Config {
+fn managed_objects() -> watcher::Config {
     watcher::Config::default().labels(&format!("{MANAGED_BY}={OPERATOR}"))
 }
 
 impl WatchContext {
     fn api<K: Resource<DynamicType = (), Scope = NamespaceResourceScope>>(&self) -> Api<K> {
-        match &self.share {
+        match &self.scope {
             Some(namespace) => Api::namespaced(self.client.clone(), namespace),
             None => Api::all(self.client.clone()),
         }
     }
 
-    /// Runs a watch for ever; `take` gets every event and returns the clusters that it concerns. If `needs_list` says so
-    /// after an event, the watch lists everything again.
+    /// Runs a watch for ever; `on_event` gets every event and returns the clusters that it concerns. If `needs_list`
+    /// says so after an event, the watch lists everything again.
     fn run<K>(
         self,
         api: Api<K>,
         config: watcher::Config,
-        take: impl Fn(&Self, Event<K>) -> Vec<WorkItem> + Send + 'static,
+        on_event: impl Fn(&Self, Event<K>) -> Vec<WorkItem> + Send + 'static,
         needs_list: impl Fn(&Self) -> bool + Send + 'static,
     ) where
         K: Resource<DynamicType = ()> + Clone + DeserializeOwned + Debug + Send + 'static,
     {
-        let name = format!("{}/{}", K::kind(&()), self.share.as_deref().unwrap_or("*"));
+        let name = format!("{}/{}", K::kind(&()), self.scope.as_deref().unwrap_or("*"));
         self.stores.expect(&name);
-        let config = config.timeout(WATCH_SECONDS).page_size(PAGE);
-        let begin = move || Box::pin(watcher::watcher(api.clone(), config.clone()));
+
+        let config = config.timeout(WATCH_SECONDS).page_size(PAGE_SIZE);
+        let start_watch = move || Box::pin(watcher::watcher(api.clone(), config.clone()));
         tokio::spawn(async move {
-            let mut events = begin();
+            let mut events = start_watch();
             let mut backoff = WatchBackoff::default();
             while let Some(event) = events.next().await {
                 match event {
                     Ok(event) => {
-                        let done = matches!(event, Event::InitDone);
+                        let is_listed = matches!(event, Event::InitDone);
                         let is_change = matches!(event, Event::Apply(_) | Event::Delete(_));
-                        if done || is_change {
+                        if is_listed || is_change {
                             backoff.reset();
                         }
-                        for key in take(&self, event) {
+
+                        for key in on_event(&self, event) {
                             self.triggers.send(key);
                         }
-                        if done {
+                        if is_listed {
                             self.stores.complete(&name);
                         }
                         if is_change && needs_list(&self) {
-                            events = begin();
+                            events = start_watch();
                         }
                     }
                     Err(error) => {
-                        if self.share.is_some() && is_forbidden(&error) {
+                        if self.scope.is_some() && is_forbidden(&error) {
                             self.stores.forbid(&name);
                         }
-                        if OPTIONAL.contains(&K::kind(&()).as_ref()) && is_unavailable(&error) {
+                        if OPTIONAL_KINDS.contains(&K::kind(&()).as_ref()) && is_unavailable(&error) {
                             self.stores.complete(&name);
                         }
+
                         if !backoff.is_interrupted() {
                             tracing::warn!(watch = %name, %error, "a watch was interrupted; trying again");
                         }
@@ -268,25 +279,26 @@ impl WatchContext {
         let api: Api<PartialObjectMeta<K>> = self.api();
         self.clone().run(
             api,
-            ours(),
-            move |watching, event| child_keys(&watching.stores, kind, &watching.share, event),
+            managed_objects(),
+            move |context, event| child_keys(&context.stores, kind, &context.scope, event),
             |_| false,
         );
     }
 
     fn pods(&self) {
-        let take = |watching: &Self, event| pod_keys(&watching.stores, &watching.share, event);
-        self.clone().run(self.api::<Pod>(), ours(), take, |_| false);
+        let on_event = |context: &Self, event| pod_keys(&context.stores, &context.scope, event);
+        self.clone()
+            .run(self.api::<Pod>(), managed_objects(), on_event, |_| false);
     }
 
     /// Kubernetes gives them the labels of their Service.
     fn endpoints(&self) {
         let api = self.api::<EndpointSlice>();
-        let take = |watching: &Self, event| {
-            let touched = watching.stores.slice_event(&watching.share, event);
+        let on_event = |context: &Self, event| {
+            let touched = context.stores.slice_event(&context.scope, event);
             touched.into_iter().map(WorkItem::Cluster).collect()
         };
-        self.clone().run(api, ours(), take, |_| false);
+        self.clone().run(api, managed_objects(), on_event, |_| false);
     }
 
     /// A resource that can't be kept is logged and counted; the others aren't affected.
@@ -301,12 +313,12 @@ impl WatchContext {
     {
         let kind = K::kind(&()).into_owned();
         let api: Api<DeserializeGuard<K>> = self.api();
-        let take = {
+        let on_event = {
             let kind = kind.clone();
-            move |watching: &Self, event| watching.resource_event(&kind, store(&watching.stores), event, concerned)
+            move |context: &Self, event| context.resource_event(&kind, store(&context.stores), event, concerned)
         };
-        let needs_list = move |watching: &Self| store(&watching.stores).needs_list();
-        self.clone().run(api, watcher::Config::default(), take, needs_list);
+        let needs_list = move |context: &Self| store(&context.stores).needs_list();
+        self.clone().run(api, watcher::Config::default(), on_event, needs_list);
     }
 
     fn resource_event<K: Limited>(
@@ -316,7 +328,8 @@ impl WatchContext {
         event: Event<DeserializeGuard<K>>,
         concerned: fn(&K) -> Vec<WorkItem>,
     ) -> Vec<WorkItem> {
-        let (mut keys, mut id) = (Vec::new(), (String::new(), String::new()));
+        let mut keys = Vec::new();
+        let mut id = (String::new(), String::new());
         if let Event::Apply(guard) | Event::InitApply(guard) | Event::Delete(guard) = &event {
             id = (guard.namespace().unwrap_or_default(), guard.name_any());
             match &guard.0 {
@@ -328,10 +341,12 @@ impl WatchContext {
                 }
             }
         }
-        if let Some(RowState::OverLimit(bytes)) = objects.event(&self.share, event) {
+
+        if let Some(RowState::OverLimit(bytes)) = objects.event(&self.scope, event) {
             let (namespace, name) = &id;
             tracing::warn!(kind, namespace, name, bytes, "{}", objects.limit_message());
         }
+
         self.metrics.set_unreadable(kind, objects.unreadable());
         keys
     }
@@ -381,6 +396,7 @@ mod tests {
                     json!({"apiVersion": "v1", "kind": "List", "metadata": {"resourceVersion": "1"}, "items": []});
                 (200, list)
             };
+
             let answer = Response::builder().status(code);
             Ok::<_, tower::BoxError>(answer.body(Body::from(serde_json::to_vec(&body).unwrap())).unwrap())
         });
@@ -389,10 +405,12 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_deleted_namespace_holds_up_no_other() {
-        let (stores, triggers) = (Arc::new(WatchCache::default()), WorkQueue::default());
+        let stores = Arc::new(WatchCache::default());
+        let triggers = WorkQueue::default();
         let namespaces = ["gone".to_owned(), "kafka".to_owned()];
         let metrics = Metrics::new("0.1.0");
         start(&client_without_rights(), &namespaces, &stores, &metrics, &triggers);
+
         tokio::time::timeout(Duration::from_mins(1), stores.wait_ready())
             .await
             .expect("the other namespace is served");
@@ -409,19 +427,24 @@ mod tests {
             })
         };
         let users = json!([user("future", "Quantum"), user("good", "ScramSha512")]);
-        let (stores, triggers) = (Arc::new(WatchCache::default()), WorkQueue::default());
+
+        let stores = Arc::new(WatchCache::default());
+        let triggers = WorkQueue::default();
         let metrics = Metrics::new("0.1.0");
         start(&client(users), &[], &stores, &metrics, &triggers);
+
         tokio::time::timeout(Duration::from_mins(1), stores.wait_ready())
             .await
             .expect("every watch lists");
         assert!(stores.users.get("kafka", "good").is_some());
         assert!(stores.users.get("kafka", "future").is_none());
+
         let expected = ClusterKey {
             namespace: "kafka".into(),
             name: "orders".into(),
         };
         assert!(triggers.take().await.contains(&WorkItem::Users(expected)));
+
         let text = metrics.encode().unwrap();
         assert!(
             text.contains("productionkafka_unreadable_resources{kind=\"KafkaUser\"} 1"),
@@ -439,6 +462,7 @@ mod tests {
             async move { server.send(request).await }
         });
         let client = kube::Client::new(counted, "kafka");
+
         start(
             &client,
             &["gone".to_owned()],
@@ -447,6 +471,7 @@ mod tests {
             &WorkQueue::default(),
         );
         tokio::time::sleep(Duration::from_mins(10)).await;
+
         let count = lists.try_iter().filter(|path| path.ends_with("/pods")).count();
         assert!((15..40).contains(&count), "{count} lists in ten minutes");
     }
