@@ -47,6 +47,7 @@ impl Connections for Network {
             attempt_timeout: Duration::from_secs(4),
             ..ClientOptions::default()
         };
+
         let client = KafkaClient::new(Transport::Tls(identity.client_config()?), endpoints, options);
         Ok(Arc::new(client.observed(Arc::new(self.0.clone()))))
     }

@@ -16,17 +16,18 @@ pub async fn publish_event_of(context: &Context, object: &ObjectReference, type_
     let event = Event {
         type_,
         reason: reason.to_owned(),
-        note: Some(within(note, 1_024).to_owned()),
+        note: Some(truncated(note, 1_024).to_owned()),
         // Kubernetes merges events with the same reason and action, and keeps the note of the first one.
-        action: within(note, 128).to_owned(),
+        action: truncated(note, 128).to_owned(),
         secondary: None,
     };
+
     if let Err(error) = context.recorder.publish(&event, object).await {
         tracing::debug!(%error, "can't publish an event");
     }
 }
 
 /// The beginning of a text, at most this many bytes long. Kubernetes limits the length of events in bytes.
-fn within(text: &str, bytes: usize) -> &str {
+fn truncated(text: &str, bytes: usize) -> &str {
     text.get(..text.floor_char_boundary(bytes)).unwrap_or_default()
 }

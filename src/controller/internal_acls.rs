@@ -1,4 +1,5 @@
-//! ACLs of the operator's own helpers in Kafka: ACL Jobs, mirrors, backups and restores. Each has exactly those that it needs.
+//! ACLs of the operator's own helpers in Kafka: ACL Jobs, mirrors, backups and restores. Each has exactly those that it
+//! needs.
 
 use crate::api::Pattern;
 use crate::error::{ReconcileError, in_kafka};
@@ -8,7 +9,7 @@ use crate::planner::acl::bindings::pattern_type;
 use std::collections::BTreeSet;
 
 /// ACLs in one request. Kafka rejects a request that changes more than 10,000.
-const AT_ONCE: usize = 1_000;
+const MAX_ACLS_PER_REQUEST: usize = 1_000;
 
 pub fn allow(principal: &str, kind: AclResourceType, pattern: &Pattern, operation: AclOperation) -> AclBinding {
     AclBinding {
@@ -26,7 +27,7 @@ fn failed(source: KafkaError) -> ReconcileError {
     in_kafka("give the operator's helpers their ACLs")(source)
 }
 
-async fn of(admin: &dyn KafkaAdmin, principal: String) -> Result<Vec<AclBinding>, ReconcileError> {
+async fn acls_of(admin: &dyn KafkaAdmin, principal: String) -> Result<Vec<AclBinding>, ReconcileError> {
     let filter = AclFilter {
         principal: Some(principal),
         ..AclFilter::default()
@@ -36,7 +37,7 @@ async fn of(admin: &dyn KafkaAdmin, principal: String) -> Result<Vec<AclBinding>
 
 /// The names of the resources for which a principal has a Deny.
 pub async fn denied_names(admin: &dyn KafkaAdmin, principal: String) -> Result<Vec<String>, ReconcileError> {
-    let acls = of(admin, principal).await?.into_iter();
+    let acls = acls_of(admin, principal).await?.into_iter();
     let denied = acls.filter(|acl| acl.permission == AclPermission::Deny);
     Ok(denied.map(|acl| acl.resource_name).collect())
 }
@@ -47,24 +48,30 @@ pub async fn only(
     principal: String,
     wanted: BTreeSet<AclBinding>,
 ) -> Result<(), ReconcileError> {
-    let known: BTreeSet<AclBinding> = of(admin, principal.clone()).await?.into_iter().collect();
-    let others: Vec<AclBinding> = known.difference(&wanted).cloned().collect();
-    if !others.is_empty() {
+    let existing: BTreeSet<AclBinding> = acls_of(admin, principal.clone()).await?.into_iter().collect();
+
+    let unwanted: Vec<AclBinding> = existing.difference(&wanted).cloned().collect();
+    if !unwanted.is_empty() {
         tracing::warn!(
             principal,
-            count = others.len(),
+            count = unwanted.len(),
             "removing ACLs that a helper of the operator doesn't need"
         );
-        for some in others.chunks(AT_ONCE) {
-            admin.delete_acls(some.to_vec()).await.map_err(failed)?;
+        for batch in unwanted.chunks(MAX_ACLS_PER_REQUEST) {
+            admin.delete_acls(batch.to_vec()).await.map_err(failed)?;
         }
     }
+
     // An Allow must never be in force without the Denies that limit it.
-    let missing = wanted.difference(&known).cloned();
+    let missing = wanted.difference(&existing).cloned();
     let (denied, allowed): (Vec<_>, Vec<_>) = missing.partition(|acl| acl.permission == AclPermission::Deny);
-    for some in denied.chunks(AT_ONCE).chain(allowed.chunks(AT_ONCE)) {
-        create(admin, &principal, some.to_vec()).await?;
+    for batch in denied
+        .chunks(MAX_ACLS_PER_REQUEST)
+        .chain(allowed.chunks(MAX_ACLS_PER_REQUEST))
+    {
+        create(admin, &principal, batch.to_vec()).await?;
     }
+
     Ok(())
 }
 

@@ -1,5 +1,5 @@
-//! Replaces the pod of a mirror or worker whose Kubernetes node is lost. Kubernetes marks it for deletion, and waits for a
-//! kubelet that doesn't answer. Deleting it by force is safe: if the old process still runs, Kafka fences it.
+//! Replaces the pod of a mirror or worker whose Kubernetes node is lost. Kubernetes marks it for deletion, and waits
+//! for a kubelet that doesn't answer. Deleting it by force is safe: if the old process still runs, Kafka fences it.
 
 use super::context::Context;
 use super::events::publish_event_of;
@@ -14,10 +14,10 @@ use kube::api::Api;
 use kube::runtime::events::EventType;
 
 /// A kubelet that works has removed a pod this long after the end of its grace period.
-const OVERDUE: SignedDuration = SignedDuration::from_secs(15);
+const OVERDUE_AFTER: SignedDuration = SignedDuration::from_secs(15);
 
 fn is_overdue(ends: Option<Timestamp>, now: Timestamp) -> bool {
-    ends.is_some_and(|ends| now.duration_since(ends) >= OVERDUE)
+    ends.is_some_and(|ends| now.duration_since(ends) >= OVERDUE_AFTER)
 }
 
 /// Deletes a pod of this resource by force if it's overdue. Returns a problem for the status if that fails.
@@ -26,10 +26,14 @@ pub async fn replace(context: &Context, owner: &ObjectReference, name: &str) -> 
     if !is_overdue(context.stores.pod(namespace, name)?.ends, context.now()) {
         return None;
     }
-    let deleted = delete(context, owner, namespace, name).await;
-    let why = deleted.map_or_else(|error| Some(error.chain()), Removal::refusal)?;
+
+    let why = match delete(context, owner, namespace, name).await {
+        Ok(removal) => removal.refusal()?,
+        Err(error) => error.chain(),
+    };
     Some(format!(
-        "pod {name} doesn't end, and the operator can't delete it: {why}; run `kubectl -n {namespace} delete pod {name} --force`"
+        "pod {name} doesn't end, and the operator can't delete it: {why}; run \
+         `kubectl -n {namespace} delete pod {name} --force`"
     ))
 }
 
@@ -39,11 +43,13 @@ async fn delete(
     namespace: &str,
     name: &str,
 ) -> Result<Removal, ReconcileError> {
+    // The watch cache may be out of date, so the pod is read again before it's deleted.
     let pods: Api<Pod> = Api::namespaced(context.client.clone(), namespace);
     let live = bounded("get", "Pod", namespace, name, pods.get_opt(name)).await?;
     let Some(pod) = live.filter(|pod| waits_for_kubelet(pod, owner, context.now())) else {
         return Ok(Removal::Gone);
     };
+
     let uid = pod.uid().unwrap_or_default();
     let reference = eviction::PodReference {
         namespace,
@@ -51,12 +57,14 @@ async fn delete(
         uid: &uid,
     };
     let removal = eviction::evict_or_delete(context, reference, RemovalMethod::Force, None).await?;
+
     if removal == Removal::Done {
         let node = pod.spec.and_then(|spec| spec.node_name).unwrap_or_default();
         let message =
             format!("deleted pod {name} by force, so that it's replaced: Kubernetes node {node} didn't end it in time");
         publish_event_of(context, owner, EventType::Warning, "PodReplaced", &message).await;
     }
+
     Ok(removal)
 }
 

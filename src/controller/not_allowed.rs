@@ -1,5 +1,5 @@
-//! Topics and users of other namespaces that their cluster doesn't allow. They get a status and nothing else, and no step that
-//! changes Kafka sees them.
+//! Topics and users of other namespaces that their cluster doesn't allow. They get a status and nothing else, and no
+//! step that changes Kafka sees them.
 
 use super::context::Context;
 use super::queue::requeue::{Requeue, SOON};
@@ -8,8 +8,9 @@ use crate::k8s::resource_status::{self, Written};
 use serde::Serialize;
 use std::sync::Arc;
 
-/// Statuses that one reconciliation writes at most. Anybody can create such resources, so they must not delay the others.
-const CHUNK: usize = 50;
+/// Statuses that one reconciliation writes at most. Anybody can create such resources, so they must not delay the
+/// others.
+const MAX_STATUS_WRITES: usize = 50;
 
 /// Writes these statuses. A failure concerns only its resource.
 pub async fn report<K: Written, S: Serialize + Sync>(
@@ -17,15 +18,16 @@ pub async fn report<K: Written, S: Serialize + Sync>(
     mut changed: Vec<(Arc<K>, S)>,
     requeue: &mut Requeue,
 ) {
-    if changed.len() > CHUNK {
+    if changed.len() > MAX_STATUS_WRITES {
         // Each time others come first, in case some always fail.
         let start = usize::try_from(context.now().as_millisecond()).unwrap_or_default() % changed.len();
         changed.rotate_left(start);
         requeue.sooner(SOON);
     }
+
     let writes = changed
         .into_iter()
-        .take(CHUNK)
+        .take(MAX_STATUS_WRITES)
         .map(|(resource, status)| async move { resource_status::write_status(context, &*resource, &status).await });
     for error in bulk::send(writes.collect()).await.into_iter().filter_map(Result::err) {
         tracing::warn!(error = %error.chain(), "can't report that a cluster doesn't allow a resource");

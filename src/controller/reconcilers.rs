@@ -25,7 +25,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Wait before the next attempt if the resource's namespace hasn't been listed yet.
-const UNSEEN: Duration = Duration::from_secs(5);
+const UNLISTED_RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Partitions of a cluster that take several megabytes.
 const MANY_PARTITIONS: i32 = 20_000;
@@ -81,10 +81,11 @@ impl Reconcilers {
         if !self.context.stores.covers(&item.cluster().namespace) {
             return Some(Ok(Requeue {
                 outcome: Outcome::Waiting,
-                again: UNSEEN,
+                again: UNLISTED_RETRY_INTERVAL,
             }));
         }
-        let ended = match item {
+
+        let result = match item {
             WorkItem::Cluster(key) => Box::pin(self.cluster(key)).await,
             WorkItem::Users(key) => Box::pin(self.users(key)).await,
             WorkItem::Topics(key) => Box::pin(self.topics(key)).await,
@@ -92,25 +93,29 @@ impl Reconcilers {
             WorkItem::Backups(key) => Box::pin(self.backups(key)).await,
             WorkItem::Connect(key) => Box::pin(self.connect(key)).await,
         };
-        if ended.is_none() {
+
+        if result.is_none() {
             lock(&self.counted).remove(item);
         }
         over_limit::report(&self.context, item).await;
-        ended
+        result
     }
 
     /// Counts what a cache takes. If its namespace is over the limit with it, the cache forgets what it can get again.
     fn remember(&self, item: &WorkItem, cache: &mut impl SizedCache) {
         let mut counted = lock(&self.counted);
         counted.remove(item);
-        let others = counted
+
+        let neighbors = counted
             .iter()
             .filter(|(other, _)| other.cluster().namespace == item.cluster().namespace);
+        let used_by_others: usize = neighbors.map(|(_, bytes)| bytes).sum();
         let mut bytes = cache.bytes();
-        if others.map(|(_, bytes)| bytes).sum::<usize>() + bytes > self.context.stores.memory.scaled(usage::LIMIT) {
+        if used_by_others + bytes > self.context.stores.memory.scaled(usage::LIMIT) {
             cache.forget();
             bytes = cache.bytes();
         }
+
         counted.insert(item.clone(), bytes);
     }
 
@@ -129,9 +134,11 @@ impl Reconcilers {
             self.forget(key);
             return None;
         };
+
         let mut cache = self.clusters.get(key).unwrap_or_default();
         let users = self.reports.get(key).unwrap_or_default();
-        let ended = cluster::reconcile::reconcile(&self.context, &resource, &users, &mut cache).await;
+        let result = cluster::reconcile::reconcile(&self.context, &resource, &users, &mut cache).await;
+
         let serves = cache
             .observed
             .kafka
@@ -142,59 +149,60 @@ impl Reconcilers {
             Some(handle) => self.handles.set(key, Arc::new(handle)),
             None => drop(self.handles.take(key)),
         }
+
         self.clusters.set(key, cache);
-        Some(ended)
+        Some(result)
     }
 
     async fn users(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
         let mut cache = self.users.take(key).unwrap_or_default();
-        let ended = user::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
-        if ended.is_some() {
+        let result = user::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
+        if result.is_some() {
             self.reports.set(key, cache.report.clone());
             self.remember(&WorkItem::Users(key.clone()), &mut cache);
             self.users.set(key, cache);
         } else {
             self.reports.take(key);
         }
-        ended
+        result
     }
 
     async fn topics(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
         let mut cache = self.topics.take(key).unwrap_or_default();
-        let ended = topic::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
-        if ended.is_some() {
+        let result = topic::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
+        if result.is_some() {
             self.remember(&WorkItem::Topics(key.clone()), &mut cache);
             self.topics.set(key, cache);
         }
-        ended
+        result
     }
 
     async fn mirrors(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
         let mut cache = self.mirrors.take(key).unwrap_or_default();
-        let ended = mirror::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
-        if ended.is_some() {
+        let result = mirror::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
+        if result.is_some() {
             self.mirrors.set(key, cache);
         }
-        ended
+        result
     }
 
     async fn backups(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
         let mut cache = self.backups.take(key).unwrap_or_default();
-        let ended = backup::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
-        if ended.is_some() {
+        let result = backup::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
+        if result.is_some() {
             self.backups.set(key, cache);
         }
-        ended
+        result
     }
 
     async fn connect(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
         let mut cache = self.connects.take(key).unwrap_or_default();
         let cluster_of = |cluster: &ClusterKey| Some(Arc::clone(&self.serving(cluster)?.cluster));
-        let ended = connect::reconcile(&self.context, key, cluster_of, &mut cache).await;
-        if ended.is_some() {
+        let result = connect::reconcile(&self.context, key, cluster_of, &mut cache).await;
+        if result.is_some() {
             self.connects.set(key, cache);
         }
-        ended
+        result
     }
 
     /// The cluster, if it exists and at least one of its brokers answered.

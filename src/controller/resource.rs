@@ -27,8 +27,9 @@ impl From<ReconcileError> for ReadyState {
 
 /// State of a new resource for a topic or user that exists in Kafka, while another resource can't be read.
 pub fn owner_unknown() -> ReadyState {
-    let message = "this exists in Kafka already, and may belong to a resource of this namespace that this version of the operator \
-                   can't read (its log names it): correct or delete that resource, or upgrade the operator";
+    let message = "this exists in Kafka already, and may belong to a resource of this namespace that this version of \
+                   the operator can't read (its log names it): correct or delete that resource, or upgrade the \
+                   operator";
     ReadyState::waiting("OwnerUnknown", message)
 }
 
@@ -69,11 +70,12 @@ impl Absence {
                 format!("ProductionKafka {name} is hibernated; the resource is applied once the cluster runs again"),
             ),
         };
+
         ReadyState::waiting(reason, &message)
     }
 
-    /// State of a user or topic. What was ready stays ready while the cluster exists, because Kafka keeps it. `None`: the status
-    /// stays as it is.
+    /// State of a user or topic. What was ready stays ready while the cluster exists, because Kafka keeps it. `None`:
+    /// the status stays as it is.
     pub fn stored(self, key: &ClusterKey, is_ready: bool) -> Option<ReadyState> {
         match self {
             Self::Unreachable if is_ready => None,
@@ -107,29 +109,31 @@ pub fn is_older(at: Option<jiff::Timestamp>, than: Duration, now: jiff::Timestam
 
 /// How long a cluster must be unreachable before its resources report it. Right after a start, the operator hasn't
 /// connected to any cluster yet. There may be thousands of resources, and each report is a write.
-const BRIEF: Duration = Duration::from_secs(5);
+const UNREACHABLE_GRACE_PERIOD: Duration = Duration::from_secs(5);
 
 /// Since when the cluster has been missing or unreachable.
 #[derive(Debug, Default)]
 pub struct ClusterMissing(Option<jiff::Timestamp>);
 
 impl ClusterMissing {
-    /// What to report: at once if the cluster doesn't exist, otherwise after [`BRIEF`].
+    /// What to report: at once if the cluster doesn't exist, otherwise after [`UNREACHABLE_GRACE_PERIOD`].
     pub fn note(&mut self, context: &Context, key: &ClusterKey, requeue: &mut Requeue) -> Option<Absence> {
-        let (absence, now) = (Absence::of(context, key), context.now());
+        let absence = Absence::of(context, key);
+        let now = context.now();
         if !self.lasts(absence != Absence::NotFound, now) {
             requeue.wait(PENDING);
             return None;
         }
+
         if absence != Absence::Hibernated {
             requeue.wait(SOON);
         }
         Some(absence)
     }
 
-    fn lasts(&mut self, is_there: bool, now: jiff::Timestamp) -> bool {
+    fn lasts(&mut self, exists: bool, now: jiff::Timestamp) -> bool {
         let since = *self.0.get_or_insert(now);
-        !is_there || is_older(Some(since), BRIEF, now)
+        !exists || is_older(Some(since), UNREACHABLE_GRACE_PERIOD, now)
     }
 
     pub fn ended(&mut self) {
@@ -137,8 +141,8 @@ impl ClusterMissing {
     }
 }
 
-/// Follows up on a write of a finalizer. Returns the state of the resource if that has failed. Nothing is created for it in Kafka
-/// then, because that would stay behind if the resource were deleted.
+/// Follows up on a write of a finalizer. Returns the state of the resource if that has failed. Nothing is created for
+/// it in Kafka then, because that would stay behind if the resource were deleted.
 pub fn after_finalizer(written: &Result<(), ReconcileError>, requeue: &mut Requeue) -> Option<ReadyState> {
     match written {
         Ok(()) => requeue.sooner(Duration::ZERO),
@@ -172,6 +176,7 @@ mod tests {
         assert!(!cluster_missing.lasts(true, at(14)));
         assert!(cluster_missing.lasts(false, at(14)), "there's no such cluster");
         assert!(cluster_missing.lasts(true, at(15)));
+
         cluster_missing.ended();
         assert!(!cluster_missing.lasts(true, at(16)), "it was there in between");
     }

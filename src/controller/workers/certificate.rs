@@ -1,5 +1,5 @@
-//! The certificate with which the workers of a group serve their REST API, and with which they and their manager call it. The
-//! group's own CA signs nothing else, and no pod gets its key.
+//! The certificate with which the workers of a group serve their REST API, and with which they and their manager call
+//! it. The group's own CA signs nothing else, and no pod gets its key.
 
 use super::secrets::REREAD;
 use crate::controller::cluster::certificates::keys::off_thread;
@@ -36,15 +36,18 @@ pub async fn certificate(
     group: &Group,
     cached: &mut Option<Arc<Certificate>>,
 ) -> Result<Arc<Certificate>, ReconcileError> {
-    let (name, now) = (group.tls_secret(), context.now());
+    let name = group.tls_secret();
+    let now = context.now();
     if let Some(known) = cached.as_ref().filter(|known| !is_older(Some(known.read), REREAD, now)) {
         return Ok(Arc::clone(known));
     }
+
     let key = secrets::secret_key(&group.namespace, &name);
     let live = request::get(context, &key).await?;
     if let Some(live) = &live {
         ownership::refuse_foreign(&key, live, &group.secret(&name, []).body)?;
     }
+
     let stored = live
         .as_ref()
         .map_or(SecretData(BTreeMap::new()), |live| SecretData::decoded(&live.data));
@@ -53,11 +56,14 @@ pub async fn certificate(
         .iter()
         .map(|(key, text)| (key.clone(), text.clone().into_bytes()))
         .collect();
-    let (wanted, before) = (leaf_request(cluster, group), cluster.security.renew_before);
-    if let Some(new) = off_thread(&name, move || renewed(&stored, &wanted, before, now)).await? {
+
+    let wanted = leaf_request(cluster, group);
+    let renew_before = cluster.security.renew_before;
+    if let Some(new) = off_thread(&name, move || renewed(&stored, &wanted, renew_before, now)).await? {
         apply::unwatched(context, &group.namespace, &group.secret(&name, new.clone()).into()).await?;
         files = new;
     }
+
     let mut file = |key: &str| files.remove(key).unwrap_or_default();
     let identity = ClientIdentity {
         ca: file("ca.crt"),
@@ -70,11 +76,13 @@ pub async fn certificate(
         name,
         problem: error.to_string(),
     })?;
-    Ok(Arc::clone(cached.insert(Arc::new(Certificate {
+
+    let certificate = Arc::new(Certificate {
         tls,
         key: identity.key,
         read: now,
-    }))))
+    });
+    Ok(Arc::clone(cached.insert(certificate)))
 }
 
 fn leaf_request(cluster: &Cluster, group: &Group) -> LeafRequest {
@@ -106,23 +114,20 @@ fn renewed(
         };
         CertificateAuthority::generate(&request, now)
     })?;
+
     let key_pem = &SecretPem::new(text("tls.key"));
     let existing = stored.0.contains_key(STORE).then_some(ExistingLeaf {
         cert_pem: text("tls.crt"),
         key_pem,
     });
-    if let LeafDecision::Keep { .. } = pki::decide(
-        &ca,
-        existing,
-        wanted,
-        Renewal {
-            before,
-            ..Renewal::default()
-        },
-        now,
-    ) {
+    let renewal = Renewal {
+        before,
+        ..Renewal::default()
+    };
+    if let LeafDecision::Keep { .. } = pki::decide(&ca, existing, wanted, renewal, now) {
         return Ok(None);
     }
+
     let leaf = pki::issue(&ca, wanted, now)?;
     let store = pki::pkcs12(&leaf, ca.cert_pem(), STORE_PASSWORD)?;
     let files = [

@@ -1,4 +1,5 @@
-//! What the workers of a `KafkaConnect` and of a `KafkaMirror` have in common. The pods of backups and restores use some of it.
+//! What the workers of a `KafkaConnect` and of a `KafkaMirror` have in common. The pods of backups and restores use
+//! some of it.
 
 mod certificate;
 mod objects;

@@ -22,12 +22,14 @@ pub async fn apply(
     // With the private key in it, the revision doesn't help to guess a password.
     let secrets = hash_of(&[certificate.key.expose(), secrets.as_bytes()].concat());
     let rendered = workers::objects(workers, &context.settings.operator_image, &secrets);
+
     let prerequisites: Vec<HashedObject> = rendered.prerequisites.into_iter().map(HashedObject::from).collect();
     objects::all(context, &group.namespace, &prerequisites).await?;
     objects::child(context, &group.namespace, &rendered.stateful_set).await?;
     if !workers.cluster.security.network_policy {
         delete_watched(context, group, ObjectKind::NetworkPolicy).await?;
     }
+
     Ok(rendered.revision)
 }
 
@@ -38,33 +40,36 @@ pub async fn hibernate(context: &Context, namespace: &str, name: &str, owner: &s
         .objects
         .child(&key)
         .is_some_and(|set| set.owner_uid.as_deref() == Some(owner));
-    if !is_own
-        || context
-            .stores
-            .pod(namespace, &format!("{name}-0"))
-            .is_none_or(|pod| pod.terminating)
-    {
+    if !is_own {
         return Ok(());
     }
-    match request::get(context, &key)
-        .await?
-        .filter(|live| live.data.pointer("/spec/replicas") != Some(&json!(0)))
-    {
+
+    let first_pod = context.stores.pod(namespace, &format!("{name}-0"));
+    if first_pod.is_none_or(|pod| pod.terminating) {
+        return Ok(());
+    }
+
+    let live = request::get(context, &key).await?;
+    match live.filter(|live| live.data.pointer("/spec/replicas") != Some(&json!(0))) {
         Some(live) => objects::correct(context, &key, &live, json!({"spec": {"replicas": 0}})).await,
         None => Ok(()),
     }
 }
 
-/// Deletes a group whose resource stays, with these Secrets. The ConfigMap goes last, so that it shows whether anything is left.
+/// Deletes a group whose resource stays, with these Secrets. The ConfigMap goes last, so that it shows whether anything
+/// is left.
 pub async fn delete(context: &Context, group: &Group, secrets: &[String]) -> Result<(), ReconcileError> {
     use ObjectKind::{ConfigMap, NetworkPolicy, PodDisruptionBudget, Secret, Service, StatefulSet};
+
     delete_watched(context, group, StatefulSet).await?;
-    let is_left = context
+
+    let has_config_map = context
         .objects
         .has_child(&ObjectKey::new(ConfigMap, &group.namespace, &group.name));
-    if !is_left || context.stores.pod(&group.namespace, &group.pod(0)).is_some() {
+    if !has_config_map || context.stores.pod(&group.namespace, &group.pod(0)).is_some() {
         return Ok(());
     }
+
     for name in secrets {
         let key = ObjectKey::new(Secret, &group.namespace, name);
         let live = request::get(context, &key).await?;
@@ -72,6 +77,7 @@ pub async fn delete(context: &Context, group: &Group, secrets: &[String]) -> Res
             objects::delete(context, &key, &live.uid().unwrap_or_default()).await?;
         }
     }
+
     for kind in [Service, PodDisruptionBudget, NetworkPolicy, ConfigMap] {
         delete_watched(context, group, kind).await?;
     }

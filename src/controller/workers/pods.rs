@@ -18,11 +18,15 @@ pub struct Pods {
 impl Pods {
     /// Also replaces pods whose Kubernetes node is lost.
     pub async fn observe(context: &Context, group: &Group, owner: &ObjectReference) -> Self {
-        let all = (0..MOST_WORKERS).filter_map(|number| context.stores.pod(&group.namespace, &group.pod(number)));
-        let (all, mut stuck): (Vec<KafkaPod>, _) = (all.collect(), None);
+        let all: Vec<KafkaPod> = (0..MOST_WORKERS)
+            .filter_map(|number| context.stores.pod(&group.namespace, &group.pod(number)))
+            .collect();
+
+        let mut stuck = None;
         for pod in &all {
             stuck = stuck.or(lost_pod::replace(context, owner, &pod.name).await);
         }
+
         Self { all, stuck }
     }
 
@@ -33,11 +37,10 @@ impl Pods {
     /// Why a pod doesn't run.
     pub fn failure(&self) -> Option<String> {
         let failure = |pod: &KafkaPod| {
-            Some(format!(
-                "pod {}: {}",
-                pod.name,
-                pod.trouble.as_ref().filter(|_| !pod.ready)?
-            ))
+            if pod.ready {
+                return None;
+            }
+            Some(format!("pod {}: {}", pod.name, pod.trouble.as_ref()?))
         };
         self.stuck.clone().or_else(|| self.all.iter().find_map(failure))
     }
@@ -48,6 +51,7 @@ impl Pods {
         if let Some(failure) = self.failure() {
             return waiting("WorkerFailed", failure);
         }
+
         let wanted: Vec<String> = (0..replicas).map(|number| group.pod(number)).collect();
         if let Some(name) = wanted.iter().find(|name| self.all.iter().all(|pod| pod.name != **name)) {
             let set = &group.name;
@@ -58,17 +62,18 @@ impl Pods {
                 ),
             );
         }
+
         if let Some(KafkaPod { name, .. }) = self.all.iter().find(|pod| !pod.ready && !pod.terminating) {
             return waiting(
                 "WorkersNotReady",
                 format!("wait: worker {name} isn't ready; if this lasts, see its log"),
             );
         }
-        match self
-            .all
-            .iter()
-            .rfind(|pod| pod.terminating || pod.revision.as_deref() != Some(revision) || !wanted.contains(&pod.name))
-        {
+
+        let is_outdated = |pod: &&KafkaPod| {
+            pod.terminating || pod.revision.as_deref() != Some(revision) || !wanted.contains(&pod.name)
+        };
+        match self.all.iter().rfind(is_outdated) {
             Some(KafkaPod { name, .. }) => {
                 waiting("Updating", format!("wait: worker {name} is being restarted or removed"))
             }

@@ -20,9 +20,9 @@ use std::time::Duration;
 /// Secrets aren't watched, so they're read again after this time.
 pub const REREAD: Duration = Duration::from_secs(30);
 /// Values with fewer bytes aren't hidden, because any text contains them.
-const SHORTEST: usize = 4;
+const MIN_REDACTED_BYTES: usize = 4;
 /// Bytes of the keys and values of one group that are remembered. Only the beginning of a long value is.
-const REMEMBERED: usize = 128 << 10;
+const MAX_REMEMBERED_BYTES: usize = 128 << 10;
 const BEGINNING: usize = 256;
 
 type Values = BTreeMap<String, BTreeMap<String, Redacted<String>>>;
@@ -55,6 +55,7 @@ impl Secrets {
         if known == names && !is_older(self.read, REREAD, context.now()) {
             return Ok(());
         }
+
         let mut new = Self {
             read: Some(context.now()),
             ..Self::default()
@@ -67,11 +68,13 @@ impl Secrets {
                 None => {}
             }
         }
-        new.former = std::mem::take(if new.hash == self.hash {
+
+        let former = if new.hash == self.hash {
             &mut self.former
         } else {
             &mut self.values
-        });
+        };
+        new.former = std::mem::take(former);
         *self = new;
         Ok(())
     }
@@ -82,7 +85,7 @@ impl Secrets {
             .iter()
             .map(|(key, value)| 2 * key.len() + value.len().min(BEGINNING) + 128)
             .sum::<usize>();
-        if self.bytes > REMEMBERED {
+        if self.bytes > MAX_REMEMBERED_BYTES {
             return Err(ReconcileError::Content {
                 kind: "Secret",
                 namespace: secret.namespace().unwrap_or_default(),
@@ -91,6 +94,7 @@ impl Secrets {
                     .into(),
             });
         }
+
         self.hash = hash_of(
             serde_json::json!([self.hash, secret.data.get("data")])
                 .to_string()
@@ -100,6 +104,7 @@ impl Secrets {
             .secrets
             .get_or_insert_default()
             .insert(secret.name_any(), data.keys().cloned().collect());
+
         let values = data
             .into_iter()
             .map(|(key, value)| (key, Redacted::new(format!("{:.BEGINNING$}", value.trim()))));
@@ -107,10 +112,11 @@ impl Secrets {
         Ok(())
     }
 
-    /// Replaces the values that `config` refers to by their references. Plugins quote settings in their errors, and a status
-    /// can be read by people who can't read Secrets.
+    /// Replaces the values that `config` refers to by their references. Plugins quote settings in their errors, and a
+    /// status can be read by people who can't read Secrets.
     pub fn redact(&self, text: &str, config: &Config) -> String {
-        let (settings, mut values) = (config.0.values().chain(&self.of_workers), Vec::new());
+        let settings = config.0.values().chain(&self.of_workers);
+        let mut values = Vec::new();
         for SecretReference { secret, key } in settings.flat_map(|value| SecretReference::all(value)).flatten() {
             let secret = secret.strip_prefix(SECRETS).unwrap_or(secret).trim_start_matches('/');
             let known = [&self.values, &self.former].map(|all| all.get(secret)?.get(key));
@@ -119,6 +125,7 @@ impl Secrets {
                     "see the worker's log: the error may quote key {key} of Secret {secret}, which is gone"
                 );
             }
+
             values.extend(
                 known
                     .into_iter()
@@ -126,7 +133,10 @@ impl Secrets {
                     .map(|value| (value.expose(), SecretReference { secret, key })),
             );
         }
-        values.retain(|(value, _)| value.len() >= SHORTEST);
+
+        values.retain(|(value, _)| value.len() >= MIN_REDACTED_BYTES);
+
+        // The longest values are replaced first, because they may contain shorter ones.
         values.sort_by_key(|(value, _)| std::cmp::Reverse(value.len()));
         replace(text, &values)
     }
@@ -136,6 +146,7 @@ fn replace(text: &str, values: &[(&str, SecretReference<'_>)]) -> String {
     let Some(((value, reference), others)) = values.split_first() else {
         return text.to_owned();
     };
+
     match text.split_once(value) {
         // Where a long value ends isn't known.
         Some((before, _)) if value.len() >= BEGINNING => replace(before, others) + &reference.text(),
@@ -150,11 +161,13 @@ fn replace(text: &str, values: &[(&str, SecretReference<'_>)]) -> String {
 /// Tokens of ServiceAccounts, and all Secrets of the operator except the credentials of users.
 fn is_privileged(secret: &DynamicObject) -> bool {
     let label = |name: &str| secret.labels().get(name).map(String::as_str);
-    secret
+    let is_token = secret
         .data
         .get("type")
-        .is_some_and(|kind| kind == "kubernetes.io/service-account-token")
-        || (label(MANAGED_BY) == Some(OPERATOR) && label(COMPONENT) != Some(Component::Credentials.as_str()))
+        .is_some_and(|kind| kind == "kubernetes.io/service-account-token");
+    let is_internal = label(MANAGED_BY) == Some(OPERATOR) && label(COMPONENT) != Some(Component::Credentials.as_str());
+
+    is_token || is_internal
 }
 
 #[cfg(test)]
@@ -176,10 +189,12 @@ mod tests {
             former: values("first"),
             ..Secrets::default()
         };
+
         assert_eq!(
             rotated.redact("first, second", &config),
             "${secret:db:url}, ${secret:db:url}"
         );
+
         assert!(
             Secrets::default()
                 .redact("first", &config)
