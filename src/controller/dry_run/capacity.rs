@@ -8,8 +8,9 @@ use crate::planner::capacity::{Supply, estimate};
 /// Returns `None` if the capacity stays the same and is sufficient for the workload.
 pub(crate) fn change(before: Option<&Cluster>, after: &Cluster) -> Option<CapacityChange> {
     let supply = Supply::of(after);
-    let (old, new) = (before.map(|cluster| numbers(&Supply::of(cluster))), numbers(&supply));
-    let old = old.unwrap_or_default();
+    let old = before.map(|cluster| numbers(&Supply::of(cluster))).unwrap_or_default();
+    let new = numbers(&supply);
+
     let changed = new.into_iter().filter_map(|(what, value)| {
         let known = old.iter().find(|(known, _)| *known == what);
         let differs = before.is_some() && known.is_none_or(|(_, before)| *before != value);
@@ -20,6 +21,7 @@ pub(crate) fn change(before: Option<&Cluster>, after: &Cluster) -> Option<Capaci
             why: None,
         })
     });
+
     let workload = after.workload.as_ref();
     let change = CapacityChange {
         changes: changed.collect(),
@@ -56,6 +58,7 @@ mod tests {
         let before = valid_cluster();
         let mut after = before.clone();
         assert_eq!(change(Some(&before), &after), None);
+
         after.pools[1].replicas += 2;
         after.workload = Some(Workload {
             messages_per_second: 1_000_000,
@@ -67,17 +70,19 @@ mod tests {
             consumer_partition: None,
             headroom: 20,
         });
+
         let result = change(Some(&before), &after).unwrap();
-        let one = |key: &str| result.changes.iter().find(|change| change.key == key);
-        let brokers = one("brokers").unwrap();
+        let change_of = |key: &str| result.changes.iter().find(|change| change.key == key);
+        let brokers = change_of("brokers").unwrap();
         assert_eq!((brokers.old.as_deref(), brokers.new.as_deref()), (Some("3"), Some("5")));
-        assert!(one("disk, all brokers").is_some() && one("memory of a broker").is_none());
+        assert!(change_of("disk, all brokers").is_some() && change_of("memory of a broker").is_none());
         assert!(
             result
                 .shortages
                 .iter()
-                .any(|lack| lack.starts_with("disk, all brokers: "))
+                .any(|shortage| shortage.starts_with("disk, all brokers: "))
         );
+
         let new = change(None, &after).unwrap();
         assert!(new.changes.is_empty() && new.shortages == result.shortages);
     }

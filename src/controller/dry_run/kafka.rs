@@ -1,4 +1,5 @@
-//! Observes Kafka as the operator does. If it can't be reached from here, the status is used instead, and the preview says so.
+//! Observes Kafka as the operator does. If it can't be reached from here, the status is used instead, and the preview
+//! says so.
 
 use super::Preview;
 use crate::api::{NodePhase, ProductionKafkaStatus};
@@ -14,10 +15,10 @@ use jiff::Timestamp;
 use std::time::Duration;
 
 /// Timeout of the first request. Kafka counts as unreachable after that.
-const REACHED: Duration = Duration::from_secs(5);
+const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Timeout of all further requests together.
-const ANSWERED: Duration = Duration::from_secs(30);
+const OBSERVATION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns why Kafka can't be reached.
 pub async fn observe(
@@ -29,15 +30,21 @@ pub async fn observe(
     let certs = certs.ok_or("the Secrets with the certificates can't be read")?;
     let access = KafkaAccess::open(&*context.connections, input, certs, &mut cache.observed.client);
     let access = access.ok_or_else(|| ReconcileError::NoKafkaClient.to_string())?;
-    let late = |bound: Duration| format!("no answer within {} s", bound.as_secs());
-    let first = tokio::time::timeout(REACHED, access.admin.describe_quorum(access.target())).await;
-    first.map_err(|_| late(REACHED))?.map_err(|error| error.to_string())?;
-    let all = tokio::time::timeout(ANSWERED, observe::kafka(context, input, certs, cache)).await;
-    all.map_err(|_| late(ANSWERED))?;
+
+    let timed_out = |bound: Duration| format!("no answer within {} s", bound.as_secs());
+    let first = tokio::time::timeout(FIRST_REQUEST_TIMEOUT, access.admin.describe_quorum(access.target())).await;
+    first
+        .map_err(|_| timed_out(FIRST_REQUEST_TIMEOUT))?
+        .map_err(|error| error.to_string())?;
+
+    let observed = tokio::time::timeout(OBSERVATION_TIMEOUT, observe::kafka(context, input, certs, cache)).await;
+    observed.map_err(|_| timed_out(OBSERVATION_TIMEOUT))?;
+
     // The operator has watched the listeners since their certificates were issued.
     for listener in input.snapshot.certificates.served.values_mut() {
         listener.since = listener.issued.unwrap_or(listener.since);
     }
+
     match input.kafka().filter(|kafka| kafka.partitions.is_none()) {
         Some(kafka) => Err(kafka.problem.as_deref().unwrap_or("no broker is ready").to_owned()),
         None => Ok(()),
@@ -64,6 +71,7 @@ pub fn add_status(input: &ClusterInput, why: &str, restarted: Option<i32>, previ
     if is_repair {
         return;
     }
+
     for why in blocks_in(status) {
         preview.hold(why);
     }

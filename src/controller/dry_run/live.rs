@@ -25,9 +25,11 @@ pub async fn as_applied(
     context: &Context,
     given: &ProductionKafka,
 ) -> Result<(ProductionKafka, Option<ProductionKafka>), ReconcileError> {
-    let (namespace, name) = (given.namespace().unwrap_or_default(), given.name_any());
+    let namespace = given.namespace().unwrap_or_default();
+    let name = given.name_any();
     let api: Api<ProductionKafka> = Api::namespaced(context.client.clone(), &namespace);
     let live = bounded("get", "ProductionKafka", &namespace, &name, api.get_opt(&name)).await?;
+
     let mut resource = given.clone();
     let Some(live) = live else {
         resource.metadata.uid = None;
@@ -35,15 +37,18 @@ pub async fn as_applied(
         resource.status = None;
         return Ok((resource, None));
     };
+
     resource.metadata = live.metadata.clone();
     resource.status.clone_from(&live.status);
     let annotations = resource.metadata.annotations.get_or_insert_default();
     annotations.extend(given.annotations().clone());
     let labels = resource.metadata.labels.get_or_insert_default();
     labels.extend(given.labels().clone());
+
     if live.spec != given.spec {
         resource.metadata.generation = resource.metadata.generation.map(|generation| generation + 1);
     }
+
     Ok((resource, Some(live)))
 }
 
@@ -56,16 +61,19 @@ pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result
     children::<PersistentVolumeClaim>(context, key, ObjectKind::PersistentVolumeClaim).await?;
     children::<StatefulSet>(context, key, ObjectKind::StatefulSet).await?;
     children::<Job>(context, key, ObjectKind::Job).await?;
+
     let pods: Api<Pod> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded("list", "Pod", &key.namespace, "", pods.list(&ours(key))).await?;
+    let listed = bounded("list", "Pod", &key.namespace, "", pods.list(&objects_of(key))).await?;
     feed(listed.items, |event| drop(context.stores.pod_event(&None, event)));
+
     for namespace in teams.iter().map(|team| &team.namespace).chain([&key.namespace]) {
-        let (stores, share) = (&context.stores, Some(namespace.clone()));
+        let stores = &context.stores;
+        let scope = Some(namespace.clone());
         feed(resources(context, namespace).await?, |event| {
-            _ = stores.users.event(&share, event);
+            _ = stores.users.event(&scope, event);
         });
         feed(resources(context, namespace).await?, |event| {
-            _ = stores.topics.event(&share, event);
+            _ = stores.topics.event(&scope, event);
         });
     }
     Ok(())
@@ -76,10 +84,8 @@ async fn resources<K>(context: &Context, namespace: &str) -> Result<Vec<Deserial
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + Debug,
 {
-    let (api, all) = (
-        Api::<DeserializeGuard<K>>::namespaced(context.client.clone(), namespace),
-        ListParams::default(),
-    );
+    let api = Api::<DeserializeGuard<K>>::namespaced(context.client.clone(), namespace);
+    let all = ListParams::default();
     let listed = bounded("list", "users and topics", namespace, "", api.list(&all)).await;
     Ok(allowed(listed)?.map(|list| list.items).unwrap_or_default())
 }
@@ -89,8 +95,8 @@ where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + Debug,
 {
     let api: Api<K> = Api::namespaced(context.client.clone(), &key.namespace);
-    let ours = ours(key);
-    let listed = bounded("list", kind.as_str(), &key.namespace, "", api.list_metadata(&ours)).await?;
+    let selector = objects_of(key);
+    let listed = bounded("list", kind.as_str(), &key.namespace, "", api.list_metadata(&selector)).await?;
     feed(listed.items, |event| {
         drop(context.objects.event(kind, &None, event));
     });
@@ -98,23 +104,24 @@ where
 }
 
 /// Selects the cluster's objects that the operator watches.
-fn ours(key: &ClusterKey) -> ListParams {
+fn objects_of(key: &ClusterKey) -> ListParams {
     ListParams::default().labels(&format!("{MANAGED_BY}={OPERATOR},{CLUSTER_LABEL}={}", key.name))
 }
 
 /// Passes a list to the cache as the events of a new watch.
-fn feed<O>(objects: Vec<O>, take: impl Fn(Event<O>)) {
-    take(Event::Init);
+fn feed<O>(objects: Vec<O>, on_event: impl Fn(Event<O>)) {
+    on_event(Event::Init);
     for object in objects {
-        take(Event::InitApply(object));
+        on_event(Event::InitApply(object));
     }
-    take(Event::InitDone);
+    on_event(Event::InitDone);
 }
 
 /// The operator's image according to the cluster's StatefulSets. If there are none, the default image of this binary.
 pub async fn operator_image(context: &Context, key: &ClusterKey) -> Result<String, ReconcileError> {
     let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded("list", "StatefulSet", &key.namespace, "", api.list(&ours(key))).await?;
+    let listed = bounded("list", "StatefulSet", &key.namespace, "", api.list(&objects_of(key))).await?;
+
     let image = |set: &StatefulSet| {
         let pod = set.spec.as_ref()?.template.spec.as_ref()?;
         let mut containers = pod.init_containers.iter().flatten();
@@ -127,6 +134,6 @@ pub async fn operator_image(context: &Context, key: &ClusterKey) -> Result<Strin
 /// The operator's namespace according to the cluster's network policies; `None` if there are none.
 pub async fn operator_namespace(context: &Context, key: &ClusterKey) -> Result<Option<String>, ReconcileError> {
     let api: Api<NetworkPolicy> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded("list", "NetworkPolicy", &key.namespace, "", api.list(&ours(key))).await?;
+    let listed = bounded("list", "NetworkPolicy", &key.namespace, "", api.list(&objects_of(key))).await?;
     Ok(listed.items.iter().find_map(render::operator_namespace))
 }

@@ -101,6 +101,7 @@ pub async fn draft_with_request(
     live::fill(context, &key, &resource.spec.teams).await?;
     let facts =
         validation_facts::gather(context, &resource, CachedFacts::default(), &mut StateCache::default()).await?;
+
     let mut preview = Preview::of(&key.namespace, &key.name);
     preview.exists = resource.uid().is_some();
     if is_deletion_blocked(&resource) {
@@ -110,6 +111,7 @@ pub async fn draft_with_request(
     } else if !is_managed(&resource) {
         preview.hold("the resource is being deleted, so nothing is changed any more");
     }
+
     let cluster = match validate(&resource, &facts) {
         Ok(cluster) => cluster,
         Err(findings) => {
@@ -117,25 +119,29 @@ pub async fn draft_with_request(
             return Ok(preview);
         }
     };
+
     preview.notes.extend(validate::empty_zones(&resource.spec, &facts));
-    let former = before
+    let changed_teams = before
         .iter()
         .flat_map(|before| &before.spec.teams)
         .filter(|team| !cluster.teams.contains(team));
-    preview.notes.extend(former.map(|team| {
+    preview.notes.extend(changed_teams.map(|team| {
         format!(
             "team {} changes or is removed: its users lose the access that it no longer has, and its topics stay",
             team.namespace
         )
     }));
+
     let before = before.and_then(|before| validate(&before, &facts).ok());
     preview.capacity = capacity::change(before.as_ref(), &cluster);
+
     let mut settings = context.settings.clone();
     settings.operator_namespace = live::operator_namespace(context, &key).await?;
     settings.operator_image = match operator_image {
         Some(image) => image.to_owned(),
         None => live::operator_image(context, &key).await?,
     };
+
     let spec = Arc::new(cluster);
     let mut draft = Box::pin(prepare(context, resource, &spec, facts, settings)).await?;
     Box::pin(fill(&mut draft, &spec, restart, &mut preview)).await?;
@@ -161,13 +167,19 @@ async fn prepare<'a>(
     let zones = zones_of(&resource, &facts);
     let state = state::next(context, spec, &zones, &facts.claims, facts.state.clone()).await?;
     let mut input = observe::begin(context, resource, Arc::clone(spec), state, &watched).await?;
-    let (view, requests) = (input.view(&watched), RotationRequests::of(&input.resource));
+
+    let view = input.view(&watched);
+    let requests = RotationRequests::of(&input.resource);
     let listeners = listeners::observe(context, view).await?;
     let certificates = allowed(certificates::observe(context, view, &listeners.addresses, requests).await)?;
+
     let (state, withheld) = format_permissions::observe(context, &input).await?;
-    (input.state, input.snapshot.addresses) = (state, listeners.addresses.clone());
+    input.state = state;
+    input.snapshot.addresses = listeners.addresses.clone();
+
     let serial = |pod: &KafkaPod| Some((pod.node_id?, pod.certificate.clone()?));
     input.snapshot.certificates.nodes.serials = watched.pods.iter().filter_map(serial).collect();
+
     Ok(Draft {
         context,
         input,
@@ -187,27 +199,35 @@ async fn fill(
     restart: Option<RestartRequest>,
     preview: &mut Preview,
 ) -> Result<(), ReconcileError> {
-    let (context, input, mut cache) = (draft.context, &mut draft.input, ClusterCache::default());
+    let context = draft.context;
+    let input = &mut draft.input;
+    let mut cache = ClusterCache::default();
     let certs = draft.certificates.as_ref().and_then(|stored| stored.certs.as_ref());
     observe::cached(context, input, certs);
+
     if !input.snapshot.pods.is_empty()
         && let Err(why) = kafka::observe(context, input, certs, &mut cache).await
     {
-        (input.snapshot.kafka, cache.observed.client) = (None, None);
+        input.snapshot.kafka = None;
+        cache.observed.client = None;
         kafka::add_status(input, &why, restart.map(|request| request.node), preview);
     }
+
     observe::pods(context, input, &mut cache.observed).await;
 
     let rendered = draft.render(&draft.input);
     draft.input.revisions.clone_from(&rendered.revisions);
     let mut reader = LiveReader::new(context, cache.observed.admin(), &rendered.stateful_sets);
-    let (mut forecast, mut problems) = (Forecast::default(), Problems::default());
+
+    let mut forecast = Forecast::default();
+    let mut problems = Problems::default();
     forecast.reads = [Read::Pods, Read::Kafka].into();
     let mut end = draft.input.clone();
     while reader.read(&forecast.reads, &mut draft.input, &mut problems).await? {
         if let Some(request) = restart {
             request.apply(&mut draft.input);
         }
+
         let scenario = Scenario {
             spec,
             existing_nodes: draft.validation_facts.existing.iter().map(|node| node.id).collect(),
@@ -219,7 +239,9 @@ async fn fill(
         // The dry run of a pod needs the permission to create one.
         forecast.reads.retain(|read| !matches!(read, Read::Replacement { .. }));
     }
+
     problems.into_result()?;
+
     nodes::describe(draft, &forecast, preview);
     restarts::PodComparison {
         draft,
@@ -228,13 +250,15 @@ async fn fill(
     }
     .describe(&forecast, preview)
     .await?;
+
     preview.settings = settings::changes(&draft.input, &forecast.settings);
     let pods = preview.restarts.iter_mut().flat_map(|step| &mut step.pods);
-    let of_pods = pods.chain(&mut preview.left).flat_map(|pod| &mut pod.settings);
+    let pod_settings = pods.chain(&mut preview.left).flat_map(|pod| &mut pod.settings);
     settings::explain(
-        of_pods.chain(&mut preview.settings),
+        pod_settings.chain(&mut preview.settings),
         &draft.input.resource.spec.tuning.config,
     );
+
     notes::describe(draft, &forecast, preview);
     objects::describe(draft, &end, preview).await
 }

@@ -10,6 +10,7 @@ use crate::planner::quorum::Step;
 
 pub fn describe(draft: &Draft<'_>, forecast: &Forecast, preview: &mut Preview) {
     let input = &draft.input;
+
     for step in &forecast.voters {
         let (action, node) = match step {
             Step::Add(voter) => (VoterAction::Add, voter.id),
@@ -19,22 +20,24 @@ pub fn describe(draft: &Draft<'_>, forecast: &Forecast, preview: &mut Preview) {
         };
         preview.voters.push(VoterChange { action, node });
     }
+
     for node in input.nodes() {
-        let joins = |one: &VoterChange| one.node == node.id && one.action == VoterAction::Add;
-        let change = change(draft, &node, preview.voters.iter().any(joins));
-        preview
-            .nodes
-            .extend(change.map(|change| NodeChange { node: node.id, change }));
+        let joins = |voter: &VoterChange| voter.node == node.id && voter.action == VoterAction::Add;
+        if let Some(change) = change(draft, &node, preview.voters.iter().any(joins)) {
+            preview.nodes.push(NodeChange { node: node.id, change });
+        }
     }
+
     for &node in &input.state.drained {
         let change = "is empty and is being removed".to_owned();
         preview.nodes.push(NodeChange { node, change });
     }
-    preview.moves.extend(forecast.moves.iter().map(|one| ReplicaMove {
-        partition: one.id.to_string(),
-        from: one.from.clone(),
-        to: one.to.clone(),
-        bytes: one.work().bytes,
+
+    preview.moves.extend(forecast.moves.iter().map(|planned| ReplicaMove {
+        partition: planned.id.to_string(),
+        from: planned.from.clone(),
+        to: planned.to.clone(),
+        bytes: planned.work().bytes,
     }));
     preview.levels.extend(forecast.levels.iter().map(|raise| LevelChange {
         feature: raise.feature.to_owned(),
@@ -48,21 +51,34 @@ pub fn describe(draft: &Draft<'_>, forecast: &Forecast, preview: &mut Preview) {
 
 fn change(draft: &Draft<'_>, node: &Node<'_>, joins: bool) -> Option<String> {
     if node.leaving {
-        return Some(leaves(node, draft.input.partitions()));
+        return Some(removal(node, draft.input.partitions()));
     }
     if draft.input.state.retiring.contains(&node.id) {
         return Some("loses its vote and stays a broker".to_owned());
     }
-    let rack = node.rack.map(|rack| format!(", rack {rack}")).unwrap_or_default();
-    let added = format!("is added as {} of pool {}{rack}", node.roles.display(), node.pool.name);
-    let mut parts = Vec::from_iter(draft.is_new(node.id).then_some(added.as_str()));
-    parts.extend(joins.then_some("becomes a voter once it has caught up"));
+
+    let mut parts = Vec::new();
+    if draft.is_new(node.id) {
+        let rack = node.rack.map(|rack| format!(", rack {rack}")).unwrap_or_default();
+        parts.push(format!(
+            "is added as {} of pool {}{rack}",
+            node.roles.display(),
+            node.pool.name
+        ));
+    }
+    if joins {
+        parts.push("becomes a voter once it has caught up".to_owned());
+    }
+
     (!parts.is_empty()).then(|| parts.join(", and "))
 }
 
-fn leaves(node: &Node<'_>, partitions: Option<&PartitionsView>) -> String {
+fn removal(node: &Node<'_>, partitions: Option<&PartitionsView>) -> String {
     let held = partitions.map(|view| {
-        let held = view.partitions.iter().filter(|one| one.replicas.contains(&node.id));
+        let held = view
+            .partitions
+            .iter()
+            .filter(|partition| partition.replicas.contains(&node.id));
         held.count()
     });
     let replicas = match held {
@@ -70,6 +86,7 @@ fn leaves(node: &Node<'_>, partitions: Option<&PartitionsView>) -> String {
         Some(held) => format!("its {held} replicas move to other brokers first"),
         None => "its replicas move to other brokers first".to_owned(),
     };
+
     match (node.roles.broker, node.roles.controller) {
         (true, true) => format!("is removed: {replicas}, and it loses its vote"),
         (false, true) => "is removed: it loses its vote first".to_owned(),

@@ -6,42 +6,39 @@ use crate::planner::cluster::forecast::Forecast;
 use crate::planner::cluster::hibernation;
 use crate::planner::cluster::input::ClusterInput;
 
-const LISTENERS_CHANGE: &str = "a listener changes: users' Secrets get its address once every broker has it, and a former address \
-    stays for spec.maintenance.listenerOverlap";
+const LISTENERS_CHANGE: &str = "a listener changes: users' Secrets get its address once every broker has it, and a \
+    former address stays for spec.maintenance.listenerOverlap";
 const ADDRESSES_UNKNOWN: &str =
     "Kubernetes has yet to assign addresses, so the new ConfigMaps of brokers will have other names";
 const SECRETS_UNREADABLE: &str = "Secrets can't be read from here, so renewed certificates aren't listed";
 
 pub fn describe(draft: &Draft<'_>, forecast: &Forecast, preview: &mut Preview) {
-    let notes = [
-        hibernation_note(&draft.input),
-        draft
-            .input
-            .state
-            .observed
-            .listeners
-            .is_changing()
-            .then_some(LISTENERS_CHANGE),
-        forecast.assumes_addresses.then_some(ADDRESSES_UNKNOWN),
-        draft.certificates.is_none().then_some(SECRETS_UNREADABLE),
-    ];
-    preview.notes.extend(notes.into_iter().flatten().map(str::to_owned));
+    if let Some(note) = hibernation_note(&draft.input) {
+        preview.notes.push(note.to_owned());
+    }
+    if draft.input.state.observed.listeners.is_changing() {
+        preview.notes.push(LISTENERS_CHANGE.to_owned());
+    }
+    if forecast.assumes_addresses {
+        preview.notes.push(ADDRESSES_UNKNOWN.to_owned());
+    }
+
     if let Some(certificates) = &draft.certificates {
         preview.notes.extend_from_slice(&certificates.notes);
         if let Some(why) = &certificates.blocked {
             preview.hold(why);
         }
+    } else {
+        preview.notes.push(SECRETS_UNREADABLE.to_owned());
     }
 }
 
 fn hibernation_note(input: &ClusterInput) -> Option<&'static str> {
-    match (
-        input.cluster.maintenance.hibernated,
-        input.status().and_then(hibernation::stopped_since),
-    ) {
+    let stopped_since = input.status().and_then(hibernation::stopped_since);
+    match (input.cluster.maintenance.hibernated, stopped_since) {
         (true, None) => Some(
-            "the cluster hibernates: all Kafka pods stop, the brokers first; volumes, certificates, addresses, users and \
-             topics are kept",
+            "the cluster hibernates: all Kafka pods stop, the brokers first; volumes, certificates, addresses, users \
+             and topics are kept",
         ),
         (true, Some(_)) => {
             Some("the cluster stays hibernated: changes of its nodes take effect when Kafka starts again")

@@ -1,4 +1,5 @@
-//! Describes the objects of a forecast. A change only contains the paths of fields, so that no value of a Secret is shown.
+//! Describes the objects of a forecast. A change only contains the paths of fields, so that no value of a Secret is
+//! shown.
 
 use super::draft::Draft;
 use super::removed::removed;
@@ -39,6 +40,7 @@ pub async fn describe(draft: &Draft<'_>, end: &ClusterInput, preview: &mut Previ
             objects
         },
     });
+
     let work = outcomes
         .into_iter()
         .map(async |((kind, name), outcome)| Ok(change_of(draft, &draft.key(kind, &name), outcome).await));
@@ -50,6 +52,7 @@ pub async fn describe(draft: &Draft<'_>, end: &ClusterInput, preview: &mut Previ
             change => preview.objects.extend(change?),
         }
     }
+
     if !matches!(plan_finalizer(&start.resource, false), FinalizerAction::Nothing) {
         preview.objects.push(ObjectChange {
             action: ObjectAction::Change,
@@ -58,7 +61,8 @@ pub async fn describe(draft: &Draft<'_>, end: &ClusterInput, preview: &mut Previ
             fields: vec!["metadata.finalizers".to_owned()],
         });
     }
-    preview.objects.sort_by_key(|one| (one.action, one.kind));
+
+    preview.objects.sort_by_key(|change| (change.action, change.kind));
     Ok(())
 }
 
@@ -82,6 +86,7 @@ async fn change_of(
         ObjectOutcome::Annotate => (ObjectAction::Change, vec!["metadata.annotations".to_owned()]),
         ObjectOutcome::Delete => (ObjectAction::Delete, Vec::new()),
     };
+
     Ok(Some(ObjectChange {
         action,
         kind: key.kind.as_str(),
@@ -107,12 +112,14 @@ fn changed_fields(
 
 /// Paths of the fields that would be changed or removed.
 fn fields(comparison: &Comparison) -> Vec<String> {
-    let stamp = format!("metadata.annotations.{HASH_ANNOTATION}");
+    let hash_annotation = format!("metadata.annotations.{HASH_ANNOTATION}");
     let live = serde_json::to_value(&comparison.live).unwrap_or_default();
     let mut fields = compare::differences(&live, &comparison.wanted);
-    fields.retain(|field| *field != stamp);
+    fields.retain(|field| *field != hash_annotation);
+
     let gone = removed(&live, &comparison.wanted, MANAGER).into_iter();
     fields.extend(gone.map(|field| format!("{field} (removed)")));
+
     if fields.is_empty() {
         fields.push("fields that are no longer wanted".to_owned());
     }

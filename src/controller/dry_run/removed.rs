@@ -12,6 +12,7 @@ pub(crate) fn removed(live: &Value, wanted: &Value, manager: &str) -> Vec<String
     };
     let owned = entries.into_iter().flatten().filter(is_ours);
     let owned = owned.filter_map(|entry| entry.get("fieldsV1")?.as_object());
+
     let mut found = Vec::new();
     for fields in owned {
         walk(fields, wanted, "", &mut found);
@@ -38,6 +39,7 @@ fn walk(fields: &Map<String, Value>, wanted: &Value, path: &str, found: &mut Vec
         } else {
             continue;
         };
+
         match (next, below.as_object()) {
             (None, _) => found.push(path),
             (Some(next), Some(below)) => walk(below, next, &path, found),
@@ -49,11 +51,11 @@ fn walk(fields: &Map<String, Value>, wanted: &Value, path: &str, found: &mut Vec
 /// Finds the list item with these keys. A key that the item doesn't contain matches, since the API server sets its
 /// default.
 fn item<'a>(list: &'a Value, keys: &Map<String, Value>) -> Option<&'a Value> {
-    let has = |item: &&Value| {
+    let has_keys = |item: &&Value| {
         let same = |(key, value): (&String, &Value)| item.get(key).is_none_or(|own| own == value);
         keys.iter().all(same)
     };
-    list.as_array()?.iter().find(has)
+    list.as_array()?.iter().find(has_keys)
 }
 
 fn label(keys: &Map<String, Value>) -> String {
@@ -81,11 +83,16 @@ mod tests {
             {"manager": "productionkafka", "operation": "Apply", "subresource": "status", "fieldsV1": {"f:status": {}}},
             {"manager": "kubectl", "operation": "Apply", "fieldsV1": {"f:data": {}}},
         ]}});
+
         let whole = json!({
             "metadata": {"labels": {"a": "1", "b": "2"}},
-            "spec": {"containers": [{"name": "kafka", "image": "i", "ports": [{"containerPort": 9092}]}], "tolerations": []},
+            "spec": {
+                "containers": [{"name": "kafka", "image": "i", "ports": [{"containerPort": 9092}]}],
+                "tolerations": [],
+            },
         });
         assert_eq!(removed(&live, &whole, "productionkafka"), Vec::<String>::new());
+
         let less = json!({
             "metadata": {"labels": {"a": "1"}},
             "spec": {"containers": [{"name": "kafka", "image": "i", "ports": []}]},

@@ -30,15 +30,18 @@ impl PodComparison<'_> {
             let warnings = step.warnings.iter().map(ToString::to_string).collect();
             preview.restarts.push(RestartStep { pods, warnings });
         }
+
         for block in &forecast.blocks {
             let step = block.restart.and_then(|index| preview.restarts.get(index));
             let before = step.and_then(|step| step.pods.first()).map(|pod| pod.pod.clone());
             let why = block.message.clone();
             preview.holds.push(Hold { before, why });
         }
+
         for chosen in &forecast.blocked_pods {
             preview.left.push(self.restart(chosen).await?);
         }
+
         Ok(())
     }
 
@@ -46,21 +49,19 @@ impl PodComparison<'_> {
         let node = self.draft.input.node(chosen.node);
         let set = node.map(|node| node.names.stateful_set).unwrap_or_default();
         let pod = format!("{set}-0");
+
         let live = self.live.iter().find(|live| live.name_any() == pod);
         let wanted = self.rendered.stateful_sets.iter().find(|desired| desired.name == set);
         let wanted = wanted.map(HashedObject::object).transpose()?;
         let template = wanted.as_ref().and_then(|set| set.body.pointer("/spec/template"));
-        let differs = match (live, template) {
-            (Some(live), Some(template)) => {
-                let live = serde_json::to_value(live).unwrap_or_default();
-                compare::differences(&live, template)
-            }
-            _ => Vec::new(),
-        };
-        let settings = match (live, template) {
-            (Some(live), Some(template)) => self.settings(live, template, &differs).await?,
-            _ => Vec::new(),
-        };
+
+        let mut differs = Vec::new();
+        let mut settings = Vec::new();
+        if let (Some(live), Some(template)) = (live, template) {
+            differs = compare::differences(&serde_json::to_value(live).unwrap_or_default(), template);
+            settings = self.settings(live, template, &differs).await?;
+        }
+
         Ok(PodRestart {
             node: chosen.node,
             pod,
@@ -80,21 +81,25 @@ impl PodComparison<'_> {
         let Some(volume) = differs.iter().find_map(|path| volume_of(path)) else {
             return Ok(Vec::new());
         };
+
         let volumes = live.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
         let mut maps = volumes
-            .filter(|one| one.name == volume)
-            .filter_map(|one| one.config_map.as_ref());
+            .filter(|mounted| mounted.name == volume)
+            .filter_map(|mounted| mounted.config_map.as_ref());
         let Some(old) = maps.next().map(|map| map.name.clone()) else {
             return Ok(Vec::new());
         };
+
         let key = ObjectKey::new(ObjectKind::ConfigMap, &self.draft.input.cluster.names.namespace, &old);
         let old = request::get(self.draft.context, &key).await?;
         let old = old.and_then(|old| properties(&old.data).map(str::to_owned));
+
         let new = self
             .config_map(template, volume)
             .map(HashedObject::object)
             .transpose()?;
         let new = new.as_ref().and_then(|map| properties(&map.body));
+
         Ok(match (old, new) {
             (Some(old), Some(new)) => settings::of_files(&old, new),
             _ => Vec::new(),
@@ -103,10 +108,10 @@ impl PodComparison<'_> {
 
     fn config_map(&self, template: &Value, volume: &str) -> Option<&HashedObject> {
         let volumes = template.pointer("/spec/volumes")?.as_array()?;
-        let is = |one: &&Value| one.get("name").and_then(Value::as_str) == Some(volume);
-        let name = volumes.iter().find(is)?.pointer("/configMap/name")?.as_str()?;
-        let mut all = self.rendered.children();
-        all.find(|child| child.kind == ObjectKind::ConfigMap && child.name == name)
+        let is_named = |mounted: &&Value| mounted.get("name").and_then(Value::as_str) == Some(volume);
+        let name = volumes.iter().find(is_named)?.pointer("/configMap/name")?.as_str()?;
+        let mut children = self.rendered.children();
+        children.find(|child| child.kind == ObjectKind::ConfigMap && child.name == name)
     }
 }
 
@@ -128,16 +133,20 @@ fn parts(why: &[RestartReason], differs: &[String]) -> Vec<String> {
         RestartReason::ManualRestart => Some("asked for"),
         RestartReason::ConfigChanged => None,
     });
+
     // A new image can come with other changes, so the templates are compared then, too.
     let changed = [RestartReason::ConfigChanged, RestartReason::ImageChanged];
     let is_compared = why.iter().any(|reason| changed.contains(reason));
-    let found = differs.iter().filter(|_| is_compared).filter_map(|path| part(path));
+    let compared: &[String] = if is_compared { differs } else { &[] };
+    let from_template = compared.iter().filter_map(|path| part(path));
+
     let mut parts: Vec<String> = Vec::new();
-    for one in from_reasons.map(str::to_owned).chain(found) {
-        if !parts.contains(&one) {
-            parts.push(one);
+    for name in from_reasons.map(str::to_owned).chain(from_template) {
+        if !parts.contains(&name) {
+            parts.push(name);
         }
     }
+
     if parts.is_empty() {
         parts.push("template".to_owned());
     }
@@ -149,6 +158,7 @@ fn part(path: &str) -> Option<String> {
     let annotation = |name: &str| format!("metadata.annotations.{name}");
     let prepare = format!("spec.initContainers[{PREPARE}].image");
     let marks = [labels::REVISION, labels::CERTIFICATE, labels::IMAGE].map(annotation);
+
     if marks.iter().any(|mark| path == mark) || path == prepare {
         return None;
     }
@@ -168,8 +178,10 @@ mod tests {
     #[test]
     fn a_restart_names_the_parts_of_the_pod_that_differ() {
         let paths = |all: &[&str]| -> Vec<String> { all.iter().map(|path| (*path).to_owned()).collect() };
-        let (config, image) = (RestartReason::ConfigChanged, RestartReason::ImageChanged);
+        let config = RestartReason::ConfigChanged;
+        let image = RestartReason::ImageChanged;
         let revision = "metadata.annotations.productionkafka.dev/revision";
+
         for (why, differs, expected) in [
             (
                 vec![config],

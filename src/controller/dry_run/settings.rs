@@ -7,21 +7,19 @@ use crate::planner::broker_config;
 use crate::planner::cluster::input::ClusterInput;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Changes of the dynamic configuration, with the final value of settings that change in steps. Sensitive values are hidden.
+/// Changes of the dynamic configuration, with the final value of settings that change in steps. Sensitive values are
+/// hidden.
 pub fn changes(input: &ClusterInput, edits: &[ConfigOp]) -> Vec<SettingChange> {
-    let (wanted, settings) = (
-        input.cluster.dynamic_config(),
-        input.live.broker_settings.clone().unwrap_or_default(),
-    );
+    let wanted = input.cluster.dynamic_config();
+    let settings = input.live.broker_settings.clone().unwrap_or_default();
+
     let change = |key: &str| {
+        let mut entry = settings.defaults.iter().flatten().find(|entry| entry.name == key);
         // The size of a thread pool is only known to the brokers.
-        let pools = settings.brokers.values().filter(|_| dynamic_config::is_pool(key));
-        let entry = settings
-            .defaults
-            .iter()
-            .chain(pools)
-            .flatten()
-            .find(|entry| entry.name == key);
+        if entry.is_none() && dynamic_config::is_pool(key) {
+            entry = settings.brokers.values().flatten().find(|entry| entry.name == key);
+        }
+
         let is_sensitive = entry.is_some_and(|entry| entry.sensitive);
         let shown = |value: &String| if is_sensitive { "(hidden)" } else { value }.to_owned();
         SettingChange {
@@ -31,20 +29,25 @@ pub fn changes(input: &ClusterInput, edits: &[ConfigOp]) -> Vec<SettingChange> {
             why: None,
         }
     };
+
     edits.iter().map(broker_config::key).map(change).collect()
 }
 
 /// Settings that differ between two `.properties` files.
 pub(crate) fn of_files(old: &str, new: &str) -> Vec<SettingChange> {
-    let (old, new) = (lines(old), lines(new));
+    let old = lines(old);
+    let new = lines(new);
     let keys: BTreeSet<&str> = old.keys().chain(new.keys()).copied().collect();
+
     let change = |key: &str| {
         let value = |file: &BTreeMap<&str, &str>| file.get(key).map(|value| (*value).to_owned());
-        let (old, new) = (value(&old), value(&new));
+        let old = value(&old);
+        let new = value(&new);
         let key = key.to_owned();
         let why = None;
         (old != new).then_some(SettingChange { key, old, new, why })
     };
+
     keys.into_iter().filter_map(change).collect()
 }
 
@@ -72,6 +75,7 @@ mod tests {
             new: new.map(str::to_owned),
             why: None,
         };
+
         assert_eq!(
             of_files("a=1\nb=2\n# c=3\nd=x=y\n", "a=1\nb=3\ne=5\nd=x=y\n"),
             [change("b", Some("2"), Some("3")), change("e", None, Some("5"))]

@@ -169,12 +169,14 @@ impl Preview {
 
     /// Adds a reason that isn't about the restart of a pod.
     pub(crate) fn hold(&mut self, why: impl Into<String>) {
-        let (before, why) = (None, why.into());
-        self.holds.push(Hold { before, why });
+        self.holds.push(Hold {
+            before: None,
+            why: why.into(),
+        });
     }
 
     pub fn verdict(&self) -> Verdict {
-        let changes = !self.objects.is_empty()
+        let has_changes = !self.objects.is_empty()
             || !self.settings.is_empty()
             || !self.nodes.is_empty()
             || !self.restarts.is_empty()
@@ -184,9 +186,10 @@ impl Preview {
             || !self.moves.is_empty()
             || self.dynamic_quorum
             || self.levels.iter().any(|level| level.automatic);
-        if !self.findings.is_empty() || (changes && !self.holds.is_empty()) {
+
+        if !self.findings.is_empty() || (has_changes && !self.holds.is_empty()) {
             Verdict::Held
-        } else if changes {
+        } else if has_changes {
             Verdict::Changes
         } else {
             Verdict::Nothing
