@@ -10,10 +10,11 @@ use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The exporter reads all MBeans for each request. The first reading waits as long, so that it doesn't slow down a start.
+/// The exporter reads all MBeans for each request. The first reading waits as long, so that it doesn't slow down a
+/// start.
 const INTERVAL: SignedDuration = SignedDuration::from_mins(2);
 /// Brokers that one reconciliation reads. Each answer may take 1 MiB.
-const AT_ONCE: usize = 4;
+const MAX_CONCURRENT_READS: usize = 4;
 /// Time between such groups, so that exporters that don't answer delay few reconciliations.
 const PAUSE: SignedDuration = SignedDuration::from_secs(25);
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -39,11 +40,11 @@ impl LoadCache {
     /// Keeps only the ready brokers, and forgets the readings of former processes.
     pub fn follow_pods(&mut self, input: &ClusterInput) {
         let mut known = std::mem::take(&mut self.brokers);
-        for node in input
-            .nodes()
-            .iter()
-            .filter(|node| node.roles.broker && input.cluster.jmx_exporter)
-        {
+        if !input.cluster.jmx_exporter {
+            return;
+        }
+
+        for node in input.nodes().iter().filter(|node| node.roles.broker) {
             if let Some(pod) = input.pod(node).filter(|pod| pod.ready && !pod.terminating) {
                 let load = known.remove(&node.id).filter(|load| load.process == pod.process);
                 let new = || BrokerLoad {
@@ -64,15 +65,25 @@ impl LoadCache {
         if due.is_empty() || is_recent(self.read_at, PAUSE, now) {
             return;
         }
+
         self.read_at = now;
         due.sort_by_key(|(_, load)| load.tried_at);
+
         let mut reads = Vec::new();
-        for (id, load) in due.into_iter().take(AT_ONCE) {
+        for (id, load) in due.into_iter().take(MAX_CONCURRENT_READS) {
             reads.push(async move {
-                (load.tried_at, load.failures) = (now, load.failures.saturating_add(1));
+                load.tried_at = now;
+                load.failures = load.failures.saturating_add(1);
+
                 match read(context, input, *id).await {
-                    Some(sample) => (load.previous, load.failures) = (load.last.replace(sample), 0),
-                    None if load.is_unknown() => (load.previous, load.last) = (None, None),
+                    Some(sample) => {
+                        load.previous = load.last.replace(sample);
+                        load.failures = 0;
+                    }
+                    None if load.is_unknown() => {
+                        load.previous = None;
+                        load.last = None;
+                    }
                     None => {}
                 }
             });
@@ -84,17 +95,21 @@ impl LoadCache {
 async fn read(context: &Context, input: &ClusterInput, id: i32) -> Option<LoadSample> {
     let address = format!("{}:{}", input.pod(&input.node(id)?)?.host()?, ports::METRICS);
     let path = path(input.cluster.broker_limits.network.is_some());
-    parse(
-        &context.connections.metrics(address, path, TIMEOUT).await?,
-        context.now(),
-    )
+    let text = context.connections.metrics(address, path, TIMEOUT).await?;
+    parse(&text, context.now())
 }
 
 /// The traffic has lines for each topic, too. The exporter selects a counter by its name without `_total`.
 fn path(with_traffic: bool) -> String {
-    let traffic = BYTES_IN.into_iter().chain(BYTES_OUT).filter(|_| with_traffic);
-    let names: Vec<&str> = traffic
-        .chain([LATENCY, REQUESTS])
+    let mut metrics: Vec<&str> = Vec::new();
+    if with_traffic {
+        metrics.extend(BYTES_IN);
+        metrics.extend(BYTES_OUT);
+    }
+    metrics.extend([LATENCY, REQUESTS]);
+
+    let names: Vec<&str> = metrics
+        .into_iter()
         .map(|name| name.trim_end_matches("_total"))
         .collect();
     format!("/metrics?name[]={}", names.join("&name[]="))
@@ -138,6 +153,7 @@ mod tests {
             bytes_in: Some(3e9),
             ..LoadSample::default()
         };
+
         assert_eq!(parse(&text, expected.at), Some(expected));
         assert_eq!(parse(&text.replace("12.5", "NaN"), expected.at), None);
     }

@@ -14,7 +14,7 @@ const INTERVAL: SignedDuration = SignedDuration::from_secs(20);
 /// For all groups of one coordinator. The cluster's next reconciliation waits for it.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Number of groups that are reported, those with the largest lag first: a metric must not have too many label values.
-const NAMED: usize = 100;
+const MAX_REPORTED_GROUPS: usize = 100;
 
 type CoordinatorAnswer = Result<BTreeMap<String, Option<u64>>, String>;
 
@@ -43,6 +43,7 @@ impl ConsumerLag {
         if partitions.any(|partition| partition.topic == "__consumer_offsets" && partition.leader.is_none()) {
             answers.push(Err("a partition of __consumer_offsets has no leader".to_owned()));
         }
+
         self.update(answers);
         true
     }
@@ -68,7 +69,7 @@ impl ConsumerLag {
 
         self.groups = lags.into_iter().collect();
         self.groups.sort_by_key(|(_, lag)| Reverse(*lag));
-        self.groups.truncate(NAMED);
+        self.groups.truncate(MAX_REPORTED_GROUPS);
         self.groups.shrink_to_fit();
 
         let has_failed_before = std::mem::replace(&mut self.has_failed, problem.is_some());
@@ -111,7 +112,7 @@ mod tests {
             .map(|index| (format!("g{index}"), Some(index)))
             .collect())]);
 
-        assert_eq!(lag.groups.len(), NAMED);
+        assert_eq!(lag.groups.len(), MAX_REPORTED_GROUPS);
         assert_eq!(lag.groups[0], ("g299".to_owned(), 299));
     }
 }

@@ -1,6 +1,6 @@
-//! Reads how far each running controller's metadata log goes, from the controller's metrics. It's only needed while there
-//! is no active controller, when Kafka's API doesn't report it. A person who has to choose the controller to recover from
-//! needs these numbers.
+//! Reads how far each running controller's metadata log goes, from the controller's metrics. It's only needed while
+//! there is no active controller, when Kafka's API doesn't report it. A person who has to choose the controller to
+//! recover from needs these numbers.
 //!
 //! Each request costs a busy JVM seconds, so a result is used for a while. This module must not decide anything.
 
@@ -14,10 +14,10 @@ use jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 
 /// How long a result is used.
-const HOLDS: SignedDuration = SignedDuration::from_secs(20);
-/// A controller whose JVM has little CPU takes seconds to answer. Without an active controller there is nothing else to do
-/// anyway.
-const PATIENCE: Duration = Duration::from_secs(10);
+const CACHE_LIFETIME: SignedDuration = SignedDuration::from_secs(20);
+/// A controller whose JVM has little CPU takes seconds to answer. Without an active controller there is nothing else to
+/// do anyway.
+const METRICS_TIMEOUT: Duration = Duration::from_secs(10);
 /// Prefix of the gauges of Kafka's Raft client (KIP-595, `kafka.server:type=raft-metrics`) in the exporter.
 const PREFIX: &str = "kafka_server_raft_metrics_";
 const GAUGES: [&str; 3] = ["current_epoch", "log_end_offset", "high_watermark"];
@@ -32,23 +32,25 @@ pub struct ControllerLogEnds {
 /// Asks all running controllers. `last` is the result of the last call.
 pub async fn observe(context: &Context, input: &ClusterInput, last: ControllerLogEnds) -> ControllerLogEnds {
     let now = context.now();
-    if last.at.is_some_and(|at| is_recent(at, HOLDS, now)) {
+    if last.at.is_some_and(|at| is_recent(at, CACHE_LIFETIME, now)) {
         return last;
     }
     if !input.cluster.jmx_exporter {
         return ControllerLogEnds::default();
     }
+
     let nodes = input.nodes().into_iter().filter(|node| node.roles.controller);
-    let asked = nodes.filter_map(|node| {
+    let requests = nodes.filter_map(|node| {
         let pod = input.pod(&node).filter(|pod| pod.running && !pod.terminating)?;
         let address = format!("{}:{}", pod.host()?, ports::METRICS);
         let path = GAUGES.map(|gauge| format!("{PREFIX}{gauge}")).join("&name[]=");
         let answer = context
             .connections
-            .metrics(address, format!("/metrics?name[]={path}"), PATIENCE);
+            .metrics(address, format!("/metrics?name[]={path}"), METRICS_TIMEOUT);
         Some(async move { read(node.id, &answer.await?) })
     });
-    let found = futures::future::join_all(asked).await;
+
+    let found = futures::future::join_all(requests).await;
     ControllerLogEnds {
         at: Some(now),
         found: found.into_iter().flatten().collect(),

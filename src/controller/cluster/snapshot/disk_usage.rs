@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Minimum time between two requests: for each one, a broker goes through all its logs.
-const EVERY: SignedDuration = SignedDuration::from_secs(55);
+const INTERVAL: SignedDuration = SignedDuration::from_secs(55);
 /// Older values aren't reported.
-const HOLDS: SignedDuration = SignedDuration::from_mins(5);
+const MAX_AGE: SignedDuration = SignedDuration::from_mins(5);
 
 /// The last disk usage, and its trend.
 #[derive(Clone, Debug, Default)]
@@ -51,8 +51,8 @@ impl DiskUsage {
         self.seen.as_ref().map(|(_, usage)| usage)
     }
 
-    /// Uses the forecast of an earlier process until the first request, so that a restart of the operator doesn't clear a
-    /// warning.
+    /// Uses the forecast of an earlier process until the first request, so that a restart of the operator doesn't clear
+    /// a warning.
     pub fn resume(&mut self, days: Option<i32>) {
         if self.asked.is_none() {
             self.days = days;
@@ -62,40 +62,46 @@ impl DiskUsage {
     /// Asks the unfenced brokers if the last values are outdated.
     pub async fn observe(&mut self, context: &Context, admin: Option<&dyn KafkaAdmin>, kafka: Option<&KafkaSnapshot>) {
         let now = context.now();
-        self.seen.take_if(|(at, _)| !is_recent(*at, HOLDS, now));
+        self.seen.take_if(|(at, _)| !is_recent(*at, MAX_AGE, now));
+
         let (Some(admin), Some(scope)) = (admin, kafka.and_then(Scope::of)) else {
             return;
         };
-        let is_fresh = |(at, about): &(Timestamp, Scope)| *about == scope && is_recent(*at, EVERY, now);
+        let is_fresh = |(at, asked_scope): &(Timestamp, Scope)| *asked_scope == scope && is_recent(*at, INTERVAL, now);
         if scope.serving.is_empty() || self.asked.as_ref().is_some_and(is_fresh) {
             return;
         }
+
         let answers = admin.describe_log_dirs(scope.serving.clone()).await.unwrap_or_default();
         let answers = answers
             .iter()
             .filter_map(|(id, dirs)| Some((*id, dirs.as_deref().ok()?)));
         let answers: BTreeMap<i32, &[LogDir]> = answers.collect();
         if !answers.is_empty() {
-            self.take(now, &answers, &scope.registered);
+            self.record(now, &answers, &scope.registered);
         }
         self.asked = Some((now, scope));
     }
 
-    /// Keeps the last values of registered brokers that didn't answer. Topic sizes are only updated once all brokers have
-    /// answered.
-    fn take(&mut self, now: Timestamp, answers: &BTreeMap<i32, &[LogDir]>, registered: &[i32]) {
+    /// Keeps the last values of registered brokers that didn't answer. Topic sizes are only updated once all brokers
+    /// have answered.
+    fn record(&mut self, now: Timestamp, answers: &BTreeMap<i32, &[LogDir]>, registered: &[i32]) {
         let mut usage = Usage::of(answers.iter().map(|(id, dirs)| (*id, *dirs)));
+
         let missing: Vec<i32> = registered
             .iter()
             .copied()
             .filter(|id| !answers.contains_key(id))
             .collect();
-        if let Some(before) = self.usage().filter(|_| !missing.is_empty()) {
+        if !missing.is_empty()
+            && let Some(before) = self.usage()
+        {
             let kept = before.volumes.iter().filter(|volume| missing.contains(&volume.node));
             usage.volumes.extend(kept.cloned());
             usage.topics.clone_from(&before.topics);
             usage.data = before.data;
         }
+
         let trend = Arc::make_mut(&mut self.trend);
         trend.add(now.as_second(), &usage);
         match trend.forecast(&usage) {
@@ -131,9 +137,10 @@ mod tests {
     #[test]
     fn a_broker_that_does_not_answer_keeps_its_last_values() {
         let at = |second: i64| Timestamp::from_second(second).unwrap();
-        let (most, half) = ([dir(80, "big")], [dir(50, "small")]);
+        let most = [dir(80, "big")];
+        let half = [dir(50, "small")];
         let mut disk_usage = DiskUsage::default();
-        disk_usage.take(
+        disk_usage.record(
             at(0),
             &BTreeMap::from([(100, &most[..]), (101, &half[..])]),
             &[100, 101],
@@ -143,8 +150,9 @@ mod tests {
             (topic(&disk_usage), disk_usage.usage().unwrap().data),
             ("big".to_owned(), Bytes(130))
         );
+
         let emptier = [dir(40, "small")];
-        disk_usage.take(at(60), &BTreeMap::from([(101, &emptier[..])]), &[100, 101]);
+        disk_usage.record(at(60), &BTreeMap::from([(101, &emptier[..])]), &[100, 101]);
         let percents = |disk_usage: &DiskUsage| {
             let volumes = disk_usage.usage().unwrap().volumes.iter();
             volumes
@@ -156,7 +164,8 @@ mod tests {
             (topic(&disk_usage), disk_usage.usage().unwrap().data),
             ("big".to_owned(), Bytes(130))
         );
-        disk_usage.take(at(120), &BTreeMap::from([(101, &emptier[..])]), &[101]);
+
+        disk_usage.record(at(120), &BTreeMap::from([(101, &emptier[..])]), &[101]);
         assert_eq!(
             percents(&disk_usage),
             [(101, 40)].into(),
@@ -172,10 +181,11 @@ mod tests {
             disk_usage.resume(resumed);
             for minute in 0..=minutes {
                 let now = Timestamp::from_second(minute * 60).unwrap();
-                disk_usage.take(now, &BTreeMap::from([(100, &[dir(50, "t")][..])]), &[100]);
+                disk_usage.record(now, &BTreeMap::from([(100, &[dir(50, "t")][..])]), &[100]);
             }
             disk_usage.days
         };
+
         assert_eq!(fill_after(0, None), None);
         assert_eq!(fill_after(0, Some(5)), Some(5));
         assert_eq!(fill_after(59, Some(5)), Some(5));

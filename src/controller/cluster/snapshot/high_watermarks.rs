@@ -1,5 +1,5 @@
-//! Notices lost records as a consumer does (KIP-320). It remembers each partition's high watermark with its leader epoch,
-//! and asks the next leader where that epoch ends. So new records at the same offsets don't hide a loss.
+//! Notices lost records as a consumer does (KIP-320). It remembers each partition's high watermark with its leader
+//! epoch, and asks the next leader where that epoch ends. So new records at the same offsets don't hide a loss.
 //!
 //! The offsets are only in memory, because an idle cluster must cause no writes. A power failure also ends the
 //! operator, so a new process reports a possible loss where a partition depends on a PVC that was created again.
@@ -26,7 +26,8 @@ pub struct HighWatermarks {
     topics: Arc<BTreeMap<TopicId, KnownTopic>>,
     /// A partition has no leader, or that leader hasn't answered.
     is_incomplete: bool,
-    /// A recovery of the quorum abandons the newest metadata. At other times, topics vanish because somebody deletes them.
+    /// A recovery of the quorum abandons the newest metadata. At other times, topics vanish because somebody deletes
+    /// them.
     has_seen_recovery: bool,
     /// Brokers whose PVCs were created again, until Kafka has said which partitions depend on them.
     with_new_claims: BTreeSet<i32>,
@@ -121,6 +122,7 @@ impl HighWatermarks {
                 by_leader.entry(leader).or_default().push(partition);
             }
         }
+
         let mut requests = Vec::new();
         for (leader, partitions) in &by_leader {
             requests.push(tokio::time::timeout(TIMEOUT, self.ask(admin, *leader, partitions)));
@@ -132,7 +134,9 @@ impl HighWatermarks {
             match answer {
                 Ok(Ok(answer)) => {
                     for partition in partitions {
-                        ends.extend(self.compare(partition, &answer, lost).map(|end| (partition.id(), end)));
+                        if let Some(end) = self.compare(partition, &answer, lost) {
+                            ends.insert(partition.id(), end);
+                        }
                     }
                 }
                 Ok(Err(error)) => tracing::debug!(leader, %error, "can't read the high watermarks"),

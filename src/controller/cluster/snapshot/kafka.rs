@@ -1,5 +1,5 @@
-//! Reads the state of Kafka once per reconciliation for all steps: quorum, brokers, partitions, features. The result has
-//! the time and, if something is missing, the reason. It must not change anything.
+//! Reads the state of Kafka once per reconciliation for all steps: quorum, brokers, partitions, features. The result
+//! has the time and, if something is missing, the reason. It must not change anything.
 
 use crate::controller::connections::Connections;
 use crate::kafka::admin::KafkaAdmin;
@@ -39,7 +39,11 @@ impl KafkaAccess {
         open: &mut Option<CachedClient>,
     ) -> Option<Self> {
         let endpoints = endpoints(input);
-        let controllers = endpoints.controllers.iter().filter_map(|one| one.node_id).collect();
+        let controllers = endpoints
+            .controllers
+            .iter()
+            .filter_map(|endpoint| endpoint.node_id)
+            .collect();
         Some(Self {
             admin: client(connections, &input.cluster, certs, endpoints, open)?,
             brokers_up: brokers_up(input),
@@ -62,14 +66,18 @@ impl KafkaAccess {
             at: now,
             ..KafkaSnapshot::default()
         };
-        let (admin, target) = (self.admin.as_ref(), self.target());
+        let admin = self.admin.as_ref();
+        let target = self.target();
+
         let (quorum, features) =
             futures::future::join(admin.describe_quorum(target), admin.describe_features(target)).await;
         kafka.quorum = keep(quorum, &mut kafka.problem);
         kafka.features = keep(features, &mut kafka.problem);
+
         if kafka.quorum.as_ref().is_none_or(|quorum| quorum.leader_id.is_none()) {
             kafka.leaderless = is_leaderless(admin, &self.controllers).await;
         }
+
         if self.brokers_up && kafka.quorum.is_some() {
             let (brokers, partitions) =
                 futures::future::join(admin.describe_cluster(true), admin.partitions_without_copies()).await;
@@ -77,6 +85,7 @@ impl KafkaAccess {
             kafka.partitions = keep(partitions, &mut kafka.problem);
             kafka.failed_dirs = failed_dirs(admin, &kafka).await;
         }
+
         kafka
     }
 }
@@ -85,12 +94,13 @@ impl KafkaAccess {
 fn endpoints(input: &ClusterInput) -> Endpoints {
     let mut endpoints = Endpoints::default();
     for node in input.nodes() {
-        let Some(pod) = input.pod(&node).filter(|pod| !pod.terminating) else {
+        let Some(pod) = input.pod(&node).filter(|pod| pod.running && !pod.terminating) else {
             continue;
         };
-        let Some(host) = pod.host().filter(|_| pod.running) else {
+        let Some(host) = pod.host() else {
             continue;
         };
+
         let endpoint = |port: i32| Endpoint {
             node_id: Some(node.id),
             address: format!("{host}:{port}"),
@@ -103,6 +113,7 @@ fn endpoints(input: &ClusterInput) -> Endpoints {
             endpoints.controllers.push(endpoint(ports::CONTROLLER));
         }
     }
+
     endpoints
 }
 
@@ -126,11 +137,13 @@ fn client(
         *open = None;
         return None;
     }
+
     let (certificate, serial) = certs.operator(cluster)?;
     let opened_for = format!("{serial} {endpoints:?}");
     if let Some(known) = open.as_ref().filter(|known| known.opened_for == opened_for) {
         return Some(Arc::clone(&known.admin));
     }
+
     match connections.open(&certificate, endpoints) {
         Ok(admin) => {
             *open = Some(CachedClient {
@@ -148,14 +161,16 @@ fn client(
 }
 
 /// How long the last complete observation replaces an incomplete one.
-const STANDS_IN: jiff::SignedDuration = jiff::SignedDuration::from_secs(20);
+const MAX_FALLBACK_AGE: jiff::SignedDuration = jiff::SignedDuration::from_secs(20);
 
-/// Returns the last complete observation for a while if this one is incomplete: a single lost answer doesn't mean that the
-/// cluster has changed. Nothing that could do harm is decided from it.
+/// Returns the last complete observation for a while if this one is incomplete: a single lost answer doesn't mean that
+/// the cluster has changed. Nothing that could do harm is decided from it.
 pub fn or_last_complete(kafka: KafkaSnapshot, last: Option<&Arc<KafkaSnapshot>>) -> Arc<KafkaSnapshot> {
     match last {
         Some(last)
-            if kafka.problem.is_some() && last.partitions.is_some() && is_recent(last.at, STANDS_IN, kafka.at) =>
+            if kafka.problem.is_some()
+                && last.partitions.is_some()
+                && is_recent(last.at, MAX_FALLBACK_AGE, kafka.at) =>
         {
             Arc::clone(last)
         }
@@ -163,23 +178,25 @@ pub fn or_last_complete(kafka: KafkaSnapshot, last: Option<&Arc<KafkaSnapshot>>)
     }
 }
 
-/// Whether there is no active controller: some controllers answer, but none of them is active or follows one that may be
-/// active. A controller without a majority keeps naming the last active controller (KIP-996). That one only counts if it
-/// runs and doesn't answer.
+/// Whether there is no active controller: some controllers answer, but none of them is active or follows one that may
+/// be active. A controller without a majority keeps naming the last active controller (KIP-996). That one only counts
+/// if it runs and doesn't answer.
 async fn is_leaderless(admin: &dyn KafkaAdmin, controllers: &[i32]) -> bool {
-    let asked = controllers.iter().map(|id| async move {
+    let requests = controllers.iter().map(|id| async move {
         match admin.describe_controllers(Target::Controller(*id)).await {
             Ok(answer) => Some((*id, answer.controller_id)),
             Err(error) => lacks_metadata(&error).then_some((*id, None)),
         }
     });
-    let answers = futures::future::join_all(asked).await;
+    let answers = futures::future::join_all(requests).await;
     let answers: BTreeMap<i32, Option<i32>> = answers.into_iter().flatten().collect();
+
     let may_lead = |id: &i32| controllers.contains(id) && answers.get(id).is_none_or(|named| *named == Some(*id));
     !answers.is_empty() && !answers.values().flatten().any(may_lead)
 }
 
-/// The error of a controller with an empty disk: it doesn't know `metadata.version`, so it can't be the active controller.
+/// The error of a controller with an empty disk: it doesn't know `metadata.version`, so it can't be the active
+/// controller.
 fn lacks_metadata(error: &KafkaError) -> bool {
     error.code() == Some(ErrorCode::UNSUPPORTED_VERSION)
 }
@@ -189,12 +206,14 @@ async fn failed_dirs(admin: &dyn KafkaAdmin, kafka: &KafkaSnapshot) -> BTreeMap<
     let Some(partitions) = &kafka.partitions else {
         return BTreeMap::new();
     };
+
     let serving: BTreeSet<i32> = kafka.all_serving().collect();
-    let offline = partitions.partitions.iter().flat_map(|one| &one.offline);
+    let offline = partitions.partitions.iter().flat_map(|partition| &partition.offline);
     let suspects: BTreeSet<i32> = offline.filter(|id| serving.contains(id)).copied().collect();
     if suspects.is_empty() {
         return BTreeMap::new();
     }
+
     let log_dirs = admin.describe_log_dirs(suspects.iter().copied().collect()).await;
     let log_dirs = log_dirs.unwrap_or_default();
     let failed = |id: i32| {
@@ -243,6 +262,7 @@ mod tests {
         assert!(or_last_complete(observe(120, false), Some(&good)).partitions.is_none());
         assert!(or_last_complete(observe(110, false), None).problem.is_some());
         assert_eq!(or_last_complete(observe(110, true), Some(&good)).at.as_second(), 110);
+
         // The clock was set back since the last observation.
         let ahead = Arc::new(observe(5_000, true));
         assert_eq!(or_last_complete(observe(110, false), Some(&ahead)).at.as_second(), 110);

@@ -59,16 +59,19 @@ impl<'a> LiveReader<'a> {
     ) -> Result<bool, ReconcileError> {
         let new = reads - &self.sent;
         self.sent.extend(new.clone());
+
         for read in &new {
-            problems.or(Box::pin(self.one(read, input)).await, ())?;
+            problems.or(Box::pin(self.read_one(read, input)).await, ())?;
             input.now = self.context.now();
         }
         Ok(!new.is_empty())
     }
 
-    async fn one(&mut self, read: &Read, input: &mut ClusterInput) -> Result<(), ReconcileError> {
-        let (context, cluster) = (self.context, Arc::clone(&input.cluster));
+    async fn read_one(&mut self, read: &Read, input: &mut ClusterInput) -> Result<(), ReconcileError> {
+        let context = self.context;
+        let cluster = Arc::clone(&input.cluster);
         let namespace = &cluster.names.namespace;
+
         match (read, self.admin.as_deref()) {
             (Read::LogLevels(nodes), Some(admin)) => {
                 let requests: Vec<_> = nodes
@@ -78,7 +81,9 @@ impl<'a> LiveReader<'a> {
                 for (node, answer) in nodes.iter().zip(join_all(requests).await) {
                     let level = |entry: ConfigEntry| Some((entry.name, entry.value?));
                     match entries(answer).map(|entries| entries.into_iter().filter_map(level).collect()) {
-                        Ok(levels) => drop(input.live.log_levels.insert(*node, levels)),
+                        Ok(levels) => {
+                            input.live.log_levels.insert(*node, levels);
+                        }
                         Err(problem) => tracing::warn!(node, %problem, "can't read log levels"),
                     }
                 }
@@ -111,11 +116,10 @@ impl<'a> LiveReader<'a> {
                 input.live.stateful_sets.insert(name.clone(), set);
             }
             (Read::Pods, _) => {
-                let (api, name) = (
-                    Api::<Pod>::namespaced(context.client.clone(), namespace),
-                    &cluster.names.cluster,
-                );
+                let api = Api::<Pod>::namespaced(context.client.clone(), namespace);
+                let name = &cluster.names.cluster;
                 let nodes = ListParams::default().labels(&format!("{}={name},{}", labels::CLUSTER, labels::NODE_ID));
+
                 input.live.pods_at = context.now();
                 self.pods = bounded("list", "Pod", namespace, name, api.list(&nodes)).await?.items;
                 let pods = self.pods.iter().map(|pod| (pod.name_any(), live_pod(pod, input)));
@@ -125,8 +129,13 @@ impl<'a> LiveReader<'a> {
                 let Some(names) = input.node(*node).map(|node| node.names) else {
                     return Ok(());
                 };
-                let set = self.stateful_sets.iter().find(|set| set.name == names.stateful_set);
-                let set = set.filter(|_| !as_before).map(HashedObject::object).transpose()?;
+
+                let set = if *as_before {
+                    None
+                } else {
+                    self.stateful_sets.iter().find(|set| set.name == names.stateful_set)
+                };
+                let set = set.map(HashedObject::object).transpose()?;
                 let pod = self.pods.iter().find(|pod| pod.name_any() == names.pod);
                 let refusal = eviction::dry_run_replacement(context, namespace, &names.stateful_set, set.as_ref(), pod);
                 input.live.replacements.insert(*node, refusal.await?);
@@ -170,19 +179,25 @@ async fn broker_settings(
         keys: Some(keys),
         synonyms: true,
     };
+
     let request = |id: &i32| admin.query_configs(vec![ConfigResource::Broker(*id)], query.clone());
     let requests: Vec<_> = ids.iter().map(request).collect();
     let defaults = admin.describe_configs(vec![ConfigResource::ClusterDefault]);
     let (defaults, answers) = futures::future::join(defaults, join_all(requests)).await;
     let defaults = defaults.map_err(in_kafka("read dynamic configuration"))?;
+
     let mut settings = BrokerSettings {
         defaults: defaults.into_values().find_map(Result::ok),
         ..BrokerSettings::default()
     };
     for (id, answer) in ids.iter().zip(answers) {
         match entries(answer) {
-            Ok(entries) => drop(settings.brokers.insert(*id, entries)),
-            Err(why) => drop(settings.errors.insert(*id, why)),
+            Ok(entries) => {
+                settings.brokers.insert(*id, entries);
+            }
+            Err(why) => {
+                settings.errors.insert(*id, why);
+            }
         }
     }
     Ok(settings)

@@ -1,10 +1,10 @@
-//! Finds out why a pod isn't ready: Kubernetes rejects it, its Kubernetes node doesn't answer, or Kafka recovers its logs
-//! after an unclean stop, which can take hours. Kubernetes and the pod's metrics are only asked while a pod is missing or
-//! takes longer than usual.
+//! Finds out why a pod isn't ready: Kubernetes rejects it, its Kubernetes node doesn't answer, or Kafka recovers its
+//! logs after an unclean stop, which can take hours. Kubernetes and the pod's metrics are only asked while a pod is
+//! missing or takes longer than usual.
 //!
-//! Reading the metrics costs a broker that starts with little CPU several seconds, so it's done rarely and not for a start
-//! of normal duration. This module must not decide anything: whether a delay blocks the rolling update is up to the
-//! planner.
+//! Reading the metrics costs a broker that starts with little CPU several seconds, so it's done rarely and not for a
+//! start of normal duration. This module must not decide anything: whether a delay blocks the rolling update is up to
+//! the planner.
 
 use crate::controller::context::Context;
 use crate::k8s::eviction;
@@ -22,13 +22,13 @@ use kube::api::Api;
 use std::time::Duration;
 
 /// Younger pods aren't checked.
-const SILENT: SignedDuration = SignedDuration::from_secs(10);
+const MIN_POD_AGE: SignedDuration = SignedDuration::from_secs(10);
 /// The metrics are only read if the start takes longer than this.
-const USUAL: SignedDuration = SignedDuration::from_mins(1);
+const USUAL_START_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// How long a result is used.
-const HOLDS: SignedDuration = SignedDuration::from_secs(20);
+const CACHE_LIFETIME: SignedDuration = SignedDuration::from_secs(20);
 /// Timeout for the metrics of one pod.
-const PATIENCE: Duration = Duration::from_secs(5);
+const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
 /// Gauge of Kafka's `LogManager` (KIP-831) in the exporter. There is one for each log directory.
 const LOGS: &str = "kafka_log_logmanager_remaininglogstorecover";
 
@@ -36,6 +36,7 @@ const LOGS: &str = "kafka_log_logmanager_remaininglogstorecover";
 pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDelays) -> StartupDelays {
     let mut delays = StartupDelays::new();
     let now = context.now();
+
     for node in input.nodes() {
         let Some(pod) = input.pod(&node) else {
             let known = last.get(&node.names.pod).filter(|known| known.uid.is_empty());
@@ -45,15 +46,17 @@ pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDela
             );
             continue;
         };
+
         let Some(age) = pod.created.map(|created| now.duration_since(created)) else {
             continue;
         };
-        if !pod.running || pod.ready || pod.terminating || age < SILENT {
+        if !pod.running || pod.ready || pod.terminating || age < MIN_POD_AGE {
             continue;
         }
+
         let known = last
             .get(&pod.name)
-            .filter(|known| known.uid == pod.uid && is_recent(known.at, HOLDS, now));
+            .filter(|known| known.uid == pod.uid && is_recent(known.at, CACHE_LIFETIME, now));
         let delay = if let Some(known) = known {
             known.clone()
         } else {
@@ -64,6 +67,7 @@ pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDela
                 _ => before.and_then(|before| before.recovering_at),
             };
             let has_just_recovered = recovering_at.is_some_and(|at| is_recent(at, STUCK, now));
+
             StartupDelay {
                 at: now,
                 uid: pod.uid.clone(),
@@ -76,16 +80,18 @@ pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDela
         };
         delays.insert(pod.name.clone(), delay);
     }
+
     delays
 }
 
-/// Checks a pod that doesn't exist. Kubernetes normally creates it at once. If it's still missing at the next check, a dry
-/// run shows why.
+/// Checks a pod that doesn't exist. Kubernetes normally creates it at once. If it's still missing at the next check, a
+/// dry run shows why.
 async fn missing(context: &Context, cluster: &Cluster, node: &Node<'_>, known: Option<&StartupDelay>) -> StartupDelay {
     let now = context.now();
-    if let Some(known) = known.filter(|known| is_recent(known.at, HOLDS, now)) {
+    if let Some(known) = known.filter(|known| is_recent(known.at, CACHE_LIFETIME, now)) {
         return known.clone();
     }
+
     let rejected = match known {
         Some(_) => Box::pin(eviction::dry_run_replacement(
             context,
@@ -99,6 +105,7 @@ async fn missing(context: &Context, cluster: &Cluster, node: &Node<'_>, known: O
         .flatten(),
         None => None,
     };
+
     StartupDelay {
         at: now,
         uid: String::new(),
@@ -110,18 +117,18 @@ async fn missing(context: &Context, cluster: &Cluster, node: &Node<'_>, known: O
     }
 }
 
-/// Returns a message if the kubelet of the pod's Kubernetes node doesn't report. `None` also if the operator may not read
-/// Kubernetes nodes.
+/// Returns a message if the kubelet of the pod's Kubernetes node doesn't report. `None` also if the operator may not
+/// read Kubernetes nodes.
 async fn lost(context: &Context, pod: &KafkaPod) -> Option<String> {
     let worker_node = pod.worker_node.as_deref()?;
     let api: Api<WorkerNode> = Api::all(context.client.clone());
     let found = bounded("get", "Node", "", worker_node, api.get(worker_node))
         .await
         .ok()?;
-    unknown(&found).then(|| format!("Kubernetes node {worker_node} doesn't answer"))
+    is_unreachable(&found).then(|| format!("Kubernetes node {worker_node} doesn't answer"))
 }
 
-fn unknown(worker_node: &WorkerNode) -> bool {
+fn is_unreachable(worker_node: &WorkerNode) -> bool {
     let conditions = worker_node
         .status
         .iter()
@@ -140,13 +147,17 @@ async fn recovery(
     if !node.roles.broker || pod.unready_since.is_some() {
         return Recovery::No;
     }
-    let Some(host) = pod.host().filter(|_| cluster.jmx_exporter && age >= USUAL) else {
+    if !cluster.jmx_exporter || age < USUAL_START_TIME {
+        return Recovery::Unknown;
+    }
+    let Some(host) = pod.host() else {
         return Recovery::Unknown;
     };
+
     let path = format!("/metrics?name[]={LOGS}");
     let text = context
         .connections
-        .metrics(format!("{host}:{}", ports::METRICS), path, PATIENCE)
+        .metrics(format!("{host}:{}", ports::METRICS), path, METRICS_TIMEOUT)
         .await;
     text.map_or(Recovery::Unknown, |text| read(&text))
 }
@@ -160,16 +171,19 @@ fn combined(reading: Recovery, before: Option<Recovery>, has_just_recovered: boo
     }
 }
 
-/// Adds up the gauges of all log directories. They only exist during a recovery (`LogManager.removeLogRecoveryMetrics`).
+/// Adds up the gauges of all log directories. They only exist during a recovery
+/// (`LogManager.removeLogRecoveryMetrics`).
 fn read(text: &str) -> Recovery {
     match scrape::sum(text, LOGS, |_| true) {
-        Some(logs) if logs > 0.0 => Recovery::Progressing { logs_left: whole(logs) },
+        Some(logs) if logs > 0.0 => Recovery::Progressing {
+            logs_left: to_count(logs),
+        },
         _ => Recovery::No,
     }
 }
 
 /// Converts a count that the exporter wrote as a floating-point number.
-fn whole(count: f64) -> u64 {
+fn to_count(count: f64) -> u64 {
     format!("{count:.0}").parse().unwrap_or_default()
 }
 
@@ -199,9 +213,9 @@ mod tests {
                 json!([{"type": "MemoryPressure", "status": "Unknown"}, {"type": "Ready", "status": status}]);
             serde_json::from_value(json!({"metadata": {"name": "m"}, "status": {"conditions": conditions}})).unwrap()
         };
-        assert!(unknown(&worker_node("Unknown")));
-        assert!(!unknown(&worker_node("False")));
-        assert!(!unknown(&worker_node("True")));
+        assert!(is_unreachable(&worker_node("Unknown")));
+        assert!(!is_unreachable(&worker_node("False")));
+        assert!(!is_unreachable(&worker_node("True")));
     }
 
     #[test]

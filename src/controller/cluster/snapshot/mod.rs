@@ -1,5 +1,5 @@
-//! Reads what the reconciliation decides from: the state of Kafka, of its pods and volumes, consumer lag and log recovery.
-//! It must not change anything.
+//! Reads what the reconciliation decides from: the state of Kafka, of its pods and volumes, consumer lag and log
+//! recovery. It must not change anything.
 
 pub mod broker_load;
 pub(crate) mod consumer_lag;

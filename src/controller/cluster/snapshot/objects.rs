@@ -24,6 +24,7 @@ pub fn watched(context: &Context, key: &ClusterKey) -> WatchedObjects {
             uid: meta.uid,
             owner_uid: meta.owner_uid,
         });
+
     WatchedObjects {
         objects: objects.collect(),
         pods: context.stores.pods_of(key),
@@ -36,12 +37,15 @@ pub async fn ask_planner<T>(
     cluster: &Cluster,
     planner: impl Fn(&ObjectReads) -> Result<T, Undecided>,
 ) -> Result<T, ReconcileError> {
-    let (namespace, mut live) = (&cluster.names.namespace, ObjectReads::default());
+    let namespace = &cluster.names.namespace;
+    let mut live = ObjectReads::default();
+
     loop {
         let undecided = match planner(&live) {
             Ok(decision) => return Ok(decision),
             Err(undecided) => undecided,
         };
+
         match undecided {
             Undecided::NeedsObject { kind, name } => {
                 let object = request::get(context, &ObjectKey::new(kind, namespace, &name)).await?;
@@ -76,9 +80,6 @@ pub async fn list(
     let namespace = &cluster.names.namespace;
     let api = request::api(context, kind, namespace);
     let parameters = ListParams::default().labels(&format!("{}={}", labels::CLUSTER, cluster.names.cluster));
-    Ok(
-        request::bounded("list", kind.as_str(), namespace, "", api.list(&parameters))
-            .await?
-            .items,
-    )
+    let list = request::bounded("list", kind.as_str(), namespace, "", api.list(&parameters)).await?;
+    Ok(list.items)
 }

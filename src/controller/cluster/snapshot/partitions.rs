@@ -12,18 +12,19 @@ use std::collections::BTreeMap;
 
 /// Reads everything at once. Returns `None` if Kafka can't be reached. An incomplete result is marked as such.
 pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp, error: &mut Option<String>) -> Option<KafkaView> {
-    let asked = futures::future::join4(
+    let requests = futures::future::join4(
         admin.describe_quorum(Target::Brokers),
         admin.describe_cluster(true),
         admin.partitions_with_elr(),
         admin.list_partition_reassignments(),
     );
-    let (quorum, cluster, partitions, moving) = asked.await;
+    let (quorum, cluster, partitions, moving) = requests.await;
     let quorum = match quorum {
         Ok(quorum) => Ok(quorum),
         // Brokers are down: ask the controllers instead.
         Err(_) => admin.describe_quorum(Target::Controllers).await,
     };
+
     let errors = [
         quorum.as_ref().err(),
         cluster.as_ref().err(),
@@ -34,6 +35,7 @@ pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp, error: &mut Option<
     if quorum.is_err() && cluster.is_err() && partitions.is_err() {
         return None;
     }
+
     let topics = partitions.as_ref().map(topics).unwrap_or_default();
     let minimums = if topics.is_empty() {
         Ok(BTreeMap::new())
@@ -41,16 +43,15 @@ pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp, error: &mut Option<
         admin.min_in_sync_replicas(topics).await
     };
     *error = error.take().or(minimums.as_ref().err().map(KafkaError::explain));
-    Some(whole(
-        now,
-        Answers {
-            quorum,
-            cluster,
-            partitions,
-            moving,
-            minimums,
-        },
-    ))
+
+    let answers = Answers {
+        quorum,
+        cluster,
+        partitions,
+        moving,
+        minimums,
+    };
+    Some(view_of(now, answers))
 }
 
 fn topics(view: &PartitionsView) -> Vec<String> {
@@ -75,7 +76,7 @@ struct Answers {
     minimums: Answer<Minimums>,
 }
 
-fn whole(taken_at: Timestamp, answers: Answers) -> KafkaView {
+fn view_of(taken_at: Timestamp, answers: Answers) -> KafkaView {
     let Answers {
         quorum,
         cluster,
@@ -83,9 +84,11 @@ fn whole(taken_at: Timestamp, answers: Answers) -> KafkaView {
         moving,
         minimums,
     } = answers;
-    let errors = partitions.as_ref().is_ok_and(|view| !view.errors.is_empty());
+
+    let has_topic_errors = partitions.as_ref().is_ok_and(|view| !view.errors.is_empty());
     let answered = quorum.is_ok() && cluster.is_ok() && partitions.is_ok() && moving.is_ok();
-    let mut complete = answered && !errors && minimums.is_ok();
+    let mut complete = answered && !has_topic_errors && minimums.is_ok();
+
     let found = partitions.map(|view| view.partitions).unwrap_or_default();
     let mut all = Vec::with_capacity(found.len());
     for state in found {
@@ -94,10 +97,12 @@ fn whole(taken_at: Timestamp, answers: Answers) -> KafkaView {
             .ok()
             .and_then(|minimums| minimums.get(&state.topic)?.as_ref().ok());
         complete &= minimum.is_some();
-        let at = TopicPartition::new(state.topic.as_str(), state.partition);
-        let reassignment = moving.as_ref().ok().and_then(|moving| moving.get(&at));
+
+        let id = TopicPartition::new(state.topic.as_str(), state.partition);
+        let reassignment = moving.as_ref().ok().and_then(|moving| moving.get(&id));
         all.push(partition(state, minimum.copied().unwrap_or(usize::MAX), reassignment));
     }
+
     let brokers = cluster.map(|view| brokers(&view)).unwrap_or_default();
     KafkaView {
         taken_at,

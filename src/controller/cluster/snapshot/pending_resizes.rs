@@ -1,5 +1,5 @@
-//! Finds volumes whose file system can only grow while no pod uses them. Kubernetes sets a condition on the PVC and waits
-//! for the next pod of the node. With other storage drivers the condition is only there for a moment.
+//! Finds volumes whose file system can only grow while no pod uses them. Kubernetes sets a condition on the PVC and
+//! waits for the next pod of the node. With other storage drivers the condition is only there for a moment.
 
 use crate::controller::context::Context;
 use crate::k8s::request::bounded;
@@ -13,7 +13,7 @@ use kube::api::{Api, ListParams};
 use std::collections::BTreeMap;
 
 /// Condition of a PVC whose volume has grown and whose file system hasn't yet.
-const PENDING: &str = "FileSystemResizePending";
+const RESIZE_PENDING: &str = "FileSystemResizePending";
 
 /// PVCs whose file system grows when the node's next pod starts.
 #[derive(Clone, Debug, Default)]
@@ -25,7 +25,8 @@ pub struct Resizes {
 }
 
 impl Resizes {
-    /// Reads the PVCs again if one of them has changed. If that fails, the last result stays and the next call tries again.
+    /// Reads the PVCs again if one of them has changed. If that fails, the last result stays and the next call tries
+    /// again.
     pub async fn observe(&mut self, context: &Context, names: &ClusterNames) {
         let children = context.objects.children_of(&cluster_key(names)).into_iter();
         let claims = children.filter(|(key, _)| key.kind == ObjectKind::PersistentVolumeClaim);
@@ -33,7 +34,9 @@ impl Resizes {
         if versions == self.read {
             return;
         }
-        let (namespace, cluster) = (names.namespace.as_str(), names.cluster.as_str());
+
+        let namespace = names.namespace.as_str();
+        let cluster = names.cluster.as_str();
         let api: Api<PersistentVolumeClaim> = Api::namespaced(context.client.clone(), namespace);
         let parameters = ListParams::default().labels(&format!("{}={cluster}", labels::CLUSTER));
         let listed = api.list(&parameters);
@@ -47,6 +50,6 @@ impl Resizes {
 
 fn pending_since(claim: &PersistentVolumeClaim) -> Option<Timestamp> {
     let conditions = claim.status.as_ref()?.conditions.as_ref()?;
-    let pending = conditions.iter().find(|condition| condition.type_ == PENDING)?;
+    let pending = conditions.iter().find(|condition| condition.type_ == RESIZE_PENDING)?;
     (pending.status == "True").then_some(pending.last_transition_time.as_ref()?.0)
 }

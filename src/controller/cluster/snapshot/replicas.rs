@@ -1,5 +1,5 @@
-//! Reads from Kafka what the reassignment planner needs. Reassignments are listed before and after the partitions: if they
-//! differ, the partitions have changed in the meantime and the result can't be used.
+//! Reads from Kafka what the reassignment planner needs. Reassignments are listed before and after the partitions: if
+//! they differ, the partitions have changed in the meantime and the result can't be used.
 
 use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource, ConfigSource};
 use crate::kafka::errors::{ErrorCode, KafkaError};
@@ -30,25 +30,27 @@ pub async fn observe(
 ) -> Result<ReplicaSnapshot, KafkaError> {
     let ongoing = admin.list_partition_reassignments().await?;
     let (cluster, partitions) = futures::future::try_join(admin.describe_cluster(true), admin.partitions()).await?;
-    let again = admin.list_partition_reassignments().await?;
+    let ongoing_after = admin.list_partition_reassignments().await?;
+
     let up: BTreeSet<i32> = cluster
         .brokers
         .iter()
-        .filter(|one| !one.fenced && !removed.contains(&one.id))
-        .map(|one| one.id)
+        .filter(|broker| !broker.fenced && !removed.contains(&broker.id))
+        .map(|broker| broker.id)
         .collect();
-    let topics: BTreeSet<&String> = partitions.partitions.iter().map(|one| &one.topic).collect();
+    let topics: BTreeSet<&String> = partitions.partitions.iter().map(|partition| &partition.topic).collect();
     let brokers = up.iter().map(|id| ConfigResource::Broker(*id));
-    let asked = brokers.chain(topics.into_iter().map(|topic| ConfigResource::Topic(topic.clone())));
+    let resources = brokers.chain(topics.into_iter().map(|topic| ConfigResource::Topic(topic.clone())));
     let query = ConfigQuery {
         keys: Some(config_changes::KEYS.iter().map(|key| (*key).to_owned()).collect()),
         synonyms: false,
     };
-    let configs = admin.query_configs(asked.collect(), query);
+    let configs = admin.query_configs(resources.collect(), query);
     let dirs = admin.describe_log_dirs(up.iter().copied().collect());
     let (configs, dirs) = futures::future::try_join(configs, dirs).await?;
+
     let mut settings = Vec::new();
-    let mut unknown = unknown(&ongoing, &again, &partitions, &dirs);
+    let mut unknown = unknown(&ongoing, &ongoing_after, &partitions, &dirs);
     for (resource, entries) in configs {
         match entries {
             Ok(entries) => settings.extend(entries.into_iter().map(|entry| (resource.clone(), entry))),
@@ -57,12 +59,14 @@ pub async fn observe(
             Err(error) => unknown.push(format!("the configuration of {resource:?} can't be read: {error}")),
         }
     }
+
     let cordoned = cordoned(&settings);
     let excluded = ExcludedBrokers {
         cordoned: &cordoned,
         leaving,
     };
     let mut input = input(&cluster, &partitions, &ongoing, &dirs, excluded);
+
     for broker in &mut input.brokers {
         let Some(Ok(dirs)) = dirs.get(&broker.id) else { continue };
         let open = dirs
@@ -88,9 +92,9 @@ pub async fn observe(
     }
 
     Ok(ReplicaSnapshot {
-        left: held(&dirs, leaving),
+        left: replicas_on(&dirs, leaving),
         input,
-        throttle: set(&settings),
+        throttle: throttle_of(&settings),
         up,
         cordoned,
         unknown,
@@ -116,7 +120,7 @@ fn unknown(
 }
 
 /// Only rates that are set for a single broker or topic: cluster-wide rates come from the resource.
-fn set(settings: &[(ConfigResource, ConfigEntry)]) -> Throttle {
+fn throttle_of(settings: &[(ConfigResource, ConfigEntry)]) -> Throttle {
     Throttle::observed(settings.iter().filter_map(|(resource, entry)| {
         let target = match (resource, entry.source) {
             (ConfigResource::Broker(id), ConfigSource::DynamicBroker) => ThrottleTarget::Broker(*id),
@@ -129,11 +133,11 @@ fn set(settings: &[(ConfigResource, ConfigEntry)]) -> Throttle {
 
 /// Brokers that get no new replicas. A broker with only some cordoned directories still gets some.
 fn cordoned(settings: &[(ConfigResource, ConfigEntry)]) -> BTreeSet<i32> {
-    let is_set = |entry: &ConfigEntry| {
-        let set = entry.source == ConfigSource::DynamicBroker && entry.name == CORDONED;
-        set && entry.value.as_deref() == Some("*")
+    let cordons_all = |entry: &ConfigEntry| {
+        let is_cordon = entry.source == ConfigSource::DynamicBroker && entry.name == CORDONED;
+        is_cordon && entry.value.as_deref() == Some("*")
     };
-    let cordons = settings.iter().filter(|(_, entry)| is_set(entry));
+    let cordons = settings.iter().filter(|(_, entry)| cordons_all(entry));
     cordons
         .filter_map(|(resource, _)| match resource {
             ConfigResource::Broker(id) => Some(*id),
@@ -142,9 +146,10 @@ fn cordoned(settings: &[(ConfigResource, ConfigEntry)]) -> BTreeSet<i32> {
         .collect()
 }
 
-fn held(dirs: &LogDirs, leaving: &BTreeSet<i32>) -> usize {
-    let of = dirs.iter().filter(|(id, _)| leaving.contains(id));
-    of.filter_map(|(_, dirs)| dirs.as_ref().ok())
+fn replicas_on(dirs: &LogDirs, leaving: &BTreeSet<i32>) -> usize {
+    let of_leaving = dirs.iter().filter(|(id, _)| leaving.contains(id));
+    of_leaving
+        .filter_map(|(_, dirs)| dirs.as_ref().ok())
         .flatten()
         .map(|dir| dir.replicas.len())
         .sum()
@@ -170,13 +175,14 @@ fn input(
         state: state(broker.id, broker.fenced),
         capacity_bytes: None,
     });
-    let moving = ongoing.iter().map(|(id, one)| {
+    let moving = ongoing.iter().map(|(id, reassignment)| {
         let ongoing = OngoingReassignment {
-            adding: one.adding.clone(),
-            removing: one.removing.clone(),
+            adding: reassignment.adding.clone(),
+            removing: reassignment.removing.clone(),
         };
         (id.clone().into(), ongoing)
     });
+
     PlannerInput {
         brokers: brokers.collect(),
         partitions: sized(partitions, &sizes(dirs)),
@@ -186,16 +192,16 @@ fn input(
 }
 
 fn sized(partitions: &PartitionsView, sizes: &BTreeMap<TopicPartition, u64>) -> Vec<Partition> {
-    let shown = partitions.partitions.iter().map(|one| {
-        let id = TopicPartition::new(one.topic.clone(), one.partition);
+    let with_sizes = partitions.partitions.iter().map(|state| {
+        let id = TopicPartition::new(state.topic.clone(), state.partition);
         Partition {
             bytes: sizes.get(&id).copied().unwrap_or_default(),
             id: id.into(),
-            replicas: one.replicas.clone(),
-            isr: one.isr.clone(),
+            replicas: state.replicas.clone(),
+            isr: state.isr.clone(),
         }
     });
-    shown.collect()
+    with_sizes.collect()
 }
 
 fn is_cordoned(settings: &[(ConfigResource, ConfigEntry)], broker: i32, path: &str) -> bool {

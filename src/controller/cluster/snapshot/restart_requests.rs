@@ -24,15 +24,18 @@ impl RestartRequests {
     pub async fn observe(&mut self, context: &Context, names: &ClusterNames) {
         let mut sets = context.objects.children_of(&cluster_key(names));
         sets.retain(|(key, _)| key.kind == ObjectKind::StatefulSet);
+
         self.read.retain(|uid, _| sets.iter().any(|(_, meta)| meta.uid == *uid));
         self.times
             .retain(|name, _| sets.iter().any(|(key, _)| key.name == *name));
+
         sets.retain(|(_, meta)| self.read.get(&meta.uid) != Some(&meta.version));
         for (key, meta) in sets {
             let live = match request::get(context, &key).await {
                 Ok(live) => live,
                 Err(error) => return tracing::warn!(error = %error.chain(), "can't check for requested restarts"),
             };
+
             match live.and_then(|set| set.data.pointer(RESTARTED_AT)?.as_str()?.parse().ok()) {
                 Some(time) => self.times.insert(key.name, time),
                 None => self.times.remove(&key.name),

@@ -1,5 +1,5 @@
-//! Reads what validation needs to know of Kubernetes and Kafka: once per generation, and repeatedly while the resource is
-//! rejected.
+//! Reads what validation needs to know of Kubernetes and Kafka: once per generation, and repeatedly while the resource
+//! is rejected.
 
 use super::volume_claims::claims_of;
 use super::zones;
@@ -57,6 +57,7 @@ pub async fn gather(
         .rack
         .as_ref()
         .map(|rack| rack.topology_key.as_str());
+
     let worker_nodes = async {
         match topology {
             Some(topology) => zones::worker_nodes(context, topology).await,
@@ -71,6 +72,7 @@ pub async fn gather(
         state::load(context, &names, state_cache),
     ))
     .await?;
+
     let state = if state.is_some() {
         state
     } else {
@@ -78,6 +80,7 @@ pub async fn gather(
         state_cache.recalled = remaining_objects::identity(context, resource, &names, exists).await?;
         state_cache.recalled.clone()
     };
+
     let places = match topology {
         Some(topology) => {
             let lookup = zones::ZoneLookup {
@@ -93,6 +96,7 @@ pub async fn gather(
         }
         None => Zones::default(),
     };
+
     let labelled = worker_nodes.as_ref().zip(topology);
     let version = bounded("get", "version", "", "", context.client.apiserver_version());
     let (secrets, accepted, version) = futures::future::join3(
@@ -101,7 +105,9 @@ pub async fn gather(
         version,
     )
     .await;
-    let (secrets, accepted) = (secrets?, accepted?);
+    let secrets = secrets?;
+    let accepted = accepted?;
+
     Ok(ValidationFacts {
         storage_classes,
         zones: labelled.map(|(worker_nodes, topology)| zones::names_of(worker_nodes, topology)),
@@ -129,14 +135,11 @@ async fn node_address_types(
     context: &Context,
     resource: &ProductionKafka,
 ) -> Result<Option<BTreeSet<String>>, ReconcileError> {
-    if resource
-        .spec
-        .listeners
-        .iter()
-        .all(|listener| listener.exposure.address_type_to_read().is_none())
-    {
+    let mut listeners = resource.spec.listeners.iter();
+    if listeners.all(|listener| listener.exposure.address_type_to_read().is_none()) {
         return Ok(None);
     }
+
     let nodes = zones::list_nodes(context, ListParams::default(), |node| node.status?.addresses).await?;
     let addresses = nodes
         .unwrap_or_default()
@@ -163,7 +166,10 @@ struct Secrets {
 
 /// Reads the Secrets that listeners and pod templates name.
 async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey) -> Result<Secrets, ReconcileError> {
-    let (mut found, mut unusable, mut own) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
+    let mut found = BTreeMap::new();
+    let mut unusable = BTreeMap::new();
+    let mut own = BTreeSet::new();
+
     for named in resource.spec.listeners.iter().flat_map(listeners::named) {
         let name = named.secret;
         let read = secrets::read(context, &key.namespace, &name).await;
@@ -171,19 +177,23 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
             return Ok(Secrets::default());
         };
         let Some(SecretData(data)) = data else { continue };
+
         if named.keys == listeners::CERTIFICATE {
             let text = |key: &str| data.get(key).map(String::as_str).unwrap_or_default();
-            let problem = pki::own_certificate_problem(text("tls.crt"), text("tls.key"), context.now());
-            unusable.extend(problem.map(|problem| (name.clone(), problem)));
+            if let Some(problem) = pki::own_certificate_problem(text("tls.crt"), text("tls.key"), context.now()) {
+                unusable.insert(name.clone(), problem);
+            }
         }
         found.insert(name, data.into_keys().collect());
     }
+
     for name in pod_template::secrets(&resource.spec) {
         let read = request::get(context, &secrets::secret_key(&key.namespace, name)).await;
         let Some(object) = allowed(read)? else {
             return Ok(Secrets::default());
         };
         let Some(object) = object else { continue };
+
         if object
             .labels()
             .get(MANAGED_BY)
@@ -194,6 +204,7 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
         let SecretData(data) = SecretData::decoded(&object.data);
         found.insert(name.to_owned(), data.into_keys().collect());
     }
+
     Ok(Secrets {
         keys: Some(found),
         unusable,
@@ -219,6 +230,7 @@ async fn storage_classes(context: &Context) -> Result<Option<Vec<StorageClassFac
     let api: Api<StorageClass> = Api::all(context.client.clone());
     let list = bounded("list", "StorageClass", "", "", api.list(&ListParams::default())).await;
     let Some(list) = allowed(list)? else { return Ok(None) };
+
     let fact = |class: &StorageClass| StorageClassFact {
         name: class.name_any(),
         expands: class.allow_volume_expansion.unwrap_or_default(),
@@ -255,7 +267,7 @@ fn existing_node(set: &PartialObjectMeta<StatefulSet>, owner: &str) -> Option<Ex
         id: labels.get(NODE_ID)?.parse().ok()?,
         pool: labels.get(POOL)?.clone(),
         broker: labels.contains_key(BROKER),
-        owned: set.owner_references().iter().any(|one| one.uid == owner),
+        owned: set.owner_references().iter().any(|reference| reference.uid == owner),
     })
 }
 

@@ -23,6 +23,7 @@ pub(crate) async fn claims_of(context: &Context, key: &ClusterKey) -> Result<Vec
         api.list(&parameters),
     )
     .await?;
+
     let claim = |claim: &PersistentVolumeClaim| {
         Some(Claim {
             name: claim.name_any(),
@@ -60,6 +61,7 @@ pub async fn claims(context: &Context, key: &ClusterKey) -> Result<BTreeMap<Stri
         api.list_metadata(&parameters),
     )
     .await?;
+
     Ok(list
         .items
         .iter()

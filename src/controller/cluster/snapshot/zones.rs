@@ -1,5 +1,5 @@
-//! Reads in which zones new Kafka nodes can run, and in which zone the volume of each existing node is. It must not change
-//! anything.
+//! Reads in which zones new Kafka nodes can run, and in which zone the volume of each existing node is. It must not
+//! change anything.
 
 use super::volume_claims;
 use crate::api::ProductionKafka;
@@ -21,10 +21,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Kubernetes nodes per request: a large cluster has thousands of them, and the objects are large.
-const PAGE: u32 = 100;
+const PAGE_SIZE: u32 = 100;
 
 /// How often the zones are read again while a pod can't be scheduled.
-const AGAIN: Duration = Duration::from_secs(30);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Lists the Kubernetes nodes that have the topology label. Returns `None` if the operator may not list them.
 pub async fn worker_nodes(context: &Context, topology: &str) -> Result<Option<Vec<WorkerNode>>, ReconcileError> {
@@ -38,8 +38,9 @@ pub async fn list_nodes<T>(
     part: fn(Node) -> T,
 ) -> Result<Option<Vec<T>>, ReconcileError> {
     let api: Api<Node> = Api::all(context.client.clone());
-    let mut parameters = parameters.limit(PAGE);
+    let mut parameters = parameters.limit(PAGE_SIZE);
     let mut worker_nodes = Vec::new();
+
     loop {
         let list = bounded("list", "Node", "", "", api.list(&parameters)).await;
         let Some(list) = allowed(list)? else { return Ok(None) };
@@ -62,8 +63,8 @@ fn worker_node(node: Node) -> WorkerNode {
     }
 }
 
-/// Reads the zones again while a pod can't be scheduled: its volume may have been created in another zone than the one that
-/// was chosen for the node. `last`: when this was last done.
+/// Reads the zones again while a pod can't be scheduled: its volume may have been created in another zone than the one
+/// that was chosen for the node. `last`: when this was last done.
 pub async fn follow(
     context: &Context,
     resource: &ProductionKafka,
@@ -75,13 +76,15 @@ pub async fn follow(
     let Some(topology) = rack.map(|rack| rack.topology_key.as_str()) else {
         return Ok(());
     };
+
     let key = &ClusterKey::of(resource);
     let pods = context.stores.pods_of(key);
     let is_stuck = |pod: &KafkaPod| pod.worker_node.is_none() && !pod.terminating && pod.trouble.is_some();
-    if !pods.iter().any(is_stuck) || !is_older(*last, AGAIN, context.now()) {
+    if !pods.iter().any(is_stuck) || !is_older(*last, RECHECK_INTERVAL, context.now()) {
         return Ok(());
     }
     *last = Some(context.now());
+
     let names = ClusterNames {
         cluster: key.name.clone(),
         namespace: key.namespace.clone(),
@@ -128,17 +131,17 @@ impl ZoneLookup<'_> {
         })
     }
 
-    /// Zones in which a Kubernetes node accepts the pool's pods. If there is none, all zones: such a Kubernetes node may be
-    /// added later.
+    /// Zones in which a Kubernetes node accepts the pool's pods. If there is none, all zones: such a Kubernetes node
+    /// may be added later.
     fn of_pools(&self) -> BTreeMap<String, Vec<String>> {
         let pools = self.resource.spec.node_pools.iter();
         pools
             .map(|pool| {
-                let takes = self
+                let accepting = self
                     .worker_nodes
                     .iter()
                     .filter(|worker_node| worker_node.takes(&pool.template) && !worker_node.is_unreachable());
-                let zones = names_of(takes, self.topology);
+                let zones = names_of(accepting, self.topology);
                 let all = || names_of(self.worker_nodes, self.topology);
                 (pool.name.clone(), if zones.is_empty() { all() } else { zones })
             })
@@ -149,6 +152,7 @@ impl ZoneLookup<'_> {
         let Some(state) = self.state else {
             return Ok(BTreeMap::new());
         };
+
         let key = ClusterKey {
             namespace: self.names.namespace.clone(),
             name: self.names.cluster.clone(),
@@ -159,9 +163,9 @@ impl ZoneLookup<'_> {
         Ok(homes.into_iter().flatten().collect())
     }
 
-    /// Returns the zone of a node's volume. If the pod is scheduled, that's the zone of its Kubernetes node. Otherwise the
-    /// PersistentVolume is read, unless the node's zone is recorded and there is no pod. `None`: the node has no volume
-    /// yet, or one that isn't bound to a zone.
+    /// Returns the zone of a node's volume. If the pod is scheduled, that's the zone of its Kubernetes node. Otherwise
+    /// the PersistentVolume is read, unless the node's zone is recorded and there is no pod. `None`: the node has no
+    /// volume yet, or one that isn't bound to a zone.
     async fn home(
         &self,
         state: &ClusterState,
@@ -174,12 +178,15 @@ impl ZoneLookup<'_> {
         if let Some(zone) = worker_node.and_then(|worker_node| worker_node.labels.get(self.topology)) {
             return Ok(Some((id, VolumeZone::Zone(zone.clone()))));
         }
+
         let Some(volume) = self.volume(state, id) else {
             return Ok(name.map(|_| (id, VolumeZone::Unknown)));
         };
-        if name.is_some() || pod.is_none() && state.racks.contains_key(&id) {
+        let is_recorded_without_pod = pod.is_none() && state.racks.contains_key(&id);
+        if name.is_some() || is_recorded_without_pod {
             return Ok(Some((id, VolumeZone::Unknown)));
         }
+
         let api: Api<PersistentVolume> = Api::all(self.context.client.clone());
         let read = bounded("get", "PersistentVolume", "", volume, api.get_opt(volume)).await;
         let affinity = match allowed(read)?.flatten().and_then(|volume| volume.spec) {
@@ -193,7 +200,7 @@ impl ZoneLookup<'_> {
     fn volume(&self, state: &ClusterState, id: i32) -> Option<&str> {
         let generation = state.disks.get(&id)?.disks.first()?.generation;
         let claim = self.names.node(state.pool_of(id)?, id).claim(0, generation);
-        self.claims.iter().find(|one| one.name == claim)?.volume.as_deref()
+        self.claims.iter().find(|known| known.name == claim)?.volume.as_deref()
     }
 
     /// The zone of the Kubernetes nodes that can mount the volume. If there are none, the zone in the volume's own node
@@ -209,9 +216,12 @@ impl ZoneLookup<'_> {
                 .node_selector_terms
                 .iter()
                 .flat_map(|term| term.match_expressions.iter().flatten());
-            let named = expressions.filter(|one| one.key == self.topology);
-            zones = named.flat_map(|one| one.values.iter().flatten().cloned()).collect();
+            let named = expressions.filter(|expression| expression.key == self.topology);
+            zones = named
+                .flat_map(|expression| expression.values.iter().flatten().cloned())
+                .collect();
         }
+
         let known = recorded.filter(|zone| zones.contains(zone));
         known
             .or(zones.first())
