@@ -1,5 +1,5 @@
-//! Requests that users make by annotation. Validation rejects one that can't be parsed. The operator reports it, and looks
-//! after the cluster as if it weren't there.
+//! Requests that users make by annotation. Validation rejects one that can't be parsed. The operator reports it, and
+//! looks after the cluster as if it weren't there.
 
 use super::findings::Findings;
 use crate::api::{ACKNOWLEDGE_DATA_LOSS, ProductionKafka, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS};
@@ -7,10 +7,11 @@ use crate::model::quantities;
 use kube::ResourceExt;
 
 /// Minimum throttle in bytes per second. With less, a new replica may never catch up with its leader.
-const SLOWEST: u64 = 1024 * 1024;
+const MIN_THROTTLE: u64 = 1024 * 1024;
 
 pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
     let given = |key: &str| resource.annotations().get(key);
+
     for name in [REBALANCE, ACKNOWLEDGE_DATA_LOSS] {
         if let Some(text) = given(name).filter(|text| text.parse::<jiff::Timestamp>().is_err()) {
             findings.add(
@@ -19,13 +20,15 @@ pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
             );
         }
     }
-    let too_slow = |text: &&String| throttle(text).is_none_or(|rate| rate < SLOWEST);
+
+    let too_slow = |text: &&String| throttle(text).is_none_or(|rate| rate < MIN_THROTTLE);
     if let Some(text) = given(REBALANCE_THROTTLE).filter(too_slow) {
         findings.add(
             path(REBALANCE_THROTTLE),
             format!("{text:?} isn't a rate of at least 1Mi: write bytes per second and broker, for example 50Mi"),
         );
     }
+
     if let Some(text) = given(RESERVE_PRINCIPALS).filter(|text| !["true", "false"].contains(&text.as_str())) {
         findings.add(
             path(RESERVE_PRINCIPALS),
@@ -41,6 +44,7 @@ pub fn without_invalid_requests(resource: &ProductionKafka) -> Option<(Productio
     if findings.0.is_empty() {
         return None;
     }
+
     let mut corrected = resource.clone();
     corrected
         .annotations_mut()

@@ -9,7 +9,8 @@ use crate::api::{ProductionKafkaSpec, Role};
 pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) {
     let ha = &spec.high_availability;
     let pools = spec.node_pools.iter().filter(|pool| pool.roles.contains(&Role::Broker));
-    let brokers = pools.fold(0_i32, |all, pool| all.saturating_add(pool.replicas));
+    let brokers = pools.fold(0_i32, |sum, pool| sum.saturating_add(pool.replicas));
+
     if ha.replication_factor > brokers {
         findings.add(
             "spec.highAvailability.replicationFactor",
@@ -31,6 +32,7 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
             "equals replicationFactor: the loss of any one broker would stop all writes; lower it by one",
         );
     }
+
     let Some(rack) = &ha.rack else { return };
     if !is_label_key(&rack.topology_key) {
         findings.add(
@@ -38,21 +40,24 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
             "isn't a node label: write for example topology.kubernetes.io/zone",
         );
     }
+
     let mut zones = rack.zones.clone();
     zones.sort();
     zones.dedup();
     if zones.len() != rack.zones.len() {
         findings.add("spec.highAvailability.rack.zones", "names a zone twice: remove one");
     }
+
     if has_racks(spec, facts) {
         // An autoscaler may have removed all Kubernetes nodes with the label. Only pods bring them back.
         return;
     }
-    let Some(there) = &facts.zones else {
+
+    let Some(node_zones) = &facts.zones else {
         unknown_zones(rack.zones.is_empty(), findings);
         return;
     };
-    if rack.zones.is_empty() && there.is_empty() {
+    if rack.zones.is_empty() && node_zones.is_empty() {
         findings.add(
             "spec.highAvailability.rack.topologyKey",
             format!(
@@ -71,13 +76,18 @@ fn has_racks(spec: &ProductionKafkaSpec, facts: &ValidationFacts) -> bool {
             .as_ref()
             .map(|rack| rack.topology_key.clone())
     };
-    let is_same = facts
+    let has_same_label = facts
         .accepted
         .as_ref()
         .is_none_or(|accepted| label(&accepted.spec) == label(spec));
-    let Some(state) = facts.state.as_ref().filter(|state| is_same && state.bootstrapped) else {
+    let Some(state) = facts
+        .state
+        .as_ref()
+        .filter(|state| has_same_label && state.bootstrapped)
+    else {
         return false;
     };
+
     spec.node_pools.iter().all(|pool| {
         let recorded = state
             .racks
@@ -91,13 +101,15 @@ fn has_racks(spec: &ProductionKafkaSpec, facts: &ValidationFacts) -> bool {
 /// Warns about zones in the spec without a Kubernetes node. It's only a warning, because an autoscaler may add a node
 /// for pending pods, and a zone that is down comes back.
 pub fn empty_zones(spec: &ProductionKafkaSpec, facts: &ValidationFacts) -> Option<String> {
-    let (rack, there) = (spec.high_availability.rack.as_ref()?, facts.zones.as_ref()?);
+    let rack = spec.high_availability.rack.as_ref()?;
+    let node_zones = facts.zones.as_ref()?;
     let empty: Vec<&str> = rack
         .zones
         .iter()
-        .filter(|zone| !there.contains(zone))
+        .filter(|zone| !node_zones.contains(zone))
         .map(String::as_str)
         .collect();
+
     (!empty.is_empty()).then(|| {
         format!(
             "no Kubernetes node has the label {} with the value {}: pods there stay Pending until one is added",
@@ -112,7 +124,8 @@ fn unknown_zones(none_named: bool, findings: &mut Findings) {
     if none_named {
         findings.add(
             "spec.highAvailability.rack.zones",
-            "is empty and the operator may not list nodes: name the zones, or install the operator with rbac.readNodes",
+            "is empty and the operator may not list nodes: name the zones, or install the operator with \
+             rbac.readNodes",
         );
     }
 }

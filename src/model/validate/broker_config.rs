@@ -13,8 +13,9 @@ use std::collections::BTreeMap;
 
 /// Returns the settings of the profile, overridden by those of the user.
 pub fn check(spec: &ProductionKafkaSpec, pools: &[Pool], findings: &mut Findings) -> BTreeMap<String, String> {
-    let (tuning, own) = (&spec.tuning, of_user(spec, findings));
-    for (key, value) in &own {
+    let tuning = &spec.tuning;
+    let user_settings = of_user(spec, findings);
+    for (key, value) in &user_settings {
         if let Some(message) = problem(key, value, tuning.flush.acknowledge_cost) {
             let chosen = of_operator(spec, key).map(|chosen| format!(" (the operator sets {chosen}, not {value:.40})"));
             findings.add(
@@ -23,21 +24,25 @@ pub fn check(spec: &ProductionKafkaSpec, pools: &[Pool], findings: &mut Findings
             );
         }
     }
+
     let size = BrokerSize {
         cores: cores(pools),
         flushes: tuning.flush.acknowledge_cost,
     };
-    let mut all = broker_tuning::broker_settings(tuning.profile, size);
-    all.extend(own);
-    all
+    let mut settings = broker_tuning::broker_settings(tuning.profile, size);
+    settings.extend(user_settings);
+    settings
 }
 
 /// The user's settings with times in milliseconds, and without those that only repeat what the operator sets.
 pub fn of_user(spec: &ProductionKafkaSpec, findings: &mut Findings) -> BTreeMap<String, String> {
-    let mut own = spec.tuning.config.clone();
-    own.retain(|key, value| !of_operator(spec, key).is_some_and(|chosen| is_same(&chosen, value)));
+    let mut settings = spec.tuning.config.clone();
+    settings.retain(|key, value| !of_operator(spec, key).is_some_and(|chosen| is_same(&chosen, value)));
+
     for synonym in &TIME_SYNONYMS {
-        let Some(value) = own.remove(synonym.key) else { continue };
+        let Some(value) = settings.remove(synonym.key) else {
+            continue;
+        };
         let path = format!("spec.tuning.config[{}]", synonym.key);
         let Some(converted) = synonym.convert(&value).map(|converted| converted.to_string()) else {
             findings.add(
@@ -46,8 +51,9 @@ pub fn of_user(spec: &ProductionKafkaSpec, findings: &mut Findings) -> BTreeMap<
             );
             continue;
         };
+
         let key = synonym.in_milliseconds;
-        let set = own.entry(key.to_owned()).or_insert_with(|| converted.clone());
+        let set = settings.entry(key.to_owned()).or_insert_with(|| converted.clone());
         if !is_same(set, &converted) {
             findings.add(
                 path,
@@ -55,7 +61,8 @@ pub fn of_user(spec: &ProductionKafkaSpec, findings: &mut Findings) -> BTreeMap<
             );
         }
     }
-    own
+
+    settings
 }
 
 /// The value that the operator gives to this key on every broker.
@@ -65,9 +72,8 @@ fn of_operator(spec: &ProductionKafkaSpec, key: &str) -> Option<String> {
         Some(REPLICATION_FACTOR) => Some(availability.replication_factor.to_string()),
         Some(MIN_IN_SYNC_REPLICAS) => Some(availability.min_in_sync_replicas.to_string()),
         _ => {
-            let mut known = CONSTANTS
-                .into_iter()
-                .chain(availability.rack.is_some().then_some(REPLICA_SELECTOR));
+            let replica_selector = availability.rack.is_some().then_some(REPLICA_SELECTOR);
+            let mut known = CONSTANTS.into_iter().chain(replica_selector);
             known.find(|(name, _)| *name == key).map(|(_, value)| value.to_owned())
         }
     }
@@ -81,23 +87,25 @@ fn cores(pools: &[Pool]) -> u64 {
 
 /// Why users may not set this key or value, whatever Kafka allows.
 pub fn problem(key: &str, value: &str, flush_acknowledged: bool) -> Option<String> {
-    let plain = key.starts_with(|c: char| c.is_ascii_lowercase())
+    let is_valid_key = key.starts_with(|c: char| c.is_ascii_lowercase())
         && key.len() <= 128
         && key
             .chars()
             .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "._-".contains(c));
-    if !plain {
+    if !is_valid_key {
         return Some("isn't a Kafka key: lower case letters, digits, '.', '_' and '-'".into());
     }
     if value.len() > 4096 || value.contains(['\n', '\r', '\0']) || value.contains("${") {
         return Some("its value has a line break, a ${…} reference or more than 4096 characters".into());
     }
+
     if let Some(field) = field_of(key) {
         return Some(format!("is set by the operator: use {field}"));
     }
     if OWNED_PREFIXES.iter().any(|prefix| key.starts_with(prefix)) {
         return Some("belongs to the operator: it follows from listeners, nodePools and security".into());
     }
+
     if key.contains(".class")
         || key.ends_with("reporters")
         || key.ends_with("interceptors")
@@ -111,14 +119,16 @@ pub fn problem(key: &str, value: &str, flush_acknowledged: bool) -> Option<Strin
     if key.starts_with("unstable.") {
         return Some("lets in metadata that no released Kafka can read: remove it".into());
     }
+
     // The scheduler's interval alone has the same effect as log.flush.interval.ms.
-    let flush = key.starts_with("log.flush.interval") || key.starts_with("log.flush.scheduler");
-    if flush && !flush_acknowledged {
+    let is_flush_setting = key.starts_with("log.flush.interval") || key.starts_with("log.flush.scheduler");
+    if is_flush_setting && !flush_acknowledged {
         return Some(
             "each flush blocks appends to its partition while replication already keeps acknowledged writes: \
              remove it, or set tuning.flush.acknowledgeCost"
                 .into(),
         );
     }
+
     None
 }

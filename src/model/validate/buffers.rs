@@ -13,19 +13,22 @@ pub fn check(pools: &[Pool], config: &BTreeMap<String, String>, findings: &mut F
     let Some(heap) = brokers.map(|pool| pool.heap_mib).min() else {
         return;
     };
+
     let half = (heap << 20) / 2;
     let size = |key: &&str| config.get(*key).and_then(|value| value.trim().parse::<u64>().ok());
     let together: u64 = BUFFERS.iter().filter_map(size).fold(0, u64::saturating_add);
     if together <= half {
         return;
     }
+
     // Report the larger buffer, because reducing it gains the most.
     let largest = BUFFERS.iter().max_by_key(|key| size(key));
     if let Some(key) = largest {
         findings.add(
             format!("spec.tuning.config[{key}]"),
             format!(
-                "every broker takes {together} bytes for {} from its heap at once, and the smallest is {heap} MiB: at most {half} together, or raise tuning.jvm.heap first",
+                "every broker takes {together} bytes for {} from its heap at once, and the smallest is {heap} MiB: \
+                 at most {half} together, or raise tuning.jvm.heap first",
                 BUFFERS.join(" and ")
             ),
         );

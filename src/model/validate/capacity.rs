@@ -6,7 +6,7 @@ use crate::model::quantities;
 use crate::model::workload::{BrokerLimits, Workload};
 
 /// Default headroom in percent.
-const HEADROOM: u64 = 20;
+const DEFAULT_HEADROOM: u64 = 20;
 
 pub fn check(
     capacity: &Capacity,
@@ -15,6 +15,7 @@ pub fn check(
 ) -> (Option<Workload>, BrokerLimits) {
     let workload = capacity.workload.as_ref();
     let workload = workload.and_then(|stated| workload_of(stated, findings));
+
     let mut rate = |name: &str, quantity: &Option<Quantity>| {
         positive(&format!("spec.capacity.broker.{name}"), quantity.as_ref(), findings)
     };
@@ -22,32 +23,38 @@ pub fn check(
         disk: rate("diskThroughput", &capacity.broker.disk_throughput),
         network: rate("networkThroughput", &capacity.broker.network_throughput),
     };
-    ordered(thresholds, findings);
+
+    check_threshold_order(thresholds, findings);
     (workload, limits)
 }
 
 fn workload_of(stated: &Stated, findings: &mut Findings) -> Option<Workload> {
-    let at = |name: &str| format!("spec.capacity.workload.{name}");
-    let message_bytes = positive(&at("messageBytes"), Some(&stated.message_bytes), findings);
+    let path = |name: &str| format!("spec.capacity.workload.{name}");
+    let message_bytes = positive(&path("messageBytes"), Some(&stated.message_bytes), findings);
+
     let retention = quantities::duration(&stated.retention).filter(|retention| !retention.is_zero());
     if retention.is_none() {
-        findings.add(at("retention"), "isn't a duration above zero: write for example 7d");
+        findings.add(path("retention"), "isn't a duration above zero: write for example 7d");
     }
+
     let producer = stated.producer_partition_throughput.as_ref();
-    let producer_partition = positive(&at("producerPartitionThroughput"), producer, findings);
+    let producer_partition = positive(&path("producerPartitionThroughput"), producer, findings);
     let consumer = stated.consumer_partition_throughput.as_ref();
-    let consumer_partition = positive(&at("consumerPartitionThroughput"), consumer, findings);
-    let headroom = stated.headroom.as_deref().map_or(Some(HEADROOM), percent);
+    let consumer_partition = positive(&path("consumerPartitionThroughput"), consumer, findings);
+
+    let headroom = stated.headroom.as_deref().map_or(Some(DEFAULT_HEADROOM), percent);
     if headroom.is_none() {
-        findings.add(at("headroom"), "isn't a percentage: write for example 20%");
+        findings.add(path("headroom"), "isn't a percentage: write for example 20%");
     }
+
     let messages_per_second = u64::try_from(stated.messages_per_second).ok().filter(|rate| *rate > 0);
     if messages_per_second.is_none() {
         findings.add(
-            at("messagesPerSecond"),
+            path("messagesPerSecond"),
             "isn't above zero: write the rate at the busiest time",
         );
     }
+
     Some(Workload {
         messages_per_second: messages_per_second?,
         message_bytes: message_bytes?,
@@ -82,7 +89,7 @@ fn positive(path: &str, quantity: Option<&Quantity>, findings: &mut Findings) ->
     bytes
 }
 
-fn ordered(thresholds: &Thresholds, findings: &mut Findings) {
+fn check_threshold_order(thresholds: &Thresholds, findings: &mut Findings) {
     let pairs = [
         (
             "disk",
@@ -97,6 +104,7 @@ fn ordered(thresholds: &Thresholds, findings: &mut Findings) {
             thresholds.consumer_lag_critical,
         ),
     ];
+
     for (what, unit, warning, critical) in pairs {
         if warning >= critical {
             findings.add(

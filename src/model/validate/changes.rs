@@ -9,10 +9,12 @@ use std::collections::BTreeMap;
 
 pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, findings: &mut Findings) {
     let Some(state) = &facts.state else { return };
+
     for pool in pools {
         let Some(&first) = state.pools.get(&pool.name) else {
             continue;
         };
+
         if pool.first_node_id.is_some_and(|given| given != first) {
             let path = format!("spec.nodePools[{}].firstNodeId", pool.name);
             findings.add(
@@ -23,6 +25,7 @@ pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, find
         roles(pool, facts, findings);
         volumes::check(pool, names, state, facts, findings);
     }
+
     static_quorum(pools, state, findings);
     removed(pools, facts, findings);
 }
@@ -33,21 +36,24 @@ fn static_quorum(pools: &[Pool], state: &ClusterState, findings: &mut Findings) 
     if state.static_voters.is_empty() || state.wanted_controllers(pools) == state.static_voters {
         return;
     }
+
     findings.add(
         "spec.nodePools",
-        "the quorum is a static one (kraft.version 0), whose controllers can't be changed: restore them, and make it dynamic first with the annotation productionkafka.dev/dynamic-quorum",
+        "the quorum is a static one (kraft.version 0), whose controllers can't be changed: restore them, and make it \
+         dynamic first with the annotation productionkafka.dev/dynamic-quorum",
     );
 }
 
 /// Reports each removed pool that still has nodes, once per pool.
 fn removed(pools: &[Pool], facts: &ValidationFacts, findings: &mut Findings) {
-    let mut gone = BTreeMap::new();
+    let mut removed_pools = BTreeMap::new();
     for node in &facts.existing {
         if !pools.iter().any(|pool| pool.name == node.pool) {
-            gone.entry(&node.pool).or_insert(node.id);
+            removed_pools.entry(&node.pool).or_insert(node.id);
         }
     }
-    for (pool, id) in gone {
+
+    for (pool, id) in removed_pools {
         findings.add(
             format!("spec.nodePools[{pool}]"),
             format!(

@@ -2,7 +2,7 @@
 //! them.
 
 /// Each key with the implementations in Kafka itself, by short name and by class.
-const OWN: [(&str, &[&str]); 3] = [
+const BUILT_IN: [(&str, &[&str]); 3] = [
     (
         "group.consumer.assignors",
         &[
@@ -27,13 +27,14 @@ const OWN: [(&str, &[&str]); 3] = [
 
 /// Why the setting can't have this value; `None` if it can.
 pub fn problem(key: &str, value: &str) -> Option<String> {
-    let (_, own) = OWN.iter().find(|(one, _)| *one == key)?;
+    let (_, built_in) = BUILT_IN.iter().find(|(setting, _)| *setting == key)?;
     let other = value
         .split(',')
         .map(str::trim)
-        .find(|name| !name.is_empty() && !own.contains(name))?;
+        .find(|name| !name.is_empty() && !built_in.contains(name))?;
+
     // Suggest the short names only: the classes are the same implementations.
-    let names: Vec<&str> = own.iter().copied().filter(|name| !name.contains('.')).collect();
+    let names: Vec<&str> = built_in.iter().copied().filter(|name| !name.contains('.')).collect();
     Some(format!(
         "{other} would load a class into the broker, which isn't allowed: use {}",
         names.join(", ")
@@ -64,7 +65,7 @@ mod tests {
         }
     }
 
-    /// If a new Kafka release adds a setting without a list of allowed values, it must be added to `OWN` or to the
+    /// If a new Kafka release adds a setting without a list of allowed values, it must be added to `BUILT_IN` or to the
     /// texts below.
     #[test]
     fn no_other_setting_accepts_a_class_name() {
@@ -74,11 +75,12 @@ mod tests {
             "max.connections.per.ip.overrides",
             "metrics.recording.level",
         ];
+
         let table = include_str!("../broker_keys.tsv")
             .lines()
             .map(|line| line.split('\t').collect::<Vec<_>>());
         let free = table.filter(|columns| ["string", "list"].contains(&columns[2]) && columns.len() < 4);
-        let judged = |key: &str| OWN.iter().any(|(one, _)| *one == key) || TEXTS.contains(&key);
+        let judged = |key: &str| BUILT_IN.iter().any(|(setting, _)| *setting == key) || TEXTS.contains(&key);
         let others: Vec<&str> = free.map(|columns| columns[0]).filter(|key| !judged(key)).collect();
         assert_eq!(others, Vec::<&str>::new());
     }

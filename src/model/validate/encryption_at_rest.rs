@@ -12,10 +12,12 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
     let Some(classes) = &facts.storage_classes else {
         findings.add(
             "spec.security.encryptionAtRest.requirement",
-            "is Require, and the operator may not read StorageClasses: give it the right (rbac.clusterScoped), or use Report",
+            "is Require, and the operator may not read StorageClasses: give it the right (rbac.clusterScoped), or use \
+             Report",
         );
         return;
     };
+
     for pool in &spec.node_pools {
         for (index, volume) in pool.storage.volumes.iter().enumerate() {
             // A missing class is reported elsewhere.

@@ -24,16 +24,16 @@ pub struct Findings(pub Vec<Finding>);
 
 impl Findings {
     pub fn add(&mut self, path: impl Into<String>, message: impl Into<String>) {
-        self.say(path.into(), message.into(), false);
+        self.insert(path.into(), message.into(), false);
     }
 
     /// Adds a finding about a missing object that somebody else creates, perhaps soon.
     pub(crate) fn wait(&mut self, path: impl Into<String>, message: impl Into<String>) {
-        self.say(path.into(), message.into(), true);
+        self.insert(path.into(), message.into(), true);
     }
 
     /// Adds the finding unless it's there already.
-    fn say(&mut self, path: String, message: String, awaited: bool) {
+    fn insert(&mut self, path: String, message: String, awaited: bool) {
         let finding = Finding { path, message, awaited };
         if !self.0.contains(&finding) {
             self.0.push(finding);
@@ -54,6 +54,7 @@ impl Findings {
                 let _ = write!(text, "; and {} more", self.0.len() - index);
                 break;
             }
+
             if index > 0 {
                 text.push_str("; ");
             }

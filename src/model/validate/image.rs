@@ -11,6 +11,7 @@ pub fn check_at(image: Option<&str>, path: &str, findings: &mut Findings) {
     let Some(image) = image.filter(|image| !names_something(image)) else {
         return;
     };
+
     findings.add(
         path,
         format!("{image:?} isn't an image: write registry/path:tag or registry/path@sha256:…, the path in lower case"),
@@ -22,6 +23,7 @@ pub fn is_reference(text: &str) -> bool {
     let (name, digest) = text
         .split_once('@')
         .map_or((text, None), |(name, digest)| (name, Some(digest)));
+
     // A colon before the last slash precedes the port of the registry, not a tag.
     let path_from = name.rfind('/').map_or(0, |slash| slash + 1);
     let (name, tag) = match name.get(path_from..).and_then(|last| last.find(':')) {
@@ -31,11 +33,13 @@ pub fn is_reference(text: &str) -> bool {
         }
         None => (name, None),
     };
+
     let mut parts = name.split('/').peekable();
     let is_registry = |first: &&str| first.contains(['.', ':']) || *first == "localhost";
     if name.contains('/') && parts.peek().is_some_and(is_registry) && !parts.next().is_some_and(is_host) {
         return false;
     }
+
     parts.all(is_path) && tag.is_none_or(is_tag) && digest.is_none_or(is_digest)
 }
 
@@ -43,19 +47,21 @@ fn is_host(text: &str) -> bool {
     let (host, port) = text
         .rsplit_once(':')
         .map_or((text, None), |(host, port)| (host, Some(port)));
-    let label = |label: &str| {
-        let plain = |c: char| c.is_ascii_alphanumeric();
-        label.starts_with(plain) && label.ends_with(plain) && label.chars().all(|c| plain(c) || c == '-')
+    let is_label = |label: &str| {
+        let is_alphanumeric = |c: char| c.is_ascii_alphanumeric();
+        label.starts_with(is_alphanumeric)
+            && label.ends_with(is_alphanumeric)
+            && label.chars().all(|c| is_alphanumeric(c) || c == '-')
     };
-    host.split('.').all(label) && port.is_none_or(|port| port.parse::<u16>().is_ok())
+    host.split('.').all(is_label) && port.is_none_or(|port| port.parse::<u16>().is_ok())
 }
 
 /// Lower-case words, separated by `.`, `_`, `__` or dashes.
 fn is_path(text: &str) -> bool {
-    let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
-    let between: Vec<&str> = text.split(plain).filter(|gap| !gap.is_empty()).collect();
-    let is_gap = |gap: &&str| matches!(*gap, "." | "_" | "__") || gap.chars().all(|c| c == '-');
-    text.starts_with(plain) && text.ends_with(plain) && between.iter().all(is_gap)
+    let is_alphanumeric = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
+    let separators: Vec<&str> = text.split(is_alphanumeric).filter(|gap| !gap.is_empty()).collect();
+    let is_separator = |gap: &&str| matches!(*gap, "." | "_" | "__") || gap.chars().all(|c| c == '-');
+    text.starts_with(is_alphanumeric) && text.ends_with(is_alphanumeric) && separators.iter().all(is_separator)
 }
 
 fn is_tag(text: &str) -> bool {
@@ -87,6 +93,7 @@ mod tests {
         ] {
             assert!(is_reference(good), "{good}");
         }
+
         for bad in [
             "",
             "registry.example.com/Team/kafka:4.3.1",

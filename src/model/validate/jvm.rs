@@ -8,7 +8,7 @@ use super::findings::Findings;
 use crate::api::forbidden_settings::JVM_OPTIONS;
 
 /// Options that take no value, or a fixed word that the JVM defines.
-const PLAIN: [&str; 10] = [
+const FIXED_OPTIONS: [&str; 10] = [
     "-Xint",
     "-Xmixed",
     "-Xcomp",
@@ -21,11 +21,11 @@ const PLAIN: [&str; 10] = [
     "-Xshare:off",
 ];
 /// Options that end with a size.
-const SIZES: [&str; 2] = ["-Xss", "-Xmn"];
+const SIZE_OPTIONS: [&str; 2] = ["-Xss", "-Xmn"];
 /// Flags whose value may be a word. All others must have a number, since a word could be a file name.
-const WORDS: [&str; 3] = ["NativeMemoryTracking", "ShenandoahGCHeuristics", "ShenandoahGCMode"];
+const WORD_FLAGS: [&str; 3] = ["NativeMemoryTracking", "ShenandoahGCHeuristics", "ShenandoahGCMode"];
 /// Prefixes of switches that open a port, load code or disable its verification.
-const OPENING: [&str; 5] = [
+const UNSAFE_SWITCHES: [&str; 5] = [
     "ManagementServer",
     "EnableDynamicAgentLoading",
     "StartAttachListener",
@@ -61,7 +61,7 @@ const PROPERTIES: [&str; 23] = [
 
 pub fn check(options: &[String], findings: &mut Findings) -> Vec<String> {
     for option in options {
-        if let Some(message) = refused(option) {
+        if let Some(message) = rejection(option) {
             findings.add(format!("spec.tuning.jvm.options[{option}]"), message);
         }
     }
@@ -74,7 +74,7 @@ pub fn of_pool(options: &[String], path: &str, findings: &mut Findings) -> Vec<S
         let name = option.split('=').next().unwrap_or_default();
         if is_secret(option) {
             findings.add(format!("{path}.options[{name}]"), SECRET);
-        } else if let Some(message) = refused(option).or_else(|| unknown(option)) {
+        } else if let Some(message) = rejection(option).or_else(|| unknown(option)) {
             findings.add(format!("{path}.options[{option}]"), message);
         }
     }
@@ -98,7 +98,7 @@ pub fn names_secret(name: &str) -> bool {
 
 /// Why the option is invalid. These are options that every release of the operator has rejected, and one that logs
 /// secrets.
-fn refused(option: &str) -> Option<&'static str> {
+fn rejection(option: &str) -> Option<&'static str> {
     if !option.starts_with("-X") && !option.starts_with("-D") {
         Some("isn't an option that starts with -X or -D")
     } else if option.contains(|c: char| c.is_whitespace() || "'\"$`\\".contains(c)) {
@@ -107,7 +107,7 @@ fn refused(option: &str) -> Option<&'static str> {
         Some("is set by tuning.jvm.heap: use that")
     } else if option.starts_with("-Djavax.net.debug") {
         Some("writes what clients send into the log, passwords included: remove it")
-    } else if JVM_OPTIONS.iter().any(|refused| option.starts_with(refused)) {
+    } else if JVM_OPTIONS.iter().any(|forbidden| option.starts_with(forbidden)) {
         Some("runs code, opens a port or undoes a safety setting, which isn't allowed: remove it")
     } else {
         None
@@ -116,9 +116,10 @@ fn refused(option: &str) -> Option<&'static str> {
 
 /// Why the option isn't allowed, if earlier releases of the operator accepted it. See `newer`.
 pub fn unknown(option: &str) -> Option<&'static str> {
-    if refused(option).is_some() || is_known(option) {
+    if rejection(option).is_some() || is_known(option) {
         return None;
     }
+
     Some(if option.starts_with("-Xlog") {
         "writes files, which isn't allowed: log to stdout"
     } else if option.starts_with("-D") {
@@ -139,8 +140,9 @@ fn is_known(option: &str) -> bool {
         // The parts are selector, output, decorations. An output other than stdout and stderr is a file.
         return ["", "stdout", "stderr"].contains(&log.split(':').nth(2).unwrap_or_default());
     }
-    PLAIN.contains(&option)
-        || SIZES
+
+    FIXED_OPTIONS.contains(&option)
+        || SIZE_OPTIONS
             .iter()
             .any(|name| option.strip_prefix(name).is_some_and(is_number))
 }
@@ -148,10 +150,11 @@ fn is_known(option: &str) -> bool {
 fn is_harmless(flag: &str) -> bool {
     let is_name = |text: &str| !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric());
     if let Some(switch) = flag.strip_prefix(['+', '-']) {
-        return is_name(switch) && !OPENING.iter().any(|opening| switch.starts_with(opening));
+        return is_name(switch) && !UNSAFE_SWITCHES.iter().any(|prefix| switch.starts_with(prefix));
     }
+
     let (name, value) = flag.split_once('=').unwrap_or_default();
-    is_name(name) && (is_number(value) || (WORDS.contains(&name) && is_name(value)))
+    is_name(name) && (is_number(value) || (WORD_FLAGS.contains(&name) && is_name(value)))
 }
 
 /// A number, with or without a unit of memory.
@@ -183,8 +186,9 @@ mod tests {
             "-Duser.timezone=UTC",
             "-Dfile.encoding=UTF-8",
         ] {
-            assert_eq!((refused(option), unknown(option)), (None, None), "{option}");
+            assert_eq!((rejection(option), unknown(option)), (None, None), "{option}");
         }
+
         for option in [
             "-XX:+ManagementServer",
             "-XX:-BytecodeVerificationRemote",
@@ -206,6 +210,7 @@ mod tests {
         ] {
             assert!(unknown(option).is_some(), "{option}");
         }
-        assert!(refused("-Djavax.net.debug=all").is_some());
+
+        assert!(rejection("-Djavax.net.debug=all").is_some());
     }
 }

@@ -14,11 +14,13 @@ use std::collections::BTreeSet;
 pub const TAKEN: [&str; 4] = ["controller", "metrics", "nodes", "replication"];
 
 pub fn check(listeners: &[Listener], facts: &ValidationFacts, findings: &mut Findings) -> Vec<ClientListener> {
-    let (mut names, mut taken) = (BTreeSet::new(), BTreeSet::new());
-    let mut valid = Vec::new();
     if listeners.is_empty() {
         findings.add("spec.listeners", "is empty: no client could connect; add one");
     }
+
+    let mut names = BTreeSet::new();
+    let mut used_ports = BTreeSet::new();
+    let mut valid = Vec::new();
     for listener in listeners {
         let path = format!("spec.listeners[{}]", listener.name);
         if TAKEN.contains(&listener.name.as_str()) {
@@ -30,7 +32,8 @@ pub fn check(listeners: &[Listener], facts: &ValidationFacts, findings: &mut Fin
         if !names.insert(&listener.name) {
             findings.add(format!("{path}.name"), "two listeners have this name: rename one");
         }
-        if !taken.insert(listener.port) {
+
+        if !used_ports.insert(listener.port) {
             findings.add(
                 format!("{path}.port"),
                 format!("two listeners have port {}: change one", listener.port),
@@ -42,11 +45,13 @@ pub fn check(listeners: &[Listener], facts: &ValidationFacts, findings: &mut Fin
                 format!("{} isn't between 9092 and 9399", listener.port),
             );
         }
+
         peers(&listener.allowed_peers, &path, findings);
         exposure(listener, &path, findings);
         node_address(listener, &path, facts, findings);
         oauth(listener, &path, findings);
         secrets(listener, &path, facts, findings);
+
         let Some(authentication) = authentication(&listener.authentication) else {
             findings.add(
                 format!("{path}.authentication"),
@@ -64,6 +69,7 @@ pub fn check(listeners: &[Listener], facts: &ValidationFacts, findings: &mut Fin
             transition: ListenerTransition::default(),
         });
     }
+
     kerberos(listeners, findings);
     domains(listeners, findings);
     valid
@@ -71,8 +77,8 @@ pub fn check(listeners: &[Listener], facts: &ValidationFacts, findings: &mut Fin
 
 /// Validates the `allowedPeers` of the field `path`.
 pub fn peers(peers: &[NetworkPeer], path: &str, findings: &mut Findings) {
-    for (index, one) in peers.iter().enumerate() {
-        peer(one, &format!("{path}.allowedPeers[{index}]"), findings);
+    for (index, allowed) in peers.iter().enumerate() {
+        peer(allowed, &format!("{path}.allowedPeers[{index}]"), findings);
     }
 }
 
@@ -87,6 +93,7 @@ fn peer(peer: &NetworkPeer, path: &str, findings: &mut Findings) {
         }
         return;
     };
+
     if selects {
         findings.add(path, "has ipBlock beside a selector: make two peers of them");
     }
@@ -105,7 +112,7 @@ fn oauth(listener: &Listener, path: &str, findings: &mut Findings) {
     let Some(oauth) = &listener.authentication.oauth else {
         return;
     };
-    if oauth.audience.iter().any(|one| one.contains(',')) {
+    if oauth.audience.iter().any(|audience| audience.contains(',')) {
         findings.add(
             format!("{path}.authentication.oauth.audience"),
             "has an entry with a comma: give each audience as an entry of its own",
@@ -122,6 +129,7 @@ fn exposure(listener: &Listener, path: &str, findings: &mut Findings) {
     if let Some(port) = &listener.exposure.node_port {
         node_port(port, &format!("{path}.nodePort"), findings);
     }
+
     let Some(balancer) = &listener.exposure.load_balancer else {
         return;
     };
@@ -137,6 +145,7 @@ fn exposure(listener: &Listener, path: &str, findings: &mut Findings) {
             );
         }
     }
+
     let of_brokers = balancer.brokers.iter().flat_map(|broker| broker.annotations.keys());
     let keys = balancer.annotations.keys().chain(balancer.bootstrap_annotations.keys());
     annotations(keys.chain(of_brokers), &path, findings);
@@ -144,6 +153,7 @@ fn exposure(listener: &Listener, path: &str, findings: &mut Findings) {
 
 fn node_port(port: &NodePort, path: &str, findings: &mut Findings) {
     annotations(port.annotations.keys(), path, findings);
+
     let Some(domain) = &port.domain else { return };
     dns_name(domain, &format!("{path}.domain"), findings);
     if port.address_type != NodeAddressType::default() {
@@ -154,17 +164,25 @@ fn node_port(port: &NodePort, path: &str, findings: &mut Findings) {
     }
 }
 
-/// A broker doesn't start without the address. A type that was accepted stays valid, because an autoscaler may have removed all
-/// Kubernetes nodes that have it.
+/// A broker doesn't start without the address. A type that was accepted stays valid, because an autoscaler may have
+/// removed all Kubernetes nodes that have it.
 fn node_address(listener: &Listener, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
-    let (Some(kind), Some(there)) = (listener.exposure.address_type_to_read(), &facts.node_address_types) else {
+    let Some(kind) = listener.exposure.address_type_to_read() else {
         return;
     };
+    let Some(available) = &facts.node_address_types else {
+        return;
+    };
+
     let mut accepted = facts.accepted.iter().flat_map(|accepted| &accepted.spec.listeners);
-    if !there.contains(&format!("{kind:?}")) && !accepted.any(|one| one.exposure.address_type_to_read() == Some(kind)) {
+    let was_accepted = accepted.any(|earlier| earlier.exposure.address_type_to_read() == Some(kind));
+    if !available.contains(&format!("{kind:?}")) && !was_accepted {
         findings.add(
             format!("{path}.exposure.nodePort.addressType"),
-            format!("no Kubernetes node has an {kind:?} in status.addresses, or the operator may not read nodes (chart value rbac.readNodes): choose another type, or a domain"),
+            format!(
+                "no Kubernetes node has an {kind:?} in status.addresses, or the operator may not read nodes (chart \
+                 value rbac.readNodes): choose another type, or a domain"
+            ),
         );
     }
 }
@@ -192,9 +210,13 @@ struct WithDomain<'a> {
 impl<'a> WithDomain<'a> {
     fn of(listener: &'a Listener) -> Option<Self> {
         let exposure = &listener.exposure;
-        let balancer = exposure.load_balancer.as_ref().and_then(|one| one.domain.as_deref());
-        let port = exposure.node_port.as_ref().and_then(|one| one.domain.as_deref());
-        let gateway = exposure.gateway.as_ref().map(|one| one.domain.as_str());
+        let balancer = exposure
+            .load_balancer
+            .as_ref()
+            .and_then(|balancer| balancer.domain.as_deref());
+        let port = exposure.node_port.as_ref().and_then(|port| port.domain.as_deref());
+        let gateway = exposure.gateway.as_ref().map(|gateway| gateway.domain.as_str());
+
         let all = [("loadBalancer", balancer), ("nodePort", port), ("gateway", gateway)];
         all.into_iter().find_map(|(field, domain)| {
             Some(Self {
@@ -211,16 +233,18 @@ impl<'a> WithDomain<'a> {
     }
 }
 
-/// Rejects a domain that an earlier listener has. Released versions accept domains of Gateways, so the other one is rejected.
+/// Rejects a domain that an earlier listener has. Released versions accept domains of Gateways, so the other one is
+/// rejected.
 fn domains(listeners: &[Listener], findings: &mut Findings) {
     let mut known: Vec<WithDomain<'_>> = listeners.iter().filter_map(WithDomain::of).collect();
-    known.sort_by_key(|one| one.field != "gateway");
-    for (index, one) in known.iter().enumerate() {
-        let Some(other) = known.iter().take(index).find(|other| one.clashes(other)) else {
+    known.sort_by_key(|entry| entry.field != "gateway");
+
+    for (index, entry) in known.iter().enumerate() {
+        let Some(other) = known.iter().take(index).find(|other| entry.clashes(other)) else {
             continue;
         };
         findings.add(
-            format!("spec.listeners[{}].exposure.{}.domain", one.listener, one.field),
+            format!("spec.listeners[{}].exposure.{}.domain", entry.listener, entry.field),
             format!(
                 "is also the domain of listener {}: its names lead elsewhere; choose another",
                 other.listener
@@ -248,27 +272,29 @@ pub const CERTIFICATE: &[&str] = &["tls.crt", "tls.key"];
 /// Secrets that brokers mount must exist before validation passes. Otherwise pods would wait for them.
 fn secrets(listener: &Listener, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
     let Some(known) = &facts.secrets else { return };
+
     for SecretReference { field, secret, keys } in named(listener) {
         let path = format!("{path}.{field}");
-        let Some(there) = known.get(&secret) else {
+        let Some(secret_keys) = known.get(&secret) else {
             findings.wait(
                 path,
                 format!("Secret {secret} doesn't exist in this namespace: create it"),
             );
             continue;
         };
-        let missing: Vec<&&str> = keys.iter().filter(|key| !there.contains(**key)).collect();
+
+        let missing: Vec<&&str> = keys.iter().filter(|key| !secret_keys.contains(**key)).collect();
         for key in &missing {
             findings.add(path.clone(), format!("Secret {secret} has no key {key}: add it"));
         }
         if keys.is_empty() {
-            plain_users(&path, &secret, there, findings);
+            plain_users(&path, &secret, secret_keys, findings);
         }
-        let problem = facts
-            .unusable
-            .get(&secret)
-            .filter(|_| missing.is_empty() && keys == CERTIFICATE);
-        if let Some(problem) = problem {
+
+        if keys == CERTIFICATE
+            && missing.is_empty()
+            && let Some(problem) = facts.unusable.get(&secret)
+        {
             findings.add(path, format!("Secret {secret} can't be served: {problem}"));
         }
     }
@@ -287,38 +313,41 @@ fn plain_users(path: &str, secret: &str, users: &BTreeSet<String>, findings: &mu
 /// All Secrets that a listener refers to.
 pub fn named(listener: &Listener) -> Vec<SecretReference> {
     let given = &listener.authentication;
-    let one = |field, secret: &str, keys| SecretReference {
+    let reference = |field, secret: &str, keys| SecretReference {
         field,
         secret: secret.to_owned(),
         keys,
     };
+
     let plain = given.plain.iter();
-    let plain = plain.map(|plain| one("authentication.plain.secretName", &plain.secret_name, &[]));
+    let plain = plain.map(|plain| reference("authentication.plain.secretName", &plain.secret_name, &[]));
     let oauth = given.oauth.iter().filter_map(|oauth| oauth.ca_secret_name.as_ref());
-    let oauth = oauth.map(|name| one("authentication.oauth.caSecretName", name, &["ca.crt"]));
+    let oauth = oauth.map(|name| reference("authentication.oauth.caSecretName", name, &["ca.crt"]));
     let kerberos = given.kerberos.iter();
     let files: &[&str] = &["kafka.keytab", "krb5.conf"];
-    let kerberos = kerberos.map(|realm| one("authentication.kerberos.secretName", &realm.secret_name, files));
+    let kerberos = kerberos.map(|realm| reference("authentication.kerberos.secretName", &realm.secret_name, files));
     let certificate = listener.certificate.iter();
-    let certificate = certificate.map(|own| one("certificate.secretName", &own.secret_name, CERTIFICATE));
+    let certificate = certificate.map(|own| reference("certificate.secretName", &own.secret_name, CERTIFICATE));
+
     plain.chain(oauth).chain(kerberos).chain(certificate).collect()
 }
 
 /// Only one listener can use Kerberos, because a JVM has a single `krb5.conf`.
 fn kerberos(listeners: &[Listener], findings: &mut Findings) {
-    let mut all = listeners
-        .iter()
-        .filter(|listener| listener.authentication.kerberos.is_some());
-    if let (Some(_), Some(second)) = (all.next(), all.next()) {
+    let with_kerberos = || {
+        listeners
+            .iter()
+            .filter(|listener| listener.authentication.kerberos.is_some())
+    };
+
+    if let Some(second) = with_kerberos().nth(1) {
         findings.add(
             format!("spec.listeners[{}].authentication.type", second.name),
             "is the second listener with Kerberos: brokers know one realm's configuration; use one",
         );
     }
-    let mut exposed = listeners.iter().filter(|listener| {
-        listener.authentication.kerberos.is_some() && listener.exposure.kind != ExposureType::Internal
-    });
-    if let Some(listener) = exposed.next() {
+
+    if let Some(listener) = with_kerberos().find(|listener| listener.exposure.kind != ExposureType::Internal) {
         findings.add(
             format!("spec.listeners[{}].exposure.type", listener.name),
             "is Internal alone with Kerberos: brokers have keys for the names of their pods",

@@ -5,7 +5,7 @@ use crate::api::Logging;
 use crate::model::log_levels::AUTHORIZER;
 
 /// Maximum length of a name. The longest one in Kafka has about 100 characters.
-const LONGEST: usize = 250;
+const MAX_NAME_LENGTH: usize = 250;
 
 pub fn check(logging: &Logging, findings: &mut Findings) {
     for name in logging.loggers.keys() {
@@ -14,7 +14,7 @@ pub fn check(logging: &Logging, findings: &mut Findings) {
         let path = format!("spec.logging.loggers[{name}]");
         if name == AUTHORIZER {
             findings.add(path, "is set by security.authorization.audit: use that");
-        } else if name.len() > LONGEST || !name.split('.').all(is_part) {
+        } else if name.len() > MAX_NAME_LENGTH || !name.split('.').all(is_part) {
             findings.add(
                 path,
                 "isn't the name of a logger: write for example org.apache.kafka.raft",

@@ -8,44 +8,48 @@ use crate::model::quantities;
 use crate::model::{MaintenancePolicy, Schedule};
 use std::time::Duration;
 
-const LISTENER_OVERLAP: Duration = Duration::from_hours(1);
-const CANARY_SOAK: Duration = Duration::from_secs(45);
+const DEFAULT_LISTENER_OVERLAP: Duration = Duration::from_hours(1);
+const DEFAULT_CANARY_SOAK: Duration = Duration::from_secs(45);
 
 pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) -> MaintenancePolicy {
     let maintenance = &spec.maintenance;
     if maintenance.deletion_protection && !facts.protects {
         findings.add(
             "spec.maintenance.deletionProtection",
-            "does nothing without admission policies: install the operator's chart with admissionPolicies.enabled=true, or leave it out",
+            "does nothing without admission policies: install the operator's chart with \
+             admissionPolicies.enabled=true, or leave it out",
         );
     }
+
     for (index, window) in maintenance.windows.iter().enumerate() {
         if let Err(error) = Schedule::parse(window) {
             findings.add(format!("spec.maintenance.windows[{index}]"), error.to_string());
         }
     }
-    together(spec, findings);
+    check_max_unavailable(spec, findings);
+
     let listener_overlap = maintenance
         .listener_overlap
         .as_ref()
-        .map_or(Some(LISTENER_OVERLAP), quantities::duration);
+        .map_or(Some(DEFAULT_LISTENER_OVERLAP), quantities::duration);
     if listener_overlap.is_none() {
         findings.add(
             "spec.maintenance.listenerOverlap",
             "isn't a duration: write for example 1h",
         );
     }
+
     let canary_soak = maintenance
         .canary_soak
         .as_ref()
-        .map_or(Some(CANARY_SOAK), quantities::duration);
+        .map_or(Some(DEFAULT_CANARY_SOAK), quantities::duration);
     if canary_soak.is_none() {
         findings.add("spec.maintenance.canarySoak", "isn't a duration: write for example 10m");
     }
 
     MaintenancePolicy {
-        canary_soak: canary_soak.unwrap_or(CANARY_SOAK),
-        listener_overlap: listener_overlap.unwrap_or(LISTENER_OVERLAP),
+        canary_soak: canary_soak.unwrap_or(DEFAULT_CANARY_SOAK),
+        listener_overlap: listener_overlap.unwrap_or(DEFAULT_LISTENER_OVERLAP),
         paused: maintenance.paused,
         hibernated: maintenance.hibernated,
         windows: maintenance.windows.clone(),
@@ -55,22 +59,26 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
 }
 
 /// Only brokers of the same rack restart at the same time, and never nodes that are controllers, too.
-fn together(spec: &ProductionKafkaSpec, findings: &mut Findings) {
+fn check_max_unavailable(spec: &ProductionKafkaSpec, findings: &mut Findings) {
     if spec.high_availability.max_unavailable <= 1 {
         return;
     }
+
     let path = "spec.highAvailability.maxUnavailable";
     if spec.high_availability.rack.is_none() {
         findings.add(
             path,
-            "more than 1 needs highAvailability.rack: only brokers of one rack restart together; set rack.topologyKey or 1",
+            "more than 1 needs highAvailability.rack: only brokers of one rack restart together; set rack.topologyKey \
+             or 1",
         );
     }
+
     let brokers_only = |roles: &[Role]| roles.contains(&Role::Broker) && !roles.contains(&Role::Controller);
     if !spec.node_pools.iter().any(|pool| brokers_only(&pool.roles)) {
         findings.add(
             path,
-            "more than 1 needs a pool with the role Broker alone: nodes that are controllers, too, restart one at a time; set 1",
+            "more than 1 needs a pool with the role Broker alone: nodes that are controllers, too, restart one at a \
+             time; set 1",
         );
     }
 }

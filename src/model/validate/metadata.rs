@@ -6,7 +6,7 @@ use crate::api::ExtraMetadata;
 use std::collections::BTreeMap;
 
 /// Beginnings of keys that only the operator sets.
-const OWNED: [&str; 7] = [
+const OWNED_PREFIXES: [&str; 7] = [
     "productionkafka.dev/",
     "app.kubernetes.io/",
     "pod-security.kubernetes.io/",
@@ -18,7 +18,7 @@ const OWNED: [&str; 7] = [
 ];
 
 /// Beginnings of keys by which Kubernetes and Argo CD decide what happens to a PVC.
-const OF_CLAIMS: [&str; 4] = [
+const PVC_PREFIXES: [&str; 4] = [
     "argocd.argoproj.io/",
     "pv.kubernetes.io/",
     "volume.beta.kubernetes.io/",
@@ -29,19 +29,19 @@ type Map = BTreeMap<String, String>;
 
 /// Checks the `labels` and `annotations` of the field `path`.
 pub fn check(labels: &Map, annotations: &Map, path: &str, findings: &mut Findings) {
+    let is_owned = |key: &&String| OWNED_PREFIXES.iter().any(|prefix| key.starts_with(prefix));
     for (kind, map) in [("labels", labels), ("annotations", annotations)] {
-        for key in map
-            .keys()
-            .filter(|key| OWNED.iter().any(|prefix| key.starts_with(prefix)))
-        {
+        for key in map.keys().filter(is_owned) {
             findings.add(
                 format!("{path}.{kind}[{key}]"),
                 "is set by the operator: choose another key",
             );
         }
     }
+
     values(labels, &format!("{path}.labels"), findings);
     keys(labels.keys().map(String::as_str), &format!("{path}.labels"), findings);
+
     // The API server validates annotation keys in lower case.
     let annotations: Vec<String> = annotations.keys().map(|key| key.to_ascii_lowercase()).collect();
     keys(
@@ -59,7 +59,8 @@ pub fn of_object(metadata: &ExtraMetadata, path: &str, findings: &mut Findings) 
 /// Checks the metadata of PVCs.
 pub fn of_claims(metadata: &ExtraMetadata, path: &str, findings: &mut Findings) {
     of_object(metadata, path, findings);
-    let is_owned = |key: &&String| OF_CLAIMS.iter().any(|start| key.starts_with(start));
+
+    let is_owned = |key: &&String| PVC_PREFIXES.iter().any(|prefix| key.starts_with(prefix));
     for key in metadata.annotations.keys().filter(is_owned) {
         findings.add(
             format!("{path}.annotations[{key}]"),

@@ -56,36 +56,45 @@ use std::collections::BTreeMap;
 pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<Cluster, Findings> {
     let mut findings = Findings::default();
     let spec = &resource.spec;
+
     unsupported_fields::check(spec, &mut findings);
     let version = version(resource, &mut findings);
     let upgrade = upgrade::check(&spec.upgrade, version, facts, &mut findings);
     let maintenance = maintenance::check(spec, facts, &mut findings);
     names::check(resource, &mut findings);
     annotations::check(resource, &mut findings);
+
     let pools = pools::check(spec, facts, &mut findings);
     encryption_at_rest::check(spec, facts, &mut findings);
     availability::check(spec, facts, &mut findings);
+
     let security = security::check(&spec.security, &spec.listeners, &mut findings);
     let listeners = listeners::check(&spec.listeners, facts, &mut findings);
     listeners::peers(&spec.monitoring.allowed_peers, "spec.monitoring", &mut findings);
     metadata::of_object(&spec.services, "spec.services", &mut findings);
+
     sysctls::check(&spec.tuning.os, facts, &mut findings);
     let config = broker_config::check(spec, &pools, &mut findings);
     buffers::check(&pools, &config, &mut findings);
+
     teams::check(resource, &mut findings);
     logging::check(&spec.logging, &mut findings);
     let (workload, broker_limits) = capacity::check(&spec.capacity, &spec.monitoring.thresholds, &mut findings);
     let jvm_options = jvm::check(&spec.tuning.jvm.options, &mut findings);
-    node_ids::check(&cluster_names(resource, facts), &pools, facts, &mut findings);
-    changes::check(&pools, &cluster_names(resource, facts), facts, &mut findings);
-    restored::check(&pools, &cluster_names(resource, facts), facts, &mut findings);
+
+    let object_names = cluster_names(resource, facts);
+    node_ids::check(&object_names, &pools, facts, &mut findings);
+    changes::check(&pools, &object_names, facts, &mut findings);
+    restored::check(&pools, &object_names, facts, &mut findings);
     ratcheting::check(spec, version, facts, &mut findings);
+
     let (Some(version), Some(security), Some(upgrade)) = (version, security, upgrade) else {
         return Err(findings);
     };
     if !findings.0.is_empty() {
         return Err(findings);
     }
+
     Ok(build(
         resource,
         facts,
@@ -123,6 +132,7 @@ fn build(resource: &ProductionKafka, facts: &ValidationFacts, parts: Parts) -> C
         .image
         .clone()
         .unwrap_or_else(|| format!("docker.io/apache/kafka:{}", parts.version));
+
     Cluster {
         names: cluster_names(resource, facts),
         uid: resource.uid().unwrap_or_default(),
@@ -169,12 +179,18 @@ fn cluster_names(resource: &ProductionKafka, facts: &ValidationFacts) -> Cluster
 fn version(resource: &ProductionKafka, findings: &mut Findings) -> Option<KafkaVersion> {
     let text = &resource.spec.version;
     let newer = KafkaVersion::newer_patch(text);
-    let version = KafkaVersion::parse(text).or_else(|| newer.filter(|_| resource.spec.image.is_some()));
+    let mut version = KafkaVersion::parse(text);
+    if version.is_none() && resource.spec.image.is_some() {
+        version = newer;
+    }
+
     if version.is_none() {
         let known = KafkaVersion::known();
-        let image = newer.map_or_else(String::new, |_| {
+        let image = if newer.is_some() {
             format!(", or name the image of Kafka {text} in spec.image")
-        });
+        } else {
+            String::new()
+        };
         findings.add(
             "spec.version",
             format!("this operator doesn't know Kafka {text}: choose one of {known}{image}"),

@@ -9,7 +9,7 @@ use kube::ResourceExt;
 /// label value has at most 63 characters.
 const LONGEST_STATEFUL_SET: usize = 52;
 /// Number of characters of the node id and the two dashes in `<cluster>-<pool>-<id>`.
-const AROUND: usize = 6;
+const ID_AND_DASHES: usize = 6;
 
 pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
     let cluster = resource.name_any();
@@ -22,18 +22,20 @@ pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
     if !is_dns_label(&resource.namespace().unwrap_or_default()) {
         findings.add("metadata.namespace", "isn't a namespace's name: a-z, 0-9 and '-'");
     }
+
     for pool in &resource.spec.node_pools {
         let path = format!("spec.nodePools[{}].name", pool.name);
         if !is_name(&pool.name, 20) {
             findings.add(path, "isn't a letter followed by up to 19 of a-z, 0-9 and '-'");
-        } else if cluster.len() + pool.name.len() + AROUND > LONGEST_STATEFUL_SET {
-            let room = LONGEST_STATEFUL_SET.saturating_sub(cluster.len() + AROUND);
+        } else if cluster.len() + pool.name.len() + ID_AND_DASHES > LONGEST_STATEFUL_SET {
+            let room = LONGEST_STATEFUL_SET.saturating_sub(cluster.len() + ID_AND_DASHES);
             findings.add(
                 path,
                 format!("is too long for a cluster called {cluster}: use at most {room} characters"),
             );
         }
     }
+
     for listener in &resource.spec.listeners {
         if !is_name(&listener.name, 15) || listener.name.contains('-') {
             findings.add(

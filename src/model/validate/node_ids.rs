@@ -15,17 +15,19 @@ pub fn check(names: &ClusterNames, pools: &[Pool], facts: &ValidationFacts, find
     };
     // The ids generated here are discarded: only the blocks matter.
     let state = plan.complete(facts.state.clone(), &mut || [1; 16]);
+
     for pool in pools {
         if let Some(&first) = state.pools.get(&pool.name) {
-            foreign(pool, first, findings);
+            check_excluded_ids(pool, first, findings);
         }
     }
+
     for pool in pools.iter().filter(|pool| pool.first_node_id.is_some()) {
         let Some(&first) = state.pools.get(&pool.name) else {
             continue;
         };
-        let meets = |(name, other): &(&String, &i32)| **name != pool.name && (first - **other).abs() < BLOCK;
-        if let Some((name, other)) = state.pools.iter().find(meets) {
+        let overlaps = |(name, other): &(&String, &i32)| **name != pool.name && (first - **other).abs() < BLOCK;
+        if let Some((name, other)) = state.pools.iter().find(overlaps) {
             findings.add(
                 format!("spec.nodePools[{}].firstNodeId", pool.name),
                 format!("{first} is less than {BLOCK} from {other}, where the ids of pool {name} start: move it"),
@@ -35,7 +37,7 @@ pub fn check(names: &ClusterNames, pools: &[Pool], facts: &ValidationFacts, find
 }
 
 /// Excluding an id of another pool has no effect, so it must be a mistake.
-fn foreign(pool: &Pool, first: i32, findings: &mut Findings) {
+fn check_excluded_ids(pool: &Pool, first: i32, findings: &mut Findings) {
     let block = first..first.saturating_add(BLOCK);
     if let Some(id) = pool.excluded.iter().find(|id| !block.contains(id)) {
         findings.add(

@@ -19,11 +19,14 @@ const OPERATORS: [&str; 5] = ["", "Equal", "Exists", "Gt", "Lt"];
 pub fn pool(pool: &NodePool, findings: &mut Findings) {
     let path = format!("spec.nodePools[{}]", pool.name);
     resources(pool, &path, findings);
-    let (template, path) = (&pool.template, format!("{path}.template"));
+
+    let template = &pool.template;
+    let path = format!("{path}.template");
     for (index, toleration) in template.tolerations.iter().enumerate() {
-        tolerates(toleration, &format!("{path}.tolerations[{index}]"), findings);
+        check_toleration(toleration, &format!("{path}.tolerations[{index}]"), findings);
     }
     selectors(&template.affinity, &format!("{path}.affinity"), findings);
+
     let class = template.priority_class_name.as_deref();
     if class.is_some_and(|name| !name.split('.').all(is_dns_label)) {
         findings.add(
@@ -36,6 +39,7 @@ pub fn pool(pool: &NodePool, findings: &mut Findings) {
 pub fn listener(listener: &Listener, findings: &mut Findings) {
     let path = format!("spec.listeners[{}]", listener.name);
     selectors(&listener.allowed_peers, &format!("{path}.allowedPeers"), findings);
+
     let balancer = listener.exposure.load_balancer.as_ref();
     let class = balancer.and_then(|balancer| balancer.class.as_deref());
     if class.is_some_and(|class| !is_label_key(class)) {
@@ -58,7 +62,7 @@ fn resources(pool: &NodePool, path: &str, findings: &mut Findings) {
                     at,
                     "isn't a resource: use cpu, memory, ephemeral-storage or example.com/name",
                 );
-            } else if !is_plain && !same(given.requests.get(name), given.limits.get(name)) {
+            } else if !is_plain && !request_equals_limit(given.requests.get(name), given.limits.get(name)) {
                 findings.add(at, "can't be shared between pods: write the same request and limit");
             }
         }
@@ -66,17 +70,16 @@ fn resources(pool: &NodePool, path: &str, findings: &mut Findings) {
 }
 
 /// Whether request and limit are equal. A limit alone is also used as the request.
-fn same(request: Option<&Quantity>, limit: Option<&Quantity>) -> bool {
+fn request_equals_limit(request: Option<&Quantity>, limit: Option<&Quantity>) -> bool {
     limit.is_some() && (request.is_none() || request.and_then(quantities::milli) == limit.and_then(quantities::milli))
 }
 
-fn tolerates(toleration: &Toleration, path: &str, findings: &mut Findings) {
+fn check_toleration(toleration: &Toleration, path: &str, findings: &mut Findings) {
     let text = |text: &Option<String>| text.clone().unwrap_or_default();
-    let (key, operator, value) = (
-        text(&toleration.key),
-        text(&toleration.operator),
-        text(&toleration.value),
-    );
+    let key = text(&toleration.key);
+    let operator = text(&toleration.operator);
+    let value = text(&toleration.value);
+
     if !OPERATORS.contains(&operator.as_str()) {
         findings.add(
             format!("{path}.operator"),
@@ -88,12 +91,14 @@ fn tolerates(toleration: &Toleration, path: &str, findings: &mut Findings) {
             "is Exists where there's no key: write it, or name a key",
         );
     }
+
     if !key.is_empty() && !is_label_key(&key) {
         findings.add(
             format!("{path}.key"),
             "isn't a taint's key: write name or example.com/name",
         );
     }
+
     if operator == "Exists" && !value.is_empty() {
         findings.add(
             format!("{path}.value"),
@@ -105,6 +110,7 @@ fn tolerates(toleration: &Toleration, path: &str, findings: &mut Findings) {
             "isn't a taint's value: letters, digits, '-', '_' and '.'",
         );
     }
+
     let effect = text(&toleration.effect);
     if !EFFECTS.contains(&effect.as_str()) {
         let message = format!("{effect:?} isn't known: write NoSchedule, PreferNoSchedule or NoExecute");
@@ -145,8 +151,8 @@ fn walk(value: &Value, path: &str, findings: &mut Findings) {
 fn field(name: &str, value: &Value, path: &str, findings: &mut Findings) {
     match name {
         "matchExpressions" => {
-            for (index, one) in value.as_array().into_iter().flatten().enumerate() {
-                expression(one, &format!("{path}[{index}]"), findings);
+            for (index, requirement) in value.as_array().into_iter().flatten().enumerate() {
+                expression(requirement, &format!("{path}[{index}]"), findings);
             }
         }
         "matchLabels" => labels(value, path, findings),
@@ -176,35 +182,38 @@ fn labels(value: &Value, path: &str, findings: &mut Findings) {
 }
 
 /// Checks one requirement of a selector. Selectors of Kubernetes nodes can also compare numbers.
-fn expression(one: &Value, path: &str, findings: &mut Findings) {
-    let text = |field: &str| one.get(field).and_then(Value::as_str).unwrap_or_default();
-    let values: Vec<&str> = one
+fn expression(requirement: &Value, path: &str, findings: &mut Findings) {
+    let text = |field: &str| requirement.get(field).and_then(Value::as_str).unwrap_or_default();
+    let values: Vec<&str> = requirement
         .get("values")
         .and_then(Value::as_array)
         .into_iter()
         .flatten()
         .filter_map(Value::as_str)
         .collect();
-    let of_nodes = path.contains(".nodeAffinity.");
+    let selects_nodes = path.contains(".nodeAffinity.");
+
     if !is_label_key(text("key")) {
         findings.add(format!("{path}.key"), format!("{:?} isn't a label's key", text("key")));
     }
-    let wrong = match text("operator") {
+
+    let values_problem = match text("operator") {
         "In" | "NotIn" if values.is_empty() => "is empty: name at least one value, or use the operator Exists",
         "Exists" | "DoesNotExist" if !values.is_empty() => "says nothing with this operator: remove it, or write In",
-        "Gt" | "Lt" if of_nodes && !matches!(values.as_slice(), [one] if one.parse::<i64>().is_ok()) => {
+        "Gt" | "Lt" if selects_nodes && !matches!(values.as_slice(), [number] if number.parse::<i64>().is_ok()) => {
             "is one whole number with this operator"
         }
         "In" | "NotIn" | "Exists" | "DoesNotExist" => "",
-        "Gt" | "Lt" if of_nodes => "",
+        "Gt" | "Lt" if selects_nodes => "",
         other => {
             let message = format!("{other:?} isn't known: write In, NotIn, Exists or DoesNotExist");
             findings.add(format!("{path}.operator"), message);
             return;
         }
     };
-    if !wrong.is_empty() {
-        findings.add(format!("{path}.values"), wrong);
+
+    if !values_problem.is_empty() {
+        findings.add(format!("{path}.values"), values_problem);
     } else if values.iter().any(|value| !is_label_value(value)) {
         findings.add(
             format!("{path}.values"),

@@ -1,5 +1,5 @@
-//! Validates what users add to the pods of a pool: metadata, scheduling, environment, volumes and name resolution. None of
-//! it may replace what the operator sets, or load code into Kafka.
+//! Validates what users add to the pods of a pool: metadata, scheduling, environment, volumes and name resolution. None
+//! of it may replace what the operator sets, or load code into Kafka.
 
 use super::facts::ValidationFacts;
 use super::findings::Findings;
@@ -76,6 +76,7 @@ const LEAST_GRACE: i64 = 300;
 pub fn check(template: &PodTemplate, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
     metadata::check(&template.labels, &template.annotations, path, findings);
     metadata::selector(&template.node_selector, &format!("{path}.nodeSelector"), findings);
+
     for (index, constraint) in template.topology_spread_constraints.iter().enumerate() {
         let before = template.topology_spread_constraints.iter().take(index);
         let at = format!("{path}.topologySpreadConstraints[{index}]");
@@ -91,15 +92,18 @@ pub fn check(template: &PodTemplate, path: &str, facts: &ValidationFacts, findin
             "isn't a name: lower case letters, digits, '-' and '.'",
         );
     }
+
     environment(&template.env, path, findings);
     volumes(template, path, facts, findings);
     mounts(template, path, findings);
+
     for (index, alias) in template.host_aliases.iter().enumerate() {
         host_alias(alias, &format!("{path}.hostAliases[{index}]"), findings);
     }
     if let Some(resolver) = &template.dns_config {
         dns(resolver, &format!("{path}.dnsConfig"), findings);
     }
+
     if template
         .termination_grace_period_seconds
         .is_some_and(|seconds| seconds < LEAST_GRACE)
@@ -113,32 +117,35 @@ pub fn check(template: &PodTemplate, path: &str, facts: &ValidationFacts, findin
 
 /// Kubernetes rejects two constraints with the same key and the same way to handle a violation.
 fn spread<'a>(
-    one: &TopologySpreadConstraint,
+    constraint: &TopologySpreadConstraint,
     mut before: impl Iterator<Item = &'a TopologySpreadConstraint>,
     path: &str,
     findings: &mut Findings,
 ) {
-    if one.max_skew < 1 {
+    if constraint.max_skew < 1 {
         findings.add(format!("{path}.maxSkew"), "must be at least 1");
     }
-    if !["DoNotSchedule", "ScheduleAnyway"].contains(&one.when_unsatisfiable.as_str()) {
+    if !["DoNotSchedule", "ScheduleAnyway"].contains(&constraint.when_unsatisfiable.as_str()) {
         findings.add(
             format!("{path}.whenUnsatisfiable"),
             format!(
                 "{:?} isn't known: write DoNotSchedule or ScheduleAnyway",
-                one.when_unsatisfiable
+                constraint.when_unsatisfiable
             ),
         );
     }
-    if before
-        .any(|other| (&other.topology_key, &other.when_unsatisfiable) == (&one.topology_key, &one.when_unsatisfiable))
-    {
+
+    let is_duplicate = before.any(|other| {
+        other.topology_key == constraint.topology_key && other.when_unsatisfiable == constraint.when_unsatisfiable
+    });
+    if is_duplicate {
         findings.add(
             path,
             "has topologyKey and whenUnsatisfiable of another constraint: remove one of them",
         );
     }
-    objects::selectors(one, path, findings);
+
+    objects::selectors(constraint, path, findings);
 }
 
 fn environment(variables: &[ExtraVariable], path: &str, findings: &mut Findings) {
@@ -150,6 +157,7 @@ fn environment(variables: &[ExtraVariable], path: &str, findings: &mut Findings)
             !text.starts_with(|c: char| c.is_ascii_digit())
                 && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
         };
+
         if name.is_empty() || !is_name(name) {
             findings.add(
                 at,
@@ -188,6 +196,7 @@ fn volumes(template: &PodTemplate, path: &str, facts: &ValidationFacts, findings
         } else if !template.volume_mounts.iter().any(|mount| mount.name == name) {
             findings.add(at.clone(), "isn't mounted: add it to volumeMounts, or remove it");
         }
+
         let kinds = [
             volume.secret.is_some(),
             volume.config_map.is_some(),
@@ -203,10 +212,11 @@ fn volumes(template: &PodTemplate, path: &str, facts: &ValidationFacts, findings
 
 /// A Secret must exist before validation passes. Otherwise pods would wait for it.
 fn secret(volume: &ExtraVolume, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
-    let (Some(files), Some(known)) = (&volume.secret, &facts.secrets) else {
-        return;
-    };
-    let (name, path) = (&files.secret_name, format!("{path}.secret"));
+    let Some(files) = &volume.secret else { return };
+    let Some(known) = &facts.secrets else { return };
+
+    let name = &files.secret_name;
+    let path = format!("{path}.secret");
     if facts.own_secrets.contains(name) {
         findings.add(
             path,
@@ -214,6 +224,7 @@ fn secret(volume: &ExtraVolume, path: &str, facts: &ValidationFacts, findings: &
         );
         return;
     }
+
     let Some(keys) = known.get(name) else {
         findings.wait(
             path,
@@ -221,6 +232,7 @@ fn secret(volume: &ExtraVolume, path: &str, facts: &ValidationFacts, findings: &
         );
         return;
     };
+
     for item in files.items.iter().filter(|item| !keys.contains(&item.key)) {
         findings.add(path.clone(), format!("Secret {name} has no key {}: add it", item.key));
     }
@@ -237,16 +249,18 @@ fn mounts(template: &PodTemplate, path: &str, findings: &mut Findings) {
         let directory = mount.mount_path.as_str();
         let at = format!("{path}.volumeMounts[{directory}]");
         let is_part = |part: &str| !part.is_empty() && part != "." && part != ".." && !part.contains(':');
-        let mut others = template.volume_mounts.iter().take(index);
-        if !directory
+        let is_absolute_path = directory
             .strip_prefix('/')
-            .is_some_and(|rest| rest.split('/').all(is_part))
-        {
+            .is_some_and(|rest| rest.split('/').all(is_part));
+        let mut others = template.volume_mounts.iter().take(index);
+
+        if !is_absolute_path {
             findings.add(at, "isn't a directory: write an absolute path, for example /mnt/geo");
         } else if DIRECTORIES.iter().any(|taken| overlap(taken, directory)) {
             findings.add(
                 at,
-                "would hide files of Kafka, the operator or the system: choose another directory, for example below /mnt",
+                "would hide files of Kafka, the operator or the system: choose another directory, for example below \
+                 /mnt",
             );
         } else if let Some(other) = others.find(|other| overlap(&other.mount_path, directory)) {
             findings.add(
@@ -273,6 +287,7 @@ fn host_alias(alias: &HostAlias, path: &str, findings: &mut Findings) {
     if alias.ip.parse::<IpAddr>().is_err() {
         findings.add(format!("{path}.ip"), format!("{:?} isn't an IP address", alias.ip));
     }
+
     let mut names = alias.hostnames.iter().flatten().peekable();
     if names.peek().is_none() {
         findings.add(format!("{path}.hostnames"), "is empty: name at least one host");
@@ -287,6 +302,7 @@ fn dns(config: &DnsConfig, path: &str, findings: &mut Findings) {
     if let Some(domain) = config.searches.iter().find(|domain| !is_domain(domain)) {
         findings.add(format!("{path}.searches"), format!("{domain:?} isn't a DNS domain"));
     }
+
     for option in &config.options {
         let name = option.name.as_deref().unwrap_or_default();
         let dots = option.value.as_deref().and_then(|value| value.parse::<u32>().ok());

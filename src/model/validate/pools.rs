@@ -26,10 +26,11 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
             );
         }
     }
+
     roles(spec, findings);
     spec.node_pools
         .iter()
-        .map(|pool| one(pool, spec, facts, findings))
+        .map(|pool| check_pool(pool, spec, facts, findings))
         .collect()
 }
 
@@ -38,26 +39,29 @@ fn roles(spec: &ProductionKafkaSpec, findings: &mut Findings) {
         .node_pools
         .iter()
         .filter(|pool| pool.roles.contains(&Role::Controller));
-    let controllers = pools.fold(0_i32, |all, pool| all.saturating_add(pool.replicas));
+    let controllers = pools.fold(0_i32, |sum, pool| sum.saturating_add(pool.replicas));
     if !matches!(controllers, 1 | 3 | 5 | 7) {
         findings.add(
             "spec.nodePools",
             format!(
-                "{controllers} controllers together: use 1, 3, 5 or 7; an even number tolerates no more failures than one fewer"
+                "{controllers} controllers together: use 1, 3, 5 or 7; an even number tolerates no more failures than \
+                 one fewer"
             ),
         );
     }
+
     if !spec.node_pools.iter().any(|pool| pool.roles.contains(&Role::Broker)) {
         findings.add("spec.nodePools", "no pool has the role Broker: add one");
     }
 }
 
-fn one(pool: &NodePool, spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) -> Pool {
+fn check_pool(pool: &NodePool, spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) -> Pool {
     let path = format!("spec.nodePools[{}]", pool.name);
     let roles = Roles {
         controller: pool.roles.contains(&Role::Controller),
         broker: pool.roles.contains(&Role::Broker),
     };
+
     counts(pool, &path, findings);
     pod_template::check(&pool.template, &format!("{path}.template"), facts, findings);
     metadata::of_claims(
@@ -65,16 +69,18 @@ fn one(pool: &NodePool, spec: &ProductionKafkaSpec, facts: &ValidationFacts, fin
         &format!("{path}.storage.persistentVolumeClaims"),
         findings,
     );
+
     let resources = resources(&pool.resources, &path, findings);
     let memory = resources
         .limits
         .get("memory")
         .and_then(quantities::bytes)
         .unwrap_or(LEAST_MEMORY);
-    let (text, at) = match &pool.jvm.heap {
+    let (heap_size, heap_path) = match &pool.jvm.heap {
         Some(own) => (own.clone(), format!("{path}.jvm.heap")),
         None => (spec.tuning.jvm.heap.clone(), format!("spec.tuning.jvm.heap ({path})")),
     };
+
     Pool {
         name: pool.name.clone(),
         roles,
@@ -84,7 +90,7 @@ fn one(pool: &NodePool, spec: &ProductionKafkaSpec, facts: &ValidationFacts, fin
         volumes: volumes(pool, &path, facts, findings),
         claim_metadata: pool.storage.persistent_volume_claims.clone(),
         reclaim: volumes::reclaim(pool, &path, facts, findings),
-        heap_mib: heap(&text, memory, &at, findings),
+        heap_mib: heap(&heap_size, memory, &heap_path, findings),
         jvm_options: jvm::of_pool(&pool.jvm.options, &format!("{path}.jvm"), findings),
         resources,
         template: pool.template.clone(),
@@ -99,6 +105,7 @@ fn counts(pool: &NodePool, path: &str, findings: &mut Findings) {
     if !(0..=BLOCK).contains(&pool.replicas) {
         findings.add(format!("{path}.replicas"), format!("isn't between 0 and {BLOCK}"));
     }
+
     let excluded: BTreeSet<i32> = pool.excluded_node_ids.iter().copied().collect();
     let nodes = usize::try_from(pool.replicas.min(BLOCK)).unwrap_or_default();
     if !excluded.is_empty() && nodes + excluded.len() > BLOCK.unsigned_abs() as usize {
@@ -107,6 +114,7 @@ fn counts(pool: &NodePool, path: &str, findings: &mut Findings) {
             format!("leaves too few of the pool's {BLOCK} ids: take out those whose node is gone for good"),
         );
     }
+
     if pool.storage.volumes.is_empty() {
         findings.add(format!("{path}.storage.volumes"), "is empty: a Kafka node needs a disk");
     }
@@ -129,6 +137,7 @@ fn volumes(pool: &NodePool, path: &str, facts: &ValidationFacts, findings: &mut 
             }
             Some(_) => {}
         }
+
         if asks_for_volumes(pool, index, volume, facts) {
             storage_class(volume.storage_class_name.as_deref(), &at, facts, findings);
         }
@@ -143,14 +152,15 @@ fn volumes(pool: &NodePool, path: &str, facts: &ValidationFacts, findings: &mut 
 /// Whether at least one node of the pool still needs a volume of this class. If not, the class needn't exist any more.
 fn asks_for_volumes(pool: &NodePool, index: usize, volume: &Volume, facts: &ValidationFacts) -> bool {
     let Some(state) = &facts.state else { return true };
+
     let nodes = facts.existing.iter().filter(|node| node.pool == pool.name);
-    let has_it = |node: &&ExistingNode| {
+    let has_volume = |node: &&ExistingNode| {
         let disks = state.disks.get(&node.id);
         let disk = disks.and_then(|disks| disks.disks.get(index));
         disk.is_some_and(|disk| disk.class == volume.storage_class_name)
     };
     let wanted = usize::try_from(pool.replicas).unwrap_or_default();
-    nodes.filter(has_it).count() < wanted
+    nodes.filter(has_volume).count() < wanted
 }
 
 fn storage_class(name: Option<&str>, at: &str, facts: &ValidationFacts, findings: &mut Findings) {
@@ -162,6 +172,7 @@ fn storage_class(name: Option<&str>, at: &str, facts: &ValidationFacts, findings
             .collect::<Vec<_>>()
             .join(", ")
     };
+
     match name {
         Some(name) if !classes.iter().any(|class| class.name == name) => findings.add(
             format!("{at}.storageClassName"),
@@ -191,6 +202,7 @@ fn resources(given: &Resources, path: &str, findings: &mut Findings) -> Resource
             }
         }
     }
+
     let mut resources = given.clone();
     let memory = given.limits.get("memory").or(given.requests.get("memory")).cloned();
     let memory = memory.unwrap_or_else(|| Quantity(DEFAULT_MEMORY.into()));
@@ -203,6 +215,7 @@ fn resources(given: &Resources, path: &str, findings: &mut Findings) -> Resource
         .requests
         .entry("cpu".into())
         .or_insert_with(|| Quantity("500m".into()));
+
     for (name, limit) in &resources.limits {
         let request = resources.requests.get(name).and_then(quantities::milli);
         if let (Some(request), Some(limit)) = (request, quantities::milli(limit))
@@ -214,17 +227,15 @@ fn resources(given: &Resources, path: &str, findings: &mut Findings) -> Resource
             );
         }
     }
-    if resources
-        .limits
-        .get("memory")
-        .and_then(quantities::bytes)
-        .is_some_and(|bytes| bytes < LEAST_MEMORY)
-    {
+
+    let memory_limit = resources.limits.get("memory").and_then(quantities::bytes);
+    if memory_limit.is_some_and(|bytes| bytes < LEAST_MEMORY) {
         findings.add(
             format!("{path}.resources.limits.memory"),
             "is too little for a Kafka node: at least 512Mi",
         );
     }
+
     resources
 }
 
@@ -235,6 +246,7 @@ fn heap(text: &str, memory: u64, at: &str, findings: &mut Findings) -> u64 {
     if text == "auto" {
         return (memory_mib / 4).clamp(256, LARGEST_HEAP_MIB);
     }
+
     let Some(asked) = heap_mib(text) else {
         findings.add(
             at.split(" (").next().unwrap_or_default(),
@@ -242,6 +254,7 @@ fn heap(text: &str, memory: u64, at: &str, findings: &mut Findings) -> u64 {
         );
         return 0;
     };
+
     if asked < 128 || asked > memory_mib / 4 * 3 {
         findings.add(
             at,

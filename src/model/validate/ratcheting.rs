@@ -15,7 +15,7 @@ pub fn check(
     findings: &mut Findings,
 ) {
     let before = accepted(facts, version);
-    let new = all(spec, version).0.into_iter();
+    let new = violations(spec, version).0.into_iter();
     findings.0.extend(new.filter(|finding| !before.0.contains(finding)));
 }
 
@@ -23,18 +23,18 @@ pub fn check(
 pub fn tolerated(spec: &ProductionKafkaSpec, facts: &ValidationFacts) -> Vec<Finding> {
     let version = KafkaVersion::parse(&spec.version);
     let before = accepted(facts, version);
-    let now = all(spec, version).0.into_iter();
+    let now = violations(spec, version).0.into_iter();
     now.filter(|finding| before.0.contains(finding)).collect()
 }
 
 fn accepted(facts: &ValidationFacts, version: Option<KafkaVersion>) -> Findings {
     let accepted = facts.accepted.as_ref();
     accepted
-        .map(|accepted| all(&accepted.spec, version))
+        .map(|accepted| violations(&accepted.spec, version))
         .unwrap_or_default()
 }
 
-fn all(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Findings {
+fn violations(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Findings {
     let mut findings = Findings::default();
     image::check(spec.image.as_deref(), &mut findings);
     for pool in &spec.node_pools {
@@ -45,6 +45,7 @@ fn all(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Findings {
         objects::listener(listener, &mut findings);
     }
     objects::monitoring(&spec.monitoring, &mut findings);
+
     if let Some(version) = version {
         settings(spec, version, &mut findings);
     }
@@ -54,9 +55,11 @@ fn all(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Findings {
             "is more than can be counted: correct messagesPerSecond, messageBytes or retention",
         );
     }
+
     for option in &spec.tuning.jvm.options {
         self::option(option, &mut findings);
     }
+
     let reauthentication = spec.tuning.config.get("connections.max.reauth.ms");
     if reauthentication.is_some_and(|value| never_ends(value)) {
         findings.add(
@@ -64,6 +67,7 @@ fn all(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Findings {
             "keeps users connected whose password was taken away: write milliseconds up to a day, such as 3600000",
         );
     }
+
     findings
 }
 
@@ -85,8 +89,8 @@ fn is_beyond_counting(workload: &Workload) -> bool {
     let rate = u128::try_from(workload.messages_per_second).unwrap_or_default();
     let bytes = quantities::bytes(&workload.message_bytes).map_or(0, u128::from);
     let seconds = quantities::duration(&workload.retention).map_or(0, |retention| u128::from(retention.as_secs()));
-    let all = rate.saturating_mul(bytes).saturating_mul(seconds).saturating_mul(10);
-    all > u128::from(u64::MAX)
+    let total = rate.saturating_mul(bytes).saturating_mul(seconds).saturating_mul(10);
+    total > u128::from(u64::MAX)
 }
 
 /// Whether connections would last more than a day. Kafka takes 0 and less for no limit. Text that isn't a number is

@@ -10,17 +10,19 @@ use std::collections::BTreeMap;
 pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, findings: &mut Findings) {
     let Some(state) = &facts.state else { return };
     voters(pools, state, facts, findings);
-    let runs = facts.existing.iter().any(|node| node.owned);
-    if runs || !state.bootstrapped {
+
+    let has_own_nodes = facts.existing.iter().any(|node| node.owned);
+    if has_own_nodes || !state.bootstrapped {
         return;
     }
+
     if let Some(namespace) = other_namespace(names, state) {
         findings.add(
             "metadata.namespace",
             format!(
-                "ConfigMap {} is that of a cluster in namespace {namespace}, and the addresses of its controllers contain \
-                 that name: restore the backup into a namespace {namespace}, for example of another Kubernetes cluster; or \
-                 create a new cluster here and copy the topics with MirrorMaker",
+                "ConfigMap {} is that of a cluster in namespace {namespace}, and the addresses of its controllers \
+                 contain that name: restore the backup into a namespace {namespace}, for example of another Kubernetes \
+                 cluster; or create a new cluster here and copy the topics with MirrorMaker",
                 names.identity()
             ),
         );
@@ -29,8 +31,8 @@ pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, find
             "metadata.name",
             format!(
                 "ConfigMap {} is that of a cluster whose controllers had volumes, and their PVCs are gone: restore the \
-                 PVCs; or, for a new, empty cluster, delete this resource, then that ConfigMap, and create the resource \
-                 again",
+                 PVCs; or, for a new, empty cluster, delete this resource, then that ConfigMap, and create the \
+                 resource again",
                 names.identity()
             ),
         );
@@ -48,12 +50,13 @@ fn voters(pools: &[Pool], state: &ClusterState, facts: &ValidationFacts, finding
             missing.entry(pool).or_default().push(id.to_string());
         }
     }
+
     for (pool, ids) in missing {
         findings.add(
             format!("spec.nodePools[{pool}]"),
             format!(
-                "the pool is missing, and its controllers {} vote in the quorum: restore the pool; to replace it, add another \
-                 one and set its replicas to 0 first",
+                "the pool is missing, and its controllers {} vote in the quorum: restore the pool; to replace it, add \
+                 another one and set its replicas to 0 first",
                 ids.join(", ")
             ),
         );
@@ -65,6 +68,7 @@ fn voters(pools: &[Pool], state: &ClusterState, facts: &ValidationFacts, finding
 fn other_namespace<'a>(names: &ClusterNames, state: &'a ClusterState) -> Option<&'a str> {
     let first = state.initial_voters.split(',').next()?;
     let host = first.split_once('@')?.1.split(':').next()?;
+
     let mut parts = host.rsplit('.');
     let is_service = parts.next() == Some("svc");
     let namespace = parts.next()?;
@@ -73,12 +77,12 @@ fn other_namespace<'a>(names: &ClusterNames, state: &'a ClusterState) -> Option<
 
 /// Whether the metadata volumes of all controllers are gone. If some are left, the quorum can be recovered.
 fn volumes_are_gone(names: &ClusterNames, state: &ClusterState, facts: &ValidationFacts) -> bool {
-    let exists = |id: &i32| {
+    let metadata_claim = |id: &i32| {
         let pool = state.pool_of(*id)?;
         let disk = state.disks.get(id).and_then(|known| known.disks.first());
         let generation = disk.map_or(0, |disk| disk.generation);
         let claim = names.node(pool, *id).claim(0, generation);
-        facts.claims.iter().find(|one| one.name == claim)
+        facts.claims.iter().find(|existing| existing.name == claim)
     };
-    !state.controllers.is_empty() && state.controllers.iter().all(|id| exists(id).is_none())
+    !state.controllers.is_empty() && state.controllers.iter().all(|id| metadata_claim(id).is_none())
 }

@@ -13,12 +13,14 @@ pub fn check(security: &Security, listeners: &[Listener], findings: &mut Finding
     let authorities = authorities(tls, findings);
     let given = security.delegation_tokens.as_ref();
     let tokens = given.map(|tokens| token_lifetimes(tokens, listeners, findings));
+
     let mut read = |text, field| duration(text, &format!("tls.{field}"), findings);
     let leaf = read(&tls.leaf_lifetime, "leafLifetime");
     let node_leaf = read(&tls.node_leaf_lifetime, "nodeLeafLifetime");
     let ca = read(&tls.ca_lifetime, "caLifetime");
     let overlap = read(&tls.trust_overlap, "trustOverlap");
     let before = read(&tls.renew_before, "renewBefore");
+
     super_users(&security.authorization.super_users, findings);
     if security.run_as_user.is_some_and(|user| user < 1_000) {
         findings.add(
@@ -26,13 +28,18 @@ pub fn check(security: &Security, listeners: &[Listener], findings: &mut Finding
             "is under 1000, as system users are: choose another",
         );
     }
+
     // Without delegation tokens this is `None`. With invalid lifetimes the function returns here.
     let delegation_tokens = match tokens {
-        Some(read) => Some(read?),
+        Some(lifetimes) => Some(lifetimes?),
         None => None,
     };
-    let (leaf_lifetime, ca_lifetime, renew_before) = (leaf?, ca?, before?);
-    let (node_leaf_lifetime, trust_overlap) = (node_leaf?, overlap?);
+    let leaf_lifetime = leaf?;
+    let ca_lifetime = ca?;
+    let renew_before = before?;
+    let node_leaf_lifetime = node_leaf?;
+    let trust_overlap = overlap?;
+
     if leaf_lifetime < SHORTEST_LEAF {
         findings.add(
             "spec.security.tls.leafLifetime",
@@ -63,6 +70,7 @@ pub fn check(security: &Security, listeners: &[Listener], findings: &mut Finding
             "is less than twice leafLifetime: raise it",
         );
     }
+
     Some(SecuritySettings {
         authorities,
         key_algorithm: tls.key_algorithm,
@@ -105,6 +113,7 @@ fn duration(text: &DurationText, field: &str, findings: &mut Findings) -> Option
         );
         findings.add(format!("spec.security.{field}"), message);
     }
+
     if value.is_some_and(|value| value > quantities::LONGEST) {
         findings.add(format!("spec.security.{field}"), "is more than 1000y: shorten it");
         return None;
@@ -118,15 +127,19 @@ fn token_lifetimes(
     findings: &mut Findings,
 ) -> Option<TokenLifetimes> {
     let expiry = duration(&tokens.expiry, "delegationTokens.expiry", findings);
-    let longest = duration(&tokens.max_lifetime, "delegationTokens.maxLifetime", findings);
-    let scram = |listener: &Listener| listener.authentication.kind == AuthenticationType::ScramSha512;
-    if !listeners.iter().any(scram) {
+    let max_lifetime = duration(&tokens.max_lifetime, "delegationTokens.maxLifetime", findings);
+
+    let uses_scram = |listener: &Listener| listener.authentication.kind == AuthenticationType::ScramSha512;
+    if !listeners.iter().any(uses_scram) {
         findings.add(
             "spec.security.delegationTokens",
-            "needs a listener with authentication ScramSha512, which is how clients use tokens: add one or leave tokens out",
+            "needs a listener with authentication ScramSha512, which is how clients use tokens: add one or leave \
+             tokens out",
         );
     }
-    let (expiry, max_lifetime) = (expiry?, longest?);
+
+    let expiry = expiry?;
+    let max_lifetime = max_lifetime?;
     if expiry > max_lifetime {
         findings.add(
             "spec.security.delegationTokens.expiry",
@@ -139,8 +152,8 @@ fn token_lifetimes(
 fn super_users(users: &[String], findings: &mut Findings) {
     for user in users {
         let name = user.strip_prefix("User:").unwrap_or_default();
-        let plain = !name.is_empty() && !name.contains([';', '\n', '\r', '\\']);
-        if !plain || name == "*" || name == "ANONYMOUS" {
+        let is_well_formed = !name.is_empty() && !name.contains([';', '\n', '\r', '\\']);
+        if !is_well_formed || name == "*" || name == "ANONYMOUS" {
             findings.add(
                 "spec.security.authorization.superUsers",
                 format!("{user:?} isn't a principal that can be a super user: write User:<name>"),

@@ -1,5 +1,5 @@
-//! Rejects quantities that no Kubernetes node or volume has. Kubernetes accepts them, and the pod would wait for ever. The usual
-//! cause is a wrong unit: `500M` of CPU, or `100m` of storage.
+//! Rejects quantities that no Kubernetes node or volume has. Kubernetes accepts them, and the pod would wait for ever.
+//! The usual cause is a wrong unit: `500M` of CPU, or `100m` of storage.
 
 use super::findings::Findings;
 use crate::api::{NodePool, Quantity};
@@ -40,6 +40,7 @@ pub fn pool(pool: &NodePool, findings: &mut Findings) {
             }
         }
     }
+
     for (index, volume) in pool.storage.volumes.iter().enumerate() {
         if let Some(problem) = STORAGE.problem(&volume.size) {
             findings.add(format!("{path}.storage.volumes[{index}].size"), problem);
@@ -53,11 +54,13 @@ impl Range {
         let Self { least, most, example } = self;
         let bound = |text: &str| quantities::milli(&Quantity(text.to_owned()));
         let amount = quantities::milli(given).filter(|amount| *amount > 0)?;
-        (!(bound(least)?..=bound(most)?).contains(&amount)).then(|| {
-            format!(
-                "{} isn't between {least} and {most}: check the unit, as in {example}",
-                given.0
-            )
-        })
+        if (bound(least)?..=bound(most)?).contains(&amount) {
+            return None;
+        }
+
+        Some(format!(
+            "{} isn't between {least} and {most}: check the unit, as in {example}",
+            given.0
+        ))
     }
 }

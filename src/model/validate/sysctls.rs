@@ -29,22 +29,26 @@ pub fn check(os: &OperatingSystem, facts: &ValidationFacts, findings: &mut Findi
         let path = format!("spec.tuning.os.sysctls[{name}]");
         let since = SAFE.iter().find(|(safe, _)| safe == name).map(|(_, since)| *since);
         let Some(since) = since else {
-            let message = "isn't one that Kubernetes takes for safe in a pod: set it on the Kubernetes nodes, for example with the chart's nodeTuning";
+            let message = "isn't one that Kubernetes takes for safe in a pod: set it on the Kubernetes nodes, for \
+                           example with the chart's nodeTuning";
             findings.add(path, message);
             continue;
         };
+
         if let Some(now) = facts.kubernetes.filter(|now| *now < since) {
             let message = format!(
-                "is safe in a pod from Kubernetes 1.{since} on, and this is 1.{now}: remove it, or set it on the Kubernetes nodes"
+                "is safe in a pod from Kubernetes 1.{since} on, and this is 1.{now}: remove it, or set it on the \
+                 Kubernetes nodes"
             );
             findings.add(path, message);
-        } else if !plain(value) {
+        } else if !is_list_of_numbers(value) {
             findings.add(
                 path,
                 format!("{value:?} isn't numbers with spaces between: write for example \"4096 87380 67108864\""),
             );
         }
     }
+
     if os
         .require_max_map_count
         .is_some_and(|count| !(65_530..=16_777_216).contains(&count))
@@ -56,7 +60,7 @@ pub fn check(os: &OperatingSystem, facts: &ValidationFacts, findings: &mut Findi
     }
 }
 
-fn plain(value: &str) -> bool {
-    let number = |word: &str| word.len() <= 12 && word.chars().all(|c| c.is_ascii_digit());
-    value.split_whitespace().count() > 0 && value.len() <= 64 && value.split_whitespace().all(number)
+fn is_list_of_numbers(value: &str) -> bool {
+    let is_number = |word: &str| word.len() <= 12 && word.chars().all(|c| c.is_ascii_digit());
+    value.split_whitespace().count() > 0 && value.len() <= 64 && value.split_whitespace().all(is_number)
 }

@@ -11,34 +11,35 @@ pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
     for team in &spec.teams {
         let mut add =
             |field: &str, message: String| findings.add(format!("spec.teams[{}].{field}", team.namespace), message);
+
         if resource.metadata.namespace.as_ref() == Some(&team.namespace) {
             add(
                 "namespace",
                 "is the cluster's own namespace, whose resources aren't restricted: remove this team".into(),
             );
         }
-        for name in team
-            .listeners
-            .iter()
-            .filter(|name| spec.listeners.iter().all(|listener| listener.name != **name))
-        {
+
+        let is_unknown = |name: &&String| spec.listeners.iter().all(|listener| listener.name != **name);
+        for name in team.listeners.iter().filter(is_unknown) {
             add(
                 "listeners",
                 format!("there is no listener {name}: correct or remove the name"),
             );
         }
+
         for user in &spec.security.authorization.super_users {
-            if team
+            let owns_user = team
                 .user_prefixes
                 .iter()
-                .any(|prefix| user.trim().starts_with(&format!("User:{prefix}")))
-            {
+                .any(|prefix| user.trim().starts_with(&format!("User:{prefix}")));
+            if owns_user {
                 add(
                     "userPrefixes",
                     format!("the team could log in as the super user {user}: choose another prefix"),
                 );
             }
         }
+
         for (field, prefixes) in [
             ("groupPrefixes", &team.group_prefixes),
             ("userPrefixes", &team.user_prefixes),
@@ -54,6 +55,7 @@ pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
             }
         }
     }
+
     // Kafka creates no topic that differs from another one only in `.` and `_`.
     overlaps(
         &spec.teams,
@@ -81,6 +83,7 @@ fn overlaps(teams: &[Team], field: &str, prefixes: fn(&Team) -> Vec<String>, fin
         .flat_map(|team| prefixes(team).into_iter().map(|prefix| (prefix, &team.namespace)))
         .collect();
     all.sort();
+
     // In this order, a prefix is followed by all that begin with it.
     all.dedup_by(|(longer, team), (shorter, owner)| {
         let is_within = longer.starts_with(&*shorter);

@@ -13,6 +13,7 @@ pub fn check(spec: &ProductionKafkaSpec, findings: &mut Findings) {
             );
         }
     };
+
     let ha = &spec.high_availability;
     reject(
         ha.unclean_leader_election,

@@ -19,6 +19,7 @@ pub fn check(
             vulnerable(version, findings);
         }
     }
+
     let Some(soak) = quantities::duration(&upgrade.soak) else {
         findings.add("spec.upgrade.soak", "isn't a duration: write for example 24h");
         return None;
@@ -35,6 +36,7 @@ fn downgrade(version: KafkaVersion, level: Option<i32>, findings: &mut Findings)
     let Some(level) = level.filter(|level| *level > i32::from(version.metadata_level())) else {
         return;
     };
+
     let lowest = KafkaVersion::reading(level).map_or_else(
         || "a newer operator and Kafka".to_owned(),
         |lowest| format!("{lowest} or newer"),
@@ -42,8 +44,8 @@ fn downgrade(version: KafkaVersion, level: Option<i32>, findings: &mut Findings)
     findings.add(
         "spec.version",
         format!(
-            "metadata.version is finalised at {level}, which Kafka {version} can't read: stay at {lowest}; you can go back \
-             only until the feature levels are finalised (spec.upgrade)"
+            "metadata.version is finalised at {level}, which Kafka {version} can't read: stay at {lowest}; you can go \
+             back only until the feature levels are finalised (spec.upgrade)"
         ),
     );
 }
@@ -51,9 +53,11 @@ fn downgrade(version: KafkaVersion, level: Option<i32>, findings: &mut Findings)
 /// Rejects a version that can't read volumes which a newer version has formatted: those of nodes that were added, or
 /// got a new volume, after an upgrade that isn't finalized.
 fn formatted(version: KafkaVersion, facts: &ValidationFacts, findings: &mut Findings) {
-    let Some(state) = facts.state.as_ref().filter(|_| !version.formats_for_itself()) else {
+    if version.formats_for_itself() {
         return;
-    };
+    }
+    let Some(state) = &facts.state else { return };
+
     let exists = |id: i32| facts.existing.iter().any(|node| node.id == id);
     let nodes: Vec<String> = state
         .formatted_by
@@ -61,9 +65,13 @@ fn formatted(version: KafkaVersion, facts: &ValidationFacts, findings: &mut Find
         .filter(|id| exists(**id))
         .map(ToString::to_string)
         .collect();
-    let Some(newest) = state.formatted_by.values().max().filter(|_| !nodes.is_empty()) else {
+    if nodes.is_empty() {
+        return;
+    }
+    let Some(newest) = state.formatted_by.values().max() else {
         return;
     };
+
     findings.add(
         "spec.version",
         format!(

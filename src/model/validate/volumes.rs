@@ -25,15 +25,19 @@ pub fn check(
                 // An empty PVC is replaced, and a restored one is used as it is.
                 continue;
             }
+
             let problem = match pool.volumes.get(index) {
                 Some(wanted) if wanted.storage_class == disk.class => {
                     claim.and_then(|claim| resized(claim, wanted, node.id, facts))
                 }
                 Some(wanted) => other_class(pool, disk, wanted, claim, node.id),
-                None => gone(pool, node.id),
+                None => removed_volume(pool, node.id),
             };
+
             // Report each volume of the pool once, even if several nodes have the problem.
-            if let Some((field, message)) = problem.filter(|_| reported.insert(index)) {
+            if let Some((field, message)) = problem
+                && reported.insert(index)
+            {
                 let path = format!("spec.nodePools[{}].storage.volumes[{index}]{field}", pool.name);
                 findings.add(path, message);
             }
@@ -54,7 +58,7 @@ pub fn reclaim(pool: &NodePool, path: &str, facts: &ValidationFacts, findings: &
 
 type Problem = Option<(&'static str, String)>;
 
-fn gone(pool: &Pool, node: i32) -> Problem {
+fn removed_volume(pool: &Pool, node: i32) -> Problem {
     let message =
         format!("controller {node} has a disk there; restore it, or move the controllers to a pool without it");
     pool.roles.controller.then_some(("", message))
@@ -65,37 +69,44 @@ fn other_class(pool: &Pool, disk: &NodeVolume, wanted: &VolumeClaim, claim: Opti
     if wanted.storage_class.is_some() && claim.is_some_and(|claim| claim.class == wanted.storage_class) {
         return None;
     }
+
     let is = disk.class.as_deref().unwrap_or("none by name");
     if pool.roles.controller {
         let message = format!(
-            "the disk of controller {node} was made with class {is}; restore it, or move the controllers to a pool that has another one"
+            "the disk of controller {node} was made with class {is}; restore it, or move the controllers to a pool \
+             that has another one"
         );
         return Some((".storageClassName", message));
     }
+
     let message = format!("the disk of node {node} was made with class {is}: name the class that you want");
     wanted.storage_class.is_none().then_some((".storageClassName", message))
 }
 
 fn resized(claim: &Claim, wanted: &VolumeClaim, node: i32, facts: &ValidationFacts) -> Problem {
     let bytes = |size: &str| quantities::bytes(&Quantity(size.to_owned()));
-    let (is, asked) = (bytes(&claim.size)?, bytes(&wanted.size)?);
+    let current = bytes(&claim.size)?;
+    let asked = bytes(&wanted.size)?;
+
     // If the provider rejected a larger size, the size may be lowered to the actual one.
     let has = claim
         .capacity
         .as_ref()
-        .filter(|has| bytes(has).is_some_and(|has| has < is));
+        .filter(|capacity| bytes(capacity).is_some_and(|actual| actual < current));
     let has = has.unwrap_or(&claim.size);
     if asked < bytes(has)? {
         let message = format!("a volume can't shrink: node {node} has {has}; write at least that");
         return Some((".size", message));
     }
+
     let mut classes = facts.storage_classes.iter().flatten();
     let class = classes.find(|class| Some(&class.name) == claim.class.as_ref())?;
     let message = format!(
         "StorageClass {} of node {node} doesn't have allowVolumeExpansion: set it there, or restore {}",
         class.name, claim.size
     );
+
     // A restored PVC may be large enough already.
-    let requested = claim.request.as_deref().and_then(bytes).unwrap_or(is);
-    (asked > is.max(requested) && !class.expands).then_some((".size", message))
+    let requested = claim.request.as_deref().and_then(bytes).unwrap_or(current);
+    (asked > current.max(requested) && !class.expands).then_some((".size", message))
 }

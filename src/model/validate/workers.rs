@@ -44,16 +44,18 @@ pub fn template_secrets(template: Option<&PodTemplate>) -> impl Iterator<Item = 
 /// `path`: the field that has the version and the pods. Of `facts`, only the Secrets count.
 pub fn pods(version: &str, pods: &WorkerPods, path: &str, facts: &ValidationFacts) -> Findings {
     let mut findings = Findings::default();
-    let newer = KafkaVersion::newer_patch(version).filter(|_| pods.image.is_some());
-    if KafkaVersion::parse(version).or(newer).is_none() {
+    let is_newer_patch_with_image = pods.image.is_some() && KafkaVersion::newer_patch(version).is_some();
+    if KafkaVersion::parse(version).is_none() && !is_newer_patch_with_image {
         let known = KafkaVersion::known();
         findings.add(
             format!("{path}.version"),
             format!("this operator doesn't know Kafka {version}: choose one of {known}"),
         );
     }
+
     image::check_at(pods.image.as_deref(), &format!("{path}.image"), &mut findings);
     jvm::of_pool(&pods.jvm.options, &format!("{path}.jvm"), &mut findings);
+
     if let Some(resources) = &pods.resources {
         let limit = resources.limits.get("memory").and_then(quantities::bytes);
         if limit.is_none_or(|bytes| bytes < LEAST_MEMORY << 20) {
@@ -63,6 +65,7 @@ pub fn pods(version: &str, pods: &WorkerPods, path: &str, facts: &ValidationFact
             );
         }
     }
+
     if let Some(template) = &pods.template {
         pod_template::check(template, &format!("{path}.template"), facts, &mut findings);
         for mount in template
@@ -77,29 +80,33 @@ pub fn pods(version: &str, pods: &WorkerPods, path: &str, facts: &ValidationFact
             );
         }
     }
+
     findings
 }
 
 pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
     let mut findings = pods(&spec.version, &spec.pods, "spec", facts);
+
     for plugin in &spec.plugins {
         let path = format!("spec.plugins[{}]", plugin.name);
         image::check_at(plugin.image.as_deref(), &format!("{path}.image"), &mut findings);
-        if plugin
+        let is_root = plugin
             .directory
             .as_ref()
-            .is_some_and(|directory| directory.trim_matches(['/', '.']).is_empty())
-        {
+            .is_some_and(|directory| directory.trim_matches(['/', '.']).is_empty());
+        if is_root {
             findings.add(
                 format!("{path}.directory"),
                 "can't be the root of the image: put the jars into a directory",
             );
         }
     }
+
     for name in &spec.secrets {
         mounted_secret(name, "spec.secrets", facts, &mut findings);
     }
     objects::selectors(&spec.egress, "spec.egress", &mut findings);
+
     for key in spec.config.keys().filter(|key| is_own(key)) {
         findings.add(format!("spec.config[{key}]"), "is set by the operator: remove it");
     }
@@ -113,7 +120,11 @@ pub(super) fn mounted_secret(name: &str, path: &str, facts: &ValidationFacts, fi
             path,
             format!("Secret {name} has keys of the operator or of Kubernetes: name another one"),
         );
-    } else if facts.secrets.as_ref().is_some_and(|all| !all.contains_key(name)) {
+    } else if facts
+        .secrets
+        .as_ref()
+        .is_some_and(|secrets| !secrets.contains_key(name))
+    {
         findings.wait(
             path,
             format!("Secret {name} doesn't exist in this namespace: create it"),
@@ -125,10 +136,10 @@ fn is_own(key: &str) -> bool {
     let of_client = ["producer.", "consumer.", "admin."]
         .iter()
         .find_map(|client| key.strip_prefix(client));
-    OWN_SETTINGS.iter().any(|own| key.starts_with(own))
+    OWN_SETTINGS.iter().any(|prefix| key.starts_with(prefix))
         || LOGIN_SETTINGS
             .iter()
-            .any(|own| of_client.unwrap_or(key).starts_with(own))
+            .any(|prefix| of_client.unwrap_or(key).starts_with(prefix))
 }
 
 pub fn connector(spec: &KafkaConnectorSpec, connect: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
@@ -139,6 +150,7 @@ pub fn connector(spec: &KafkaConnectorSpec, connect: &KafkaConnectSpec, facts: &
             format!("comes from {field}: remove it here"),
         );
     }
+
     for (key, _) in spec
         .config
         .iter()
@@ -149,6 +161,7 @@ pub fn connector(spec: &KafkaConnectorSpec, connect: &KafkaConnectSpec, facts: &
             "could read any file of a worker: use ${secret:NAME:KEY} instead",
         );
     }
+
     references(&spec.config, connect, facts, &mut findings);
     findings
 }
@@ -161,16 +174,18 @@ fn references(
 ) {
     for (setting, value) in config {
         let path = || format!("spec.config[{setting}]");
+
         // Workers would pass these on as text.
-        if ["${file:", "${directory:", "${dir:", "${env:", "${secrets:"]
+        let names_other_provider = ["${file:", "${directory:", "${dir:", "${env:", "${secrets:"]
             .iter()
-            .any(|other| value.contains(other))
-        {
+            .any(|provider| value.contains(provider));
+        if names_other_provider {
             findings.add(
                 path(),
                 "names a config provider that the workers don't have: use ${secret:NAME:KEY}",
             );
         }
+
         for reference in SecretReference::all(value) {
             let Some(SecretReference { secret, key }) = reference else {
                 findings.add(
@@ -179,7 +194,8 @@ fn references(
                 );
                 continue;
             };
-            let keys = facts.secrets.as_ref().and_then(|all| all.get(secret));
+
+            let keys = facts.secrets.as_ref().and_then(|secrets| secrets.get(secret));
             if !connect.secrets.iter().any(|listed| listed == secret) {
                 findings.add(
                     path(),
