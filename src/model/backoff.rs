@@ -10,8 +10,8 @@ pub fn backoff(first: Duration, earlier_failures: u32, longest: Duration) -> Dur
         .min(longest)
 }
 
-/// Whether it's too early for the attempt that was planned for `retry`. If that is further away than the `longest` wait,
-/// the clock was set back, and the attempt is due.
+/// Whether it's too early for the attempt that was planned for `retry`. If that is further away than the `longest`
+/// wait, the clock was set back, and the attempt is due.
 pub fn is_waiting(retry: Timestamp, longest: Duration, now: Timestamp) -> bool {
     now < retry && retry.duration_since(now).unsigned_abs() <= longest
 }

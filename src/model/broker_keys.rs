@@ -15,20 +15,23 @@ struct Key {
     since: u16,
     until: u16,
     kind: &'static str,
-    taken: &'static str,
+    allowed: &'static str,
 }
 
 fn keys() -> impl Iterator<Item = Key> {
     TABLE.lines().filter_map(|line| {
         let mut columns = line.split('\t');
-        let (name, releases, kind) = (columns.next()?, columns.next()?, columns.next()?);
+        let name = columns.next()?;
+        let releases = columns.next()?;
+        let kind = columns.next()?;
         let (since, until) = releases.split_once("..")?;
+
         Some(Key {
             name,
             since: since.parse().ok()?,
             until: until.parse().unwrap_or(u16::MAX),
             kind,
-            taken: columns.next().unwrap_or_default(),
+            allowed: columns.next().unwrap_or_default(),
         })
     })
 }
@@ -49,6 +52,7 @@ pub fn problem(name: &str, value: &str, version: KafkaVersion) -> Option<String>
     if !key.is_in(version) {
         return Some(format!("Kafka {version} doesn't have this setting: remove it"));
     }
+
     key.wanted(value.trim())
         .map(|wanted| format!("{value:?} isn't what Kafka takes: write {wanted}"))
 }
@@ -62,7 +66,7 @@ impl Key {
     fn wanted(&self, value: &str) -> Option<String> {
         match self.kind {
             "boolean" => {
-                let fits = ["true", "false"].iter().any(|one| value.eq_ignore_ascii_case(one));
+                let fits = ["true", "false"].iter().any(|word| value.eq_ignore_ascii_case(word));
                 (!fits).then(|| "true or false".to_owned())
             }
             "double" => self.number(value.parse::<f64>().ok(), "a number"),
@@ -72,19 +76,20 @@ impl Key {
                 let number = value.parse::<i64>().ok().map(|number| number as f64);
                 self.number(number, "a whole number")
             }
-            "list" => value.split(',').find_map(|one| self.word(one.trim())),
+            "list" => value.split(',').find_map(|item| self.word(item.trim())),
             _ => self.word(value),
         }
     }
 
     fn number(&self, value: Option<f64>, what: &str) -> Option<String> {
-        let (least, most) = self.taken.split_once("..").unwrap_or_default();
+        let (least, most) = self.allowed.split_once("..").unwrap_or_default();
         let from = least.parse().unwrap_or(f64::NEG_INFINITY);
         let to = most.parse().unwrap_or(f64::INFINITY);
         let fits = |value: &f64| value.is_finite() && (from..=to).contains(value);
         if value.as_ref().is_some_and(fits) {
             return None;
         }
+
         Some(match (least, most) {
             ("", _) => what.to_owned(),
             (least, "") => format!("{what} from {least} on"),
@@ -93,12 +98,13 @@ impl Key {
     }
 
     fn word(&self, value: &str) -> Option<String> {
-        let (words, any_case) = match self.taken.strip_prefix('~') {
+        let (words, any_case) = match self.allowed.strip_prefix('~') {
             Some(words) => (words, true),
-            None => (self.taken, false),
+            None => (self.allowed, false),
         };
-        let is = |word: &str| word == value || (any_case && word.eq_ignore_ascii_case(value));
-        let fits = words.is_empty() || (self.kind == "list" && value.is_empty()) || words.split('|').any(is);
+
+        let is_value = |word: &str| word == value || (any_case && word.eq_ignore_ascii_case(value));
+        let fits = words.is_empty() || (self.kind == "list" && value.is_empty()) || words.split('|').any(is_value);
         (!fits).then(|| words.replace('|', ", "))
     }
 }

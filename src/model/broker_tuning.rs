@@ -70,14 +70,14 @@ pub fn broker_settings(profile: Profile, size: BrokerSize) -> BTreeMap<String, S
     match profile {
         Profile::Balanced => threads(size, (8, 32, 4), 4),
         Profile::Throughput => {
-            let mut all = threads(size, (16, 32, 8), 2);
+            let mut settings = threads(size, (16, 32, 8), 2);
             let buffers = [
                 "socket.send.buffer.bytes",
                 "socket.receive.buffer.bytes",
                 "replica.socket.receive.buffer.bytes",
             ];
-            all.extend(buffers.map(|key| (key.to_owned(), "-1".to_owned())));
-            all
+            settings.extend(buffers.map(|key| (key.to_owned(), "-1".to_owned())));
+            settings
         }
         Profile::Latency => threads(size, (12, 32, 4), 2),
         Profile::Reference => reference(size),
@@ -88,21 +88,28 @@ pub fn broker_settings(profile: Profile, size: BrokerSize) -> BTreeMap<String, S
 /// the number of cores for each fetcher.
 fn threads(size: BrokerSize, most: (u64, u64, u64), per_fetcher: u64) -> BTreeMap<String, String> {
     let BrokerSize { cores, .. } = size;
+    let (max_network_threads, max_io_threads, max_fetchers) = most;
     let wanted = [
         (
             "num.network.threads",
-            cores.clamp(NETWORK_THREADS, most.0),
+            cores.clamp(NETWORK_THREADS, max_network_threads),
             NETWORK_THREADS,
         ),
-        ("num.io.threads", (2 * cores).clamp(IO_THREADS, most.1), IO_THREADS),
+        (
+            "num.io.threads",
+            (2 * cores).clamp(IO_THREADS, max_io_threads),
+            IO_THREADS,
+        ),
         (
             "num.replica.fetchers",
-            (cores / per_fetcher).clamp(FETCHERS, most.2),
+            (cores / per_fetcher).clamp(FETCHERS, max_fetchers),
             FETCHERS,
         ),
     ];
-    let differs = wanted.into_iter().filter(|(_, wanted, default)| wanted != default);
-    differs
+
+    wanted
+        .into_iter()
+        .filter(|(_, wanted, default)| wanted != default)
         .map(|(key, wanted, _)| (key.to_owned(), wanted.to_string()))
         .collect()
 }
@@ -122,9 +129,15 @@ fn reference(size: BrokerSize) -> BTreeMap<String, String> {
         ("log.flush.interval.ms", "1000"),
         ("log.flush.scheduler.interval.ms", "1000"),
     ];
-    let flushes = flushes.iter().filter(|_| size.flushes);
-    let all = always.iter().chain(flushes);
-    all.map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
+
+    let mut settings = always.to_vec();
+    if size.flushes {
+        settings.extend(flushes);
+    }
+
+    settings
+        .into_iter()
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
         .collect()
 }
 
@@ -157,6 +170,7 @@ mod tests {
             set(Profile::Balanced, 64),
             ["num.io.threads=32", "num.network.threads=8", "num.replica.fetchers=4"]
         );
+
         assert_eq!(
             set(Profile::Throughput, 16),
             [
@@ -181,6 +195,7 @@ mod tests {
             all.contains(&"num.network.threads=8".to_owned()) && all.len() == 5,
             "{all:?}"
         );
+
         let flushing = broker_settings(
             Profile::Reference,
             BrokerSize {

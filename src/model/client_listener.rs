@@ -77,8 +77,8 @@ impl ClientListener {
             && self.authentication.is_like(&other.authentication)
     }
 
-    /// The listener with the exposure that its Services need for the present address and all former ones. A load balancer
-    /// also has a node port, and that has a cluster IP.
+    /// The listener with the exposure that its Services need for the present address and all former ones. A load
+    /// balancer also has a node port, and that has a cluster IP.
     #[must_use]
     pub fn with_widest_exposure(&self) -> Self {
         let width = |exposure: &&Exposure| match exposure.kind {
@@ -87,6 +87,7 @@ impl ClientListener {
             ExposureType::NodePort => 2,
             ExposureType::LoadBalancer => 3,
         };
+
         let exposure = self.exposures().max_by_key(width).unwrap_or(&self.exposure).clone();
         Self {
             exposure,

@@ -43,7 +43,7 @@ const fn java(key: &'static str, value: &'static str, why: &'static str) -> Clie
     }
 }
 
-const PROMISES: [ClientSetting; 3] = [
+const GUARANTEES: [ClientSetting; 3] = [
     both("acks", "all", "an acknowledged record is on every replica in sync"),
     both(
         "enable.idempotence",
@@ -141,7 +141,7 @@ pub fn client_settings(profile: Profile) -> impl Iterator<Item = ClientSetting> 
         Profile::Latency => &LATENCY,
         Profile::Reference => &REFERENCE,
     };
-    PROMISES.iter().chain(own).copied()
+    GUARANTEES.iter().chain(own).copied()
 }
 
 #[cfg(test)]
@@ -152,21 +152,22 @@ mod tests {
     #[test]
     fn no_profile_sets_a_key_twice_or_weakens_a_guarantee() {
         for profile in Profile::ALL {
-            let keys = |of: fn(&ClientSetting) -> Option<(&'static str, &'static str)>| {
+            let keys = |for_library: fn(&ClientSetting) -> Option<(&'static str, &'static str)>| {
                 let keys: Vec<_> = client_settings(profile)
-                    .filter_map(|one| of(&one))
+                    .filter_map(|setting| for_library(&setting))
                     .map(|(key, _)| key)
                     .collect();
                 let distinct: BTreeSet<_> = keys.iter().copied().collect();
                 assert_eq!(distinct.len(), keys.len(), "{profile:?}: {keys:?}");
                 distinct
             };
-            for keys in [keys(|one| one.java), keys(|one| one.librdkafka)] {
-                for promise in ["acks", "enable.idempotence", "isolation.level"] {
-                    assert!(keys.contains(promise), "{profile:?} {promise}");
+
+            for keys in [keys(|setting| setting.java), keys(|setting| setting.librdkafka)] {
+                for guarantee in ["acks", "enable.idempotence", "isolation.level"] {
+                    assert!(keys.contains(guarantee), "{profile:?} {guarantee}");
                 }
             }
-            assert!(client_settings(profile).all(|one| !one.why.is_empty()));
+            assert!(client_settings(profile).all(|setting| !setting.why.is_empty()));
         }
     }
 }

@@ -137,7 +137,8 @@ pub struct MountedVolume {
 }
 
 impl Cluster {
-    /// How full the operator's own copies may make a volume: below the critical alert, and with a tenth free in any case.
+    /// How full the operator's own copies may make a volume: below the critical alert, and with a tenth free in any
+    /// case.
     pub fn max_fill_percent(&self) -> u64 {
         self.thresholds
             .disk_critical_percent
@@ -164,33 +165,43 @@ impl Cluster {
             let Some(&first) = state.pools.get(&pool.name) else {
                 continue;
             };
-            let stays = pool.ids(first).filter(|id| !state.drained.contains(id));
-            // While the state can't be written, a new node would start without volumes.
-            let stays = stays.filter(|id| state.disks.contains_key(id));
-            let stays: BTreeSet<i32> = stays.collect();
-            let leaves = state.leaving.union(&state.retiring).copied();
-            let leaves = leaves.filter(|id| (first..first.saturating_add(BLOCK)).contains(id));
-            let ids: BTreeSet<i32> = stays.iter().copied().chain(leaves).collect();
-            let one = |id: i32| self.one(state, pool, id, !stays.contains(&id));
-            nodes.extend(ids.into_iter().map(one));
+
+            let staying: BTreeSet<i32> = pool
+                .ids(first)
+                .filter(|id| !state.drained.contains(id))
+                // While the state can't be written, a new node would start without volumes.
+                .filter(|id| state.disks.contains_key(id))
+                .collect();
+            let block = first..first.saturating_add(BLOCK);
+            let decommissioning = state
+                .leaving
+                .union(&state.retiring)
+                .copied()
+                .filter(|id| block.contains(id));
+
+            let ids: BTreeSet<i32> = staying.iter().copied().chain(decommissioning).collect();
+            for id in ids {
+                nodes.push(self.build_node(state, pool, id, !staying.contains(&id)));
+            }
         }
         nodes
     }
 
-    fn one<'a>(&self, state: &'a ClusterState, pool: &'a Pool, id: i32, leaving: bool) -> Node<'a> {
+    fn build_node<'a>(&self, state: &'a ClusterState, pool: &'a Pool, id: i32, leaving: bool) -> Node<'a> {
         let names = self.names.node(&pool.name, id);
-        let disk = |(index, disk): (usize, &NodeVolume)| {
-            let asked = pool
+        let mounted_volume = |(index, disk): (usize, &NodeVolume)| {
+            let in_spec = pool
                 .volumes
                 .get(index)
-                .filter(|asked| asked.storage_class == disk.class);
+                .filter(|in_spec| in_spec.storage_class == disk.class);
             MountedVolume {
                 claim: names.claim(index, disk.generation),
                 storage_class: disk.class.clone(),
-                size: asked.map(|asked| asked.size.clone()),
+                size: in_spec.map(|in_spec| in_spec.size.clone()),
             }
         };
         let known = state.disks.get(&id);
+
         Node {
             id,
             pool,
@@ -203,7 +214,7 @@ impl Cluster {
             disks: known
                 .iter()
                 .flat_map(|known| known.disks.iter().enumerate())
-                .map(disk)
+                .map(mounted_volume)
                 .collect(),
             names,
         }
@@ -212,11 +223,11 @@ impl Cluster {
     /// Cluster-wide dynamic configuration, which brokers apply without a restart. It always has `min.insync.replicas`,
     /// because Kafka doesn't allow that setting per broker when eligible leader replicas are enabled.
     pub fn dynamic_config(&self) -> BTreeMap<String, String> {
-        let own = ("min.insync.replicas".to_owned(), self.min_in_sync_replicas.to_string());
+        let min_isr = ("min.insync.replicas".to_owned(), self.min_in_sync_replicas.to_string());
         let given = self.config.iter().filter(|(key, _)| self.is_dynamic(key));
         given
             .map(|(key, value)| (key.clone(), value.clone()))
-            .chain([own])
+            .chain([min_isr])
             .collect()
     }
 
@@ -225,14 +236,14 @@ impl Cluster {
         dynamic_config::is_dynamic(key, self.version)
     }
 
-    /// All JVM options of a pool. Of options that exclude each other, a JVM uses the last one, but it doesn't start with two
-    /// garbage collectors.
+    /// All JVM options of a pool. Of options that exclude each other, a JVM uses the last one, but it doesn't start
+    /// with two garbage collectors.
     pub fn jvm_options_of<'a>(&'a self, pool: &'a Pool) -> impl Iterator<Item = &'a str> {
-        let replaces = pool.jvm_options.iter().any(|option| is_collector(option));
+        let has_own_collector = pool.jvm_options.iter().any(|option| is_collector(option));
         let shared = self
             .jvm_options
             .iter()
-            .filter(move |option| !replaces || !is_collector(option));
+            .filter(move |option| !has_own_collector || !is_collector(option));
         shared.chain(&pool.jvm_options).map(String::as_str)
     }
 

@@ -108,6 +108,7 @@ impl ClusterState {
                 *disks = std::mem::take(disks).abandoned();
             }
         }
+
         self.voting = None;
         self.recovery = Some(recovery.clone());
     }
@@ -116,14 +117,15 @@ impl ClusterState {
     /// no record: its `metadata.version` already prevents a downgrade.
     pub fn record_formats(&mut self, last: &Self, version: KafkaVersion) {
         for (id, disks) in &self.disks {
-            let had = last
+            let previous = last
                 .disks
                 .get(id)
                 .map(|disks| disks.disks.as_slice())
                 .unwrap_or_default();
-            if disks.disks.iter().all(|disk| had.contains(disk)) {
+            if disks.disks.iter().all(|disk| previous.contains(disk)) {
                 continue;
             }
+
             if version.formats_for_itself() {
                 self.formatted_by.insert(*id, version.to_string());
             } else {
@@ -136,6 +138,7 @@ impl ClusterState {
     /// since they may have a vote. A node that is back in the spec stays, unless its removal has already begun.
     pub fn part(&mut self, pools: &[Pool], existing: impl IntoIterator<Item = i32>) {
         let known: BTreeSet<i32> = existing.into_iter().chain(self.leaving.iter().copied()).collect();
+
         let mut leaving = BTreeSet::new();
         for pool in pools.iter().filter(|pool| pool.roles.broker) {
             let Some(&first) = self.pools.get(&pool.name) else {
@@ -146,10 +149,12 @@ impl ClusterState {
             leaving.extend(surplus.filter(|id| !wanted.contains(id) && !self.drained.contains(id)));
         }
         self.leaving = leaving;
+
         let wanted = self.wanted_controllers(pools);
         let surplus = self.controllers.difference(&wanted);
         self.retiring = surplus.filter(|id| !self.drained.contains(id)).copied().collect();
         self.controllers = wanted.union(&self.retiring).copied().collect();
+
         self.departed.retain(|id| !self.controllers.contains(id));
         self.complete_volumes(pools);
     }
@@ -158,7 +163,8 @@ impl ClusterState {
     fn complete_volumes(&mut self, pools: &[Pool]) {
         for id in self.leaving.union(&self.retiring).copied().collect::<Vec<_>>() {
             let pool = pools.iter().find(|pool| self.pool_of(id) == Some(&pool.name));
-            if let Some(pool) = pool.filter(|_| self.disks.get(&id).is_none_or(|known| known.disks.is_empty())) {
+            let has_no_volumes = self.disks.get(&id).is_none_or(|known| known.disks.is_empty());
+            if has_no_volumes && let Some(pool) = pool {
                 self.disks.entry(id).or_default().extend(&pool.volumes);
             }
         }
@@ -177,12 +183,13 @@ impl ClusterState {
         self.retiring.remove(&id);
         self.controllers.remove(&id);
         self.departed.insert(id);
-        let asks = |pool: &&Pool| {
+
+        let is_in_spec = pools.iter().any(|pool| {
             self.pools
                 .get(&pool.name)
-                .is_some_and(|first| pool.ids(*first).any(|one| one == id))
-        };
-        if !pools.iter().any(|pool| asks(&pool)) && !self.leaving.contains(&id) {
+                .is_some_and(|first| pool.ids(*first).any(|wanted| wanted == id))
+        });
+        if !is_in_spec && !self.leaving.contains(&id) {
             self.drained.insert(id);
         }
     }
@@ -217,11 +224,14 @@ impl FirstFormat {
     /// What a stored permission allows the pod with this UID to do; `None` if it was given to another pod.
     pub fn permitted(permit: &str, pod_uid: &str) -> Option<Self> {
         let (uid, word) = permit.split_once(' ')?;
-        let role = Self::ALL
+        if pod_uid.is_empty() || uid != pod_uid {
+            return None;
+        }
+
+        Self::ALL
             .iter()
             .find(|(_, known)| *known == word)
-            .map(|(role, _)| *role);
-        role.filter(|_| !pod_uid.is_empty() && uid == pod_uid)
+            .map(|(role, _)| *role)
     }
 }
 
@@ -253,6 +263,7 @@ mod tests {
             zones: &["a".into(), "b".into()],
         };
         let state = plan.complete(None, &mut counter());
+
         assert_eq!(
             state.pools,
             BTreeMap::from([("controllers".into(), 0), ("brokers".into(), 100)])
@@ -277,6 +288,7 @@ mod tests {
             pools: &cluster.pools,
             zones: &[],
         };
+
         let mut state = plan.complete(None, &mut counter());
         state.part(&cluster.pools, [100, 101, 102, 103]);
         let nodes = cluster.nodes(&state);
@@ -293,6 +305,7 @@ mod tests {
             zones: &[],
         };
         let state = plan.complete(None, &mut counter());
+
         let before = cluster.nodes(&state).len();
         cluster.pools[1].replicas += 1;
         assert_eq!(cluster.nodes(&state).len(), before);
@@ -307,14 +320,17 @@ mod tests {
             pools: &cluster.pools,
             zones: &[],
         };
+
         let first = plan.complete(None, &mut counter());
         let mut upgraded = first.clone();
         upgraded.record_formats(&first, version("4.4.0"));
         assert_eq!(upgraded, first);
+
         let disks = upgraded.disks.get_mut(&101).unwrap();
         disks.renew(0, None);
         upgraded.record_formats(&first, version("4.4.0"));
         assert_eq!(upgraded.formatted_by, BTreeMap::from([(101, "4.4.0".to_owned())]));
+
         let mut back = upgraded.clone();
         back.disks.get_mut(&101).unwrap().renew(0, None);
         back.record_formats(&upgraded, version("4.3.1"));
@@ -330,6 +346,7 @@ mod tests {
             zones: &[],
         };
         let first = plan.complete(None, &mut counter());
+
         let mut more = cluster.pools[1].clone();
         more.name = "more".into();
         cluster.pools.insert(0, more);
@@ -339,6 +356,7 @@ mod tests {
             zones: &["z".into()],
         };
         let second = plan.complete(Some(first.clone()), &mut counter());
+
         assert_eq!(second.cluster_id, first.cluster_id);
         assert_eq!(second.directory_ids, first.directory_ids);
         assert_eq!(second.initial_voters, first.initial_voters);
@@ -377,10 +395,12 @@ mod tests {
                 .map(|node| (node.id, node.leaving))
                 .collect()
         };
+
         let mut state = complete(&cluster, None);
         let existing = [0, 1, 2, 100, 101, 102];
         state.part(&cluster.pools, existing);
         assert_eq!(state.leaving, BTreeSet::new());
+
         cluster.pools[1].excluded = BTreeSet::from([101]);
         let mut state = complete(&cluster, Some(state));
         state.part(&cluster.pools, existing);
@@ -389,14 +409,17 @@ mod tests {
             [(100, false), (101, true), (102, false), (103, false)]
         );
         assert_eq!(state.racks[&103], "b", "its successor takes its rack");
+
         cluster.pools[1].replicas = 1;
         state.part(&cluster.pools, []);
         assert_eq!(state.leaving, BTreeSet::from([101]), "what never existed needn't leave");
         state.part(&cluster.pools, [102]);
         assert_eq!(state.leaving, BTreeSet::from([101, 102]));
+
         cluster.pools[1].replicas = 2;
         state.part(&cluster.pools, [102]);
         assert_eq!(ids(&cluster, &state), [(100, false), (101, true), (102, false)]);
+
         state.leaving.clear();
         state.drained = BTreeSet::from([101, 102]);
         state.part(&cluster.pools, existing);
@@ -405,6 +428,7 @@ mod tests {
             [(100, false)],
             "removed first, made again after that"
         );
+
         cluster.pools[1].excluded.clear();
         assert_eq!(state.pool_of(102), Some("brokers"));
     }
@@ -422,8 +446,10 @@ mod tests {
             state.part(&cluster.pools, [0, 1, 2, 100, 101, 102]);
             state
         };
+
         let state = complete(&cluster, None);
         assert_eq!((state.controllers.len(), state.retiring.len()), (3, 0));
+
         cluster.pools[0].replicas = 1;
         let mut state = complete(&cluster, Some(state));
         assert_eq!(state.retiring, BTreeSet::from([1, 2]));
@@ -432,9 +458,11 @@ mod tests {
             nodes.map(|node| (node.id, node.leaving)).collect()
         };
         assert_eq!(nodes(&cluster, &state), [(0, false), (1, true), (2, true)]);
+
         state.retire(2, &cluster.pools);
         assert_eq!((state.retiring.len(), state.drained.clone()), (1, BTreeSet::from([2])));
         assert_eq!(nodes(&cluster, &state), [(0, false), (1, true)]);
+
         // Controller 1 was still retiring, so it stays. Controller 2 is already being removed, which must finish
         // first.
         cluster.pools[0].replicas = 3;
@@ -452,9 +480,11 @@ mod tests {
             pools: &cluster.pools,
             zones: &[],
         };
+
         let mut state = plan.complete(None, &mut counter());
         state.part(&cluster.pools, [100, 101, 102]);
         assert_eq!(state.controllers, BTreeSet::from([100, 101, 102]));
+
         cluster.pools[1].roles.controller = false;
         cluster.pools[0].replicas = 3;
         state.part(&cluster.pools, [100, 101, 102]);
@@ -465,6 +495,7 @@ mod tests {
             (node.roles.display(), node.leaving)
         };
         assert_eq!(roles(&cluster, &state), ("Controller,Broker", false));
+
         state.retire(101, &cluster.pools);
         assert_eq!(roles(&cluster, &state), ("Broker", false));
         assert!(state.drained.is_empty());
@@ -478,6 +509,7 @@ mod tests {
             pools: &cluster.pools,
             zones: &["a".into()],
         };
+
         let state = plan.complete(None, &mut counter());
         let text = serde_json::to_string(&state).unwrap();
         assert_eq!(serde_json::from_str::<ClusterState>(&text).unwrap(), state);

@@ -61,6 +61,7 @@ fn canonical(value: &str) -> String {
     if let Ok(flag) = value.to_ascii_lowercase().parse::<bool>() {
         return flag.to_string();
     }
+
     let mut seen = std::collections::BTreeSet::new();
     let items = value.split(',').map(str::trim).filter(|item| seen.insert(*item));
     items.collect::<Vec<_>>().join(",")

@@ -1,7 +1,7 @@
 //! Names that belong to a `KafkaConnect`, and the references to Secrets in the settings of its connectors.
 //!
-//! All names in Kafka have a dot after the name of the resource, which can't have one itself. So the prefixed ACLs of one
-//! `KafkaConnect` never cover another.
+//! All names in Kafka have a dot after the name of the resource, which can't have one itself. So the prefixed ACLs of
+//! one `KafkaConnect` never cover another.
 
 /// Directory of a worker with a directory for each Secret.
 pub const SECRETS: &str = "/etc/connect/secrets";

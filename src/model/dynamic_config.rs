@@ -128,6 +128,7 @@ mod tests {
         assert!(is_dynamic("log.remote.copy.lag.ms", version("4.4.0")));
         assert!(!is_dynamic("group.consumer.assignment.interval.ms", version("4.2.1")));
         assert!(!is_dynamic("num.partitions", version("4.4.0")));
+
         let creates = "errors.deadletterqueue.auto.create.topics.enable";
         assert!(!is_dynamic(creates, version("4.3.1")) && is_dynamic(creates, version("4.4.0")));
     }
@@ -150,6 +151,7 @@ mod tests {
             }
             seen
         };
+
         assert_eq!(walk(8, 40), [16, 32, 40]);
         assert_eq!(walk(9, 1), [5, 3, 2, 1]);
         assert_eq!(walk(3, 4), [4]);
@@ -165,12 +167,14 @@ mod tests {
             let most = *pools.iter().max().unwrap();
             let next = step(least, most, 32);
             assert!(accepts(most, next), "{pools:?} {next}");
+
             for pool in pools.iter_mut().filter(|pool| accepts(**pool, next)) {
                 *pool = next;
             }
             asked.push(next);
             assert!(asked.len() < 10, "{asked:?}");
         }
+
         assert_eq!(asked, [16, 8, 6, 12, 24, 32]);
     }
 }

@@ -63,6 +63,7 @@ pub fn judge(class: &StorageClassFact) -> VolumeEncryption {
             why => VolumeEncryption::Shown(format!("StorageClass {name}, vouched for: {why}")),
         };
     }
+
     let provisioner = &class.provisioner;
     match rule(provisioner) {
         Some(Rule::Always(why)) => VolumeEncryption::Shown(format!("StorageClass {name}: {why}")),
@@ -85,13 +86,15 @@ pub fn judge(class: &StorageClassFact) -> VolumeEncryption {
 /// read StorageClasses.
 pub fn of_cluster(cluster: &Cluster, facts: &ValidationFacts) -> Option<Vec<VolumeEncryption>> {
     let classes = facts.storage_classes.as_ref()?;
-    let asked = cluster.pools.iter().flat_map(|pool| &pool.volumes);
-    let asked = asked.map(|volume| volume.storage_class.as_deref());
-    let there = facts.claims.iter().map(|claim| claim.class.as_deref());
-    let named: BTreeSet<&str> = asked
-        .chain(there)
+
+    let requested = cluster.pools.iter().flat_map(|pool| &pool.volumes);
+    let requested = requested.map(|volume| volume.storage_class.as_deref());
+    let existing = facts.claims.iter().map(|claim| claim.class.as_deref());
+    let named: BTreeSet<&str> = requested
+        .chain(existing)
         .filter_map(|name| name.or_else(|| class_of(classes, None).map(|class| class.name.as_str())))
         .collect();
+
     let verdict = |name: &str| match class_of(classes, Some(name)) {
         Some(class) => judge(class),
         None => VolumeEncryption::NotShown(format!("StorageClass {name} is gone")),
@@ -114,13 +117,13 @@ mod tests {
     type Parameters = &'static [(&'static str, &'static str)];
 
     fn class(provisioner: &str, parameters: &[(&str, &str)], vouched: Option<&str>) -> StorageClassFact {
-        let own = |(key, value): &(&str, &str)| ((*key).to_owned(), (*value).to_owned());
+        let to_owned = |(key, value): &(&str, &str)| ((*key).to_owned(), (*value).to_owned());
         StorageClassFact {
             name: "fast".into(),
             default: false,
             expands: true,
             provisioner: provisioner.into(),
-            parameters: parameters.iter().map(own).collect(),
+            parameters: parameters.iter().map(to_owned).collect(),
             vouched: vouched.map(str::to_owned),
         }
     }
@@ -151,6 +154,7 @@ mod tests {
             ("somebody.example", &[], Some(" "), false),
             ("pd.csi.storage.gke.io", &[], Some("false"), false),
         ];
+
         for (provisioner, parameters, vouched, expected) in cases {
             let verdict = judge(&class(provisioner, parameters, *vouched));
             assert_eq!(

@@ -1,12 +1,14 @@
-//! Changes listeners while clients use them. The cluster state has a record for each address that clients may have, and the
-//! cluster is rendered from these records:
+//! Changes listeners while clients use them. The cluster state has a record for each address that clients may have, and
+//! the cluster is rendered from these records:
 //!
-//! 1. The brokers restart with the new listener. Services, routes and policies serve the former address beside the new one.
+//! 1. The brokers restart with the new listener. Services, routes and policies serve the former address beside the new
+//!    one.
 //! 2. Once every broker has it, the users' Secrets and the status get the new address.
 //! 3. Once the Secrets have had it for `maintenance.listenerOverlap`, the former address is removed.
 //!
-//! A broker tells a client only about brokers that have a listener of the same name. So a listener that is renamed, or whose
-//! authentication moves to another one, stays in the brokers until step 3. Nothing stays of a listener without a successor.
+//! A broker tells a client only about brokers that have a listener of the same name. So a listener that is renamed, or
+//! whose authentication moves to another one, stays in the brokers until step 3. Nothing stays of a listener without a
+//! successor.
 
 use super::{ClientAuth, ClientListener, FormerAddress};
 use crate::api::conditions::rfc3339;
@@ -53,8 +55,8 @@ enum Stage {
 }
 
 impl ListenerRecords {
-    /// Adds the listeners of the spec, and drops former ones that no client needs any more. `is_formed`: the cluster may have
-    /// clients.
+    /// Adds the listeners of the spec, and drops former ones that no client needs any more. `is_formed`: the cluster
+    /// may have clients.
     pub fn follow(&mut self, spec: &[ClientListener], is_formed: bool, overlap: Duration, now: Timestamp) {
         let has_unrecorded_clients = is_formed && self.0.is_empty();
         let stage = if self.0.is_empty() {
@@ -62,33 +64,40 @@ impl ListenerRecords {
         } else {
             Stage::Starting
         };
-        self.0.iter_mut().for_each(|record| record.is_wanted = false);
+
+        for record in &mut self.0 {
+            record.is_wanted = false;
+        }
         for listener in spec {
             if let Some(record) = self.of_mut(listener) {
-                (record.listener, record.is_wanted, record.replaced) = (listener.clone(), true, None);
+                record.listener = listener.clone();
+                record.is_wanted = true;
+                record.replaced = None;
             } else {
-                let (address, hosts) = (String::new(), BTreeMap::new());
                 self.0.push(ListenerRecord {
                     listener: listener.clone(),
                     is_wanted: true,
                     is_kept: false,
                     stage,
-                    address,
-                    hosts,
+                    address: String::new(),
+                    hosts: BTreeMap::new(),
                     replaced: None,
                 });
             }
         }
-        let is_over = |record: &ListenerRecord| record.end(overlap).is_some_and(|end| end <= now);
-        self.0.retain(|record| !is_over(record));
+
+        let has_expired = |record: &ListenerRecord| record.end(overlap).is_some_and(|end| end <= now);
+        self.0.retain(|record| !has_expired(record));
+
         let kept: Vec<bool> = self.0.iter().map(|record| self.has_to_stay(record)).collect();
-        self.0
-            .iter_mut()
-            .zip(kept)
-            .for_each(|(record, is_kept)| record.is_kept = is_kept);
+        for (record, is_kept) in self.0.iter_mut().zip(kept) {
+            record.is_kept = is_kept;
+        }
+
         let in_brokers = self.0.iter().filter(|record| record.is_wanted || record.is_kept);
         let names: BTreeSet<String> = in_brokers.map(|record| record.listener.name.clone()).collect();
         self.0.retain(|record| names.contains(&record.listener.name));
+
         self.choose_for_secrets(spec, has_unrecorded_clients);
     }
 
@@ -106,10 +115,13 @@ impl ListenerRecords {
     /// Notes that every broker has the listeners of `served`, and no former address.
     pub fn note_served(&mut self, served: &[ClientListener]) {
         for listener in served {
-            if let Some(record) = self.of_mut(listener).filter(|record| record.stage == Stage::Starting) {
+            if let Some(record) = self.of_mut(listener)
+                && record.stage == Stage::Starting
+            {
                 record.stage = Stage::Served;
             }
         }
+
         self.0
             .retain(|record| record.is_wanted || record.stage != Stage::Starting);
         self.choose_for_secrets(served, false);
@@ -118,7 +130,9 @@ impl ListenerRecords {
     /// Starts the overlap of former addresses. One that users' Secrets may have waits until these `are_written`.
     pub fn begin_overlap(&mut self, are_written: bool, now: Timestamp) {
         for record in self.0.iter_mut().filter(|record| !record.is_wanted) {
-            if are_written || (record.stage == Stage::Served && !IN_SECRETS.contains(&record.listener.authentication)) {
+            let was_never_in_secrets =
+                record.stage == Stage::Served && !IN_SECRETS.contains(&record.listener.authentication);
+            if are_written || was_never_in_secrets {
                 record.replaced.get_or_insert(now);
             }
         }
@@ -140,33 +154,36 @@ impl ListenerRecords {
                 None => all.push(record.listener.clone()),
             }
         }
-        let mut taken = BTreeSet::new();
+
+        let mut used_ports = BTreeSet::new();
         for record in &self.0 {
             let Some(listener) = all.iter_mut().find(|listener| listener.name == record.listener.name) else {
                 continue;
             };
+
             if listener.is_same_for_clients(&record.listener) {
+                // The oldest record comes first, so a former listener keeps its port and a newer one gets a spare port.
                 let mut ports = std::iter::once(listener.port).chain(FIRST_SPARE_PORT..);
                 listener.transition.pod_port = ports
-                    .find(|port| taken.insert(*port))
+                    .find(|port| used_ports.insert(*port))
                     .filter(|port| *port != listener.port);
             } else if !record.is_wanted {
-                let (port, exposure) = (record.listener.port, record.listener.exposure.clone());
+                let port = record.listener.port;
                 listener.transition.former.push(FormerAddress {
                     port,
-                    exposure,
+                    exposure: record.listener.exposure.clone(),
                     hosts: record.hosts.clone(),
                 });
-                listener
-                    .transition
-                    .other_pod_ports
-                    .extend(record.replaced.is_none().then_some(port));
+                if record.replaced.is_none() {
+                    listener.transition.other_pod_ports.insert(port);
+                }
             }
         }
+
         for listener in &mut all {
-            let own = listener.pod_port();
+            let own_port = listener.pod_port();
             listener.transition.other_pod_ports.extend(pod_ports(&listener.name));
-            listener.transition.other_pod_ports.remove(&own);
+            listener.transition.other_pod_ports.remove(&own_port);
         }
         all
     }
@@ -188,16 +205,19 @@ impl ListenerRecords {
 
     /// The address that clients have to use as long as some brokers don't have the listener in this form.
     pub fn address_before(&self, listener: &ClientListener) -> Option<String> {
-        let mut of_name = self
+        let mut same_name = self
             .0
             .iter()
             .rev()
             .filter(|record| record.listener.name == listener.name);
-        let is_starting = of_name
+        let is_starting = same_name
             .clone()
             .any(|record| record.stage == Stage::Starting && record.listener.is_same_for_clients(listener));
-        let former =
-            of_name.find(|record| is_starting && record.stage != Stage::Starting && !record.address.is_empty());
+        if !is_starting {
+            return None;
+        }
+
+        let former = same_name.find(|record| record.stage != Stage::Starting && !record.address.is_empty());
         former.map(|record| record.address.clone())
     }
 
@@ -207,7 +227,8 @@ impl ListenerRecords {
             .find(|record| record.listener.is_same_for_clients(listener))
     }
 
-    /// What a change waits for once the brokers have restarted. `outdated`: a user whose Secret may have a former address.
+    /// What a change waits for once the brokers have restarted. `outdated`: a user whose Secret may have a former
+    /// address.
     pub fn waits_for(&self, overlap: Duration, outdated: Option<&str>) -> Option<String> {
         let Some(former) = self.0.iter().find(|record| !record.is_wanted) else {
             let new = self.0.iter().find(|record| record.stage == Stage::Starting)?;
@@ -216,6 +237,7 @@ impl ListenerRecords {
                 new.listener.name
             ));
         };
+
         let until = match (former.end(overlap), outdated) {
             (Some(end), _) => rfc3339(end),
             (None, Some(user)) => {
@@ -238,44 +260,54 @@ impl ListenerRecords {
     /// Whether a former listener stays in the brokers, because its clients have to move to one with another name.
     fn has_to_stay(&self, former: &ListenerRecord) -> bool {
         let method = &former.listener.authentication;
-        let alike = || self.wanted().filter(|one| one.listener.authentication.is_like(method));
-        if former.stage == Stage::Starting || alike().any(|one| one.listener.name == former.listener.name) {
+        let successors = || {
+            self.wanted()
+                .filter(|record| record.listener.authentication.is_like(method))
+        };
+        let keeps_its_name = successors().any(|successor| successor.listener.name == former.listener.name);
+        if former.stage == Stage::Starting || keeps_its_name {
             return false;
         }
-        // A successor that takes its name from a listener with another authentication may have to wait for that in turn.
-        let is_free = |one: &&ListenerRecord| {
-            let mut of_name = self.0.iter().filter(|other| other.listener.name == one.listener.name);
-            of_name.all(|other| other.listener.authentication.is_like(method))
+
+        // A successor that takes its name from a listener with another authentication may have to wait for that in
+        // turn.
+        let has_free_name = |successor: &&ListenerRecord| {
+            let mut same_name = self
+                .0
+                .iter()
+                .filter(|other| other.listener.name == successor.listener.name);
+            same_name.all(|other| other.listener.authentication.is_like(method))
         };
-        alike()
-            .filter(is_free)
-            .any(|one| one.stage == Stage::Starting || former.stage != Stage::Served || former.is_kept)
+        successors()
+            .filter(has_free_name)
+            .any(|successor| successor.stage == Stage::Starting || former.stage != Stage::Served || former.is_kept)
     }
 
-    /// Secrets get the first listener with their authentication, once every broker has it. Until then they keep what they
-    /// have, or get another one that is served. Internal listeners come first, unless applications outside of Kubernetes may
-    /// use the Secrets already: version 0.2.0 chose by the order alone, and kept no records.
+    /// Secrets get the first listener with their authentication, once every broker has it. Until then they keep what
+    /// they have, or get another one that is served. Internal listeners come first, unless applications outside of
+    /// Kubernetes may use the Secrets already: version 0.2.0 chose by the order alone, and kept no records.
     fn choose_for_secrets(&mut self, listeners: &[ClientListener], has_unrecorded_clients: bool) {
         for method in &IN_SECRETS {
             let mut of_method: Vec<_> = listeners
                 .iter()
                 .filter(|listener| listener.authentication == *method)
                 .collect();
-            if !has_unrecorded_clients
-                && self
+            let may_be_used_outside = has_unrecorded_clients
+                || self
                     .in_secrets(method)
-                    .is_none_or(|record| !record.listener.is_exposed())
-            {
+                    .is_some_and(|record| record.listener.is_exposed());
+            if !may_be_used_outside {
                 let is_wanted = |listener| {
                     self.wanted()
                         .any(|record| record.listener.is_same_for_clients(listener))
                 };
                 of_method.sort_by_key(|listener| (!is_wanted(listener), listener.is_exposed()));
             }
-            let served = |listener: &ClientListener| {
+
+            let position_if_served = |listener: &ClientListener| {
                 let mut records = self.0.iter();
-                records.position(|one| {
-                    one.is_wanted && one.stage != Stage::Starting && one.listener.is_same_for_clients(listener)
+                records.position(|record| {
+                    record.is_wanted && record.stage != Stage::Starting && record.listener.is_same_for_clients(listener)
                 })
             };
             let candidates = if self.in_secrets(method).is_some() {
@@ -283,9 +315,10 @@ impl ListenerRecords {
             } else {
                 usize::MAX
             };
-            let Some(chosen) = of_method.into_iter().take(candidates).find_map(served) else {
+            let Some(chosen) = of_method.into_iter().take(candidates).find_map(position_if_served) else {
                 continue;
             };
+
             for (index, record) in self.0.iter_mut().enumerate() {
                 if index == chosen {
                     record.stage = Stage::InSecrets;
@@ -320,6 +353,7 @@ mod tests {
         };
         outside.exposure.kind = ExposureType::LoadBalancer;
         let spec = [outside.clone(), inside.clone()];
+
         for (is_formed, expected) in [(false, &inside), (true, &outside)] {
             let mut records = ListenerRecords::default();
             for is_formed in [is_formed, true] {

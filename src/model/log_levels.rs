@@ -15,6 +15,7 @@ pub fn at_start(audit: Audit) -> BTreeMap<&'static str, LogLevel> {
         Audit::Denied => LogLevel::Info,
         Audit::All => LogLevel::Debug,
     };
+
     BTreeMap::from([
         (ROOT, LogLevel::Info),
         ("kafka.Kafka$", LogLevel::Info),

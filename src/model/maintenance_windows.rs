@@ -12,12 +12,12 @@ use jiff::tz::{TimeZone, TimeZoneDatabase};
 use jiff::{SignedDuration, Timestamp};
 
 /// Maximum length of a window. Work that is always allowed needs no window.
-const LONGEST: SignedDuration = SignedDuration::from_hours(7 * 24);
+const MAX_DURATION: SignedDuration = SignedDuration::from_hours(7 * 24);
 /// How many overlapping starts are joined to one open window. With more, the reported end is too early, never too
 /// late.
-const JOINED: usize = 128;
+const MAX_JOINED_STARTS: usize = 128;
 /// Longer than any jump of a local clock.
-const CLOCK_JUMP: SignedDuration = SignedDuration::from_hours(26);
+const MAX_CLOCK_JUMP: SignedDuration = SignedDuration::from_hours(26);
 
 /// Whether work that isn't urgent may begin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,6 +73,7 @@ impl Schedule {
                     time_zone: window.time_zone.clone(),
                 })?,
         };
+
         // The year 2000 is a leap year, so an expression without a match in the four years after it never matches.
         let probe = Timestamp::from_second(946_684_800).unwrap_or(Timestamp::UNIX_EPOCH);
         if schedule.crontab.find_next(MakeTimestamp(probe)).is_err() {
@@ -80,6 +81,7 @@ impl Schedule {
                 cron: window.cron.clone(),
             });
         }
+
         Ok(schedule)
     }
 
@@ -87,8 +89,9 @@ impl Schedule {
     fn starts_after(&self, after: Timestamp) -> impl Iterator<Item = Timestamp> + '_ {
         let civil = TimeZone::UTC.to_timestamp(self.zone.to_datetime(after)).ok();
         // Start before the last possible clock jump. Starts that are too early are filtered out below.
-        let from = civil.and_then(|civil| civil.checked_sub(CLOCK_JUMP).ok());
+        let from = civil.and_then(|civil| civil.checked_sub(MAX_CLOCK_JUMP).ok());
         let found = from.and_then(|from| self.crontab.iter_after(MakeTimestamp(from)).ok());
+
         found
             .into_iter()
             .flatten()
@@ -102,6 +105,7 @@ impl Schedule {
         let Ok(earliest) = now.checked_sub(self.duration) else {
             return closed(None);
         };
+
         let mut starts = self.starts_after(earliest);
         let Some(first) = starts.next() else {
             return closed(None);
@@ -109,9 +113,10 @@ impl Schedule {
         if first > now {
             return closed(Some(first));
         }
+
         let end = |start: Timestamp| start.checked_add(self.duration).unwrap_or(start);
         let mut until = end(first);
-        for start in starts.take(JOINED) {
+        for start in starts.take(MAX_JOINED_STARTS) {
             if start > until {
                 break;
             }
@@ -123,19 +128,25 @@ impl Schedule {
 
 /// The combined state of all windows at `now`.
 pub fn state(schedules: &[Schedule], now: Timestamp) -> WindowState {
-    let mut open: Option<Timestamp> = None;
-    let mut next: Option<Timestamp> = None;
+    if schedules.is_empty() {
+        return WindowState::Always;
+    }
+
+    let mut open_until: Option<Timestamp> = None;
+    let mut next_opening: Option<Timestamp> = None;
     for schedule in schedules {
         match schedule.at(now) {
-            WindowState::Open { until } => open = open.max(Some(until)),
-            WindowState::Closed { opens: Some(opens) } => next = Some(next.map_or(opens, |next| next.min(opens))),
+            WindowState::Open { until } => open_until = open_until.max(Some(until)),
+            WindowState::Closed { opens: Some(opens) } => {
+                next_opening = Some(next_opening.map_or(opens, |earliest| earliest.min(opens)));
+            }
             _ => {}
         }
     }
-    match open {
-        _ if schedules.is_empty() => WindowState::Always,
+
+    match open_until {
         Some(until) => WindowState::Open { until },
-        None => WindowState::Closed { opens: next },
+        None => WindowState::Closed { opens: next_opening },
     }
 }
 
@@ -147,6 +158,7 @@ fn crontab(cron: &str) -> Result<Crontab, WindowError> {
             fields,
         });
     }
+
     cronexpr::parse_crontab(&format!("{cron} UTC")).map_err(|error| {
         let text = error.to_string();
         let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
@@ -160,7 +172,7 @@ fn crontab(cron: &str) -> Result<Crontab, WindowError> {
 fn duration(window: &MaintenanceWindow) -> Result<SignedDuration, WindowError> {
     quantities::duration(&window.duration)
         .and_then(|duration| SignedDuration::try_from(duration).ok())
-        .filter(|duration| (SignedDuration::from_mins(1)..=LONGEST).contains(duration))
+        .filter(|duration| (SignedDuration::from_mins(1)..=MAX_DURATION).contains(duration))
         .ok_or_else(|| WindowError::Duration {
             duration: window.duration.0.clone(),
         })
@@ -250,10 +262,10 @@ mod tests {
         assert_eq!(at(&two, "2026-01-09T23:00:00Z"), open("2026-01-10T02:00:00Z"));
         assert_eq!(at(&two, "2026-01-10T01:30:00Z"), open("2026-01-10T04:00:00Z"));
         assert_eq!(at(&two, "2026-01-10T04:00:00Z"), closed("2026-01-16T22:00:00Z"));
+
         let joined = [("0 * * * *", "90m", "UTC")];
-        assert!(
-            matches!(at(&joined, "2026-01-10T04:59:00Z"), WindowState::Open { until } if until > "2026-01-11T00:00:00Z".parse().unwrap())
-        );
+        let next_day: Timestamp = "2026-01-11T00:00:00Z".parse().unwrap();
+        assert!(matches!(at(&joined, "2026-01-10T04:59:00Z"), WindowState::Open { until } if until > next_day));
     }
 
     #[test]

@@ -165,9 +165,10 @@ impl ClusterNames {
 
     /// The shorter names by which the search domains of a pod find `host`.
     pub fn short_names(&self, host: &str) -> Vec<String> {
-        let ends = [".svc".to_owned(), format!(".{}.svc", self.namespace)];
-        ends.iter()
-            .filter_map(|end| host.strip_suffix(end))
+        let suffixes = [".svc".to_owned(), format!(".{}.svc", self.namespace)];
+        suffixes
+            .iter()
+            .filter_map(|suffix| host.strip_suffix(suffix))
             .map(str::to_owned)
             .collect()
     }

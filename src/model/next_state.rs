@@ -19,19 +19,21 @@ impl StateInput<'_> {
     /// Returns the identity that these pools need: `old` with missing parts added, or a new identity. Ids that `old`
     /// already has don't change.
     pub fn complete(&self, old: Option<ClusterState>, random: &mut dyn FnMut() -> [u8; 16]) -> ClusterState {
-        let mut state = old.unwrap_or_else(|| self.first(random));
+        let mut state = old.unwrap_or_else(|| self.new_identity(random));
+
         for pool in self.pools {
             if !state.pools.contains_key(&pool.name) {
                 let first = first_node_id(pool, &state.pools);
                 state.pools.insert(pool.name.clone(), first);
             }
         }
+
         Zones::of_new_nodes(self.pools, self.zones).assign(&mut state, self.pools);
         self.add_disks(&mut state);
         state
     }
 
-    fn first(&self, random: &mut dyn FnMut() -> [u8; 16]) -> ClusterState {
+    fn new_identity(&self, random: &mut dyn FnMut() -> [u8; 16]) -> ClusterState {
         let mut pools = BTreeMap::new();
         let mut directory_ids = BTreeMap::new();
         let mut voters = Vec::new();
@@ -45,6 +47,7 @@ impl StateInput<'_> {
                 directory_ids.insert(id, directory);
             }
         }
+
         ClusterState {
             cluster_id: KafkaUuid::draw(random),
             pools,
@@ -87,6 +90,7 @@ pub(crate) fn first_node_id(pool: &Pool, taken: &BTreeMap<String, i32>) -> i32 {
     if let Some(first) = pool.first_node_id {
         return first;
     }
+
     let start = if pool.roles.controller && !taken.values().any(|first| *first < BLOCK) {
         0
     } else {

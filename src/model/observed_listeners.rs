@@ -88,6 +88,7 @@ impl ObservedListeners {
                 .filter_map(|former| former.hosts.get(&broker));
             hosts.extend(former.flatten().cloned());
         }
+
         hosts.sort();
         hosts.dedup();
         hosts
@@ -95,9 +96,13 @@ impl ObservedListeners {
 
     /// Those of the present address of one listener.
     pub fn hosts_of(&self, listener: &ClientListener, broker: i32) -> Vec<String> {
-        let Some(address) = self.of(&listener.name, broker).filter(|_| listener.is_exposed()) else {
+        if !listener.is_exposed() {
+            return Vec::new();
+        }
+        let Some(address) = self.of(&listener.name, broker) else {
             return Vec::new();
         };
+
         let bootstrap = self.bootstrap_hosts.get(&listener.name).into_iter().flatten();
         address.host.iter().chain(bootstrap).cloned().collect()
     }
@@ -106,11 +111,12 @@ impl ObservedListeners {
     pub fn missing(&self, cluster: &Cluster, state: &ClusterState) -> BTreeMap<i32, String> {
         let mut missing = BTreeMap::new();
         for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
-            let lacks = cluster
+            let waiting = cluster
                 .listeners
                 .iter()
                 .find(|listener| self.is_waiting(listener, node.id));
-            let Some(listener) = lacks else { continue };
+            let Some(listener) = waiting else { continue };
+
             let what = match listener.exposure.kind {
                 ExposureType::LoadBalancer => "a load balancer's address",
                 _ => "an address",
@@ -118,7 +124,8 @@ impl ObservedListeners {
             let service = cluster.names.broker_service(&listener.name, node.id);
             let text = match &listener.exposure.gateway {
                 Some(_) if self.no_routes => format!(
-                    "broker {} waits until Kubernetes knows TLSRoutes and the operator may list them (Gateway API 1.5 or later)",
+                    "broker {} waits until Kubernetes knows TLSRoutes and the operator may list them \
+                     (Gateway API 1.5 or later)",
                     node.id
                 ),
                 Some(gateway) => format!(

@@ -1,5 +1,5 @@
-//! The part of the cluster state that the operator has observed, and that safety depends on. A status or a cache can be lost
-//! after one failed request, and neither outlives the resource.
+//! The part of the cluster state that the operator has observed, and that safety depends on. A status or a cache can be
+//! lost after one failed request, and neither outlives the resource.
 //!
 //! It has a key of its own in the ConfigMap, so that an earlier version of the operator can still read the rest.
 

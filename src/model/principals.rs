@@ -1,5 +1,5 @@
-//! Principal names of Kafka nodes, the operator, and its other pods. A client that could log in under one of them would have
-//! all of its permissions.
+//! Principal names of Kafka nodes, the operator, and its other pods. A client that could log in under one of them would
+//! have all of its permissions.
 //!
 //! By default Kafka uses the subject of a certificate as the principal name, and an OAuth provider could issue a token
 //! with the same text. The reserved names avoid this, because no client can log in under them: Kafka trims spaces from
@@ -106,7 +106,7 @@ impl Principals {
 
     pub fn parse(text: &str) -> Option<Self> {
         let all = [Self::Subjects, Self::Both, Self::Reserved];
-        all.into_iter().find(|one| one.as_str() == text)
+        all.into_iter().find(|step| step.as_str() == text)
     }
 }
 
@@ -120,6 +120,7 @@ mod tests {
             let name = if step.are_mapped() { NODE.reserved } else { NODE.subject };
             format!("User:{name}")
         };
+
         let mut step = Principals::default();
         while let Some(next) = step.next() {
             for (from, to) in [(step, next), (next, step)] {

@@ -48,19 +48,23 @@ impl Properties {
             if continued.is_empty() && (line.is_empty() || line.starts_with(['#', '!'])) {
                 continue;
             }
+
             continued.push_str(line);
             if ends_with_continuation(&continued) {
                 continued.pop();
                 continue;
             }
+
             let (key, value) = split(&continued);
             entries.insert(key, value);
             continued.clear();
         }
+
         if !continued.is_empty() {
             let (key, value) = split(&continued);
             entries.insert(key, value);
         }
+
         Self(entries)
     }
 

@@ -10,14 +10,16 @@ pub const MIB: u64 = 1024 * 1024;
 pub fn milli(quantity: &Quantity) -> Option<u128> {
     let text = quantity.0.strip_prefix('+').unwrap_or(&quantity.0);
     let split = text
-        .find(|c: char| !(c.is_ascii_digit() || c == '.'))
+        .find(|character: char| !(character.is_ascii_digit() || character == '.'))
         .unwrap_or(text.len());
     let (number, suffix) = text.split_at(split);
     let Factor { times, divided } = factor(suffix)?;
+
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     if fraction.contains('.') || (whole.is_empty() && fraction.is_empty()) {
         return None;
     }
+
     let digits = |text: &str| {
         if text.is_empty() {
             Some(0)
@@ -25,6 +27,7 @@ pub fn milli(quantity: &Quantity) -> Option<u128> {
             text.parse::<u128>().ok()
         }
     };
+
     // More than 18 decimals make no measurable difference.
     let fraction = fraction.get(..fraction.len().min(18))?;
     let scale = 10_u128.pow(u32::try_from(fraction.len()).ok()?);
@@ -41,6 +44,7 @@ struct Factor {
 fn factor(suffix: &str) -> Option<Factor> {
     let times = |times| Some(Factor { times, divided: 1 });
     let binary = |power: u32| times(1_000 << power);
+
     match suffix {
         "n" => Some(Factor {
             times: 1,
@@ -71,11 +75,17 @@ fn factor(suffix: &str) -> Option<Factor> {
 /// Factor of an exponent, such as the 12 in `1e12`. Kubernetes supports values up to 2⁶³.
 fn exponent(exponent: i32) -> Option<Factor> {
     let power = exponent.checked_add(3).filter(|power| (-9..=21).contains(power))?;
-    let ten = 10_u128.pow(power.unsigned_abs());
+    let scale = 10_u128.pow(power.unsigned_abs());
     Some(if power < 0 {
-        Factor { times: 1, divided: ten }
+        Factor {
+            times: 1,
+            divided: scale,
+        }
     } else {
-        Factor { times: ten, divided: 1 }
+        Factor {
+            times: scale,
+            divided: 1,
+        }
     })
 }
 
@@ -99,6 +109,7 @@ pub fn duration(text: &DurationText) -> Option<Duration> {
         "y" => 365 * 86_400,
         _ => return None,
     };
+
     number
         .parse::<u64>()
         .ok()?
@@ -155,7 +166,7 @@ mod tests {
             ("3w", None),
         ] {
             assert_eq!(
-                duration(&DurationText(text.into())).map(|d| d.as_secs()),
+                duration(&DurationText(text.into())).map(|parsed| parsed.as_secs()),
                 expected,
                 "{text}"
             );

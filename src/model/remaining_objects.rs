@@ -58,12 +58,13 @@ impl RemainingObjects<'_> {
 
     /// Objects that prove that the cluster exists, for an error message.
     pub fn evidence(&self) -> String {
-        let set = self.nodes.first().map(|node| {
+        let stateful_set = self.nodes.first().map(|node| {
             let names = self.names.node(&node.pool, node.id);
             format!("StatefulSet {}", names.stateful_set)
         });
         let claim = self.claims.first().map(|claim| format!("PVC {}", claim.name));
-        let found: Vec<String> = set.into_iter().chain(claim).collect();
+
+        let found: Vec<String> = stateful_set.into_iter().chain(claim).collect();
         if found.is_empty() {
             "status.clusterId".to_owned()
         } else {
@@ -85,6 +86,7 @@ impl RemainingObjects<'_> {
                 node.id
             ));
         }
+
         let directory_ids = self.directory_ids()?;
         let controllers = self.nodes.iter().filter(|node| node.controller);
         Ok(ClusterState {
@@ -115,6 +117,7 @@ impl RemainingObjects<'_> {
     fn agreed_cluster_id(&self) -> Result<KafkaUuid, String> {
         let id = self.cluster_id().and_then(KafkaUuid::parse);
         let id = id.ok_or_else(|| "the cluster id isn't known".to_owned())?;
+
         let differs = |node: &&RemainingNode| node.cluster_id.as_deref() != Some(id.as_str());
         match self.nodes.iter().find(differs) {
             Some(node) => Err(format!("node {} has another cluster id than {id}", node.id)),
@@ -132,10 +135,11 @@ impl RemainingObjects<'_> {
         if voters.iter().any(|voter| voter.directory_id == NO_DIRECTORY) {
             return Err("the quorum is static (kraft.version 0)".to_owned());
         }
-        let controls = |id: i32| self.nodes.iter().any(|node| node.id == id && node.controller);
-        if let Some(voter) = voters.iter().find(|voter| !controls(voter.id)) {
+        let is_controller = |id: i32| self.nodes.iter().any(|node| node.id == id && node.controller);
+        if let Some(voter) = voters.iter().find(|voter| !is_controller(voter.id)) {
             return Err(format!("the StatefulSet of controller {} is missing", voter.id));
         }
+
         Ok(voters
             .iter()
             .filter_map(|voter| Some((voter.id, KafkaUuid::parse(&voter.directory_id)?)))
@@ -160,6 +164,7 @@ impl RemainingObjects<'_> {
         for claim in &self.claims {
             ids.entry(&claim.pool).or_default().insert(claim.node);
         }
+
         let mut first = BTreeMap::new();
         for (pool, ids) in ids {
             let start = self.first_node_id(pool, &ids);
@@ -177,12 +182,14 @@ impl RemainingObjects<'_> {
         let given = pool.and_then(|pool| pool.first_node_id);
         let first = given.or_else(|| Some(ids.first()? / BLOCK * BLOCK))?;
         let block = first..first.saturating_add(BLOCK);
-        let is_there = |pool: &NodePool| {
+
+        let has_first_node = |pool: &NodePool| {
             let wanted = block.clone().find(|id| !pool.excluded_node_ids.contains(id));
             pool.replicas == 0 || wanted.is_some_and(|id| ids.contains(&id))
         };
-        let fits = ids.iter().all(|id| block.contains(id)) && (given.is_some() || pool.is_none_or(is_there));
-        fits.then_some(first)
+        let fits_in_block = ids.iter().all(|id| block.contains(id));
+        let is_certain = given.is_some() || pool.is_none_or(has_first_node);
+        (fits_in_block && is_certain).then_some(first)
     }
 
     fn racks(&self) -> BTreeMap<i32, String> {
@@ -213,15 +220,17 @@ impl RemainingObjects<'_> {
     /// The PVCs that the pod mounts. For a node without a StatefulSet, the latest PVC of each volume.
     fn disks_of(&self, id: i32, names: &NodeNames) -> NodeVolumes {
         let mounted = self.nodes.iter().find(|node| node.id == id).map(|node| &node.claims);
-        let own = self.claims.iter().filter(|claim| claim.node == id);
-        let own = own.map(|claim| &claim.name).chain(mounted.into_iter().flatten());
+        let existing = self.claims.iter().filter(|claim| claim.node == id);
+        let claim_names = existing.map(|claim| &claim.name).chain(mounted.into_iter().flatten());
+
         let mut used: Vec<u32> = Vec::new();
-        for disk in own.filter_map(|name| names.disk_of(name)) {
+        for disk in claim_names.filter_map(|name| names.disk_of(name)) {
             used.resize(used.len().max(disk.index + 1), 0);
             if let Some(used) = used.get_mut(disk.index) {
                 *used = (*used).max(disk.generation + 1);
             }
         }
+
         let latest = |index: usize, used: u32| names.claim(index, used.saturating_sub(1));
         let current: Vec<String> = match mounted {
             Some(mounted) => mounted.clone(),
@@ -231,11 +240,12 @@ impl RemainingObjects<'_> {
                 .map(|(index, used)| latest(index, *used))
                 .collect(),
         };
+
         let disk = |name: &String| {
-            let class = self.claims.iter().find(|claim| claim.name == *name);
+            let claim = self.claims.iter().find(|claim| claim.name == *name);
             Some(NodeVolume {
                 generation: names.disk_of(name)?.generation,
-                class: class.and_then(|claim| claim.class.clone()),
+                class: claim.and_then(|claim| claim.class.clone()),
             })
         };
         NodeVolumes {

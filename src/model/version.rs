@@ -43,8 +43,8 @@ impl KafkaVersion {
     /// A patch release that is newer than this operator. It differs from the newest supported patch by bug fixes only.
     pub fn newer_patch(text: &str) -> Option<Self> {
         let given = Self::release(text)?;
-        let known = CATALOGUE.into_iter().filter(|known| known.minor == given.minor);
-        known.max().filter(|newest| given > *newest).map(|_| given)
+        let newest = CATALOGUE.into_iter().filter(|known| known.minor == given.minor).max()?;
+        (given > newest).then_some(given)
     }
 
     /// The minor version: `3` in `4.3.1`.
@@ -61,6 +61,7 @@ impl KafkaVersion {
             3 => (30, 1),
             _ => (33, 2),
         };
+
         [
             (METADATA, metadata),
             ("transaction.version", 2),

@@ -98,6 +98,7 @@ impl NodeVolumes {
         if self.used.len() <= index {
             self.used.resize(index + 1, 0);
         }
+
         let mut generation = 0;
         if let Some(used) = self.used.get_mut(index) {
             generation = *used;
@@ -128,6 +129,7 @@ mod tests {
         let wanted = volumes(&[None, Some("fast")]);
         let mut disks = NodeVolumes::default();
         disks.extend(&wanted);
+
         let disks = disks.abandoned();
         assert_eq!(generations(&disks), [1, 1]);
         assert!(!disks.differs(&wanted));
@@ -140,9 +142,10 @@ mod tests {
         disks.extend(&volumes(&[None, None, None]));
         let wanted = volumes(&[Some("fast"), Some("fast")]);
         assert_eq!(disks.differing(&wanted), [0, 1, 2]);
-        let one = disks.clone().without(&[1], &wanted);
-        assert_eq!(generations(&one), [0, 1, 0]);
-        assert_eq!(one.differing(&wanted), [0, 2]);
+
+        let replaced = disks.clone().without(&[1], &wanted);
+        assert_eq!(generations(&replaced), [0, 1, 0]);
+        assert_eq!(replaced.differing(&wanted), [0, 2]);
         assert_eq!(generations(&disks.without(&[2], &wanted)), [0, 0]);
     }
 
@@ -151,18 +154,22 @@ mod tests {
         let mut disks = NodeVolumes::default();
         disks.extend(&volumes(&[None]));
         assert_eq!(generations(&disks), [0]);
+
         disks.extend(&volumes(&[None, Some("fast")]));
         assert_eq!(generations(&disks), [0, 0]);
         assert!(!disks.differs(&volumes(&[None, Some("fast")])));
+
         let faster = volumes(&[Some("fast"), Some("fast")]);
         assert!(disks.differs(&faster));
         let disks = disks.replaced(&faster);
         assert_eq!(generations(&disks), [1, 0]);
         assert!(!disks.differs(&faster));
-        let one = volumes(&[Some("fast")]);
-        assert!(disks.differs(&one));
-        let mut disks = disks.replaced(&one);
+
+        let single = volumes(&[Some("fast")]);
+        assert!(disks.differs(&single));
+        let mut disks = disks.replaced(&single);
         assert_eq!(generations(&disks), [1]);
+
         disks.extend(&faster);
         assert_eq!(generations(&disks), [1, 1], "the disk that went isn't taken up again");
     }

@@ -53,6 +53,7 @@ mod tests {
                 assert!(KafkaVersion::parse(release).is_some(), "{release}");
             }
         }
+
         assert_eq!(of(KafkaVersion::parse("4.2.1").unwrap()).len(), 3);
         let clean = CATALOGUE.into_iter().filter(|version| of(*version).is_empty());
         assert_eq!(clean.max().unwrap().to_string(), default_version());

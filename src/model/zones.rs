@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{NodeSelector, NodeSelectorRequirement, NodeSele
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Kubernetes adds and removes taints with this prefix as the state of a node changes, so they're ignored.
-const PASSING: &str = "node.kubernetes.io/";
+const TRANSIENT_TAINT_PREFIX: &str = "node.kubernetes.io/";
 
 /// The properties of a Kubernetes node that determine which pods may run there.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -23,8 +23,13 @@ impl WorkerNode {
     /// Whether pods of this template may run on the Kubernetes node.
     pub fn takes(&self, template: &PodTemplate) -> bool {
         let selected = |(label, value): (&String, &String)| self.labels.get(label) == Some(value);
-        let affinity = template.affinity.as_ref().and_then(|all| all.node_affinity.as_ref());
-        let required = affinity.and_then(|all| all.required_during_scheduling_ignored_during_execution.as_ref());
+        let affinity = template
+            .affinity
+            .as_ref()
+            .and_then(|affinity| affinity.node_affinity.as_ref());
+        let required =
+            affinity.and_then(|affinity| affinity.required_during_scheduling_ignored_during_execution.as_ref());
+
         !self.cordoned
             && template.node_selector.iter().all(selected)
             && required.is_none_or(|required| self.is_in(required))
@@ -50,16 +55,18 @@ impl WorkerNode {
         let fields = term.match_fields.iter().flatten();
         let mut named = fields.filter(|field| field.key == "metadata.name");
         let mut expressions = term.match_expressions.iter().flatten();
-        named.all(|one| is_met(one, Some(&self.name))) && expressions.all(|one| is_met(one, self.labels.get(&one.key)))
+
+        named.all(|field| is_met(field, Some(&self.name)))
+            && expressions.all(|expression| is_met(expression, self.labels.get(&expression.key)))
     }
 }
 
 /// Whether one requirement is met. Comparisons of numbers (`Gt`, `Lt`) always count as met; the scheduler checks them.
 fn is_met(wanted: &NodeSelectorRequirement, value: Option<&String>) -> bool {
-    let is_one = value.is_some_and(|value| wanted.values.iter().flatten().any(|one| one == value));
+    let is_listed = value.is_some_and(|value| wanted.values.iter().flatten().any(|listed| listed == value));
     match wanted.operator.as_str() {
-        "In" => is_one,
-        "NotIn" => !is_one,
+        "In" => is_listed,
+        "NotIn" => !is_listed,
         "Exists" => value.is_some(),
         "DoesNotExist" => value.is_none(),
         _ => true,
@@ -67,15 +74,20 @@ fn is_met(wanted: &NodeSelectorRequirement, value: Option<&String>) -> bool {
 }
 
 fn is_tolerated(taint: &Taint, tolerations: &[Toleration]) -> bool {
-    let tolerates = |one: &Toleration| {
-        let (key, value) = (one.key.as_deref().unwrap_or_default(), one.value.as_deref());
-        let exists = one.operator.as_deref() == Some("Exists");
-        let effect = one.effect.as_deref().unwrap_or_default();
+    let tolerates = |toleration: &Toleration| {
+        let key = toleration.key.as_deref().unwrap_or_default();
+        let value = toleration.value.as_deref();
+        let exists = toleration.operator.as_deref() == Some("Exists");
+        let effect = toleration.effect.as_deref().unwrap_or_default();
+
         (effect.is_empty() || effect == taint.effect)
             && (key == taint.key || key.is_empty() && exists)
             && (exists || value.unwrap_or_default() == taint.value.as_deref().unwrap_or_default())
     };
-    taint.effect == "PreferNoSchedule" || taint.key.starts_with(PASSING) || tolerations.iter().any(tolerates)
+
+    taint.effect == "PreferNoSchedule"
+        || taint.key.starts_with(TRANSIENT_TAINT_PREFIX)
+        || tolerations.iter().any(tolerates)
 }
 
 /// The zone of a Kafka node that has a volume.
@@ -115,6 +127,7 @@ impl Zones {
                 state.racks.insert(*id, zone.clone());
             }
         }
+
         for pool in pools {
             if let (Some(&first), Some(zones)) = (state.pools.get(&pool.name), self.of_pools.get(&pool.name)) {
                 let ids: BTreeSet<i32> = pool.ids(first).collect();
@@ -124,9 +137,13 @@ impl Zones {
         }
     }
 
-    /// Gives new brokers the zones of those that they replace, also if no Kubernetes node there takes a pod now. In another
-    /// zone, they couldn't take over the replicas. Returns these brokers.
+    /// Gives new brokers the zones of those that they replace, also if no Kubernetes node there takes a pod now. In
+    /// another zone, they couldn't take over the replicas. Returns these brokers.
     fn inherit(&self, state: &mut ClusterState, pool: &Pool, ids: &BTreeSet<i32>) -> BTreeSet<i32> {
+        if pool.roles.controller {
+            return BTreeSet::new();
+        }
+
         let is_replaced = |id: &i32| {
             !ids.contains(id)
                 && state.pool_of(*id) == Some(&pool.name)
@@ -135,7 +152,7 @@ impl Zones {
         let vacated: Vec<String> = state
             .racks
             .iter()
-            .filter(|(id, _)| !pool.roles.controller && is_replaced(id))
+            .filter(|(id, _)| is_replaced(id))
             .map(|(_, zone)| zone.clone())
             .collect();
 
@@ -147,12 +164,13 @@ impl Zones {
                     && !replacements.contains(*id)
             };
             let is_in_zone = |id: &&i32| state.racks.get(id) == Some(&zone);
-            let mut new = ids.iter().filter(is_new);
-            let heir = new
+            let mut new_brokers = ids.iter().filter(is_new);
+            let replacement = new_brokers
                 .clone()
                 .find(is_in_zone)
-                .or_else(|| new.find(|id| !state.racks.contains_key(id)));
-            if let Some(&id) = heir {
+                .or_else(|| new_brokers.find(|id| !state.racks.contains_key(id)));
+
+            if let Some(&id) = replacement {
                 state.racks.insert(id, zone);
                 replacements.insert(id);
             }
@@ -164,14 +182,16 @@ impl Zones {
         if zones.is_empty() {
             return;
         }
-        let is_free = |id: &&i32| !self.homes.contains_key(*id) && !replacements.contains(id);
-        for id in ids.iter().filter(is_free) {
+
+        let can_be_placed = |id: &&i32| !self.homes.contains_key(*id) && !replacements.contains(id);
+        for id in ids.iter().filter(can_be_placed) {
             if state.racks.get(id).is_some_and(|zone| zones.contains(zone)) {
                 continue;
             }
+
             state.racks.remove(id);
-            let used = |zone: &&String| ids.iter().filter(|id| state.racks.get(id) == Some(*zone)).count();
-            if let Some(zone) = zones.iter().min_by_key(used).cloned() {
+            let nodes_in_zone = |zone: &&String| ids.iter().filter(|id| state.racks.get(id) == Some(*zone)).count();
+            if let Some(zone) = zones.iter().min_by_key(nodes_in_zone).cloned() {
                 state.racks.insert(*id, zone);
             }
         }
@@ -185,7 +205,7 @@ mod tests {
     use crate::model::validate::tests::valid_cluster;
     use serde_json::json;
 
-    fn machine(zone: &str, taints: serde_json::Value) -> WorkerNode {
+    fn worker_node(zone: &str, taints: serde_json::Value) -> WorkerNode {
         WorkerNode {
             name: format!("{zone}-1"),
             labels: [("zone".to_owned(), zone.to_owned())].into(),
@@ -196,19 +216,20 @@ mod tests {
 
     #[test]
     fn a_kubernetes_node_takes_the_pods_that_the_scheduler_would_place_there() {
-        let control = machine(
+        let control = worker_node(
             "a",
             json!([{"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}]),
         );
-        let busy = machine(
+        let busy = worker_node(
             "b",
             json!([{"key": "node.kubernetes.io/memory-pressure", "effect": "NoSchedule"}]),
         );
-        let owned = machine("c", json!([{"key": "team", "value": "kafka", "effect": "NoSchedule"}]));
+        let owned = worker_node("c", json!([{"key": "team", "value": "kafka", "effect": "NoSchedule"}]));
         let cordoned = WorkerNode {
             cordoned: true,
-            ..machine("d", json!([]))
+            ..worker_node("d", json!([]))
         };
+
         let template = |value: serde_json::Value| -> PodTemplate { serde_json::from_value(value).unwrap() };
         let terms = |values: serde_json::Value| {
             json!({"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {
@@ -223,10 +244,11 @@ mod tests {
             (json!({"nodeSelector": {"zone": "a"}}), ""),
             (terms(json!(["b", "c"])), "b"),
         ];
+
         for (wanted, expected) in cases {
             let all = [&control, &busy, &owned, &cordoned].into_iter();
-            let taken = all.filter(|machine| machine.takes(&template(wanted.clone())));
-            let taken: String = taken.map(|machine| machine.labels["zone"].clone()).collect();
+            let taken = all.filter(|worker_node| worker_node.takes(&template(wanted.clone())));
+            let taken: String = taken.map(|worker_node| worker_node.labels["zone"].clone()).collect();
             assert_eq!(taken, expected, "{wanted}");
         }
     }
@@ -243,11 +265,13 @@ mod tests {
         let mut zones = Zones::of_new_nodes(&cluster.pools, &["a".into(), "b".into(), "c".into()]);
         zones.homes = BTreeMap::from([(100, VolumeZone::Zone("b".into())), (101, VolumeZone::Unknown)]);
         zones.assign(&mut state, &cluster.pools);
+
         let of_brokers = |state: &ClusterState| -> Vec<(i32, String)> {
             let brokers = state.racks.iter().filter(|(id, _)| **id >= 100);
             brokers.map(|(id, zone)| (*id, zone.clone())).collect()
         };
         assert_eq!(of_brokers(&state), [(100, "b".to_owned()), (102, "a".to_owned())]);
+
         // Zone a isn't available any more. Broker 102 has no volume there, so it gets another zone.
         let mut fewer = Zones::of_new_nodes(&cluster.pools, &["b".into(), "c".into()]);
         fewer.homes.clone_from(&zones.homes);
