@@ -63,11 +63,12 @@ impl CertificateAuthority {
         params.distinguished_name = distinguished_name(request.organisation.as_deref(), common_name);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        let sign = |source| PkiError::Sign {
+
+        let sign_error = |source| PkiError::Sign {
             common_name: common_name.clone(),
             source,
         };
-        let certificate = params.self_signed(key).map_err(sign)?;
+        let certificate = params.self_signed(key).map_err(sign_error)?;
         Self::from_pem(&certificate.pem(), &key.serialize_pem())
     }
 
@@ -78,15 +79,18 @@ impl CertificateAuthority {
         let key = parse::private_key(key_pem)?;
         let certificate = parse::certificate(&der)?;
         let subject = certificate.subject().to_string();
+
         if !may_sign_certificates(&certificate) {
             return Err(PkiError::NotAnAuthority { subject });
         }
         if !parse::key_belongs_to(&key, &certificate) {
             return Err(PkiError::AuthorityKeyMismatch { subject });
         }
+
         let facts = facts(&certificate);
         Issuer::from_ca_cert_der(&der.as_slice().into(), &key)
             .map_err(|source| PkiError::UnusableAuthority { subject, source })?;
+
         Ok(Self {
             cert_pem: with_final_newline(cert_pem),
             key_pem: SecretPem::new(key_pem),
@@ -117,8 +121,9 @@ impl CertificateAuthority {
 
     /// Whether a certificate of its chain restricts the names that it may sign.
     pub fn has_name_constraints(&self) -> bool {
-        let restricts =
-            |der: &Vec<u8>| parse::certificate(der).is_ok_and(|one| !matches!(one.name_constraints(), Ok(None)));
+        let restricts = |der: &Vec<u8>| {
+            parse::certificate(der).is_ok_and(|certificate| !matches!(certificate.name_constraints(), Ok(None)))
+        };
         parse::certificates(&self.cert_pem).iter().any(restricts)
     }
 

@@ -106,12 +106,14 @@ impl CaRotation {
         if self.beside.is_some() || given.cert_pem() == self.signer.cert_pem() {
             return None;
         }
+
         if trusts(&given.own_pem()) == trusts(&self.signer.own_pem()) {
             return Some(Self {
                 signer: given.clone(),
                 ..self.clone()
             });
         }
+
         Some(self.clone().begun(given.clone(), now, self.answered))
     }
 
@@ -128,7 +130,7 @@ impl CaRotation {
 
     /// Decides the next step.
     pub fn step(&self, input: &RotationInput) -> Step {
-        let after = |since: Timestamp, time: Duration, step: Step| {
+        let once_due = |since: Timestamp, time: Duration, step: Step| {
             let due = since.checked_add(time).unwrap_or(Timestamp::MAX);
             if input.now < due {
                 Step::Stay { until: Some(due) }
@@ -138,9 +140,10 @@ impl CaRotation {
                 Step::Stay { until: None }
             }
         };
+
         match &self.beside {
-            Some(OtherCa::Next { since, .. }) => after(*since, input.before, Step::Switch),
-            Some(OtherCa::Former { since, .. }) => after(*since, input.after, Step::Finish),
+            Some(OtherCa::Next { since, .. }) => once_due(*since, input.before, Step::Switch),
+            Some(OtherCa::Former { since, .. }) => once_due(*since, input.after, Step::Finish),
             None if is_asked_anew(self.signer.facts(), self.unanswered(input), input.now) => Step::Begin,
             None => self.by_time(input),
         }
@@ -152,15 +155,18 @@ impl CaRotation {
             .filter(|asked| self.answered.is_none_or(|answered| *asked > answered))
     }
 
-    /// Renews the CA after two thirds of its lifetime: leaves never outlive their CA, and should get their full lifetime.
+    /// Renews the CA after two thirds of its lifetime: leaves never outlive their CA, and should get their full
+    /// lifetime.
     fn by_time(&self, input: &RotationInput) -> Step {
         let facts = self.signer.facts();
         let life = facts.not_after.duration_since(made_at(facts)).as_secs();
         let due = facts.not_after.checked_sub(SignedDuration::from_secs(life / 3));
         let due = due.unwrap_or(facts.not_after);
+
         if input.own && input.now >= due {
             return Step::Renew;
         }
+
         let asked = input.asked.filter(|asked| *asked > input.now);
         let due = input.own.then_some(due);
         Step::Stay {
@@ -208,12 +214,12 @@ impl CaRotation {
 /// the same name and key changes nothing.
 pub fn trusts(pem: &str) -> BTreeSet<(Vec<u8>, Vec<u8>)> {
     let all = parse::certificates(pem);
-    let one = |der: &Vec<u8>| {
+    let name_and_key = |der: &Vec<u8>| {
         let certificate = parse::certificate(der).ok()?;
         let key = certificate.public_key().subject_public_key.data.to_vec();
         Some((certificate.subject().as_raw().to_vec(), key))
     };
-    all.iter().filter_map(one).collect()
+    all.iter().filter_map(name_and_key).collect()
 }
 
 #[cfg(test)]
@@ -238,7 +244,7 @@ mod tests {
         CertificateAuthority::generate(&request, at(day)).unwrap()
     }
 
-    fn outlook(day: i64) -> RotationInput {
+    fn input_on(day: i64) -> RotationInput {
         RotationInput {
             now: at(day),
             asked: None,
@@ -253,12 +259,13 @@ mod tests {
     fn a_ca_is_renewed_after_two_thirds_of_its_lifetime() {
         let alone = CaRotation::alone(authority("a", 0));
         let stay = |until| Step::Stay { until };
-        assert_eq!(alone.step(&outlook(0)), stay(Some(at(600))));
-        assert_eq!(alone.step(&outlook(600)), Step::Renew);
-        assert_eq!(alone.step(&outlook(2_000)), Step::Renew, "after its end too");
+        assert_eq!(alone.step(&input_on(0)), stay(Some(at(600))));
+        assert_eq!(alone.step(&input_on(600)), Step::Renew);
+        assert_eq!(alone.step(&input_on(2_000)), Step::Renew, "after its end too");
+
         let given = RotationInput {
             own: false,
-            ..outlook(600)
+            ..input_on(600)
         };
         assert_eq!(alone.step(&given), stay(None), "somebody else's");
     }
@@ -271,6 +278,7 @@ mod tests {
         assert_ne!(former.cert_pem(), renewed.cert_pem());
         assert_eq!(renewed.facts().not_after, at(1_500));
         assert_eq!(renewed.facts().subject_cn, "a");
+
         let request = LeafRequest {
             common_name: "node".into(),
             organisation: None,
@@ -280,10 +288,12 @@ mod tests {
             algorithm: KeyAlgorithm::EcdsaP256,
             lifetime: DAY,
         };
+
         let leaf = issue(&renewed, &request, at(600)).unwrap();
         let leaf = parse::first_certificate(&leaf.cert_pem).unwrap();
         let leaf = parse::certificate(&leaf).unwrap();
         assert!(parse::is_signed_by(&leaf, &former.certificate().unwrap()));
+
         assert_ne!(
             trusts(former.cert_pem()),
             trusts(authority("a", 0).cert_pem()),
@@ -295,7 +305,7 @@ mod tests {
     fn a_rotation_trusts_both_cas_until_all_nodes_present_new_certificates() {
         let asked = RotationInput {
             asked: Some(at(10)),
-            ..outlook(10)
+            ..input_on(10)
         };
         let on = |day| RotationInput { now: at(day), ..asked };
         let hidden = |day| RotationInput {
@@ -303,6 +313,7 @@ mod tests {
             ..on(day)
         };
         let stay = |until| Step::Stay { until };
+
         let alone = CaRotation::alone(authority("a", 0));
         assert_eq!(alone.step(&on(9)), stay(Some(at(10))), "not before its time");
         assert_eq!(alone.step(&on(10)), Step::Begin);

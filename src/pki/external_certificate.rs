@@ -10,12 +10,14 @@ pub fn problem(chain: &str, key: &str, now: Timestamp) -> Option<String> {
     if let Some(problem) = key_form(key) {
         return Some(problem.to_owned());
     }
+
     let read = first_certificate(chain);
     let leaf = match read.as_ref().map(|der| certificate(der)) {
         Ok(Ok(leaf)) => leaf,
         Ok(Err(error)) => return Some(format!("tls.crt: {error}")),
         Err(error) => return Some(format!("tls.crt: {error}")),
     };
+
     let key = match private_key(key) {
         Ok(key) => key,
         Err(error) => return Some(format!("tls.key: {error}")),
@@ -23,13 +25,15 @@ pub fn problem(chain: &str, key: &str, now: Timestamp) -> Option<String> {
     if !key_belongs_to(&key, &leaf) {
         return Some("tls.key isn't the key of the first certificate in tls.crt".into());
     }
+
     let end = timestamp(leaf.validity().not_after);
     if end <= now {
         return Some(format!("tls.crt expired at {end}"));
     }
+
     let usage = leaf.extended_key_usage().ok().flatten();
-    let serves = usage.is_none_or(|usage| usage.value.server_auth || usage.value.any);
-    (!serves).then(|| "tls.crt isn't for servers: it lacks the usage serverAuth".into())
+    let is_for_servers = usage.is_none_or(|usage| usage.value.server_auth || usage.value.any);
+    (!is_for_servers).then(|| "tls.crt isn't for servers: it lacks the usage serverAuth".into())
 }
 
 /// Kafka reads only PKCS #8 keys.

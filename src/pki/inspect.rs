@@ -64,12 +64,13 @@ pub fn serial_of(der: &[u8]) -> Result<String, PkiError> {
 
 pub(crate) fn facts(certificate: &X509Certificate<'_>) -> CertificateFacts {
     let (dns_names, ip_addresses) = alternative_names(certificate);
-    let first = |attribute: Option<&x509_parser::x509::AttributeTypeAndValue<'_>>| {
+    let text = |attribute: Option<&x509_parser::x509::AttributeTypeAndValue<'_>>| {
         attribute.and_then(|value| value.as_str().ok()).map(str::to_owned)
     };
+
     CertificateFacts {
-        subject_cn: first(certificate.subject().iter_common_name().next()).unwrap_or_default(),
-        organisation: first(certificate.subject().iter_organization().next()),
+        subject_cn: text(certificate.subject().iter_common_name().next()).unwrap_or_default(),
+        organisation: text(certificate.subject().iter_organization().next()),
         not_before: parse::timestamp(certificate.validity().not_before),
         not_after: parse::timestamp(certificate.validity().not_after),
         dns_names,
@@ -83,7 +84,9 @@ pub(crate) fn facts(certificate: &X509Certificate<'_>) -> CertificateFacts {
 }
 
 fn alternative_names(certificate: &X509Certificate<'_>) -> (Vec<String>, Vec<IpAddr>) {
-    let (mut dns_names, mut ip_addresses) = (Vec::new(), Vec::new());
+    let mut dns_names = Vec::new();
+    let mut ip_addresses = Vec::new();
+
     let names = certificate.subject_alternative_name().ok().flatten();
     for name in names.iter().flat_map(|extension| &extension.value.general_names) {
         match name {
@@ -115,6 +118,7 @@ fn public_key(certificate: &X509Certificate<'_>) -> PublicKeyAlgorithm {
     if key.algorithm.algorithm.to_id_string() == "1.3.101.112" {
         return PublicKeyAlgorithm::Ed25519;
     }
+
     match key.parsed() {
         Ok(PublicKey::RSA(rsa)) => PublicKeyAlgorithm::Rsa { bits: rsa.key_size() },
         Ok(PublicKey::EC(_)) => curve(certificate),

@@ -19,6 +19,8 @@ pub(crate) fn generate_key(algorithm: KeyAlgorithm) -> Result<KeyPair, PkiError>
 pub(crate) fn random_serial() -> Result<SerialNumber, PkiError> {
     let mut bytes = [0_u8; 16];
     aws_lc_rs::rand::fill(&mut bytes).map_err(|_| PkiError::GenerateSerial)?;
+
+    // The first bit is the sign. The second is set so that the number always has 16 octets.
     let [first, ..] = &mut bytes;
     *first = (*first & 0x7f) | 0x40;
     Ok(SerialNumber::from_slice(&bytes))

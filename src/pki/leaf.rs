@@ -56,11 +56,13 @@ pub fn issue(ca: &CertificateAuthority, request: &LeafRequest, now: jiff::Timest
             not_after: ca.facts().not_after,
         });
     }
+
     let params = parameters(ca, request, now)?;
     let key = keys::generate_key(request.algorithm)?;
     let certificate = params
         .signed_by(&key, &ca.issuer()?)
         .map_err(|source| PkiError::Sign { common_name, source })?;
+
     if !parse::is_signed_by(&parse::certificate(certificate.der())?, &ca.certificate()?) {
         let issuer = ca.facts().subject_cn.clone();
         return Err(PkiError::SelfCheck {
@@ -68,6 +70,7 @@ pub fn issue(ca: &CertificateAuthority, request: &LeafRequest, now: jiff::Timest
             issuer,
         });
     }
+
     Ok(Leaf {
         cert_pem: format!("{}{}", certificate.pem(), ca.cert_pem()),
         key_pem: SecretPem::new(key.serialize_pem()),
@@ -85,9 +88,11 @@ fn parameters(
             common_name: request.common_name.clone(),
         }
     })?;
+
     params.serial_number = Some(keys::random_serial()?);
     params.distinguished_name = distinguished_name(request.organisation.as_deref(), &request.common_name);
     params.subject_alt_names = alternative_names(request)?;
+
     params.is_ca = IsCa::ExplicitNoCa;
     params.use_authority_key_identifier_extension = true;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
@@ -108,11 +113,9 @@ fn alternative_names(request: &LeafRequest) -> Result<Vec<SanType>, PkiError> {
             source,
         }),
     });
-    dns.chain(
-        request
-            .ip_addresses
-            .iter()
-            .map(|address| Ok(SanType::IpAddress(*address))),
-    )
-    .collect()
+    let addresses = request
+        .ip_addresses
+        .iter()
+        .map(|address| Ok(SanType::IpAddress(*address)));
+    dns.chain(addresses).collect()
 }

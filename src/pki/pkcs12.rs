@@ -6,16 +6,18 @@ use super::parse;
 use crate::secret::Secret;
 use p12_keystore::{Certificate, KeyStore, KeyStoreEntry, PrivateKey, PrivateKeyChain};
 
-/// A store with the leaf's key and chain, and with the CAs in `trusted` (PEM). Java can use it as key store and as trust
-/// store. Each call gives other bytes, so create it only together with the leaf.
+/// A store with the leaf's key and chain, and with the CAs in `trusted` (PEM). Java can use it as key store and as
+/// trust store. Each call gives other bytes, so create it only together with the leaf.
 pub fn pkcs12(leaf: &Leaf, trusted: &str, password: &str) -> Result<Secret, PkiError> {
     let key = PrivateKey::from_der(parse::private_key(leaf.key_pem.expose())?.serialized_der())?;
     let chain = PrivateKeyChain::new(b"own".to_vec(), key, certificates(&leaf.cert_pem)?);
+
     let mut store = KeyStore::new();
     store.add_entry("own", KeyStoreEntry::PrivateKeyChain(chain));
     for (number, ca) in certificates(trusted)?.into_iter().enumerate() {
         store.add_entry(&format!("ca-{number}"), KeyStoreEntry::Certificate(ca));
     }
+
     Ok(Secret::new(store.writer(password).write()?))
 }
 

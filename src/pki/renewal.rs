@@ -74,9 +74,10 @@ pub enum IssueReason {
 
 /// Decides whether `existing` satisfies `wanted` under `ca`.
 ///
-/// Renewal starts `renewal.before` the end, or up to a tenth of that earlier, so that leaves issued together aren't renewed
-/// together. It never starts in the first half of the lifetime: otherwise a `before` longer than the lifetime would cause a
-/// new leaf on every call. A leaf that ends with its CA is kept to the end, because a new one wouldn't be valid for longer.
+/// Renewal starts `renewal.before` the end, or up to a tenth of that earlier, so that leaves issued together aren't
+/// renewed together. It never starts in the first half of the lifetime: otherwise a `before` longer than the lifetime
+/// would cause a new leaf on every call. A leaf that ends with its CA is kept to the end, because a new one wouldn't be
+/// valid for longer.
 pub fn decide(
     ca: &CertificateAuthority,
     existing: Option<ExistingLeaf<'_>>,
@@ -89,6 +90,7 @@ pub fn decide(
             reason: IssueReason::Missing,
         };
     };
+
     match accepted_facts(ca, existing, wanted) {
         Ok(facts) => by_time(ca, &facts, wanted, renewal, now),
         Err(reason) => LeafDecision::Issue { reason },
@@ -104,14 +106,16 @@ fn accepted_facts(
     let der = parse::first_certificate(existing.cert_pem).map_err(|_| IssueReason::Unreadable)?;
     let leaf = parse::certificate(&der).map_err(|_| IssueReason::Unreadable)?;
     let key = parse::private_key(existing.key_pem.expose()).map_err(|_| IssueReason::Unreadable)?;
+
     if !parse::key_belongs_to(&key, &leaf) {
         return Err(IssueReason::KeyMismatch);
     }
     if !is_issued_by(ca, &leaf) {
         return Err(IssueReason::WrongIssuer);
     }
+
     let facts = facts(&leaf);
-    if !says_what_is_wanted(&facts, wanted) {
+    if !has_wanted_names_and_usages(&facts, wanted) {
         return Err(IssueReason::NamesChanged);
     }
     if has_key_of(&facts, wanted.algorithm) {
@@ -136,7 +140,7 @@ fn is_issued_by(ca: &CertificateAuthority, leaf: &X509Certificate<'_>) -> bool {
         .is_ok_and(|authority| parse::is_signed_by(leaf, &authority))
 }
 
-fn says_what_is_wanted(facts: &CertificateFacts, wanted: &LeafRequest) -> bool {
+fn has_wanted_names_and_usages(facts: &CertificateFacts, wanted: &LeafRequest) -> bool {
     facts.subject_cn == wanted.common_name
         && facts.organisation == wanted.organisation
         && facts.usages == Some(wanted.usages)
@@ -161,6 +165,7 @@ fn by_time(
             reason: IssueReason::Requested,
         };
     }
+
     let until = renewal_time(facts, renewal);
     let renewed_end = end_of(now, wanted.lifetime, Some(ca.facts().not_after));
     let would_live_longer = renewed_end.is_some_and(|end| end.as_second() > facts.not_after.as_second());
@@ -173,6 +178,7 @@ fn by_time(
     } else {
         facts.not_after
     };
+
     // A request with a time in the future takes effect at that time.
     let asked = renewal.asked.filter(|asked| *asked > now);
     LeafDecision::Keep {
@@ -202,9 +208,10 @@ fn renewal_time(facts: &CertificateFacts, renewal: Renewal) -> jiff::Timestamp {
     if renewal.in_the_middle {
         return middle;
     }
+
     let before = renewal.before + renewal.before.mul_f64(spread(&facts.serial_hex) / 10.0);
-    let renewal = facts.not_after.checked_sub(before);
-    renewal.map_or(middle, |renewal| renewal.max(middle))
+    let start = facts.not_after.checked_sub(before);
+    start.map_or(middle, |start| start.max(middle))
 }
 
 /// A number from 0 to 1, derived from the random serial number.

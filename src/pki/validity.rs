@@ -23,6 +23,7 @@ pub(crate) fn set_validity(
     let epoch = rcgen::date_time_ymd(1970, 1, 1);
     let start = now.checked_sub(BACKDATE).map_err(|_| OutOfRange)?;
     let end = end_of(now, lifetime, issuer_end).ok_or(OutOfRange)?;
+
     // The additions can't overflow: both jiff and `time` support dates up to the year 9999.
     params.not_before = epoch + since_epoch(start)?;
     params.not_after = epoch + since_epoch(end)?;
