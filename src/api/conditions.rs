@@ -74,12 +74,14 @@ pub fn condition(
 /// New conditions with the transition times of the old ones where the status is the same.
 pub fn merge(old: Option<&[Condition]>, new: Vec<Condition>, now: jiff::Timestamp) -> Vec<Condition> {
     let now = rfc3339(now);
+
     new.into_iter()
         .map(|mut condition| {
             let before = old.into_iter().flatten().find(|before| before.kind == condition.kind);
-            condition.last_transition_time = before
-                .filter(|before| before.status == condition.status)
-                .map_or_else(|| now.clone(), |before| before.last_transition_time.clone());
+            condition.last_transition_time = match before {
+                Some(before) if before.status == condition.status => before.last_transition_time.clone(),
+                _ => now.clone(),
+            };
             condition
         })
         .collect()
@@ -108,12 +110,15 @@ mod tests {
     #[test]
     fn a_transition_time_changes_only_with_the_status() {
         let at = |second: i64| jiff::Timestamp::from_second(second).unwrap();
-        let of = |status| vec![condition(ConditionType::Ready, status, "R", "m", Some(1))];
-        let first = merge(None, of(ConditionStatus::False), at(1_000));
+        let ready = |status| vec![condition(ConditionType::Ready, status, "R", "m", Some(1))];
+
+        let first = merge(None, ready(ConditionStatus::False), at(1_000));
         assert_eq!(first[0].last_transition_time, "1970-01-01T00:16:40Z");
-        let same = merge(Some(&first), of(ConditionStatus::False), at(2_000));
+
+        let same = merge(Some(&first), ready(ConditionStatus::False), at(2_000));
         assert_eq!(same, first);
-        let changed = merge(Some(&first), of(ConditionStatus::True), at(2_000));
+
+        let changed = merge(Some(&first), ready(ConditionStatus::True), at(2_000));
         assert_eq!(changed[0].last_transition_time, "1970-01-01T00:33:20Z");
     }
 }

@@ -140,8 +140,8 @@ pub const JVM_OPTIONS: [&str; 27] = [
 /// Of a map or list, `self`: refused if there is an item `k` of which the condition is true; the message names the first
 /// such item (to join all of them may cost more than the apiserver allows).
 fn none(condition: &str, advice: &str) -> Rule {
-    let named = format!("self.filter(k, {condition})[0] + ' {advice}'");
-    Rule::new(format!("!self.exists(k, {condition})")).message(Message::Expression(named))
+    let message = format!("self.filter(k, {condition})[0] + ' {advice}'");
+    Rule::new(format!("!self.exists(k, {condition})")).message(Message::Expression(message))
 }
 
 fn quoted(texts: impl IntoIterator<Item = &'static str>) -> String {
@@ -154,7 +154,8 @@ pub fn jvm_options() -> Rule {
     let refused = quoted(JVM_OPTIONS);
     none(
         &format!("{refused}.exists(refused, k.startsWith(refused))"),
-        "runs code, opens a port or undoes a safety setting, which is not allowed: remove it, and set the heap by tuning.jvm.heap",
+        "runs code, opens a port or undoes a safety setting, which is not allowed: remove it, and set the heap by \
+         tuning.jvm.heap",
     )
 }
 

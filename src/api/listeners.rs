@@ -123,7 +123,10 @@ impl LoadBalancer {
 
 /// Of one broker, or of the address behind which every broker is.
 fn host(domain: &str, broker: Option<i32>) -> String {
-    broker.map_or_else(|| format!("bootstrap.{domain}"), |id| format!("broker-{id}.{domain}"))
+    match broker {
+        Some(id) => format!("broker-{id}.{domain}"),
+        None => format!("bootstrap.{domain}"),
+    }
 }
 
 /// Settings of node ports.
@@ -193,8 +196,11 @@ impl Exposure {
     pub fn node_address_type(&self) -> Option<NodeAddressType> {
         let port = self.node_port.as_ref();
         let has_domain = port.is_some_and(|port| port.domain.is_some());
-        (self.kind == ExposureType::NodePort && !has_domain)
-            .then(|| port.map(|port| port.address_type).unwrap_or_default())
+        if self.kind != ExposureType::NodePort || has_domain {
+            return None;
+        }
+
+        Some(port.map(|port| port.address_type).unwrap_or_default())
     }
 
     /// The same, but only if the operator has to read the address from the Kubernetes node.

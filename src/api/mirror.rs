@@ -136,7 +136,10 @@ impl Pattern {
     }
 
     pub fn matches(&self, name: &str) -> bool {
-        self.prefix().map_or(self.name == name, |start| name.starts_with(start))
+        match self.prefix() {
+            Some(prefix) => name.starts_with(prefix),
+            None => self.name == name,
+        }
     }
 
     /// Whether there can be a name that both match.

@@ -17,6 +17,7 @@ impl<'de> Deserialize<'de> for Quantity {
             Int(i64),
             Text(String),
         }
+
         Ok(match IntOrString::deserialize(deserializer)? {
             IntOrString::Int(number) => Self(number.to_string()),
             IntOrString::Text(text) => Self(text),

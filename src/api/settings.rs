@@ -21,8 +21,8 @@ pub fn schema_up_to(longest: usize) -> Value {
 /// Reads every value as text. It must not fail for any of them: a resource that can't be read gets no status. A setting
 /// without a value is left out, as the API server does.
 pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, String>, D::Error> {
-    let all = BTreeMap::<String, Value>::deserialize(deserializer)?.into_iter();
-    Ok(all
+    let settings = BTreeMap::<String, Value>::deserialize(deserializer)?.into_iter();
+    Ok(settings
         .filter(|(_, value)| !value.is_null())
         .map(|(key, value)| (key, text(value)))
         .collect())

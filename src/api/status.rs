@@ -80,7 +80,11 @@ impl ProductionKafkaStatus {
 
     /// The numbers of ready and of desired brokers in `brokers`, if `nodes` can't be counted for them.
     pub fn broker_counts(&self) -> Option<[u64; 2]> {
-        let (ready, desired) = self.brokers.as_ref().filter(|_| self.omits_nodes())?.split_once('/')?;
+        if !self.omits_nodes() {
+            return None;
+        }
+
+        let (ready, desired) = self.brokers.as_ref()?.split_once('/')?;
         Some([ready.parse().ok()?, desired.parse().ok()?])
     }
 }

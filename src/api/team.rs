@@ -57,13 +57,15 @@ pub trait TeamResource: ResourceExt {
         self.meta()
             .namespace
             .as_deref()
-            .filter(|own| Some(*own) != self.cluster_namespace())
+            .filter(|namespace| Some(*namespace) != self.cluster_namespace())
     }
 
     /// Its name, after the namespace if that is a team's. No other resource of its kind and cluster has it.
     fn full_name(&self) -> String {
-        self.team()
-            .map_or_else(|| self.name_any(), |team| format!("{team}/{}", self.name_any()))
+        match self.team() {
+            Some(team) => format!("{team}/{}", self.name_any()),
+            None => self.name_any(),
+        }
     }
 }
 
