@@ -1,9 +1,9 @@
 //! Stores the last valid spec. While a newer one is rejected, the cluster is kept as the stored one says.
 //!
-//! The spec is stored in a ConfigMap that the resource owns. So it survives a restart of the operator and is deleted with
-//! the resource: a new resource of the same name doesn't inherit what the former one was allowed. It's written once per
-//! accepted generation, before anything is built from it. In the status or an annotation, every read and write of the
-//! resource would carry the whole spec.
+//! The spec is stored in a ConfigMap that the resource owns. So it survives a restart of the operator and is deleted
+//! with the resource: a new resource of the same name doesn't inherit what the former one was allowed. It's written
+//! once per accepted generation, before anything is built from it. In the status or an annotation, every read and write
+//! of the resource would carry the whole spec.
 
 use crate::api::{ProductionKafka, ProductionKafkaSpec};
 use crate::controller::context::Context;
@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// Longest text that is stored. A ConfigMap holds 1 MiB. A longer spec is valid but not stored.
-const LONGEST: usize = 768 * 1024;
+const MAX_STORED_BYTES: usize = 768 * 1024;
 
 #[derive(Serialize, Deserialize)]
 struct StoredSpec {
@@ -39,18 +39,19 @@ pub struct AcceptedSpec {
 
 impl AcceptedSpec {
     pub fn new(cluster: &Cluster, spec: &ProductionKafkaSpec) -> Self {
-        let mut text = StoredSpec {
+        let mut stored = StoredSpec {
             generation: cluster.generation,
             spec: Some(spec.clone()),
         };
-        let mut json = serde_json::to_string(&text).unwrap_or_default();
-        if json.len() > LONGEST {
-            text.spec = None;
-            json = serde_json::to_string(&text).unwrap_or_default();
+        let mut json = serde_json::to_string(&stored).unwrap_or_default();
+        if json.len() > MAX_STORED_BYTES {
+            stored.spec = None;
+            json = serde_json::to_string(&stored).unwrap_or_default();
         }
+
         Self {
-            generation: text.generation,
-            spec: text.spec,
+            generation: stored.generation,
+            spec: stored.spec,
             child: render::accepted_config_map(cluster, &json).into(),
         }
     }
@@ -79,13 +80,16 @@ pub async fn resource(
     current: &ProductionKafka,
     last: Option<&AcceptedSpec>,
 ) -> Result<Option<ProductionKafka>, ReconcileError> {
-    let text = match last {
+    let stored = match last {
         Some(known) => Some((known.generation, known.spec.clone())),
-        None => load(context, current).await?.map(|text| (text.generation, text.spec)),
+        None => load(context, current)
+            .await?
+            .map(|stored| (stored.generation, stored.spec)),
     };
-    let Some((generation, Some(spec))) = text else {
+    let Some((generation, Some(spec))) = stored else {
         return Ok(None);
     };
+
     let mut accepted = current.clone();
     accepted.spec = spec;
     accepted.metadata.generation = Some(generation);
@@ -103,16 +107,19 @@ async fn load(context: &Context, current: &ProductionKafka) -> Result<Option<Sto
     let Some(object) = request::get(context, &key).await? else {
         return Ok(None);
     };
+
+    // A new resource of the same name must not inherit what the former one was allowed.
     let uid = current.uid().unwrap_or_default();
     if object.owner_references().iter().all(|owner| owner.uid != uid) {
         return Ok(None);
     }
+
     let text = object
         .data
         .pointer(&format!("/data/{ACCEPTED}"))
         .and_then(Value::as_str);
     match serde_json::from_str(text.unwrap_or_default()) {
-        Ok(text) => Ok(Some(text)),
+        Ok(stored) => Ok(Some(stored)),
         Err(error) => {
             tracing::warn!(name = %key.name, %error, "can't read the last valid spec");
             Ok(None)

@@ -1,6 +1,6 @@
-//! What the operator remembers of each cluster between reconciliations. All of it can be lost: it's read or computed again
-//! from the API server and Kafka. Certificates and keys are cached so that a deleted Secret is recreated with the same
-//! content.
+//! What the operator remembers of each cluster between reconciliations. All of it can be lost: it's read or computed
+//! again from the API server and Kafka. Certificates and keys are cached so that a deleted Secret is recreated with the
+//! same content.
 
 use super::certificates::CertificateCache;
 use super::effective_spec::SpecCache;

@@ -14,8 +14,8 @@ use kube::api::Api;
 /// Adds or removes the finalizer. Returns whether the operator reconciles the cluster.
 pub async fn reconcile_finalizer(context: &Context, resource: &ProductionKafka) -> Result<bool, ReconcileError> {
     let namespace = resource.namespace().unwrap_or_default();
-    let ends = is_deletion_blocked(resource) && namespace_ends(context, &namespace).await?;
-    match plan_finalizer(resource, ends) {
+    let is_namespace_deleted = is_deletion_blocked(resource) && namespace_ends(context, &namespace).await?;
+    match plan_finalizer(resource, is_namespace_deleted) {
         FinalizerAction::Nothing => return Ok(is_managed(resource)),
         FinalizerAction::Add => {
             finalizers::add(context, resource, FINALIZER).await?;
@@ -23,16 +23,18 @@ pub async fn reconcile_finalizer(context: &Context, resource: &ProductionKafka) 
         }
         FinalizerAction::Remove(_) => {}
     }
+
     let name = resource.name_any();
     let api: Api<ProductionKafka> = Api::namespaced(context.client.clone(), &namespace);
     let live = bounded("get", "ProductionKafka", &namespace, &name, api.get_opt(&name)).await?;
     let Some(live) = live.filter(|live| live.uid() == resource.uid()) else {
         return Ok(false);
     };
-    if let FinalizerAction::Remove(finalizer) = plan_finalizer(&live, ends) {
+
+    if let FinalizerAction::Remove(finalizer) = plan_finalizer(&live, is_namespace_deleted) {
         finalizers::remove(context, &live, finalizer).await?;
     }
-    Ok(is_managed(&live) && !ends)
+    Ok(is_managed(&live) && !is_namespace_deleted)
 }
 
 /// Reads live whether the namespace is being deleted. Nothing may block that.

@@ -1,5 +1,5 @@
-//! Lets the API server check the objects of a new generation in a dry run, before any of them is applied. The rules differ
-//! between versions of Kubernetes, so the operator can't check them all itself.
+//! Lets the API server check the objects of a new generation in a dry run, before any of them is applied. The rules
+//! differ between versions of Kubernetes, so the operator can't check them all itself.
 
 use super::snapshot::objects::watched;
 use super::state;
@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Kinds with fields that come from the resource. The API server doesn't check the content of ConfigMaps, and PVCs are
 /// changed step by step.
-const TRIED: [ObjectKind; 3] = [ObjectKind::Service, ObjectKind::NetworkPolicy, ObjectKind::StatefulSet];
+const CHECKED_KINDS: [ObjectKind; 3] = [ObjectKind::Service, ObjectKind::NetworkPolicy, ObjectKind::StatefulSet];
 
 /// Returns what the API server rejects, by field of the resource. `state` is the cluster's, if it has one already.
 pub async fn findings(
@@ -36,11 +36,13 @@ pub async fn findings(
         withhold_voters: &BTreeSet::new(),
         addresses,
     });
+
     let mut seen = BTreeSet::new();
-    let one_of_each = children
-        .iter()
-        .filter(|child| TRIED.contains(&child.kind) && seen.insert((child.kind, render::template_of(cluster, child))));
+    let one_of_each = children.iter().filter(|child| {
+        CHECKED_KINDS.contains(&child.kind) && seen.insert((child.kind, render::template_of(cluster, child)))
+    });
     let work = one_of_each.map(|child| rejected(context, cluster, child)).collect();
+
     let mut findings = Findings::default();
     for cause in apply::run_concurrently(work).await?.into_iter().flatten() {
         findings.add(cause.path, cause.message);
@@ -53,8 +55,8 @@ struct Cause {
     message: String,
 }
 
-/// Why the API server finds the object invalid. Other errors don't concern the resource: they're reported when the object
-/// is applied.
+/// Why the API server finds the object invalid. Other errors don't concern the resource: they're reported when the
+/// object is applied.
 async fn rejected(context: &Context, cluster: &Cluster, child: &DesiredObject) -> Result<Vec<Cause>, ReconcileError> {
     let error = match apply::try_out(context, &cluster.names.namespace, child).await {
         Ok(()) => return Ok(Vec::new()),
@@ -70,14 +72,15 @@ async fn rejected(context: &Context, cluster: &Cluster, child: &DesiredObject) -
     if status.code != 422 {
         return Ok(Vec::new());
     }
+
     let causes = status.details.iter().flat_map(|details| &details.causes);
     let to_cause = |cause: &StatusCause| Cause {
         path: render::origin(cluster, child, &cause.field),
         message: format!("Kubernetes rejects it: {}", cause.message),
     };
-    let mut all: Vec<Cause> = causes.map(to_cause).collect();
-    if all.is_empty() {
-        all.push(Cause {
+    let mut found: Vec<Cause> = causes.map(to_cause).collect();
+    if found.is_empty() {
+        found.push(Cause {
             path: render::origin(cluster, child, ""),
             message: format!(
                 "Kubernetes rejects {} {}: {}",
@@ -87,5 +90,5 @@ async fn rejected(context: &Context, cluster: &Cluster, child: &DesiredObject) -
             ),
         });
     }
-    Ok(all)
+    Ok(found)
 }

@@ -33,7 +33,8 @@ pub struct SpecCache {
     pub accepted: Option<AcceptedSpec>,
     /// The current generation, if it was rejected.
     pub refused: Option<RejectedSpec>,
-    /// Whether each volume is encrypted at rest, according to its StorageClass. `None`: the StorageClasses can't be read.
+    /// Whether each volume is encrypted at rest, according to its StorageClass. `None`: the StorageClasses can't be
+    /// read.
     pub at_rest: Option<Vec<VolumeEncryption>>,
 }
 
@@ -63,12 +64,14 @@ impl SpecReview<'_> {
         if let Some(known) = known {
             return Ok(known.instead.clone());
         }
+
         let since = cache.refused.as_ref().filter(|known| known.generation == generation);
         let since = since.map_or(now, |known| known.since);
+
         let findings = match Box::pin(self.validated(cache, state_cache)).await? {
             Ok((cluster, facts)) => {
                 let zones = zones_of(self.resource, &facts);
-                let findings = self.tried(&cluster, &zones, &facts, cache).await?;
+                let findings = self.check_with_api_server(&cluster, &zones, &facts, cache).await?;
                 if findings.0.is_empty() {
                     cache.refused = None;
                     cache.at_rest = encryption_at_rest::of_cluster(&cluster, &facts);
@@ -81,6 +84,7 @@ impl SpecReview<'_> {
             }
             Err(findings) => findings,
         };
+
         let instead = Box::pin(self.last_accepted(cache, state_cache)).await?;
         cache.refused = Some(RejectedSpec {
             generation,
@@ -103,6 +107,7 @@ impl SpecReview<'_> {
             findings.add("spec", message);
             return Ok(Err(findings));
         }
+
         let facts = Box::pin(self.observed(cache, state_cache)).await?;
         Ok(validate(self.resource, &facts).map(|cluster| (cluster, facts)))
     }
@@ -112,7 +117,7 @@ impl SpecReview<'_> {
     }
 
     /// Lets the API server check the objects of a generation that hasn't been accepted yet.
-    async fn tried(
+    async fn check_with_api_server(
         &self,
         cluster: &Cluster,
         zones: &Zones,
@@ -133,15 +138,23 @@ impl SpecReview<'_> {
         cache: &mut SpecCache,
         state_cache: &mut StateCache,
     ) -> Result<ValidationFacts, ReconcileError> {
-        let (context, resource) = (self.context, self.resource);
-        if let Some((_, mut facts)) = cache.facts.take().filter(|(of, _)| *of == self.generation()) {
+        let context = self.context;
+        let resource = self.resource;
+
+        let cached = cache.facts.take();
+        if let Some((_, mut facts)) = cached.filter(|(generation, _)| *generation == self.generation()) {
             if let Err(error) =
                 zones::follow(context, resource, &mut facts, state_cache.state(), &mut cache.placed).await
             {
-                tracing::warn!(cluster = %self.key.name, error = %error.chain(), "can't look up the zones of pods that aren't scheduled");
+                tracing::warn!(
+                    cluster = %self.key.name,
+                    error = %error.chain(),
+                    "can't look up the zones of pods that aren't scheduled"
+                );
             }
             return Ok(facts);
         }
+
         let facts = self.gather(resource, cache, state_cache).await?;
         if let Some(note) = validate::empty_zones(&resource.spec, &facts) {
             publish_event(context, resource, EventType::Warning, "ZoneWithoutNodes", &note).await;
@@ -177,9 +190,11 @@ impl SpecReview<'_> {
         else {
             return Ok(None);
         };
+
         let facts = self.gather(&accepted, cache, state_cache).await?;
         let zones = zones_of(&accepted, &facts);
         let (lenient, former_facts) = as_accepted(&accepted, facts.clone());
+
         match validate(&lenient, &former_facts) {
             Ok(cluster) => {
                 cache.at_rest = encryption_at_rest::of_cluster(&cluster, &facts);
@@ -188,8 +203,11 @@ impl SpecReview<'_> {
                 Ok(Some(EffectiveSpec { cluster, zones }))
             }
             Err(findings) => {
-                tracing::warn!(cluster = %self.key.name, findings = %findings.summary(500), "the last valid spec is no longer \
-                 valid");
+                tracing::warn!(
+                    cluster = %self.key.name,
+                    findings = %findings.summary(500),
+                    "the last valid spec is no longer valid"
+                );
                 Ok(None)
             }
         }

@@ -25,10 +25,13 @@ pub async fn permit_format(
 
 /// Returns the cluster state to save, and the controllers that don't get the list of initial voters.
 pub async fn observe(context: &Context, input: &ClusterInput) -> Result<(ClusterState, BTreeSet<i32>), ReconcileError> {
-    let (cluster, state, pods) = (&input.cluster, &input.state, &input.snapshot.pods);
+    let cluster = &input.cluster;
+    let state = &input.state;
+    let pods = &input.snapshot.pods;
     if state.bootstrapped || pods.is_empty() {
         return Ok((state.clone(), BTreeSet::new()));
     }
+
     let key = names::cluster_key(&cluster.names);
     let claims = volume_claims::claims(context, &key).await?;
     Ok(permitted(cluster, state, pods, &claims))

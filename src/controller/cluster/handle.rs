@@ -1,5 +1,5 @@
-//! What the reconciliation of users and topics and the fencing poll know of a cluster, taken from the cluster's own last
-//! reconciliation.
+//! What the reconciliation of users and topics and the fencing poll know of a cluster, taken from the cluster's own
+//! last reconciliation.
 
 use super::cache::ClusterCache;
 use crate::kafka::admin::KafkaAdmin;
@@ -36,8 +36,10 @@ impl ClusterHandle {
         let kafka = cache.observed.kafka.clone()?;
         let features = kafka.features.as_ref();
         let level = features.and_then(|features| features.finalized.get(METADATA).copied());
-        let (cluster, certs) = (cache.cluster.clone()?, cache.certificates.known.clone()?);
+        let cluster = cache.cluster.clone()?;
+        let certs = cache.certificates.known.clone()?;
         let state = cache.state.state()?.clone();
+
         Some(Self {
             key: key.clone(),
             admin: Arc::clone(&cache.observed.client.as_ref()?.admin),
@@ -89,12 +91,14 @@ fn mark(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates, ad
         addresses.authorities.get(&listener.name).hash(&mut hasher);
     }
     render::client_addresses(cluster, &state.observed.listeners, addresses).hash(&mut hasher);
+
     certs.cluster_ca.public().hash(&mut hasher);
     certs
         .clients_ca
         .signer()
         .map(CertificateAuthority::cert_pem)
         .hash(&mut hasher);
+
     // What teams may grant. A change has all users checked again.
     format!("{:?} {:?}", cluster.teams, cluster.default_user_quotas).hash(&mut hasher);
     let security = &cluster.security;
@@ -103,5 +107,6 @@ fn mark(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates, ad
         security.key_algorithm, security.leaf_lifetime, security.renew_before, cluster.profile
     )
     .hash(&mut hasher);
+
     hasher.finish()
 }

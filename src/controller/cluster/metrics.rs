@@ -31,28 +31,31 @@ fn labels(resource: &ProductionKafka) -> ClusterLabels {
 }
 
 fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> ClusterReport {
-    let replication = |of: fn(&ReplicationStatus) -> i32| whole(of(wanted.replication.as_ref()?));
-    let quorum = |of: fn(&QuorumStatus) -> i32| whole(of(wanted.quorum.as_ref()?));
+    let is_hibernated = cache
+        .cluster
+        .as_ref()
+        .is_some_and(|cluster| cluster.maintenance.hibernated);
+    if is_hibernated {
+        return hibernated(resource, wanted, cache);
+    }
+
+    let replication = |field: fn(&ReplicationStatus) -> i32| unsigned(field(wanted.replication.as_ref()?));
+    let quorum = |field: fn(&QuorumStatus) -> i32| unsigned(field(wanted.quorum.as_ref()?));
     let nodes = |has_role: fn(&NodeStatus) -> bool, only: fn(&NodeStatus) -> bool| {
         let of_role = wanted.nodes.iter().filter(|node| has_role(node));
         u64::try_from(of_role.filter(|node| only(node)).count()).ok()
     };
-    if cache
-        .cluster
-        .as_ref()
-        .is_some_and(|cluster| cluster.maintenance.hibernated)
-    {
-        return hibernated(resource, wanted, cache);
-    }
-    let runs = |node: &NodeStatus| node.phase == NodePhase::Running;
+    let is_running = |node: &NodeStatus| node.phase == NodePhase::Running;
+
     let snapshot = cache.observed.kafka.as_deref();
     let lag = snapshot.and_then(|snapshot| snapshot.quorum.as_ref()?.max_lag());
     let usage = cache.observed.disk_usage.usage().map(AsRef::as_ref);
-    let rolls = wanted
+    let unsettled = wanted
         .rollout
         .as_ref()
         .filter(|rollout| rollout.phase != RolloutPhase::Settled);
-    let since = rolls.and_then(|rollout| rollout.since.as_ref()?.parse::<jiff::Timestamp>().ok());
+    let since = unsettled.and_then(|rollout| rollout.since.as_ref()?.parse::<jiff::Timestamp>().ok());
+
     ClusterReport {
         hibernated: false,
         cause: wanted.cause.clone(),
@@ -63,37 +66,37 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
         certificates_valid: known(wanted, ConditionType::CertificatesValid),
         capacity_sufficient: known(wanted, ConditionType::CapacitySufficient),
-        partitions: replication(|all| all.partitions),
-        under_replicated_partitions: replication(|all| all.under_replicated),
-        offline_partitions: replication(|all| all.offline),
-        under_min_isr_partitions: replication(|all| all.under_min_isr),
+        partitions: replication(|status| status.partitions),
+        under_replicated_partitions: replication(|status| status.under_replicated),
+        offline_partitions: replication(|status| status.offline),
+        under_min_isr_partitions: replication(|status| status.under_min_isr),
         brokers_ready: wanted
             .broker_counts()
             .map(|[ready, _]| ready)
-            .or_else(|| nodes(NodeStatus::is_broker, runs)),
+            .or_else(|| nodes(NodeStatus::is_broker, is_running)),
         brokers_desired: wanted
             .broker_counts()
             .map(|[_, desired]| desired)
             .or_else(|| nodes(NodeStatus::is_broker, |_| true)),
-        controllers_ready: nodes(NodeStatus::is_controller, runs),
+        controllers_ready: nodes(NodeStatus::is_controller, is_running),
         controllers_desired: nodes(NodeStatus::is_controller, |_| true),
         quorum_leader: quorum(|quorum| quorum.leader_id.unwrap_or(-1)),
         quorum_voters: quorum(|quorum| {
             i32::try_from(quorum.voters.len())
                 .ok()
-                .filter(|all| *all > 0)
+                .filter(|voters| *voters > 0)
                 .unwrap_or(-1)
         }),
         quorum_tolerates: quorum(|quorum| quorum.tolerates),
         quorum_epoch: quorum(|quorum| quorum.leader_epoch),
         quorum_max_lag: lag.and_then(|lag| u64::try_from(lag).ok()),
-        certificate_expiry: cache.observed.certificates_until.and_then(second),
-        observed: snapshot.map(|snapshot| snapshot.at).and_then(second),
-        disk_used_percent: usage.and_then(Usage::fullest).map(Volume::percent).and_then(whole),
-        days_until_full: cache.observed.disk_usage.days.and_then(whole),
+        certificate_expiry: cache.observed.certificates_until.and_then(unix_seconds),
+        observed: snapshot.map(|snapshot| snapshot.at).and_then(unix_seconds),
+        disk_used_percent: usage.and_then(Usage::fullest).map(Volume::percent).and_then(unsigned),
+        days_until_full: cache.observed.disk_usage.days.and_then(unsigned),
         data_bytes: usage.map(|usage| usage.data.0),
-        rollout_waiting: Some(rolls.map_or(0, |rollout| whole(rollout.waiting).unwrap_or_default())),
-        rollout_since: since.and_then(second),
+        rollout_waiting: Some(unsettled.map_or(0, |rollout| unsigned(rollout.waiting).unwrap_or_default())),
+        rollout_since: since.and_then(unix_seconds),
         thresholds: thresholds(resource, cache),
     }
 }
@@ -108,7 +111,7 @@ fn hibernated(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache:
         deletion_held: conditions::is_true(&wanted.conditions, ConditionType::DeletionHeld),
         leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
         certificates_valid: known(wanted, ConditionType::CertificatesValid),
-        certificate_expiry: cache.observed.certificates_until.and_then(second),
+        certificate_expiry: cache.observed.certificates_until.and_then(unix_seconds),
         thresholds: thresholds(resource, cache),
         ..ClusterReport::default()
     }
@@ -118,13 +121,13 @@ fn thresholds(resource: &ProductionKafka, cache: &ClusterCache) -> Thresholds {
     let stated = &resource.spec.monitoring.thresholds;
     let records = |value: i64| u64::try_from(value).ok();
     Thresholds {
-        disk_warning_percent: whole(stated.disk_warning_percent),
-        disk_critical_percent: whole(stated.disk_critical_percent),
+        disk_warning_percent: unsigned(stated.disk_warning_percent),
+        disk_critical_percent: unsigned(stated.disk_critical_percent),
         consumer_lag_warning: records(stated.consumer_lag_warning),
         consumer_lag_critical: records(stated.consumer_lag_critical),
-        network_percent: whole(stated.network_percent),
+        network_percent: unsigned(stated.network_percent),
         network_limit: cache.cluster.as_ref().and_then(|cluster| cluster.broker_limits.network),
-        request_p99_milliseconds: whole(stated.request_p99_milliseconds),
+        request_p99_milliseconds: unsigned(stated.request_p99_milliseconds),
         max_connections: cache.cluster.as_ref().map(|cluster| Supply::of(cluster).connections),
     }
 }
@@ -139,10 +142,10 @@ fn known(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<bool> {
     }
 }
 
-fn whole(value: i32) -> Option<u64> {
+fn unsigned(value: i32) -> Option<u64> {
     u64::try_from(value).ok()
 }
 
-fn second(at: jiff::Timestamp) -> Option<u64> {
+fn unix_seconds(at: jiff::Timestamp) -> Option<u64> {
     u64::try_from(at.as_second()).ok()
 }

@@ -43,8 +43,10 @@ pub async fn begin(
 
 /// Adds what the watch caches and the Secrets say. Sends no request.
 pub fn cached(context: &Context, input: &mut ClusterInput, certs: Option<&ClusterCertificates>) {
-    let (names, snapshot) = (&input.cluster.names, &mut input.snapshot);
+    let names = &input.cluster.names;
+    let snapshot = &mut input.snapshot;
     let key = cluster_key(names);
+
     for (object, meta) in context.objects.children_of(&key) {
         if object.kind == ObjectKind::PersistentVolumeClaim {
             let is_delete = |(name, value): &(String, String)| name == labels::RECLAIM && value == "Delete";
@@ -56,14 +58,17 @@ pub fn cached(context: &Context, input: &mut ClusterInput, certs: Option<&Cluste
     }
     snapshot.volumes.may_delete = context.settings.may_delete_volumes;
     snapshot.volumes.deleted = context.objects.leaving_claims(&key);
+
     for listener in &input.cluster.listeners {
         let service = names.bootstrap_service(&listener.name);
         if context.stores.ready_endpoints(&names.namespace, &service) == Some(0) {
             snapshot.unreachable_listeners.push(listener.name.clone());
         }
     }
+
     let invalid = unreadable_request(&input.resource).or_else(|| RotationRequests::unreadable(&input.resource));
     snapshot.invalid_requests = invalid.or(snapshot.invalid_requests.take());
+
     let Some(certs) = certs else { return };
     snapshot.certificates = CertificateSnapshot {
         nodes: certs.running.clone(),
@@ -87,11 +92,13 @@ pub async fn kafka(context: &Context, input: &mut ClusterInput, certs: &ClusterC
         last.client = None;
     }
     input.snapshot.kafka_before = std::mem::replace(&mut last.kafka, input.snapshot.kafka.clone());
+
     let log_ends = std::mem::take(&mut last.log_ends);
     if input.kafka().is_some_and(|kafka| kafka.leaderless) {
         last.log_ends = controller_log_ends::observe(context, input, log_ends).await;
     }
     input.snapshot.log_ends.clone_from(&last.log_ends.found);
+
     cache.certificates.served = served::observe(context, input, certs, &cache.certificates.served).await;
     input.snapshot.certificates.served = cache.certificates.served.clone();
 }
@@ -101,18 +108,22 @@ pub async fn pods(context: &Context, input: &mut ClusterInput, last: &mut Observ
     last.delays = log_recovery::observe(context, input, &last.delays).await;
     last.resizes.observe(context, &input.cluster.names).await;
     last.restart_requests.observe(context, &input.cluster.names).await;
+
     input.snapshot.delays = last.delays.clone();
     input.snapshot.volumes.resizes = last.resizes.waiting.clone();
     input.snapshot.restart_requests = last.restart_requests.times.clone();
     input.now = context.now();
 }
 
-/// Adds disk usage, losses, consumer lag and the load of brokers, which are only reported. Returns the high watermarks if
-/// they were read just now.
+/// Adds disk usage, losses, consumer lag and the load of brokers, which are only reported. Returns the high watermarks
+/// if they were read just now.
 pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Observations) -> Option<LogEnds> {
-    let (admin, capacity) = (last.admin(), input.status().and_then(|status| status.capacity.as_ref()));
-    last.disk_usage.resume(capacity.and_then(|one| one.days_until_full));
+    let admin = last.admin();
+    let capacity = input.status().and_then(|status| status.capacity.as_ref());
+    last.disk_usage
+        .resume(capacity.and_then(|capacity| capacity.days_until_full));
     last.disk_usage.observe(context, admin.as_deref(), input.kafka()).await;
+
     if input.partitions().is_none() {
         last.consumer_lag = ConsumerLag::default();
         metrics::lags(context, &input.resource, &last.consumer_lag);
@@ -125,6 +136,7 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
 
     let ends = last.high_watermarks.observe(admin.as_deref(), input).await;
     input.snapshot.data_loss.clone_from(&last.high_watermarks.loss);
+
     last.broker_load.follow_pods(input);
     input.snapshot.broker_load.clone_from(&last.broker_load.brokers);
     last.certificates_until = input.snapshot.certificates.first_expiry;

@@ -21,12 +21,14 @@ pub async fn apply(context: &Context, input: &ClusterInput, sets: &[&HashedObjec
         let node = nodes.iter().find(|node| node.names.stateful_set == desired.name);
         let update = node.map_or(TemplateUpdate::AtOnce, |node| update_of(input, node));
         let key = desired.key(&input.cluster.names.namespace);
+
         // No watch event reports that a pod can't be created, so the StatefulSet is read each time.
-        let waits = (!matches!(update, TemplateUpdate::Missing { .. })).then(|| mark(desired, &update));
-        let mut settled = waits.into_iter().chain([desired.hash]);
-        let is_settled = settled.any(|mark| apply::is_settled(context, &key, mark));
+        let is_missing = matches!(update, TemplateUpdate::Missing { .. });
+        let is_waiting = !is_missing && apply::is_settled(context, &key, mark(desired, &update));
+        let is_settled = is_waiting || apply::is_settled(context, &key, desired.hash);
         (!is_settled).then(|| apply_template(context, key, desired, update))
     });
+
     apply::run_concurrently(work.collect()).await?;
     Ok(())
 }
@@ -46,11 +48,13 @@ async fn apply_template(
 ) -> Result<(), ReconcileError> {
     let live = request::get(context, &key).await?;
     let object = desired.object()?;
+
     let kept = live.as_ref().filter(|live| update.keeps(live, &object));
     let (child, mark) = match kept {
         Some(live) => (with_template_of(live, &object), mark(desired, &update)),
         None => (object, desired.hash),
     };
+
     let comparison = apply::compared(&key, live, &child)?;
     apply::settle(context, key, comparison, mark).await?;
     Ok(())
@@ -82,28 +86,33 @@ impl NodeRestart<'_> {
             Some(set) => Change::of(self.context, self.namespace, set).await?,
             None => None,
         };
-        let how = if self.evict {
+        let method = if self.evict {
             RemovalMethod::Evict
         } else {
             RemovalMethod::Delete
         };
+
         let order = change
             .as_ref()
             .and_then(|change| restart_order(&change.live, &change.object, self.is_repair));
         match order.zip(change) {
-            None => Ok(self.remove(how).await?.refusal()),
-            Some((RestartOrder::TemplateFirst, change)) => self.template_first(&change, how).await,
+            None => Ok(self.remove(method).await?.refusal()),
+            Some((RestartOrder::TemplateFirst, change)) => self.template_first(&change, method).await,
             Some((RestartOrder::PodFirst, change)) => {
-                let removal = self.remove(how).await?;
+                let removal = self.remove(method).await?;
                 if matches!(removal, Removal::Done) {
-                    change.make().await?;
+                    change.apply().await?;
                 }
                 Ok(removal.refusal())
             }
         }
     }
 
-    async fn template_first(&self, change: &Change<'_>, how: RemovalMethod) -> Result<Option<String>, ReconcileError> {
+    async fn template_first(
+        &self,
+        change: &Change<'_>,
+        method: RemovalMethod,
+    ) -> Result<Option<String>, ReconcileError> {
         if self.evict {
             // A webhook may not support dry runs. In that case only the eviction itself shows the answer.
             match self.remove(RemovalMethod::DryRun).await {
@@ -112,21 +121,22 @@ impl NodeRestart<'_> {
                 Err(error) => return Err(error),
             }
         }
-        change.make().await?;
-        let refusal = self.remove(how).await?.refusal();
+
+        change.apply().await?;
+        let refusal = self.remove(method).await?.refusal();
         if refusal.is_some() {
-            change.take_back().await?;
+            change.revert().await?;
         }
         Ok(refusal)
     }
 
-    async fn remove(&self, how: RemovalMethod) -> Result<Removal, ReconcileError> {
+    async fn remove(&self, method: RemovalMethod) -> Result<Removal, ReconcileError> {
         let pod = eviction::PodReference {
             namespace: self.namespace,
             name: self.pod,
             uid: self.uid,
         };
-        eviction::evict_or_delete(self.context, pod, how, self.grace_seconds).await
+        eviction::evict_or_delete(self.context, pod, method, self.grace_seconds).await
     }
 }
 
@@ -158,12 +168,12 @@ impl<'a> Change<'a> {
         }))
     }
 
-    async fn make(&self) -> Result<(), ReconcileError> {
+    async fn apply(&self) -> Result<(), ReconcileError> {
         self.write(&self.object, self.desired.hash).await
     }
 
     /// Restores the template that the pod runs, because the pod isn't restarted after all.
-    async fn take_back(&self) -> Result<(), ReconcileError> {
+    async fn revert(&self) -> Result<(), ReconcileError> {
         let runs = revision(&self.live.data).unwrap_or_default().to_owned();
         let child = with_template_of(&self.live, &self.object);
         self.write(&child, mark(self.desired, &TemplateUpdate::InTurn { runs }))

@@ -3,29 +3,33 @@
 use crate::error::ReconcileError;
 use crate::planner::cluster::cause::{Cause, Notice};
 
-/// The reconciliation ends after this many calls to the API server have timed out. Each takes 10 s, and a reconciliation
-/// has 2 minutes.
-const SILENT: usize = 3;
+/// The reconciliation ends after this many calls to the API server have timed out. Each takes 10 s, and a
+/// reconciliation has 2 minutes.
+const MAX_TIMEOUTS: usize = 3;
 
 /// Collects errors. The first one is reported.
 #[derive(Debug, Default)]
 pub struct Problems {
     first: Option<ReconcileError>,
-    silent: usize,
+    timeouts: usize,
 }
 
 impl Problems {
-    /// Returns the result, or `otherwise` after an error that only concerns one step. Returns `Err` if the reconciliation
-    /// has to end.
+    /// Returns the result, or `otherwise` after an error that only concerns one step. Returns `Err` if the
+    /// reconciliation has to end.
     pub fn or<T>(&mut self, result: Result<T, ReconcileError>, otherwise: T) -> Result<T, ReconcileError> {
         let error = match result {
             Ok(value) => return Ok(value),
             Err(error) => error,
         };
-        self.silent += usize::from(matches!(error, ReconcileError::Timeout { .. }));
-        if error.ends_reconciliation() || self.silent >= SILENT {
+
+        if matches!(error, ReconcileError::Timeout { .. }) {
+            self.timeouts += 1;
+        }
+        if error.ends_reconciliation() || self.timeouts >= MAX_TIMEOUTS {
             return Err(self.first.take().unwrap_or(error));
         }
+
         self.first.get_or_insert(error);
         Ok(otherwise)
     }
@@ -67,7 +71,7 @@ mod tests {
         }
     }
 
-    fn silent() -> ReconcileError {
+    fn timeout() -> ReconcileError {
         ReconcileError::Timeout {
             verb: "get",
             kind: "Service",
@@ -81,6 +85,7 @@ mod tests {
         let mut problems = Problems::default();
         assert_eq!(problems.or(Ok(1), 0).unwrap(), 1);
         assert!(problems.first().is_none());
+
         assert_eq!(problems.or(Err(rejected("a")), 0).unwrap(), 0);
         assert_eq!(problems.or(Err(rejected("b")), 0).unwrap(), 0);
         assert!(problems.first().unwrap().to_string().contains("kafka/a"));
@@ -89,9 +94,10 @@ mod tests {
     #[test]
     fn the_reconciliation_ends_after_lost_leadership_or_repeated_timeouts() {
         assert!(Problems::default().or(Err(ReconcileError::NotLeading), 0).is_err());
+
         let mut problems = Problems::default();
-        assert!(problems.or(Err(silent()), 0).is_ok());
-        assert!(problems.or(Err(silent()), 0).is_ok());
-        assert!(problems.or(Err(silent()), 0).is_err());
+        assert!(problems.or(Err(timeout()), 0).is_ok());
+        assert!(problems.or(Err(timeout()), 0).is_ok());
+        assert!(problems.or(Err(timeout()), 0).is_err());
     }
 }

@@ -23,12 +23,14 @@ pub async fn run(context: &Context, cluster: &Cluster, desired: &[&HashedObject]
             .collect(),
     };
     let plan = ask_planner(context, cluster, |live| plan_pruning(&input, live)).await?;
+
     let key_of = |object: &WatchedObject| ObjectKey::new(object.kind, &key.namespace, &object.name);
     for claim in plan.annotate {
         if let Err(error) = apply::annotate(context, &key_of(claim), &claim.uid, &labels::kept_by_argo_cd()).await {
             tracing::warn!(claim = %claim.name, error = %error.chain(), "can't annotate a PersistentVolumeClaim");
         }
     }
+
     for object in plan.delete {
         tracing::info!(kind = object.kind.as_str(), name = %object.name, "deleting an object that is no longer needed");
         apply::delete(context, &key_of(object), &object.uid).await?;

@@ -1,5 +1,5 @@
-//! One reconciliation of a `ProductionKafka`: validate, render, apply, then the steps with Kafka. It never sleeps. If it has
-//! to wait, it writes why to the status and returns when to run again.
+//! One reconciliation of a `ProductionKafka`: validate, render, apply, then the steps with Kafka. It never sleeps. If
+//! it has to wait, it writes why to the status and returns when to run again.
 
 use super::accepted_spec::AcceptedSpec;
 use super::cache::ClusterCache;
@@ -37,10 +37,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Interval between checks of a rejected resource. A missing Secret or storage class may have been created.
-const STALLED: Duration = Duration::from_secs(30);
+const REJECTED_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Interval between checks while the finalizer blocks a deletion or can't be updated.
-const FINALIZER_CHECK: Duration = Duration::from_secs(5);
+const FINALIZER_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Runs one reconciliation and writes the status.
 pub async fn reconcile(
@@ -65,30 +65,34 @@ pub async fn reconcile(
             ..ClusterCache::default()
         };
     }
+
     let corrected = validate::without_invalid_requests(resource);
     cache.status.invalid_requests = corrected.as_ref().map(|(_, problems)| problems.clone());
     let resource = corrected.as_ref().map_or(resource, |(corrected, _)| corrected);
+
     if !ensure_protection(context, resource, cache).await? {
         return Ok(Requeue {
             outcome: Outcome::Completed,
             again: IDLE_INTERVAL,
         });
     }
+
     cache.observed.deleted_pvcs = context.objects.leaving_claims(&key);
     let result = Box::pin(reconcile_objects(context, resource, users, &key, cache)).await;
     let has_keys_left = std::mem::take(&mut cache.certificates.is_unfinished);
-    let result = result.map(|ended| Requeue {
+    let result = result.map(|requeue| Requeue {
         again: if has_keys_left {
             Duration::ZERO
         } else {
-            again(ended.again, resource, cache)
+            interval_with_finalizer(requeue.again, resource, cache)
         },
-        ..ended
+        ..requeue
     });
+
     if let Err(error) = &result
-        && let Err(second) = write_last_status(context, resource, cache, Some(notice_of(error))).await
+        && let Err(write_error) = write_last_status(context, resource, cache, Some(notice_of(error))).await
     {
-        tracing::warn!(error = %second.chain(), "can't write the status");
+        tracing::warn!(error = %write_error.chain(), "can't write the status");
     }
     result
 }
@@ -100,9 +104,9 @@ async fn ensure_protection(
     cache: &mut ClusterCache,
 ) -> Result<bool, ReconcileError> {
     match deletion_protection::reconcile_finalizer(context, resource).await {
-        Ok(served) => {
+        Ok(is_still_managed) => {
             cache.status.finalizer_failed = false;
-            Ok(served)
+            Ok(is_still_managed)
         }
         Err(ReconcileError::NotLeading) => Err(ReconcileError::NotLeading),
         Err(problem) if is_managed(resource) => {
@@ -115,11 +119,11 @@ async fn ensure_protection(
 }
 
 /// No event reports that the finalizer can be updated now, or that the namespace is being deleted, so check sooner.
-fn again(calm: Duration, resource: &ProductionKafka, cache: &ClusterCache) -> Duration {
+fn interval_with_finalizer(interval: Duration, resource: &ProductionKafka, cache: &ClusterCache) -> Duration {
     if cache.status.finalizer_failed || is_deletion_blocked(resource) {
-        calm.min(FINALIZER_CHECK)
+        interval.min(FINALIZER_CHECK_INTERVAL)
     } else {
-        calm
+        interval
     }
 }
 
@@ -136,9 +140,10 @@ async fn reconcile_objects(
         write_last_status(context, resource, cache, None).await?;
         return Ok(Requeue {
             outcome: Outcome::Rejected,
-            again: STALLED,
+            again: REJECTED_INTERVAL,
         });
     };
+
     let mut problems = Problems::default();
     let state = next_state(context, &cluster, &zones, cache, &mut problems).await?;
     let watched = watched(context, key);
@@ -149,6 +154,7 @@ async fn reconcile_objects(
     let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
     let addresses = problems.or_before(addresses, before)?;
     cache.listeners.addresses.clone_from(&addresses);
+
     let known = &mut cache.certificates;
     let certs = certificates::ensure(context, view, &addresses, RotationRequests::of(resource), known).await;
     if let Ok(certs) = &certs {
@@ -158,16 +164,22 @@ async fn reconcile_objects(
     if certs.missing > 0 {
         return create_certificates(context, resource, certs.missing, cache).await;
     }
+
     let withheld = format_permissions::permit_format(context, &mut input, &mut cache.state).await?;
-    (input.snapshot.addresses, input.snapshot.users, input.now) = (addresses, users.clone(), context.now());
+    input.snapshot.addresses = addresses;
+    input.snapshot.users = users.clone();
+    input.now = context.now();
+
     let rendered = RenderedCluster::of(
         &render_input(&input, &context.settings, &certs.running.serials, &withheld),
         cache.rendered.take(),
     );
+
     cache.rendered = Some(Arc::clone(&rendered));
     apply_objects(context, &mut input, &rendered, cache, &mut problems).await?;
     cache.cluster = Some(Arc::clone(&input.cluster));
     input.report = std::mem::take(&mut cache.report);
+
     let mut executor = Executor {
         context,
         input,
@@ -197,8 +209,8 @@ async fn next_state(
     problems.or_before(state, stored)
 }
 
-/// Ends the reconciliation. The next ones create the missing certificates. That may take minutes, so the objects through
-/// which clients reach the running nodes are repaired meanwhile.
+/// Ends the reconciliation. The next ones create the missing certificates. That may take minutes, so the objects
+/// through which clients reach the running nodes are repaired meanwhile.
 async fn create_certificates(
     context: &Context,
     resource: &ProductionKafka,
@@ -209,8 +221,12 @@ async fn create_certificates(
     let network = last.filter(|object| matches!(object.kind, ObjectKind::Service | ObjectKind::NetworkPolicy));
     let network: Vec<HashedObject> = network.cloned().collect();
     if let Err(error) = apply::all(context, &resource.namespace().unwrap_or_default(), &network).await {
-        tracing::warn!(error = %error.chain(), "can't repair a Service or NetworkPolicy; continuing with the certificates");
+        tracing::warn!(
+            error = %error.chain(),
+            "can't repair a Service or NetworkPolicy; continuing with the certificates"
+        );
     }
+
     let message = format!("{missing} certificates are missing; the operator is creating them");
     write_last_status(
         context,
@@ -261,12 +277,13 @@ async fn write_last_status(
         Some(notice) => notices.push(notice),
         None => summary::forget_kafka(&mut status),
     }
+
     let status = summary::summarize(status, &resource, notices, context.now());
     status_writer::write(context, &resource, cache, status).await
 }
 
-/// Applies all objects, the StatefulSets last, and adds the result to the planner's input. If that succeeds, deletes the objects
-/// that are no longer needed.
+/// Applies all objects, the StatefulSets last, and adds the result to the planner's input. If that succeeds, deletes
+/// the objects that are no longer needed.
 async fn apply_objects(
     context: &Context,
     input: &mut ClusterInput,
@@ -276,13 +293,16 @@ async fn apply_objects(
 ) -> Result<(), ReconcileError> {
     let key = names::cluster_key(&input.cluster.names);
     input.revisions.clone_from(&rendered.revisions);
-    let set = |name: &str| ObjectKey::new(ObjectKind::StatefulSet, &key.namespace, name);
-    let postponed = postponed(input, |name| context.objects.has_child(&set(name)));
+
+    let key_of = |name: &str| ObjectKey::new(ObjectKind::StatefulSet, &key.namespace, name);
+    let postponed = postponed(input, |name| context.objects.has_child(&key_of(name)));
     let before = rendered.before_without(&input.snapshot.volumes.lost);
     problems.or(apply::all(context, &key.namespace, &before).await, ())?;
+
     let sets = rendered.mountable(|desired| apply::is_written(context, &key.namespace, desired));
     let sets: Vec<&HashedObject> = sets.filter(|desired| !postponed.contains_key(&desired.name)).collect();
     problems.or(super::pod_templates::apply(context, input, &sets).await, ())?;
+
     if problems.first().is_none() {
         let accepted = cache.spec.accepted.as_ref().map(AcceptedSpec::child);
         // Only the names of the budgets matter here. Their content is decided once Kafka was observed.
@@ -290,8 +310,10 @@ async fn apply_objects(
         let kept: Vec<&HashedObject> = rendered.children().chain(&budgets).chain(accepted).collect();
         problems.or(prune::run(context, &input.cluster, &kept).await, ())?;
     }
+
     let snapshot = &mut input.snapshot;
-    (snapshot.postponed, snapshot.apply_failed) = (postponed, problems.first().is_some());
+    snapshot.postponed = postponed;
+    snapshot.apply_failed = problems.first().is_some();
     snapshot.failed_controls.clone_from(&rendered.failed_controls);
     snapshot.volumes.encryption.clone_from(&cache.spec.at_rest);
     snapshot.invalid_requests.clone_from(&cache.status.invalid_requests);

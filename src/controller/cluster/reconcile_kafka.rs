@@ -26,11 +26,15 @@ pub async fn reconcile(
     certs: &ClusterCertificates,
     mut problems: Problems,
 ) -> Result<Requeue, ReconcileError> {
-    let (context, input, cache) = (executor.context, &mut executor.input, &mut *executor.cache);
+    let context = executor.context;
+    let input = &mut executor.input;
+    let cache = &mut *executor.cache;
+
     observe::cached(context, input, Some(certs));
     if input.snapshot.hibernation.is_resting() {
         // Users and topics wait without these two.
-        (cache.observed.client, cache.observed.kafka) = (None, None);
+        cache.observed.client = None;
+        cache.observed.kafka = None;
     } else {
         observe::kafka(context, input, certs, cache).await;
         observe::pods(context, input, &mut cache.observed).await;
@@ -38,8 +42,9 @@ pub async fn reconcile(
     let high_watermarks = observe::usage(context, input, &mut cache.observed).await;
 
     let mut plan = decide(executor, plan, &mut problems).await?;
-    if act(executor, &mut plan, &mut problems).await? && matches!(plan.disruption, Some(Disruption::RestartPods { .. }))
-    {
+    let has_acted = act(executor, &mut plan, &mut problems).await?;
+    if has_acted && matches!(plan.disruption, Some(Disruption::RestartPods { .. })) {
+        // The actions have changed the cluster, so the restart is decided again from new reads.
         executor.input.live = LiveState::default();
         executor.is_busy = true;
         plan = decide(executor, confirm_restart, &mut problems).await?;
@@ -49,6 +54,7 @@ pub async fn reconcile(
     let status = status_with_budgets(executor, &mut problems).await?;
     let is_ready = conditions::is_true(&status.conditions, ConditionType::Ready);
     let again = next_interval(&executor.input, &plan, &status, executor.is_busy);
+
     if let Some(disruption) = plan.disruption {
         if status_writer::write_intent(context, &executor.input.resource, executor.cache, status).await? {
             Box::pin(execute::disruption::execute(executor, disruption)).await?;
@@ -58,14 +64,17 @@ pub async fn reconcile(
     } else {
         status_writer::write(context, &executor.input.resource, executor.cache, status).await?;
     }
+
     let input = &executor.input;
-    plan.events.retain(|_| input.report.refused_restart.is_none());
-    for Event {
-        is_warning,
-        reason,
-        note,
-    } in plan.events
-    {
+    if input.report.refused_restart.is_some() {
+        plan.events.clear();
+    }
+    for event in plan.events {
+        let Event {
+            is_warning,
+            reason,
+            note,
+        } = event;
         let kind = if is_warning {
             EventType::Warning
         } else {
@@ -73,12 +82,14 @@ pub async fn reconcile(
         };
         publish_event(context, &input.resource, kind, reason, &note).await;
     }
+
     // These can take seconds, so nothing is decided after them.
     if let Some(ends) = &high_watermarks {
         observe::consumer_lag(context, input, &mut executor.cache.observed, ends).await;
     }
     executor.cache.observed.broker_load.refresh(context, input).await;
-    Ok(ended(&problems, is_ready, again, executor.cache))
+
+    Ok(requeue_of(&problems, is_ready, again, executor.cache))
 }
 
 /// Asks the planner until it has everything that it wants to read.
@@ -93,6 +104,7 @@ async fn decide(
         executor.stateful_sets,
     );
     executor.input.now = executor.context.now();
+
     loop {
         let plan = if executor.input.live.replicas.is_some() {
             // Placing the replicas of 100,000 partitions takes up to a second of CPU time.
@@ -111,6 +123,7 @@ async fn decide(
 /// Executes the actions, and returns whether there were any.
 async fn act(executor: &mut Executor<'_>, plan: &mut Plan, problems: &mut Problems) -> Result<bool, ReconcileError> {
     executor.input.report = std::mem::take(&mut plan.report);
+
     let has_actions = !plan.actions.is_empty();
     for action in plan.actions.drain(..) {
         problems.or(Box::pin(execute::action(executor, action)).await, ())?;
@@ -123,24 +136,32 @@ async fn status_with_budgets(
     executor: &Executor<'_>,
     problems: &mut Problems,
 ) -> Result<ProductionKafkaStatus, ReconcileError> {
-    let (input, names) = (&executor.input, &executor.input.cluster.names);
+    let input = &executor.input;
+    let names = &input.cluster.names;
     let mut notices = spec::notices(&input.resource, executor.cache.spec.refused.as_ref(), input.now);
     let status = status::status(input, notices.clone());
+
     if !input.snapshot.hibernation.is_resting() {
         let budgets = status::budgets(input, Some(&status)).into_iter();
         let budgets: Vec<HashedObject> = budgets.map(HashedObject::from).collect();
         problems.or(apply::all(executor.context, &names.namespace, &budgets).await, ())?;
     }
+
     let Some(error) = problems.first() else {
         return Ok(status);
     };
-    tracing::warn!(namespace = %names.namespace, name = %names.cluster, problem = error.chain(), "one step failed; continuing with the others");
+    tracing::warn!(
+        namespace = %names.namespace,
+        name = %names.cluster,
+        problem = error.chain(),
+        "one step failed; continuing with the others"
+    );
     notices.push(notice_of(error));
     Ok(status::status(input, notices))
 }
 
 /// The result of a reconciliation. Errors that repeat are retried more and more rarely.
-fn ended(problems: &Problems, is_ready: bool, again: Duration, cache: &mut ClusterCache) -> Requeue {
+fn requeue_of(problems: &Problems, is_ready: bool, again: Duration, cache: &mut ClusterCache) -> Requeue {
     let Some(problem) = problems.first() else {
         cache.status.failures = 0;
         let outcome = if cache.spec.refused.is_some() {
@@ -152,6 +173,7 @@ fn ended(problems: &Problems, is_ready: bool, again: Duration, cache: &mut Clust
         };
         return Requeue { outcome, again };
     };
+
     let again = again.min(retry(problem.first_retry(), cache.status.failures));
     cache.status.failures = cache.status.failures.saturating_add(1);
     Requeue {

@@ -13,8 +13,8 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::{Api, ListParams};
 
-/// Returns the reconstructed identity, or `None` if the cluster has never existed. `exists`: there is a StatefulSet or a
-/// PVC.
+/// Returns the reconstructed identity, or `None` if the cluster has never existed. `exists`: there is a StatefulSet or
+/// a PVC.
 pub async fn identity(
     context: &Context,
     resource: &ProductionKafka,
@@ -24,10 +24,15 @@ pub async fn identity(
     if !lost::has_existed(resource, &watched(context, &cluster_key(names)), exists) {
         return Ok(None);
     }
+
     let (sets, claims) = read(context, names).await?;
     match lost::reconstruct(resource, names, &sets, &claims) {
         Ok(state) => {
-            tracing::warn!(cluster = %names.cluster, id = %state.cluster_id, "the identity ConfigMap is missing: its content was read back from the cluster");
+            tracing::warn!(
+                cluster = %names.cluster,
+                id = %state.cluster_id,
+                "the identity ConfigMap is missing: its content was read back from the cluster"
+            );
             Ok(Some(state))
         }
         Err(problem) => Err(ReconcileError::IdentityLost {
@@ -45,6 +50,7 @@ async fn read(
     let parameters = ListParams::default().labels(&format!("{CLUSTER_LABEL}={}", names.cluster));
     let sets: Api<StatefulSet> = Api::namespaced(context.client.clone(), &names.namespace);
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(context.client.clone(), &names.namespace);
+
     let (sets, claims) = futures::future::try_join(
         bounded(
             "list",

@@ -51,6 +51,7 @@ impl RenderedCluster {
         let (stateful_sets, before): (Vec<HashedObject>, Vec<HashedObject>) = HashedObject::compressed(&objects)
             .into_iter()
             .partition(|object| object.kind == ObjectKind::StatefulSet);
+
         Self {
             bytes: before.iter().chain(&stateful_sets).map(HashedObject::bytes).sum(),
             failed_controls,
@@ -81,6 +82,7 @@ impl RenderedCluster {
         if claims.is_empty() {
             return Cow::Borrowed(&self.before);
         }
+
         let is_left_out =
             |object: &HashedObject| object.kind == ObjectKind::PersistentVolumeClaim && claims.contains(&object.name);
         self.before
@@ -105,6 +107,7 @@ impl RenderedCluster {
             .filter(|desired| !is_written(desired))
             .map(|desired| desired.name.as_str())
             .collect();
+
         let sets = self.stateful_sets.iter();
         sets.filter(move |desired| {
             // One that can't be parsed fails when it's applied.
@@ -144,19 +147,23 @@ mod tests {
     fn objects_are_rendered_again_only_if_an_input_has_changed() {
         let cluster = valid_cluster();
         let state = identity_of(&cluster);
-        let (none, serials, nothing) = (BTreeSet::new(), BTreeMap::new(), ObservedListeners::default());
+        let no_voters = BTreeSet::new();
+        let serials = BTreeMap::new();
+        let no_addresses = ObservedListeners::default();
         let input = Input {
             cluster: &cluster,
             state: &state,
             operator_image: "operator:1",
             operator_namespace: None,
             certificates: &serials,
-            withhold_voters: &none,
-            addresses: &nothing,
+            withhold_voters: &no_voters,
+            addresses: &no_addresses,
         };
+
         let first = RenderedCluster::of(&input, None);
         assert_eq!(first.revisions.len(), 6);
         assert_eq!(first.children().count(), render::desired_objects(&input).len());
+
         let same = (cluster.clone(), state.clone());
         let equal = Input {
             cluster: &same.0,
@@ -167,6 +174,7 @@ mod tests {
             &first,
             &RenderedCluster::of(&equal, Some(Arc::clone(&first)))
         ));
+
         let newer = Cluster {
             jmx_exporter: !cluster.jmx_exporter,
             ..cluster.clone()
@@ -179,7 +187,8 @@ mod tests {
             listener_files: Some("1".to_owned()),
             ..ObservedListeners::default()
         };
-        let (renewed, one) = (BTreeMap::from([(100, "01".to_owned())]), BTreeSet::from([0]));
+        let renewed = BTreeMap::from([(100, "01".to_owned())]);
+        let withheld = BTreeSet::from([0]);
         let changes = [
             Input {
                 cluster: &newer,
@@ -202,13 +211,14 @@ mod tests {
                 ..input
             },
             Input {
-                withhold_voters: &one,
+                withhold_voters: &withheld,
                 ..input
             },
         ];
-        for (what, changed) in changes.into_iter().enumerate() {
+
+        for (index, changed) in changes.into_iter().enumerate() {
             let other = RenderedCluster::of(&changed, Some(Arc::clone(&first)));
-            assert!(!Arc::ptr_eq(&first, &other), "{what}");
+            assert!(!Arc::ptr_eq(&first, &other), "{index}");
         }
     }
 }

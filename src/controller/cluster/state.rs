@@ -1,5 +1,5 @@
-//! Loads and stores the identity of a cluster (`ClusterState`) in its ConfigMap. The identity is created once. Every later
-//! change carries the resourceVersion that was read, so that a concurrent change is never overwritten.
+//! Loads and stores the identity of a cluster (`ClusterState`) in its ConfigMap. The identity is created once. Every
+//! later change carries the resourceVersion that was read, so that a concurrent change is never overwritten.
 
 use super::snapshot::objects::{ask_planner, watched};
 use crate::controller::context::Context;
@@ -49,6 +49,7 @@ pub async fn load(
     {
         return Ok(Some(state.clone()));
     }
+
     let live = request::get(context, &key).await?;
     match live {
         Some(object) => {
@@ -65,33 +66,37 @@ pub async fn load(
 }
 
 fn read(key: &ObjectKey, object: &DynamicObject) -> Result<ClusterState, ReconcileError> {
-    let content = |problem: String| ReconcileError::Content {
+    let content_error = |problem: String| ReconcileError::Content {
         kind: "ConfigMap",
         namespace: key.namespace.clone(),
         name: key.name.clone(),
         problem,
     };
+
     let text = object
         .data
         .pointer(&format!("/data/{KEY}"))
         .and_then(serde_json::Value::as_str);
-    let text = text.ok_or_else(|| content(format!("the key {KEY} is missing; restore the ConfigMap from a backup")))?;
+    let text =
+        text.ok_or_else(|| content_error(format!("the key {KEY} is missing; restore the ConfigMap from a backup")))?;
     let mut state: ClusterState =
-        serde_json::from_str(text).map_err(|error| content(unreadable(&error.to_string())))?;
+        serde_json::from_str(text).map_err(|error| content_error(unreadable(&error.to_string())))?;
+
     let key = observed_state::KEY;
     if let Some(text) = object.data.get("data").and_then(|data| data.get(key)?.as_str()) {
         let invalid = |error| {
-            content(format!(
+            content_error(format!(
                 "{key}: {error}; remove this key, and the operator observes its content again"
             ))
         };
         state.observed = serde_json::from_str(text).map_err(invalid)?;
     }
+
     Ok(state)
 }
 
-/// Explains what to do about an identity that can't be read. If a newer operator wrote it, the message doesn't suggest a
-/// backup: that could name volumes that have been replaced since.
+/// Explains what to do about an identity that can't be read. If a newer operator wrote it, the message doesn't suggest
+/// a backup: that could name volumes that have been replaced since.
 fn unreadable(error: &str) -> String {
     let field = error
         .strip_prefix("unknown field `")
@@ -116,6 +121,7 @@ pub async fn ensure(
     let old = load(context, &cluster.names, cache).await?;
     let known = old.clone().or_else(|| cache.recalled.clone());
     let wanted = next(context, cluster, zones, claims, known).await?;
+
     if old.as_ref() == Some(&wanted) && !lacks_annotations(context, cluster, cache) {
         return Ok(wanted);
     }
@@ -138,12 +144,14 @@ pub async fn next(
         watched,
         now: context.now(),
     };
+
     let logged = |plan: StatePlan| {
         for note in plan.notes {
             tracing::warn!(cluster = %cluster.names.cluster, "{note}");
         }
         plan.state
     };
+
     let state = logged(ask_planner(context, cluster, |live| plan_volumes(view, claims, live)).await?);
     let view = KubernetesView { state: &state, ..view };
     let listeners = ask_planner(context, cluster, |live| plan_former_listeners(view, live)).await;
@@ -165,32 +173,32 @@ pub fn wanted(
     old: Option<ClusterState>,
     watched: &WatchedObjects,
 ) -> Result<ClusterState, ReconcileError> {
-    let mut failed = false;
-    let mut draw = || {
+    let mut has_no_randomness = false;
+    let mut random_bytes = || {
         let mut bytes = [0_u8; 32];
-        failed |= !(context.environment.random)(&mut bytes);
+        has_no_randomness |= !(context.environment.random)(&mut bytes);
         let mut half = [0_u8; 16];
         half.copy_from_slice(bytes.split_at(16).0);
         half
     };
+
     let plan = StateInput {
         names: &cluster.names,
         pools: &cluster.pools,
         zones: &[],
     };
-    let state = &plan.complete(old, &mut draw);
-    if failed {
+    let state = &plan.complete(old, &mut random_bytes);
+    if has_no_randomness {
         return Err(ReconcileError::Randomness);
     }
-    Ok(with_nodes(
-        KubernetesView {
-            cluster,
-            state,
-            watched,
-            now: context.now(),
-        },
-        zones,
-    ))
+
+    let view = KubernetesView {
+        cluster,
+        state,
+        watched,
+        now: context.now(),
+    };
+    Ok(with_nodes(view, zones))
 }
 
 /// Stores an identity, and records in it which Kafka version formats its new volumes.
@@ -223,22 +231,23 @@ async fn write(
         };
         created
     };
+
     cache.stored = Some((written.resource_version().unwrap_or_default(), state.clone()));
     Ok(state)
 }
 
 /// Uses the identity that somebody else has created in the meantime.
 async fn adopt(context: &Context, key: &ObjectKey, cache: &mut StateCache) -> Result<ClusterState, ReconcileError> {
-    let live = request::get(context, key).await?;
-    let problem = "appeared and vanished while it was created".to_owned();
-    let (kind, namespace, name) = ("ConfigMap", key.namespace.clone(), key.name.clone());
-    let live = live.ok_or(ReconcileError::Content {
-        kind,
-        namespace,
-        name,
-        problem,
-    })?;
-    let theirs = read(key, &live)?;
-    cache.stored = Some((live.resource_version().unwrap_or_default(), theirs.clone()));
-    Ok(theirs)
+    let Some(live) = request::get(context, key).await? else {
+        return Err(ReconcileError::Content {
+            kind: "ConfigMap",
+            namespace: key.namespace.clone(),
+            name: key.name.clone(),
+            problem: "appeared and vanished while it was created".to_owned(),
+        });
+    };
+
+    let adopted = read(key, &live)?;
+    cache.stored = Some((live.resource_version().unwrap_or_default(), adopted.clone()));
+    Ok(adopted)
 }

@@ -1,5 +1,5 @@
-//! Writes the status if it has changed, and publishes an event for each condition that changed. A status that announces an
-//! action is written with the resourceVersion that was read, so that two processes can't both perform the action.
+//! Writes the status if it has changed, and publishes an event for each condition that changed. A status that announces
+//! an action is written with the resourceVersion that was read, so that two processes can't both perform the action.
 
 use super::cache::ClusterCache;
 use super::metrics;
@@ -24,22 +24,24 @@ pub async fn write(
     wanted: ProductionKafkaStatus,
 ) -> Result<(), ReconcileError> {
     metrics::publish(context, resource, &wanted, cache);
+
     let last = &mut cache.status.written;
     let old = last.clone().or_else(|| resource.status.clone());
     if old.as_ref() == Some(&wanted) {
         *last = Some(wanted);
         return Ok(());
     }
+
     context.ensure_leader()?;
     put(context, resource, &wanted, None).await?;
-    events(context, resource, old.as_ref(), &wanted).await;
+    publish_events(context, resource, old.as_ref(), &wanted).await;
     *last = Some(wanted);
     Ok(())
 }
 
-/// Writes what the operator is about to do, so that a process that takes over knows it. The resource is read live first,
-/// and the status is only written if it hasn't changed since. Returns false if it has: then the action must not be
-/// performed.
+/// Writes what the operator is about to do, so that a process that takes over knows it. The resource is read live
+/// first, and the status is only written if it hasn't changed since. Returns false if it has: then the action must not
+/// be performed.
 pub async fn write_intent(
     context: &Context,
     resource: &ProductionKafka,
@@ -47,27 +49,31 @@ pub async fn write_intent(
     wanted: ProductionKafkaStatus,
 ) -> Result<bool, ReconcileError> {
     metrics::publish(context, resource, &wanted, cache);
+
     let last = &mut cache.status.written;
-    let (namespace, name) = (resource.namespace().unwrap_or_default(), resource.name_any());
+    let namespace = resource.namespace().unwrap_or_default();
+    let name = resource.name_any();
     let api: Api<ProductionKafka> = Api::namespaced(context.client.clone(), &namespace);
     let live = bounded("get", "ProductionKafka", &namespace, &name, api.get(&name)).await?;
+
     let old = last.clone().or_else(|| resource.status.clone());
     let rollout = |status: Option<&ProductionKafkaStatus>| status.and_then(|status| status.rollout.clone());
-    let same = live.uid() == resource.uid()
+    let is_unchanged = live.uid() == resource.uid()
         && live.metadata.generation == resource.metadata.generation
         && live.metadata.deletion_timestamp == resource.metadata.deletion_timestamp
         && rollout(live.status.as_ref()) == rollout(old.as_ref());
-    if !same {
+    if !is_unchanged {
         *last = live.status;
         return Ok(false);
     }
+
     context.ensure_leader()?;
     if old.as_ref() != Some(&wanted) {
         match put(context, resource, &wanted, live.metadata.resource_version).await {
             Err(error) if error.category() == ErrorCategory::Conflict => return Ok(false),
             result => result?,
         }
-        events(context, resource, old.as_ref(), &wanted).await;
+        publish_events(context, resource, old.as_ref(), &wanted).await;
         *last = Some(wanted);
     }
     Ok(true)
@@ -80,8 +86,10 @@ async fn put(
     wanted: &ProductionKafkaStatus,
     version: Option<String>,
 ) -> Result<(), ReconcileError> {
-    let (namespace, name) = (resource.namespace().unwrap_or_default(), resource.name_any());
+    let namespace = resource.namespace().unwrap_or_default();
+    let name = resource.name_any();
     let api: Api<ProductionKafka> = Api::namespaced(context.client.clone(), &namespace);
+
     let mut metadata = json!({"name": name, "uid": resource.uid()});
     if let (Some(version), Some(fields)) = (version, metadata.as_object_mut()) {
         fields.insert("resourceVersion".into(), json!(version));
@@ -92,6 +100,7 @@ async fn put(
         "metadata": metadata,
         "status": wanted,
     });
+
     let parameters = PatchParams::apply(STATUS_MANAGER).force();
     let patch = Patch::Apply(&body);
     let call = api.patch_status(&name, &parameters, &patch);
@@ -103,9 +112,9 @@ async fn put(
 /// Conditions that report a problem when they're true.
 const WARNINGS: [ConditionType; 2] = [ConditionType::Stalled, ConditionType::DeletionHeld];
 
-/// Publishes an event for each condition whose status or reason has changed. `Reconciling` only repeats `Ready` and is left
-/// out.
-async fn events(
+/// Publishes an event for each condition whose status or reason has changed. `Reconciling` only repeats `Ready` and is
+/// left out.
+async fn publish_events(
     context: &Context,
     resource: &ProductionKafka,
     old: Option<&ProductionKafkaStatus>,
@@ -124,7 +133,7 @@ async fn events(
         .await;
     }
 
-    let rolls = new
+    let is_rolling = new
         .rollout
         .as_ref()
         .is_some_and(|rollout| rollout.phase == RolloutPhase::Rolling);
@@ -137,17 +146,19 @@ async fn events(
         if before.is_some_and(|before| before.status == condition.status && before.reason == condition.reason) {
             continue;
         }
-        let warns = condition.is_any(&WARNINGS);
-        let good = warns == (condition.status == ConditionStatus::False);
+
+        let is_bad_if_true = condition.is_any(&WARNINGS);
+        let is_good = is_bad_if_true == (condition.status == ConditionStatus::False);
         // A planned restart takes replicas out of sync for a while.
-        let stops = condition.reason == Cause::Hibernating.reason();
-        let meant = stops || (rolls && condition.is(ConditionType::FullyReplicated));
-        let worse = before.is_some() && !good && !meant && condition.status != ConditionStatus::Unknown;
-        let warned = warns && !good;
-        if before.is_none() && !warned && !condition.is(ConditionType::Ready) {
+        let is_hibernating = condition.reason == Cause::Hibernating.reason();
+        let is_expected = is_hibernating || (is_rolling && condition.is(ConditionType::FullyReplicated));
+        let has_worsened = before.is_some() && !is_good && !is_expected && condition.status != ConditionStatus::Unknown;
+        let is_warning = is_bad_if_true && !is_good;
+        if before.is_none() && !is_warning && !condition.is(ConditionType::Ready) {
             continue;
         }
-        let type_ = if worse || warned {
+
+        let type_ = if has_worsened || is_warning {
             EventType::Warning
         } else {
             EventType::Normal

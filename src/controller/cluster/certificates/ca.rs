@@ -21,18 +21,19 @@ pub async fn load(
     known: Option<&ClusterCertificates>,
     leaves: &BTreeMap<String, StoredLeaf>,
 ) -> Result<StoredCa, ReconcileError> {
-    let (cluster, known) = (view.cluster, known.map(|known| known.ca(role)));
+    let cluster = view.cluster;
+    let known = known.map(|known| known.ca(role));
     let ca = match ask_planner(context, cluster, |live| plan_ca(view, role, known, leaves, live)).await? {
         CaAction::Use(ca) => return Ok(ca),
         CaAction::Create(new) => CaRotation::alone(create(new, view.now).await?),
     };
+
     let secret = role.secret(&cluster.names, &ca);
-    Ok(StoredCa::whole(
-        match apply::create(context, &cluster.names.namespace, &secret).await? {
-            Some(_) => ca,
-            None => ask_planner(context, cluster, |live| stored_ca(&secret.name, live)).await?,
-        },
-    ))
+    let stored = match apply::create(context, &cluster.names.namespace, &secret).await? {
+        Some(_) => ca,
+        None => ask_planner(context, cluster, |live| stored_ca(&secret.name, live)).await?,
+    };
+    Ok(StoredCa::whole(stored))
 }
 
 /// Takes the next step of a CA. The caller writes its Secret.
@@ -43,9 +44,13 @@ pub async fn rotate(
     certs: &mut ClusterCertificates,
     served: ServedEverywhere,
 ) -> Result<(), ReconcileError> {
-    let (cluster, now, secret) = (view.cluster, view.now, role.secret_name(&view.cluster.names));
+    let cluster = view.cluster;
+    let now = view.now;
+    let secret = role.secret_name(&cluster.names);
+
     let plan = ask_planner(context, cluster, |live| plan_rotation(view, role, certs, served, live)).await?;
     certs.external_ca_problems.extend(plan.problem);
+
     let (step, next) = match plan.action {
         RotationAction::Keep { until } => {
             certs.check_at(until);
@@ -62,11 +67,13 @@ pub async fn rotate(
             present.begun(create(next, now).await?, now, requested),
         ),
         RotationAction::Renew(present) => {
-            let (signer, lifetime) = (present.signer.clone(), cluster.security.ca_lifetime);
+            let signer = present.signer.clone();
+            let lifetime = cluster.security.ca_lifetime;
             let signer = off_thread(&secret, move || signer.renewed(lifetime, now)).await?;
             ("renew", CaRotation { signer, ..present })
         }
     };
+
     tracing::info!(secret, step, "a CA changes");
     *role.choose(&mut certs.cluster_ca, &mut certs.clients_ca) = StoredCa::whole(next);
     certs.check_at(Some(now));

@@ -30,8 +30,11 @@ impl KeyBudget {
     /// Whether another key may be generated now. The first one always may, so that every reconciliation makes progress.
     pub fn allows(&mut self) -> bool {
         let allowed = self.created == 0 || self.began.elapsed() < self.time;
-        self.created += usize::from(allowed);
-        self.is_unfinished |= !allowed;
+        if allowed {
+            self.created += 1;
+        } else {
+            self.is_unfinished = true;
+        }
         allowed
     }
 }

@@ -47,7 +47,9 @@ pub async fn ensure(
     requests: RotationRequests,
     cache: &mut CertificateCache,
 ) -> Result<Arc<ClusterCertificates>, ReconcileError> {
-    let (cluster, state, known) = (view.cluster, view.state, cache.known.clone());
+    let cluster = view.cluster;
+    let state = view.state;
+    let known = cache.known.clone();
     if let Some(known) = known
         .as_ref()
         .filter(|known| known.is_current(view, addresses, &requests))
@@ -55,10 +57,13 @@ pub async fn ensure(
         write(context, cluster, known, &cache.secrets).await?;
         return Ok(Arc::clone(known));
     }
-    let (wanted, known) = (desired_certificates(cluster, state, addresses), known.as_deref());
+
+    let wanted = desired_certificates(cluster, state, addresses);
+    let known = known.as_deref();
     let mut stored = stored_leaves(context, cluster, &wanted, known).await?;
     let load = |role| Box::pin(ca::load(context, view, role, known, &stored));
     let (cluster_ca, clients_ca) = futures::future::try_join(load(CaRole::Cluster), load(CaRole::Clients)).await?;
+
     let made_for = CertificateInputs::of(cluster, state, addresses.clone(), requests);
     let mut certs = ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for);
     let served = ServedEverywhere::of(view, known, &cache.served);
@@ -66,6 +71,7 @@ pub async fn ensure(
         ca::rotate(context, view, role, &mut certs, served).await?;
     }
     report_rotations(view, &mut certs);
+
     let mut budget = KeyBudget::of(context);
     for wanted in wanted {
         if let Some((leaf, until)) = leaf(context, &certs, &mut budget, &wanted, stored.remove(&wanted.secret)).await? {
@@ -73,7 +79,9 @@ pub async fn ensure(
             certs.insert(&wanted, leaf);
         }
     }
-    (certs.missing, cache.is_unfinished) = (budget.missing, budget.is_unfinished);
+    certs.missing = budget.missing;
+    cache.is_unfinished = budget.is_unfinished;
+
     // Cached before it's written: if writing a Secret fails, it's written later with the same content.
     cache.secrets = HashedObject::compressed(&secrets_of(cluster, state, &certs));
     let certs = Arc::clone(cache.known.insert(Arc::new(certs)));
@@ -97,7 +105,8 @@ pub async fn observe(
     .await
 }
 
-/// The certificate of the pods of a mirror, backup or restore: `known`, the stored one, or a new one. `None` if it can't be issued now.
+/// The certificate of the pods of a mirror, backup or restore: `known`, the stored one, or a new one. `None` if it
+/// can't be issued now.
 pub async fn helper_leaf(
     context: &Context,
     cluster: &Cluster,
@@ -109,6 +118,7 @@ pub async fn helper_leaf(
         Some(known) => Some(known),
         None => read_leaf(context, cluster, wanted).await?,
     };
+
     let leaf = leaf(context, certs, &mut KeyBudget::of(context), wanted, stored).await?;
     Ok(leaf.map(|(leaf, _)| leaf))
 }
@@ -127,19 +137,22 @@ async fn leaf(
         LeafAction::Skip => return Ok(None),
         LeafAction::Issue(issuance) => issuance,
     };
+
     if !budget.allows() {
-        let kept = stored.filter(|_| issuance.can_wait);
-        budget.missing += usize::from(kept.is_none());
+        let kept = if issuance.can_wait { stored } else { None };
+        if kept.is_none() {
+            budget.missing += 1;
+        }
         return Ok(kept.map(|stored| (stored, now)));
     }
-    let (what, reason) = (wanted.secret.clone(), issuance.reason);
+
+    let what = wanted.secret.clone();
+    let reason = issuance.reason;
     tracing::info!(secret = %what, ?reason, "issuing a certificate");
-    let made = off_thread(&what, move || issue(&issuance.ca, &issuance.request, now)).await?;
-    let leaf = issued_leaf(certs, wanted, made, stored.as_ref(), reason);
-    Ok(Some((
-        leaf.map_err(|source| ReconcileError::Certificate { what, source })?,
-        now,
-    )))
+    let issued = off_thread(&what, move || issue(&issuance.ca, &issuance.request, now)).await?;
+    let leaf = issued_leaf(certs, wanted, issued, stored.as_ref(), reason);
+    let leaf = leaf.map_err(|source| ReconcileError::Certificate { what, source })?;
+    Ok(Some((leaf, now)))
 }
 
 /// Returns the existing certificates, from `known` or read live, by name of their Secret.
@@ -149,7 +162,7 @@ async fn stored_leaves(
     wanted: &[DesiredCertificate],
     known: Option<&ClusterCertificates>,
 ) -> Result<BTreeMap<String, StoredLeaf>, ReconcileError> {
-    let of = async |wanted: &DesiredCertificate| {
+    let find = async |wanted: &DesiredCertificate| {
         let leaf = known.and_then(|certs| certs.leaves.get(&wanted.secret)).cloned();
         let leaf = match leaf {
             Some(leaf) => Some(leaf),
@@ -157,7 +170,8 @@ async fn stored_leaves(
         };
         Ok(leaf.map(|leaf| (wanted.secret.clone(), leaf)))
     };
-    let leaves = apply::run_concurrently(wanted.iter().map(of).collect()).await?;
+
+    let leaves = apply::run_concurrently(wanted.iter().map(find).collect()).await?;
     Ok(leaves.into_iter().flatten().collect())
 }
 
@@ -170,8 +184,8 @@ async fn read_leaf(
     Ok(data.map(|data| parse_leaf(wanted.layout, data)))
 }
 
-/// Writes the CAs before anything that they have signed. Otherwise a crash in between could leave certificates of a CA that
-/// isn't stored.
+/// Writes the CAs before anything that they have signed. Otherwise a crash in between could leave certificates of a CA
+/// that isn't stored.
 async fn write(
     context: &Context,
     cluster: &Cluster,
@@ -182,6 +196,7 @@ async fn write(
     let own = [names.cluster_ca(), names.clients_ca()];
     let is_ca = |desired: &&HashedObject| certs.is_changing() && own.contains(&desired.name);
     let (first, rest): (Vec<&HashedObject>, Vec<&HashedObject>) = all.iter().partition(is_ca);
+
     for stage in [first, rest] {
         let work: Vec<_> = stage
             .into_iter()

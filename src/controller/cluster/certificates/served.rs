@@ -7,7 +7,7 @@ use crate::planner::cluster::snapshot::{ServedCertificate, ServedCertificates};
 use std::time::Duration;
 
 /// Timeout of one TLS handshake.
-const LIMIT: Duration = Duration::from_secs(3);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Connects to each listener that isn't known to serve the right certificate.
 pub async fn observe(
@@ -21,6 +21,7 @@ pub async fn observe(
         let Some(pod) = input.pod(node).filter(|pod| pod.ready && !pod.terminating) else {
             continue;
         };
+
         for listener in &input.cluster.listeners {
             let own = input.snapshot.addresses.own_serials.get(&listener.name);
             let wanted = match listener.certificate {
@@ -31,9 +32,10 @@ pub async fn observe(
             else {
                 continue;
             };
+
             let key = (pod.uid.clone(), port);
             let known = last.get(&key).filter(|known| known.serial == serial).cloned();
-            let mut one = known.unwrap_or_else(|| ServedCertificate {
+            let mut check = known.unwrap_or_else(|| ServedCertificate {
                 node: node.id,
                 pod_created: pod.created,
                 serial: serial.to_owned(),
@@ -42,13 +44,18 @@ pub async fn observe(
                 ..ServedCertificate::default()
             });
             checks.push(async move {
-                if !one.is_served {
-                    let served = context.connections.certificate(format!("{host}:{port}"), LIMIT).await;
-                    (one.answers, one.is_served) = (served.is_some(), served.as_ref() == Some(&one.serial));
+                if !check.is_served {
+                    let served = context
+                        .connections
+                        .certificate(format!("{host}:{port}"), HANDSHAKE_TIMEOUT)
+                        .await;
+                    check.answers = served.is_some();
+                    check.is_served = served.as_ref() == Some(&check.serial);
                 }
-                (key, one)
+                (key, check)
             });
         }
     }
+
     futures::future::join_all(checks).await.into_iter().collect()
 }

@@ -12,21 +12,26 @@ use futures::future::join_all;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A key that the operator never sets in the dynamic configuration of a broker.
-const KEY: &str = "listener.name.replication.ssl.keystore.location";
+const UNUSED_KEY: &str = "listener.name.replication.ssl.keystore.location";
 
-/// Sends all edits together. If Kafka rejects them, each is sent separately, so that one invalid value doesn't block the others.
+/// Sends all edits together. If Kafka rejects them, each is sent separately, so that one invalid value doesn't block
+/// the others.
 pub async fn alter(executor: &mut Executor<'_>, edits: &[ConfigOp]) -> Result<(), ReconcileError> {
-    let (admin, input) = (executor.admin()?, &mut executor.input);
+    let admin = executor.admin()?;
+    let input = &mut executor.input;
     let settings = input.live.broker_settings.take().unwrap_or_default();
     let keys: Vec<&str> = edits.iter().map(key).collect();
     tracing::info!(cluster = %input.cluster.names.cluster, ?keys, "changing dynamic configuration");
+
     let mut refused = BTreeMap::new();
     if edits.len() == 1 || send(&*admin, &settings, edits.to_vec()).await?.is_some() {
         for edit in edits {
-            let message = send(&*admin, &settings, vec![edit.clone()]).await?;
-            refused.extend(message.map(|message| (key(edit).to_owned(), message.chars().take(400).collect())));
+            if let Some(message) = send(&*admin, &settings, vec![edit.clone()]).await? {
+                refused.insert(key(edit).to_owned(), message.chars().take(400).collect());
+            }
         }
     }
+
     executor.is_busy |= refused.len() < edits.len();
     input.report.broker_config = Some(result(input, &settings, edits, refused));
     Ok(())
@@ -41,17 +46,23 @@ async fn send(
     let Some(broker) = validating_broker(defaults, &edits, &settings.brokers) else {
         return Ok(None);
     };
+
     let outcomes = admin.alter_broker_defaults(broker, edits).await;
     Ok(first_error(outcomes.map_err(in_kafka("change dynamic configuration"))?))
 }
 
 /// A node that fails is checked again later.
 pub async fn set_log_levels(executor: &mut Executor<'_>, levels: &BTreeMap<i32, Levels>) -> Result<(), ReconcileError> {
-    let (admin, input) = (executor.admin()?, &mut executor.input);
+    let admin = executor.admin()?;
+    let input = &mut executor.input;
     let set = |(id, levels): (&i32, &Levels)| admin.alter_loggers(input.target(*id), levels.clone());
     let requests: Vec<_> = levels.iter().map(set).collect();
+
     for (node, answer) in levels.keys().zip(join_all(requests).await) {
-        let problem = answer.map_or_else(|error| Some(error.explain()), first_error);
+        let problem = match answer {
+            Ok(outcomes) => first_error(outcomes),
+            Err(error) => Some(error.explain()),
+        };
         if let (Some(problem), Some(report)) = (problem, &mut input.report.log_levels) {
             tracing::warn!(node, %problem, "can't set log levels");
             report.nodes.entry(*node).and_modify(|check| check.changes = None);
@@ -64,16 +75,23 @@ pub async fn set_log_levels(executor: &mut Executor<'_>, levels: &BTreeMap<i32, 
 pub async fn reload_certificates(executor: &mut Executor<'_>, brokers: &BTreeSet<i32>) -> Result<(), ReconcileError> {
     let admin = executor.admin()?;
     let reload = |id: &i32| {
-        let (resource, name) = (ConfigResource::Broker(*id), KEY.to_owned());
+        let resource = ConfigResource::Broker(*id);
+        let name = UNUSED_KEY.to_owned();
         let ops = vec![ConfigOp::Delete { name }];
         admin.incremental_alter_configs(vec![ConfigChange { resource, ops }], false)
     };
     let requests: Vec<_> = brokers.iter().map(reload).collect();
+
     for (broker, answer) in brokers.iter().zip(join_all(requests).await) {
-        if let Some(problem) = answer.map_or_else(|error| Some(error.explain()), first_error) {
+        let problem = match answer {
+            Ok(outcomes) => first_error(outcomes),
+            Err(error) => Some(error.explain()),
+        };
+        if let Some(problem) = problem {
             tracing::warn!(broker, %problem, "the broker doesn't reload its certificates");
             continue;
         }
+
         let listeners = executor.cache.certificates.served.values_mut();
         for listener in listeners.filter(|listener| listener.node == *broker) {
             listener.reloaded = Some(executor.context.now());

@@ -16,8 +16,11 @@ use std::collections::BTreeSet;
 
 /// Takes one step for each node.
 pub async fn remove(executor: &mut Executor<'_>, nodes: BTreeSet<i32>) -> Result<(), ReconcileError> {
-    let (context, input, mut removed) = (executor.context, &executor.input, BTreeSet::new());
+    let context = executor.context;
+    let input = &executor.input;
     let watched = watched(context, &cluster_key(&input.cluster.names));
+
+    let mut removed = BTreeSet::new();
     for id in nodes {
         context.ensure_leader()?;
         let action = ask_planner(context, &input.cluster, |live| plan_removal(input, id, &watched, live)).await?;
@@ -25,11 +28,13 @@ pub async fn remove(executor: &mut Executor<'_>, nodes: BTreeSet<i32>) -> Result
             removed.insert(id);
         }
     }
+
     executor.save(StateChange::NodesRemoved(removed)).await
 }
 
 pub async fn delete_volume(executor: &Executor<'_>, claim: String, node: i32) -> Result<(), ReconcileError> {
-    let (input, claims) = (&executor.input, [claim]);
+    let input = &executor.input;
+    let claims = [claim];
     let action = ask_planner(executor.context, &input.cluster, |live| {
         plan_volume_deletion(input, node, &claims, live)
     })
@@ -62,6 +67,7 @@ pub async fn unregister_controllers(executor: &mut Executor<'_>, ids: BTreeSet<i
             result => result.map_err(in_kafka("unregister a controller that has left"))?,
         }
     }
+
     executor.save(StateChange::ControllersUnregistered(ids)).await
 }
 
@@ -70,17 +76,19 @@ pub async fn unregister_controllers(executor: &mut Executor<'_>, ids: BTreeSet<i
 /// stays in Kafka, which is harmless: no broker with data has this id.
 pub async fn release(executor: &mut Executor<'_>, brokers: BTreeSet<i32>) -> Result<(), ReconcileError> {
     for &id in &brokers {
-        if let Err(error) = forget(id, &*executor.admin()?).await {
+        if let Err(error) = delete_settings(id, &*executor.admin()?).await {
             tracing::warn!(broker = id, %error, "can't read the settings of a broker that is being decommissioned");
         }
     }
+
     executor.save(StateChange::BrokersDrained(brokers)).await
 }
 
-async fn forget(id: i32, admin: &dyn KafkaAdmin) -> Result<(), KafkaError> {
+async fn delete_settings(id: i32, admin: &dyn KafkaAdmin) -> Result<(), KafkaError> {
     let resource = ConfigResource::Broker(id);
     let described = admin.describe_configs(vec![resource.clone()]).await?;
     let entries = described.into_values().find_map(Result::ok).unwrap_or_default();
+
     let own = entries
         .into_iter()
         .filter(|entry| entry.source == ConfigSource::DynamicBroker && entry.name != config_changes::CORDONED);
@@ -88,6 +96,7 @@ async fn forget(id: i32, admin: &dyn KafkaAdmin) -> Result<(), KafkaError> {
     if ops.is_empty() {
         return Ok(());
     }
+
     let outcomes = admin
         .incremental_alter_configs(vec![ConfigChange { resource, ops }], false)
         .await?;
@@ -108,6 +117,7 @@ async fn unregister(id: i32, metadata_version: Option<i16>, admin: &dyn KafkaAdm
     if let Some(error) = refusal {
         tracing::warn!(broker = id, %error, "can't remove the settings of a decommissioned broker");
     }
+
     tracing::info!(broker = id, "unregistering a removed broker");
     admin.unregister_broker(id).await.map_err(in_kafka("remove a broker"))
 }

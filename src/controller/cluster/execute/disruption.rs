@@ -37,13 +37,14 @@ pub async fn execute(executor: &mut Executor<'_>, disruption: Disruption) -> Res
             )
         }
     };
+
     let last = &mut executor.input.report.refused_restart;
     *last = refusal.map(|why| Refusal::new(last.as_ref(), nodes, why, executor.input.now));
     Ok(())
 }
 
-/// A broker that hangs or is fenced has no partitions to hand over, and a frozen JVM ignores SIGTERM. The kubelet doesn't
-/// shorten a grace period once it has begun.
+/// A broker that hangs or is fenced has no partitions to hand over, and a frozen JVM ignores SIGTERM. The kubelet
+/// doesn't shorten a grace period once it has begun.
 const HANGING_BROKER_GRACE_SECONDS: u32 = 90;
 
 /// Returns the reason if Kubernetes refuses.
@@ -58,14 +59,24 @@ async fn restart_pods(
             continue;
         };
         tracing::info!(cluster = %names.cluster, pod = node.names.pod, evict, %restart, "evicting a pod");
-        let mut sets = executor.stateful_sets.iter().filter(|_| !restart.as_before);
+
+        let set = if restart.as_before {
+            None
+        } else {
+            executor
+                .stateful_sets
+                .iter()
+                .find(|set| set.name == node.names.stateful_set)
+        };
         let hangs = node.roles.broker && executor.input.pod(&node).is_some_and(|pod| pod.unready_since.is_some());
+
         let restart = NodeRestart {
             context: executor.context,
             namespace: &names.namespace,
-            set: sets.find(|set| set.name == node.names.stateful_set),
+            set,
             pod: &node.names.pod,
             uid: &chosen.uid,
+            // The first eviction uses up the disruption budget, so the other pods are deleted.
             evict: std::mem::take(&mut evict),
             is_repair: restart.repair,
             grace_seconds: hangs.then_some(HANGING_BROKER_GRACE_SECONDS),
@@ -100,15 +111,16 @@ async fn delete_pods(executor: &mut Executor<'_>, pods: Vec<KafkaPod>) -> Result
 }
 
 async fn change_voters(executor: &mut Executor<'_>, step: Step) -> Result<(), ReconcileError> {
-    let (admin, now) = (executor.admin()?, executor.context.now());
+    let admin = executor.admin()?;
+    let now = executor.context.now();
     executor.save(StateChange::VoterChangeAttempt(Some(now))).await?;
+
     let input = &executor.input;
     tracing::info!(cluster = %input.cluster.names.cluster, %step, "changing the quorum");
-    let (cluster, leader) = (
-        input.state.cluster_id.to_string(),
-        input.quorum().and_then(|quorum| quorum.leader_id),
-    );
+    let cluster = input.state.cluster_id.to_string();
+    let leader = input.quorum().and_then(|quorum| quorum.leader_id);
     let leader = leader.map_or(Target::Controllers, Target::Controller);
+
     let mut refusal = None;
     let answer = match &step {
         Step::Add(voter) => {
@@ -125,12 +137,16 @@ async fn change_voters(executor: &mut Executor<'_>, step: Step) -> Result<(), Re
         }
         Step::Settled | Step::Hold(_) => Ok(()),
     };
+
     if let Err(error) = &answer {
         tracing::warn!(%step, %error, "the change wasn't confirmed; checking again");
         refusal = Some(error.to_string());
     }
+
     let last = &mut executor.input.report.refused_voter_change;
     *last = refusal.map(|why| Refusal::new(last.as_ref(), step, why, now));
+
+    // The attempt stays in the cluster state as long as the change may still take effect.
     if answer.as_ref().err().is_none_or(is_final) {
         executor.save(StateChange::VoterChangeAttempt(None)).await?;
     }

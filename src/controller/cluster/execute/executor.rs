@@ -30,11 +30,13 @@ impl Executor<'_> {
     }
 
     pub async fn save(&mut self, change: StateChange) -> Result<(), ReconcileError> {
-        let (cluster, mut next) = (&self.input.cluster, self.input.state.clone());
+        let cluster = &self.input.cluster;
+        let mut next = self.input.state.clone();
         change.clone().apply(&mut next, cluster);
         if next == self.input.state {
             return Ok(());
         }
+
         if !matches!(change, StateChange::Observed { .. }) {
             tracing::info!(cluster = %cluster.names.cluster, ?change, "saving the cluster state");
         }
@@ -49,5 +51,7 @@ impl Executor<'_> {
 
 /// Kafka's message, if it has rejected a part of a request.
 pub fn first_error<K>(outcomes: Outcomes<K>) -> Option<String> {
-    outcomes.into_values().find_map(|one| Some(one.err()?.to_string()))
+    outcomes
+        .into_values()
+        .find_map(|outcome| Some(outcome.err()?.to_string()))
 }

@@ -15,18 +15,24 @@ use crate::planner::cluster::state_change::StateChange;
 use crate::planner::feature_levels::Raise;
 
 pub async fn raise(executor: &mut Executor<'_>, raise: Raise, may_register: bool) -> Result<(), ReconcileError> {
-    let (admin, now) = (executor.admin()?, executor.context.now());
+    let admin = executor.admin()?;
+    let now = executor.context.now();
+
     let mut refusal = update(&*admin, raise.feature, raise.to, true).await?;
     if refusal.is_none() {
+        // The level is saved before the request, because Kafka's answer may get lost.
         if raise.feature == METADATA {
             executor.save(StateChange::MetadataVersionRaised(raise.to)).await?;
         }
         refusal = update(&*admin, raise.feature, raise.to, false).await?;
     }
+
     let input = &mut executor.input;
-    let (mut message, mut is_progress) = ("raised".to_owned(), true);
+    let mut message = "raised".to_owned();
+    let mut is_progress = true;
     if let Some(why) = refusal {
-        (message, is_progress) = (conditions::bounded(&format!("Kafka rejects it: {why}")), false);
+        message = conditions::bounded(&format!("Kafka rejects it: {why}"));
+        is_progress = false;
         if may_register {
             is_progress = register_again(&*admin, input)
                 .await
@@ -39,6 +45,7 @@ pub async fn raise(executor: &mut Executor<'_>, raise: Raise, may_register: bool
     } else {
         tracing::info!(cluster = %input.cluster.names.cluster, %raise, "a feature level was raised");
     }
+
     input.report.upgrade.get_or_insert_default().message = Some(message);
     executor.is_busy |= is_progress;
     Ok(())
@@ -52,6 +59,7 @@ pub async fn make_quorum_dynamic(executor: &mut Executor<'_>) -> Result<(), Reco
             return Ok(());
         }
     }
+
     tracing::info!(cluster = %executor.input.cluster.names.cluster, "the quorum was made dynamic");
     Ok(())
 }
@@ -77,10 +85,14 @@ async fn register_again(admin: &dyn KafkaAdmin, input: &ClusterInput) -> Result<
     let registered = admin.describe_controllers(Target::Controllers).await?.brokers;
     let features = admin.describe_features(Target::Controllers).await?.supported;
     let removed = plan_registrations(input, registered, &features);
-    for one in &removed {
-        admin.register_controller(one.clone()).await?;
-        tracing::info!(cluster = %input.cluster.names.cluster, controller = one.id, "registered a removed controller again, so that \
-             it no longer blocks feature levels");
+
+    for registration in &removed {
+        admin.register_controller(registration.clone()).await?;
+        tracing::info!(
+            cluster = %input.cluster.names.cluster,
+            controller = registration.id,
+            "registered a removed controller again, so that it no longer blocks feature levels"
+        );
     }
     Ok(!removed.is_empty())
 }

@@ -13,7 +13,10 @@ pub async fn move_replicas(executor: &mut Executor<'_>, mut moves: ReplicaMoves)
     let mut rejected = BTreeMap::new();
     match send(&*executor.admin()?, &moves, &mut rejected).await {
         Ok(refused) => moves.progress.blocked.extend(refused),
-        Err(error) => (moves.progress.blocked, moves.progress.moving) = (vec![error.explain()], false),
+        Err(error) => {
+            moves.progress.blocked = vec![error.explain()];
+            moves.progress.moving = false;
+        }
     }
 
     let input = &mut executor.input;
@@ -40,7 +43,7 @@ async fn send(
     for changes in &moves.settings {
         tracing::info!(?changes, "changing settings of a rebalance");
         let outcomes = admin.incremental_alter_configs(changes.clone(), false).await?;
-        let refusal = |(of, outcome): (_, Result<(), _>)| Some(format!("{of:?}: {}", outcome.err()?));
+        let refusal = |(resource, outcome): (_, Result<(), _>)| Some(format!("{resource:?}: {}", outcome.err()?));
         if outcomes.values().any(Result::is_err) {
             return Ok(outcomes.into_iter().filter_map(refusal).collect());
         }
@@ -60,6 +63,7 @@ async fn send(
         .collect();
     targets.retain(|id, _| !rejected.contains_key(id));
     targets.extend(moves.cancellations.iter().map(|id| (id.into(), None)));
+
     if !targets.is_empty() {
         tracing::info!(
             begun = moves.batch.len(),

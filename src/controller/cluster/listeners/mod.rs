@@ -42,6 +42,7 @@ pub async fn ensure(
     cache: &mut ListenerCache,
 ) -> Result<ObservedListeners, ReconcileError> {
     let services = cache.read_services(context, view).await;
+
     let files = async {
         let action = cache.files(context, view).await?;
         cache
@@ -49,6 +50,7 @@ pub async fn ensure(
             .await
     };
     let files = files.await;
+
     let routes = tls_routes::ensure(context, view.cluster, view.state, &mut cache.routes).await;
     let key = async {
         let action = cache.delegation_key(context, view).await?;
@@ -57,6 +59,7 @@ pub async fn ensure(
             .await
     };
     let key = key.await;
+
     cache.snapshot.accepted_routes = services.and(files).and(routes)?;
     key?;
     cache.next_addresses(context, view).await
@@ -75,11 +78,13 @@ pub async fn observe(context: &Context, view: KubernetesView<'_>) -> Result<List
     cache.read_services(context, view).await?;
     request::allowed(cache.files(context, view).await)?;
     request::allowed(cache.delegation_key(context, view).await)?;
+
     let routes = tls_routes::list(context, view.cluster).await?;
     cache.snapshot.accepted_routes = routes
         .clone()
         .map(|live| tls_routes::compare(view.cluster, view.state, live).accepted);
     let addresses = cache.next_addresses(context, view).await?;
+
     let files = cache
         .snapshot
         .files
@@ -98,12 +103,14 @@ pub async fn observe(context: &Context, view: KubernetesView<'_>) -> Result<List
 impl ListenerCache {
     /// A Service is only read again if the watch has reported another resourceVersion.
     async fn read_services(&mut self, context: &Context, view: KubernetesView<'_>) -> Result<(), ReconcileError> {
-        let (cluster, nodes) = (view.cluster, view.cluster.nodes(view.state));
+        let cluster = view.cluster;
+        let nodes = cluster.nodes(view.state);
         let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
         self.snapshot.node_addresses = self
             .worker_nodes
             .read(context, cluster, &brokers, &view.watched.pods)
             .await?;
+
         let mut services = BTreeMap::new();
         for name in services_to_read(cluster, &brokers) {
             let key = ObjectKey::new(ObjectKind::Service, &cluster.names.namespace, &name);
@@ -115,19 +122,25 @@ impl ListenerCache {
                     body: object.data,
                 }),
             };
-            services.extend(service.map(|service| (name, service)));
+            if let Some(service) = service {
+                services.insert(name, service);
+            }
         }
         self.snapshot.services = services;
         Ok(())
     }
 
     async fn files(&mut self, context: &Context, view: KubernetesView<'_>) -> Result<SecretAction, ReconcileError> {
-        let (known, read_at) = (self.snapshot.files.as_ref(), self.files_read_at);
+        let known = self.snapshot.files.as_ref();
+        let read_at = self.files_read_at;
         let plan = ask_planner(context, view.cluster, |live| plan_files(view, known, read_at, live)).await?;
+
         if let Some(warning) = plan.missing {
             tracing::warn!(cluster = %view.cluster.names.cluster, "{warning}");
         }
-        (self.snapshot.files, self.files_read_at) = (plan.action.data().cloned(), plan.read_at);
+
+        self.snapshot.files = plan.action.data().cloned();
+        self.files_read_at = plan.read_at;
         Ok(plan.action)
     }
 
@@ -147,7 +160,8 @@ impl ListenerCache {
         context: &Context,
         view: KubernetesView<'_>,
     ) -> Result<ObservedListeners, ReconcileError> {
-        let (snapshot, before) = (&self.snapshot, &self.addresses);
+        let snapshot = &self.snapshot;
+        let before = &self.addresses;
         let plan = ask_planner(context, view.cluster, |live| {
             plan_addresses(view, snapshot, before, live)
         })
@@ -171,8 +185,10 @@ impl ListenerCache {
                 secrets::keep(context, &cluster.names, &secret.into()).await?;
             }
             SecretAction::Empty => {
-                let (namespace, empty) = (&cluster.names.namespace, render(cluster, &BTreeMap::new()));
+                let namespace = &cluster.names.namespace;
+                let empty = render(cluster, &BTreeMap::new());
                 let name = empty.name.clone();
+
                 if !self.empty_secrets.contains(&name)
                     && secrets::read(context, namespace, &name)
                         .await?

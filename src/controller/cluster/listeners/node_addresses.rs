@@ -1,5 +1,5 @@
-//! Reads the addresses of the brokers' Kubernetes nodes, for node ports. Kafka's pods have no access to the API server, so
-//! they get them in a ConfigMap.
+//! Reads the addresses of the brokers' Kubernetes nodes, for node ports. Kafka's pods have no access to the API server,
+//! so they get them in a ConfigMap.
 
 use crate::api::{Exposure, NodeAddressType};
 use crate::controller::context::Context;
@@ -11,7 +11,8 @@ use k8s_openapi::api::core::v1::{self, NodeAddress};
 use kube::Api;
 use std::collections::BTreeMap;
 
-/// The last Kubernetes node of each broker. It stays while a broker has no pod, so that the next pod there needn't wait.
+/// The last Kubernetes node of each broker. It stays while a broker has no pod, so that the next pod there needn't
+/// wait.
 #[derive(Clone, Debug, Default)]
 pub struct BrokerPlacement(BTreeMap<i32, WorkerNode>);
 
@@ -24,7 +25,8 @@ struct WorkerNode {
 }
 
 impl BrokerPlacement {
-    /// The addresses that the listeners need. A ready broker keeps the address that it started with, so it costs no request.
+    /// The addresses that the listeners need. A ready broker keeps the address that it started with, so it costs no
+    /// request.
     pub async fn read(
         &mut self,
         context: &Context,
@@ -40,17 +42,20 @@ impl BrokerPlacement {
         if kinds.is_empty() {
             return Ok(BTreeMap::new());
         }
+
         let is_needed = cluster
             .listeners
             .iter()
             .any(|listener| listener.exposure.address_type_to_read().is_some());
+
         self.0.retain(|id, _| brokers.iter().any(|broker| broker.id == *id));
         for broker in brokers {
             let Some(pod) = pods.iter().find(|pod| pod.name == broker.names.pod) else {
                 continue;
             };
+
             let is_known = pod.ready && self.0.get(&broker.id).is_some_and(|known| known.process == pod.process);
-            if let Some(name) = pod.worker_node.clone().filter(|_| !is_known) {
+            if !is_known && let Some(name) = pod.worker_node.clone() {
                 let read = addresses_of(context, &name).await;
                 // Without the permission, a change to another type of address must still be possible.
                 let addresses = if is_needed {
@@ -68,6 +73,7 @@ impl BrokerPlacement {
                 );
             }
         }
+
         Ok(self
             .0
             .values()
@@ -78,7 +84,10 @@ impl BrokerPlacement {
 
 impl WorkerNode {
     fn entry(&self, kind: NodeAddressType) -> Option<(String, String)> {
-        let found = self.addresses.iter().find(|one| one.type_ == format!("{kind:?}"))?;
+        let found = self
+            .addresses
+            .iter()
+            .find(|address| address.type_ == format!("{kind:?}"))?;
         Some((node_address_key(&self.name, kind), found.address.clone()))
     }
 }

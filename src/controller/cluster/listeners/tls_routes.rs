@@ -1,6 +1,6 @@
 //! Creates and updates TLSRoutes, and reads whether their Gateway accepts them. They aren't watched, because most
-//! Kubernetes clusters don't have this kind. They're listed regularly while a listener needs them, and once per process to
-//! delete those of former listeners.
+//! Kubernetes clusters don't have this kind. They're listed regularly while a listener needs them, and once per process
+//! to delete those of former listeners.
 
 use crate::controller::cluster::snapshot::objects;
 use crate::controller::context::Context;
@@ -17,13 +17,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// How often routes are read: once the Gateway has accepted all of them, and before.
-const AGAIN: Duration = Duration::from_mins(1);
-const SOON: Duration = Duration::from_secs(5);
+const SETTLED_INTERVAL: Duration = Duration::from_mins(1);
+const PENDING_INTERVAL: Duration = Duration::from_secs(5);
 
 /// What is remembered between reconciliations.
 #[derive(Clone, Debug, Default)]
 pub struct RouteCache {
-    looked: Option<Timestamp>,
+    read_at: Option<Timestamp>,
     /// Names of the routes, with the hash of the wanted object.
     wanted: BTreeMap<String, u64>,
     accepted: BTreeSet<String>,
@@ -31,16 +31,17 @@ pub struct RouteCache {
 
 impl RouteCache {
     fn is_current(&self, wanted: &BTreeMap<String, u64>, now: Timestamp) -> bool {
-        let settled = self.accepted.len() == wanted.len();
-        let limit = if settled { AGAIN } else { SOON };
-        let age = self.looked.map(|looked| now.duration_since(looked));
-        let is_new = age.is_some_and(|age| Duration::try_from(age).is_ok_and(|age| age < limit));
-        self.wanted == *wanted && (wanted.is_empty() || is_new) && self.looked.is_some()
+        let is_settled = self.accepted.len() == wanted.len();
+        let limit = if is_settled { SETTLED_INTERVAL } else { PENDING_INTERVAL };
+        let age = self.read_at.map(|read_at| now.duration_since(read_at));
+        let is_fresh = age.is_some_and(|age| Duration::try_from(age).is_ok_and(|age| age < limit));
+
+        self.wanted == *wanted && (wanted.is_empty() || is_fresh) && self.read_at.is_some()
     }
 }
 
-/// Creates, updates and deletes routes. Returns the names of those that the Gateway has accepted, or `None` if Kubernetes
-/// doesn't have this kind.
+/// Creates, updates and deletes routes. Returns the names of those that the Gateway has accepted, or `None` if
+/// Kubernetes doesn't have this kind.
 pub async fn ensure(
     context: &Context,
     cluster: &Cluster,
@@ -58,11 +59,13 @@ pub async fn ensure(
     if known.is_current(&wanted, context.now()) {
         return Ok(Some(known.accepted.clone()));
     }
+
     let Some(mut plan) = list(context, cluster).await?.map(|live| compare(cluster, state, live)) else {
-        known.looked = wanted.is_empty().then(|| context.now());
+        known.read_at = wanted.is_empty().then(|| context.now());
         known.wanted = wanted;
         return Ok(None);
     };
+
     for route in plan.apply {
         plan.accepted.remove(&route.name);
         apply::unwatched(context, &cluster.names.namespace, &route.into()).await?;
@@ -72,8 +75,9 @@ pub async fn ensure(
         tracing::info!(name = %key.name, "deleting a TLSRoute that is no longer needed");
         apply::delete(context, &key, &route.uid().unwrap_or_default()).await?;
     }
+
     *known = RouteCache {
-        looked: Some(context.now()),
+        read_at: Some(context.now()),
         accepted: plan.accepted,
         wanted,
     };
