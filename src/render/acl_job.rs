@@ -23,28 +23,30 @@ pub fn acl_job(
     documents: &[String],
 ) -> Vec<DesiredObject> {
     let name = cluster.names.acl_job(hash);
-    let all = labels::labels(&cluster.names, Component::AclSync);
-    let maps = documents.iter().enumerate().map(|(index, text)| {
+    let job_labels = labels::labels(&cluster.names, Component::AclSync);
+
+    let config_maps = documents.iter().enumerate().map(|(index, text)| {
         let name = cluster.names.acl_document(hash, index);
         let object = ConfigMap {
-            metadata: labels::owned(cluster, &name, all.clone()),
+            metadata: labels::owned(cluster, &name, job_labels.clone()),
             immutable: Some(true),
             data: Some(BTreeMap::from([(DOCUMENT.into(), text.clone())])),
             binary_data: None,
         };
         DesiredObject::new(ObjectKind::ConfigMap, &name, &object)
     });
-    let mut children: Vec<DesiredObject> = maps.collect();
+    let mut children: Vec<DesiredObject> = config_maps.collect();
+
     let names: Vec<String> = children.iter().map(|child| child.name.clone()).collect();
     let deadline = deadline(documents);
     let job = Job {
-        metadata: labels::owned(cluster, &name, all.clone()),
+        metadata: labels::owned(cluster, &name, job_labels.clone()),
         spec: Some(JobSpec {
             backoff_limit: Some(3),
             active_deadline_seconds: Some(deadline),
             ttl_seconds_after_finished: Some(600),
             template: PodTemplateSpec {
-                metadata: Some(helper_pod::metadata(cluster, all)),
+                metadata: Some(helper_pod::metadata(cluster, job_labels)),
                 spec: Some(pod(
                     cluster,
                     container(operator_image, bootstrap, hash, deadline),
@@ -56,6 +58,7 @@ pub fn acl_job(
         status: None,
     };
     children.push(DesiredObject::new(ObjectKind::Job, &name, &job));
+
     children
 }
 
@@ -73,6 +76,7 @@ fn pod(cluster: &Cluster, container: Container, config_maps: &[String]) -> PodSp
         path: format!("{DOCUMENTS}/{index}.json"),
     });
     let volume = helper_pod::input(files, cluster.names.acl_sync_tls());
+
     PodSpec {
         restart_policy: Some("Never".into()),
         ..helper_pod::spec(cluster, container, vec![volume])
@@ -97,6 +101,7 @@ fn container(image: &str, bootstrap: &str, hash: &str, deadline: i64) -> Contain
         "--timeout",
         &timeout,
     ];
+
     Container {
         name: "acl-sync".into(),
         image: Some(image.to_owned()),

@@ -10,12 +10,14 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 /// The user's affinity, with the node's rack as an additional requirement: the pod must run where its volume is.
 pub fn affinity(cluster: &Cluster, node: &Node<'_>) -> Option<Affinity> {
     let mut affinity = node.pool.template.affinity.clone();
+
     if let (Some(key), Some(rack)) = (&cluster.topology_key, node.rack) {
         let in_rack = NodeSelectorRequirement {
             key: key.clone(),
             operator: "In".into(),
             values: Some(vec![rack.to_owned()]),
         };
+
         let required = affinity
             .get_or_insert_default()
             .node_affinity
@@ -24,6 +26,7 @@ pub fn affinity(cluster: &Cluster, node: &Node<'_>) -> Option<Affinity> {
             .get_or_insert_default();
         require(required, &in_rack);
     }
+
     affinity
 }
 
@@ -32,6 +35,7 @@ fn require(selector: &mut NodeSelector, requirement: &NodeSelectorRequirement) {
     if selector.node_selector_terms.is_empty() {
         selector.node_selector_terms.push(NodeSelectorTerm::default());
     }
+
     for term in &mut selector.node_selector_terms {
         term.match_expressions.get_or_insert_default().push(requirement.clone());
     }
@@ -40,17 +44,24 @@ fn require(selector: &mut NodeSelector, requirement: &NodeSelectorRequirement) {
 /// Spreads a pool over Kubernetes nodes, and over racks unless the node is bound to one. This is preferred but not
 /// required: a pod that shares a Kubernetes node is better than no pod. Then the user's constraints follow.
 pub fn spread(cluster: &Cluster, node: &Node<'_>) -> Vec<TopologySpreadConstraint> {
-    let mut all = vec![over(cluster, node, "kubernetes.io/hostname")];
+    let mut constraints = vec![spread_over(cluster, node, "kubernetes.io/hostname")];
     if let (Some(key), None) = (&cluster.topology_key, node.rack) {
-        all.push(over(cluster, node, key));
+        constraints.push(spread_over(cluster, node, key));
     }
-    all.retain(|own| !is_replaced(node, own));
+    constraints.retain(|own| !is_replaced(node, own));
+
     let given = node.pool.template.topology_spread_constraints.iter();
-    all.extend(given.map(|given| TopologySpreadConstraint {
-        label_selector: given.label_selector.clone().or_else(|| Some(pool(cluster, node))),
-        ..given.clone()
+    constraints.extend(given.map(|given| {
+        TopologySpreadConstraint {
+            label_selector: given
+                .label_selector
+                .clone()
+                .or_else(|| Some(pool_selector(cluster, node))),
+            ..given.clone()
+        }
     }));
-    all
+
+    constraints
 }
 
 /// Whether the user has a constraint of the same kind. Kubernetes accepts only one of them.
@@ -60,24 +71,27 @@ fn is_replaced(node: &Node<'_>, own: &TopologySpreadConstraint) -> bool {
 }
 
 /// Selects the pods of the node's pool.
-fn pool(cluster: &Cluster, node: &Node<'_>) -> LabelSelector {
+fn pool_selector(cluster: &Cluster, node: &Node<'_>) -> LabelSelector {
     labels::matching(labels::pool_selector(&cluster.names, &node.pool.name))
 }
 
 /// Spreads pods over zones if the spec names no failure domain. This matters for the first start, because the volume
 /// then binds the pod to its zone for good.
 pub fn over_zones(cluster: &Cluster, node: &Node<'_>) -> Option<TopologySpreadConstraint> {
-    let zones = || over(cluster, node, "topology.kubernetes.io/zone");
-    let zones = cluster.topology_key.is_none().then(zones);
-    zones.filter(|own| !is_replaced(node, own))
+    if cluster.topology_key.is_some() {
+        return None;
+    }
+
+    let zones = spread_over(cluster, node, "topology.kubernetes.io/zone");
+    (!is_replaced(node, &zones)).then_some(zones)
 }
 
-fn over(cluster: &Cluster, node: &Node<'_>, key: &str) -> TopologySpreadConstraint {
+fn spread_over(cluster: &Cluster, node: &Node<'_>, key: &str) -> TopologySpreadConstraint {
     TopologySpreadConstraint {
         max_skew: 1,
         topology_key: key.to_owned(),
         when_unsatisfiable: "ScheduleAnyway".into(),
-        label_selector: Some(pool(cluster, node)),
+        label_selector: Some(pool_selector(cluster, node)),
         ..TopologySpreadConstraint::default()
     }
 }

@@ -40,22 +40,34 @@ pub fn group<K: Resource<DynamicType = ()>>(resource: &K, task: &str, cluster: &
 
 /// In the order in which they're applied.
 pub fn objects(input: &BackupInput<'_>) -> Vec<DesiredObject> {
-    let (group, cluster) = (input.group, input.cluster);
+    let group = input.group;
+    let cluster = input.cluster;
+
     let settings = ConfigMap {
         metadata: group.metadata(),
         data: Some([(SETTINGS.to_owned(), input.settings.clone())].into()),
         ..ConfigMap::default()
     };
-    let mut all = vec![DesiredObject::new(ObjectKind::ConfigMap, &group.name, &settings)];
-    let policy = || network_policies::backup(cluster, group.metadata(), input.storage, &input.pods.egress);
-    all.extend(cluster.security.network_policy.then(policy));
-    all.push(group.stateful_set(input.replicas, template(input)));
-    all
+    let mut objects = vec![DesiredObject::new(ObjectKind::ConfigMap, &group.name, &settings)];
+    if cluster.security.network_policy {
+        objects.push(network_policies::backup(
+            cluster,
+            group.metadata(),
+            input.storage,
+            &input.pods.egress,
+        ));
+    }
+    objects.push(group.stateful_set(input.replicas, template(input)));
+
+    objects
 }
 
 /// The keys for the bucket are read again for each round, so a change of them restarts nothing.
 fn template(input: &BackupInput<'_>) -> PodTemplateSpec {
-    let (group, storage, given) = (input.group, input.storage, input.pods.template.as_ref());
+    let group = input.group;
+    let storage = input.storage;
+    let given = input.pods.template.as_ref();
+
     let mut base = given.cloned().unwrap_or_else(|| helper_pod::template(input.cluster));
     base.tolerations = helper_pod::tolerations(base.tolerations);
     base.annotations
@@ -65,21 +77,26 @@ fn template(input: &BackupInput<'_>) -> PodTemplateSpec {
     if storage.account.is_some() && storage.service_account_name.is_some() {
         base.labels.insert("azure.workload.identity/use".into(), "true".into());
     }
+
     let settings = File {
         config_map: group.name.clone(),
         key: SETTINGS,
         path: SETTINGS.to_owned(),
     };
-    let mut all = vec![helper_pod::input(std::iter::once(settings), group.client_secret())];
-    all.extend(storage.secret_name.iter().map(|secret| volumes::keys(KEYS, secret)));
+    let mut pod_volumes = vec![helper_pod::input(std::iter::once(settings), group.client_secret())];
+    if let Some(secret) = &storage.secret_name {
+        pod_volumes.push(volumes::keys(KEYS, secret));
+    }
+
     let mut spec = PodSpec {
         service_account_name: storage.service_account_name.clone(),
         topology_spread_constraints: Some(group.spread(given)),
-        ..helper_pod::spec_from(base.clone(), input.cluster, container(input), all)
+        ..helper_pod::spec_from(base.clone(), input.cluster, container(input), pod_volumes)
     };
     if let Some(given) = given {
         helper_pod::add(given, &mut spec);
     }
+
     PodTemplateSpec {
         metadata: Some(helper_pod::metadata_from(base, group.labels.clone())),
         spec: Some(spec),
@@ -87,12 +104,15 @@ fn template(input: &BackupInput<'_>) -> PodTemplateSpec {
 }
 
 fn container(input: &BackupInput<'_>) -> Container {
-    let (settings, tls) = (format!("--settings={MOUNT}/{SETTINGS}"), format!("--tls={MOUNT}/tls"));
-    let keys = input
-        .storage
-        .secret_name
-        .iter()
-        .map(|_| volumes::mount(KEYS, KEYS_MOUNT, true));
+    let settings = format!("--settings={MOUNT}/{SETTINGS}");
+    let tls = format!("--tls={MOUNT}/tls");
+
+    let mut mounts = Vec::new();
+    if input.storage.secret_name.is_some() {
+        mounts.push(volumes::mount(KEYS, KEYS_MOUNT, true));
+    }
+    mounts.push(helper_pod::mount_input());
+
     Container {
         name: "backup".into(),
         image: Some(input.operator_image.to_owned()),
@@ -111,7 +131,7 @@ fn container(input: &BackupInput<'_>) -> Container {
         )),
         security_context: Some(security_context::container()),
         termination_message_policy: Some("FallbackToLogsOnError".into()),
-        volume_mounts: Some(keys.chain([helper_pod::mount_input()]).collect()),
+        volume_mounts: Some(mounts),
         ..Container::default()
     }
 }

@@ -42,15 +42,17 @@ pub fn client_files(
     let mut tuned = connection.clone();
     tuned.extend(
         client_tuning::client_settings(profile)
-            .filter_map(|one| one.librdkafka)
+            .filter_map(|setting| setting.librdkafka)
             .map(owned),
     );
+
     let mut java = java(bootstrap_servers, ca, credentials);
     java.extend(
         client_tuning::client_settings(profile)
-            .filter_map(|one| one.java)
+            .filter_map(|setting| setting.java)
             .map(owned),
     );
+
     BTreeMap::from([
         ("client.properties".to_owned(), properties::text(&java)),
         ("librdkafka.conf".to_owned(), lines(&tuned)),
@@ -67,15 +69,18 @@ const fn mechanism(second: bool) -> &'static str {
 }
 
 pub(super) fn java(bootstrap_servers: &str, ca: &str, credentials: ClientCredentials<'_>) -> BTreeMap<String, String> {
-    let mut all = BTreeMap::new();
-    let mut set = |key: &str, value: String| all.insert(key.to_owned(), value);
+    let mut settings = BTreeMap::new();
+    let mut set = |key: &str, value: String| settings.insert(key.to_owned(), value);
+
     set("bootstrap.servers", bootstrap_servers.to_owned());
     // A restarted broker has another address. Clients should abandon the old one after 3 s, not after Kafka's default
     // of 10 s.
     set("socket.connection.setup.timeout.ms", JAVA_SETUP_MS.to_string());
+
     set("ssl.truststore.type", "PEM".into());
     set("ssl.truststore.certificates", ca.to_owned());
     set("ssl.endpoint.identification.algorithm", "https".into());
+
     match credentials {
         ClientCredentials::Scram {
             second,
@@ -93,7 +98,8 @@ pub(super) fn java(bootstrap_servers: &str, ca: &str, credentials: ClientCredent
             set("ssl.keystore.key", key.to_owned());
         }
     }
-    all
+
+    settings
 }
 
 /// A value in a JAAS configuration.
@@ -116,12 +122,14 @@ fn login_module(username: &str, password: &str) -> String {
 }
 
 fn librdkafka(bootstrap_servers: &str, credentials: ClientCredentials<'_>) -> BTreeMap<String, String> {
-    let mut all = BTreeMap::new();
-    let mut set = |key: &str, value: String| all.insert(key.to_owned(), value);
+    let mut settings = BTreeMap::new();
+    let mut set = |key: &str, value: String| settings.insert(key.to_owned(), value);
+
     set("bootstrap.servers", bootstrap_servers.to_owned());
     set("socket.connection.setup.timeout.ms", LIBRDKAFKA_SETUP_MS.to_string());
     set("ssl.ca.location", format!("{MOUNT}/ca.crt"));
     set("ssl.endpoint.identification.algorithm", "https".into());
+
     match credentials {
         ClientCredentials::Scram {
             second,
@@ -139,11 +147,12 @@ fn librdkafka(bootstrap_servers: &str, credentials: ClientCredentials<'_>) -> BT
             set("ssl.key.location", format!("{MOUNT}/user.key"));
         }
     }
-    all
+
+    settings
 }
 
 /// Lines of `key=value`, the format of librdkafka's tools. Nothing is escaped.
-fn lines(all: &BTreeMap<String, String>) -> String {
+fn lines(settings: &BTreeMap<String, String>) -> String {
     let line = |(key, value): (&String, &String)| format!("{key}={value}\n");
-    all.iter().map(line).collect()
+    settings.iter().map(line).collect()
 }

@@ -35,12 +35,14 @@ pub(super) fn stable_hash(input: &Input<'_>, node: &Node<'_>) -> String {
     let mut files = files(input, node);
     let limits = metadata_log_limits(input.cluster, node);
     let is_limit = |line: &str| line.split_once('=').is_some_and(|(key, _)| limits.contains_key(key));
+
     for text in files.values_mut() {
         let kept = text
             .lines()
             .filter(|line| !line.starts_with(BOOTSTRAP_SERVERS) && !is_limit(line));
         *text = kept.collect::<Vec<_>>().join("\n");
     }
+
     hash_of_json(&files)
 }
 
@@ -79,6 +81,7 @@ pub fn accepted_config_map(cluster: &Cluster, json: &str) -> DesiredObject {
 pub fn identity_config_map(names: &ClusterNames, state: &ClusterState) -> DesiredObject {
     let name = names.identity();
     let text = serde_json::to_string(state).unwrap_or_default();
+
     let permits = state
         .formats
         .iter()
@@ -87,6 +90,7 @@ pub fn identity_config_map(names: &ClusterNames, state: &ClusterState) -> Desire
     data.insert(cluster_state::KEY.to_owned(), text);
     let observed = serde_json::to_string(&state.observed).unwrap_or_default();
     data.insert(observed_state::KEY.to_owned(), observed);
+
     let object = ConfigMap {
         metadata: labels::surviving(&names.namespace, &name, labels::labels(names, Component::Identity)),
         data: Some(data),

@@ -30,10 +30,10 @@ const LOCAL_STORAGE: &str = "ephemeral-storage";
 const LOCAL_STORAGE_REQUEST: &str = "64Mi";
 const LOCAL_STORAGE_LIMIT: &str = "1Gi";
 /// Delay in seconds. The controlled shutdown of a broker takes 3 s on an idle Kubernetes node (heartbeats every 2 s).
-const CONTROLLERS_STOP_LATER: i64 = 6;
+const CONTROLLER_STOP_DELAY_SECONDS: i64 = 6;
 const START: &str = "exec /opt/kafka/bin/kafka-server-start.sh";
 /// The copy of the configuration that Kafka starts with, made of several files.
-const WHOLE: &str = "/tmp/server.properties";
+const MERGED_CONFIG: &str = "/tmp/server.properties";
 pub const TOOL: &str = "/opt/productionkafka/productionkafka";
 
 /// Copies the static binary and the metrics agent from the operator's image.
@@ -83,31 +83,31 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Container {
 /// in a ConfigMap, an argument or the environment. They're added to a copy of the configuration in the pod's
 /// `emptyDir` volume.
 pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, hash: String) {
-    let mut line = format!("{TOOL} node-init configure");
+    let mut configure = format!("{TOOL} node-init configure");
     if node.roles.broker {
-        let _ = write!(line, " --starting={}/{}", STARTING, startup_config::FILE);
+        let _ = write!(configure, " --starting={}/{}", STARTING, startup_config::FILE);
     }
     if input.cluster.security.delegation_tokens.is_some() {
-        let _ = write!(line, " --delegation={DELEGATION}/{DELEGATION_FILE}");
+        let _ = write!(configure, " --delegation={DELEGATION}/{DELEGATION_FILE}");
     }
     if listener_properties::by_kubernetes_node(input, node).is_some_and(|advertised| advertised.needs_node_addresses) {
-        let _ = write!(line, " --node-addresses={STARTING}/{}", startup_config::NODE_ADDRESSES);
+        let _ = write!(
+            configure,
+            " --node-addresses={STARTING}/{}",
+            startup_config::NODE_ADDRESSES
+        );
     }
+
     // The JVM writes heap dumps to its working directory, and that of the image is read-only.
     let mut mounts = node.pool.template.volume_mounts.iter();
     kafka.working_dir = mounts
         .find(|mount| mount.name == HEAP_DUMPS)
         .map(|mount| mount.mount_path.clone());
 
-    let start = with_address(
-        input,
-        node,
-        format!(
-            "{} && {START} {WHOLE}",
-            environment::only_for_server(kafka.env.get_or_insert_default())
-        ),
-    );
-    kafka.command = Some(command(&["sh", "-c", &format!("{line} && {start}")]));
+    let export = environment::only_for_server(kafka.env.get_or_insert_default());
+    let start = with_address(input, node, format!("{export} && {START} {MERGED_CONFIG}"));
+    kafka.command = Some(command(&["sh", "-c", &format!("{configure} && {start}")]));
+
     kafka.env.get_or_insert_default().push(EnvVar {
         name: CONFIG_HASH.to_owned(),
         value: Some(hash),
@@ -125,9 +125,13 @@ fn start(input: &Input<'_>, node: &Node<'_>) -> String {
     if input.cluster.security.delegation_tokens.is_some() {
         files.push(format!("{DELEGATION}/{DELEGATION_FILE}"));
     }
+
     let start = match files.as_slice() {
         [only] => format!("{START} {only}"),
-        all => format!("(umask 077; cat {} > {WHOLE}) && {START} {WHOLE}", all.join(" ")),
+        all => format!(
+            "(umask 077; cat {} > {MERGED_CONFIG}) && {START} {MERGED_CONFIG}",
+            all.join(" ")
+        ),
     };
     with_address(input, node, start)
 }
@@ -145,13 +149,12 @@ fn with_address(input: &Input<'_>, node: &Node<'_>, start: String) -> String {
 /// Delays the shutdown of controllers. When a whole cluster is deleted, brokers need a controller for their controlled
 /// shutdown. Without one they wait 5 minutes (hard-coded in Kafka's BrokerServer).
 fn outlive_brokers(node: &Node<'_>) -> Option<Lifecycle> {
-    let roles = node.roles;
-    let sleep = SleepAction {
-        seconds: CONTROLLERS_STOP_LATER,
-    };
-    (roles.controller && !roles.broker).then(|| Lifecycle {
+    let is_only_controller = node.roles.controller && !node.roles.broker;
+    is_only_controller.then(|| Lifecycle {
         pre_stop: Some(LifecycleHandler {
-            sleep: Some(sleep),
+            sleep: Some(SleepAction {
+                seconds: CONTROLLER_STOP_DELAY_SECONDS,
+            }),
             ..LifecycleHandler::default()
         }),
         ..Lifecycle::default()
@@ -190,6 +193,7 @@ fn resources(given: &Resources) -> ResourceRequirements {
             .or_insert_with(|| Quantity(named.map_or(default, |quantity| &quantity.0).to_owned()));
         all
     };
+
     ResourceRequirements {
         requests: Some(amounts(&given.requests, LOCAL_STORAGE_REQUEST)),
         limits: Some(amounts(&given.limits, LOCAL_STORAGE_LIMIT)),
@@ -204,17 +208,19 @@ fn container_ports(input: &Input<'_>, node: &Node<'_>) -> Vec<ContainerPort> {
         protocol: Some("TCP".into()),
         ..ContainerPort::default()
     };
-    let mut all = Vec::new();
+
+    let mut exposed = Vec::new();
     if node.roles.controller {
-        all.push(port("controller", ports::CONTROLLER));
+        exposed.push(port("controller", ports::CONTROLLER));
     }
     if node.roles.broker {
-        all.push(port("replication", ports::REPLICATION));
+        exposed.push(port("replication", ports::REPLICATION));
         let clients = listener_properties::reachable(input, node);
-        all.extend(clients.iter().map(|listener| port(&listener.name, listener.pod_port())));
+        exposed.extend(clients.iter().map(|listener| port(&listener.name, listener.pod_port())));
     }
     if input.cluster.jmx_exporter {
-        all.push(port("metrics", ports::METRICS));
+        exposed.push(port("metrics", ports::METRICS));
     }
-    all
+
+    exposed
 }

@@ -32,6 +32,7 @@ pub fn deletion_marker(names: &ClusterNames, secret: &str, uid: &str) -> Desired
         )])),
         ..labels::plain(&names.namespace, &name, labels::labels(names, Component::Certificates))
     };
+
     let object = ConfigMap {
         metadata,
         immutable: Some(true),

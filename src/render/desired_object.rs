@@ -91,6 +91,7 @@ impl ObjectKind {
         const fn of<T: Resource>() -> (&'static str, &'static str, &'static str) {
             (T::API_VERSION, T::URL_PATH_SEGMENT, T::KIND)
         }
+
         match self {
             Self::ConfigMap => of::<core::v1::ConfigMap>(),
             Self::Secret => of::<core::v1::Secret>(),

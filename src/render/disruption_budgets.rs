@@ -23,11 +23,14 @@ pub struct DisruptionsAllowed {
 /// `combined`: a pod with both roles still exists, even if the spec has no such pool any more.
 pub fn budgets(cluster: &Cluster, spare: DisruptionsAllowed, combined: bool) -> Vec<DesiredObject> {
     let names = &cluster.names;
-    let both = |roles: Roles| roles.broker && roles.controller;
-    if combined || cluster.pools.iter().any(|pool| both(pool.roles)) {
+    let has_both_roles = |roles: Roles| roles.broker && roles.controller;
+
+    // The eviction API rejects a pod that several budgets select.
+    if combined || cluster.pools.iter().any(|pool| has_both_roles(pool.roles)) {
         let spare = spare.brokers && spare.controllers;
         return vec![budget(cluster, "nodes", spare, labels::nodes_selector(names))];
     }
+
     vec![
         budget(
             cluster,
@@ -39,8 +42,8 @@ pub fn budgets(cluster: &Cluster, spare: DisruptionsAllowed, combined: bool) -> 
     ]
 }
 
-fn budget(cluster: &Cluster, of: &str, spare: bool, selector: BTreeMap<String, String>) -> DesiredObject {
-    let name = format!("{}-{of}", cluster.names.cluster);
+fn budget(cluster: &Cluster, suffix: &str, spare: bool, selector: BTreeMap<String, String>) -> DesiredObject {
+    let name = format!("{}-{suffix}", cluster.names.cluster);
     let metadata = labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Node));
     for_pods(metadata, spare, selector)
 }

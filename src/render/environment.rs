@@ -50,8 +50,10 @@ pub const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLogi
 
 /// Environment of the container `kafka`.
 pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
-    let (cluster, heap) = (input.cluster, node.pool.heap_mib);
-    let mut all = vec![
+    let cluster = input.cluster;
+    let heap = node.pool.heap_mib;
+
+    let mut variables = vec![
         variable("EXTRA_ARGS", "-name kafkaServer"),
         variable("KAFKA_HEAP_OPTS", &format!("-Xms{heap}m -Xmx{heap}m")),
         // Not empty: with an empty value, Kafka's script would open JMX without authentication.
@@ -66,12 +68,19 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
         // Host name for the probes, as in the node's certificate.
         variable("PK_NODE_HOST", &node.names.host),
     ];
+
     if let Some(advertised) = listener_properties::by_kubernetes_node(input, node) {
-        all.extend(advertised.variables.iter().map(|(name, field)| of_pod(name, field)));
-        all.push(variable("PK_ADVERTISED_LISTENERS", &advertised.listeners));
+        variables.extend(
+            advertised
+                .variables
+                .iter()
+                .map(|(name, field)| from_pod_field(name, field)),
+        );
+        variables.push(variable("PK_ADVERTISED_LISTENERS", &advertised.listeners));
     }
-    all.extend(pod_additions::environment(&node.pool.template));
-    all
+    variables.extend(pod_additions::environment(&node.pool.template));
+
+    variables
 }
 
 /// Renames the JVM's settings, and returns the shell command that sets them. Otherwise a tool that somebody starts with
@@ -94,7 +103,7 @@ pub fn only_for_server(variables: &mut Vec<EnvVar>) -> String {
 /// Environment of the init container `format`, which starts a JVM only if a volume isn't formatted yet.
 pub fn format(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
     let state = input.state;
-    let mut all = vec![
+    let mut variables = vec![
         variable("KAFKA_HEAP_OPTS", "-Xmx128m"),
         // Not empty: with an empty value, Kafka's script enables JMX, whose module makes part of the class data
         // archive unusable.
@@ -104,38 +113,44 @@ pub fn format(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
         variable(CLUSTER_ID, state.cluster_id.as_str()),
     ];
     if let Some(count) = input.cluster.least_map_count {
-        all.push(variable("PK_LEAST_MAP_COUNT", &count.to_string()));
+        variables.push(variable("PK_LEAST_MAP_COUNT", &count.to_string()));
     }
+
     // After the bootstrap, a lost volume must never be formatted as an initial voter again: the controller would start
     // with the initial set of voters.
-    let initial_voter = node.roles.controller
+    let is_initial_voter = node.roles.controller
         && !state.bootstrapped
         && state.directory_ids.contains_key(&node.id)
         && !input.withhold_voters.contains(&node.id);
-    if initial_voter {
-        all.push(permit(input, node));
-        all.push(variable(INITIAL_VOTERS, &state.initial_voters));
+    if is_initial_voter {
+        variables.push(permit(input, node));
+        variables.push(variable(INITIAL_VOTERS, &state.initial_voters));
     }
-    all.push(variable("PK_NODE_HOST", &node.names.host));
-    all.push(variable("PK_NODE_ID", &node.id.to_string()));
-    let recovery = state.recovery.as_ref().filter(|recovery| recovery.survivor == node.id);
-    if let Some(recovery) = recovery {
-        all.push(variable(SOLE_VOTER, &recovery.log_end.to_string()));
+
+    variables.push(variable("PK_NODE_HOST", &node.names.host));
+    variables.push(variable("PK_NODE_ID", &node.id.to_string()));
+    if let Some(recovery) = &state.recovery
+        && recovery.survivor == node.id
+    {
+        variables.push(variable(SOLE_VOTER, &recovery.log_end.to_string()));
     }
-    if initial_voter {
-        all.push(of_pod(POD_UID, "metadata.uid"));
+    if is_initial_voter {
+        variables.push(from_pod_field(POD_UID, "metadata.uid"));
     }
-    all
+
+    variables
 }
 
-/// Adds the user's `-XX` flags except garbage collectors and sizes, which wouldn't fit the small heap.
-/// If a JVM can't start on a Kubernetes node without one of
-/// them, the storage tool needs it, too.
+/// Adds the user's `-XX` flags except garbage collectors and sizes, which wouldn't fit the small heap. If a JVM can't
+/// start on a Kubernetes node without one of them, the storage tool needs it, too.
 fn storage_jvm(cluster: &Cluster, pool: &Pool) -> String {
-    let own = cluster
+    let user_flags = cluster
         .jvm_options_of(pool)
         .filter(|flag| flag.starts_with("-XX:") && !is_collector(flag) && !flag.contains("Size="));
-    std::iter::once(STORAGE_JVM).chain(own).collect::<Vec<_>>().join(" ")
+    std::iter::once(STORAGE_JVM)
+        .chain(user_flags)
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 fn permit(input: &Input<'_>, node: &Node<'_>) -> EnvVar {
@@ -145,7 +160,8 @@ fn permit(input: &Input<'_>, node: &Node<'_>) -> EnvVar {
         // A formatted volume needs no permission.
         optional: Some(true),
     };
-    from(
+
+    variable_from(
         FIRST_FORMAT,
         EnvVarSource {
             config_map_key_ref: Some(key),
@@ -154,12 +170,13 @@ fn permit(input: &Input<'_>, node: &Node<'_>) -> EnvVar {
     )
 }
 
-fn of_pod(name: &str, field: &str) -> EnvVar {
+fn from_pod_field(name: &str, field: &str) -> EnvVar {
     let field = ObjectFieldSelector {
         api_version: Some("v1".into()),
         field_path: field.into(),
     };
-    from(
+
+    variable_from(
         name,
         EnvVarSource {
             field_ref: Some(field),
@@ -168,7 +185,7 @@ fn of_pod(name: &str, field: &str) -> EnvVar {
     )
 }
 
-fn from(name: &str, source: EnvVarSource) -> EnvVar {
+fn variable_from(name: &str, source: EnvVarSource) -> EnvVar {
     EnvVar {
         name: name.to_owned(),
         value: None,
@@ -186,19 +203,21 @@ pub fn variable(name: &str, value: &str) -> EnvVar {
 
 fn options(input: &Input<'_>, node: &Node<'_>) -> String {
     let listeners = listener_properties::reachable(input, node);
-    let mut all: Vec<String> = SYSTEM_PROPERTIES.map(str::to_owned).to_vec();
-    all.push(format!(
+    let mut options: Vec<String> = SYSTEM_PROPERTIES.map(str::to_owned).to_vec();
+
+    options.push(format!(
         "-Dorg.apache.kafka.allowed.login.modules={}",
         modules(&listeners)
     ));
-    all.extend(of_authentication(&listeners));
+    options.extend(authentication_options(&listeners));
     if input.cluster.jmx_exporter {
-        all.push(format!(
+        options.push(format!(
             "-javaagent:/opt/productionkafka/jmx_prometheus_javaagent.jar={}:/etc/kafka/operator/jmx-exporter.yaml",
             ports::METRICS
         ));
     }
-    all.join(" ")
+
+    options.join(" ")
 }
 
 /// Allows only the login modules that the listeners need. Others can load code or query directories elsewhere
@@ -216,27 +235,37 @@ fn modules(listeners: &[&ClientListener]) -> String {
 
 /// JVM options for authentication: where its files are, and which URLs Kafka may call (CVE-2025-27817). Each option is
 /// set only once, because a JVM uses the last one.
-fn of_authentication(listeners: &[&ClientListener]) -> Vec<String> {
-    let (mut plain, mut kerberos, mut asked) = (false, false, Vec::new());
+fn authentication_options(listeners: &[&ClientListener]) -> Vec<String> {
+    let mut has_plain = false;
+    let mut has_kerberos = false;
+    let mut jwks_endpoints = Vec::new();
+
     for listener in listeners {
         match &listener.authentication {
-            ClientAuth::Plain(_) => plain = true,
-            ClientAuth::OAuth(oauth) => asked.push(oauth.jwks_endpoint.as_str()),
-            ClientAuth::Kerberos(_) => kerberos = true,
+            ClientAuth::Plain(_) => has_plain = true,
+            ClientAuth::OAuth(oauth) => jwks_endpoints.push(oauth.jwks_endpoint.as_str()),
+            ClientAuth::Kerberos(_) => has_kerberos = true,
             ClientAuth::ScramSha512 | ClientAuth::Mtls => {}
         }
     }
-    let files = LISTENER_FILES;
-    let plain = plain.then(|| format!("-Djava.security.auth.login.config={files}/{JAAS}"));
-    let kerberos = kerberos.then(|| format!("-Djava.security.krb5.conf={KERBEROS}/krb5.conf"));
-    let urls = "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls";
-    let oauth = (!asked.is_empty()).then(|| format!("{urls}={}", asked.join(",")));
-    [plain, kerberos, oauth].into_iter().flatten().collect()
+
+    let mut options = Vec::new();
+    if has_plain {
+        options.push(format!("-Djava.security.auth.login.config={LISTENER_FILES}/{JAAS}"));
+    }
+    if has_kerberos {
+        options.push(format!("-Djava.security.krb5.conf={KERBEROS}/krb5.conf"));
+    }
+    if !jwks_endpoints.is_empty() {
+        let urls = "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls";
+        options.push(format!("{urls}={}", jwks_endpoints.join(",")));
+    }
+    options
 }
 
 /// JVM flags that Kafka recommends. If the user selects another garbage collector, G1 and its flags are left out.
 fn jvm(cluster: &Cluster, pool: &Pool) -> String {
-    let mut all = vec![
+    let mut flags = vec![
         "-server",
         "-Djava.awt.headless=true",
         "-XX:MetaspaceSize=96m",
@@ -250,17 +279,19 @@ fn jvm(cluster: &Cluster, pool: &Pool) -> String {
         // The JVM ignores an archive that doesn't match. Its warning would look like an error of Kafka.
         "-Xlog:cds=off",
     ];
+
     if !cluster.jvm_options_of(pool).any(is_collector) {
-        all.extend([
+        flags.extend([
             "-XX:+UseG1GC",
             "-XX:MaxGCPauseMillis=20",
             "-XX:InitiatingHeapOccupancyPercent=35",
             "-XX:+ExplicitGCInvokesConcurrent",
         ]);
         if pool.heap_mib >= LARGE_HEAP_MIB {
-            all.push("-XX:G1HeapRegionSize=16M");
+            flags.push("-XX:G1HeapRegionSize=16M");
         }
     }
-    all.extend(cluster.jvm_options_of(pool));
-    all.join(" ")
+
+    flags.extend(cluster.jvm_options_of(pool));
+    flags.join(" ")
 }

@@ -21,8 +21,8 @@ const INPUT: &str = "input";
 const USER: i64 = 10_001;
 
 /// Taints of a Kubernetes node that is lost, and the seconds after which the pod leaves it. Kubernetes' default is 300.
-const LOST_NODE: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
-const TOLERATED: i64 = 30;
+const LOST_NODE_TAINTS: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+const TOLERATION_SECONDS: i64 = 30;
 
 pub fn template(cluster: &Cluster) -> PodTemplate {
     let brokers = cluster.pools.iter().find(|pool| pool.roles.broker);
@@ -41,9 +41,11 @@ pub fn metadata_from(template: PodTemplate, own: BTreeMap<String, String>) -> Ob
         mut annotations,
         ..
     } = template;
+
     labels.insert(ISTIO_SIDECAR.into(), "false".into());
     labels.extend(own);
     annotations.insert(LINKERD_SIDECAR.into(), "disabled".into());
+
     ObjectMeta {
         labels: Some(labels),
         annotations: Some(annotations),
@@ -56,7 +58,8 @@ pub fn spec(cluster: &Cluster, container: Container, volumes: Vec<Volume>) -> Po
 }
 
 pub fn spec_from(template: PodTemplate, cluster: &Cluster, container: Container, volumes: Vec<Volume>) -> PodSpec {
-    let places = template.affinity.and_then(|affinity| affinity.node_affinity);
+    let node_affinity = template.affinity.and_then(|affinity| affinity.node_affinity);
+
     PodSpec {
         automount_service_account_token: Some(false),
         enable_service_links: Some(false),
@@ -67,8 +70,8 @@ pub fn spec_from(template: PodTemplate, cluster: &Cluster, container: Container,
         )),
         containers: vec![container],
         volumes: Some(volumes),
-        affinity: places.map(|places| Affinity {
-            node_affinity: Some(places),
+        affinity: node_affinity.map(|node_affinity| Affinity {
+            node_affinity: Some(node_affinity),
             ..Affinity::default()
         }),
         tolerations: (!template.tolerations.is_empty()).then_some(template.tolerations),
@@ -88,14 +91,15 @@ pub struct File {
     pub path: String,
 }
 
-/// A volume with these files, and with a certificate and its key in the folder `tls`. It's one volume, because a mount point
-/// can't be created inside a read-only volume.
+/// A volume with these files, and with a certificate and its key in the folder `tls`. It's one volume, because a mount
+/// point can't be created inside a read-only volume.
 pub fn input(files: impl Iterator<Item = File>, secret: String) -> Volume {
     let item = |key: &str, path: String| KeyToPath {
         key: key.to_owned(),
         path,
         mode: None,
     };
+
     let files = files.map(|file| VolumeProjection {
         config_map: Some(ConfigMapProjection {
             name: file.config_map,
@@ -104,6 +108,7 @@ pub fn input(files: impl Iterator<Item = File>, secret: String) -> Volume {
         }),
         ..VolumeProjection::default()
     });
+
     let certificate = ["ca.crt", "tls.crt", "tls.key"].map(|key| item(key, format!("tls/{key}")));
     let certificate = VolumeProjection {
         secret: Some(SecretProjection {
@@ -113,6 +118,7 @@ pub fn input(files: impl Iterator<Item = File>, secret: String) -> Volume {
         }),
         ..VolumeProjection::default()
     };
+
     Volume {
         name: INPUT.into(),
         projected: Some(ProjectedVolumeSource {
@@ -140,22 +146,23 @@ pub fn amounts(memory: &str, cpu: &str) -> BTreeMap<String, Quantity> {
 }
 
 /// The user's tolerations, and short ones for the taints of a lost Kubernetes node that those don't cover.
-pub fn tolerations(mut all: Vec<Toleration>) -> Vec<Toleration> {
-    for taint in LOST_NODE {
-        if !all.iter().any(|toleration| covers(toleration, taint)) {
-            all.push(Toleration {
+pub fn tolerations(mut tolerations: Vec<Toleration>) -> Vec<Toleration> {
+    for taint in LOST_NODE_TAINTS {
+        if !tolerations.iter().any(|toleration| covers(toleration, taint)) {
+            tolerations.push(Toleration {
                 key: Some(taint.into()),
                 operator: Some("Exists".into()),
                 effect: Some("NoExecute".into()),
-                toleration_seconds: Some(TOLERATED),
+                toleration_seconds: Some(TOLERATION_SECONDS),
                 value: None,
             });
         }
     }
-    all
+    tolerations
 }
 
-/// Whether it tolerates the taint with this key, no value, and the effect `NoExecute`. An empty field matches everything.
+/// Whether it tolerates the taint with this key, no value, and the effect `NoExecute`. An empty field matches
+/// everything.
 fn covers(toleration: &Toleration, taint: &str) -> bool {
     let fields = [
         (&toleration.key, taint),
@@ -176,12 +183,14 @@ pub fn resources(given: Option<&Resources>, limits: BTreeMap<String, Quantity>) 
             claims: None,
         };
     };
+
     let amounts = |all: &BTreeMap<String, crate::api::Quantity>| {
         let all = all
             .iter()
             .map(|(name, amount)| (name.clone(), Quantity(amount.0.clone())));
         Some(all.collect::<BTreeMap<_, _>>()).filter(|all| !all.is_empty())
     };
+
     ResourceRequirements {
         requests: amounts(&given.requests),
         limits: amounts(&given.limits),
@@ -205,11 +214,12 @@ pub fn add(template: &PodTemplate, spec: &mut PodSpec) {
             .get_or_insert_default()
             .extend(pod_additions::mounts(template));
     }
+
     spec.volumes
         .get_or_insert_default()
         .extend(pod_additions::volumes(template));
     spec.affinity.clone_from(&template.affinity);
-    spec.host_aliases = Some(template.host_aliases.clone()).filter(|all| !all.is_empty());
+    spec.host_aliases = Some(template.host_aliases.clone()).filter(|aliases| !aliases.is_empty());
     spec.dns_config = pod_additions::resolver(template);
     spec.termination_grace_period_seconds = template
         .termination_grace_period_seconds

@@ -15,7 +15,7 @@ const LITERAL_PASSWORDS: &str = "policy.expandProperties=false\n";
 pub fn java_security(listeners: &[&ClientListener]) -> String {
     let has_passwords = listeners
         .iter()
-        .any(|one| matches!(one.authentication, ClientAuth::Plain(_)));
+        .any(|listener| matches!(listener.authentication, ClientAuth::Plain(_)));
     let literal = if has_passwords { LITERAL_PASSWORDS } else { "" };
     format!("{ADDRESSES}{literal}")
 }
@@ -30,6 +30,7 @@ mod tests {
     fn passwords_of_plain_listeners_are_not_expanded() {
         let mut listener = valid_cluster().listeners.remove(0);
         assert_eq!(java_security(&[&listener]), ADDRESSES);
+
         listener.authentication = ClientAuth::Plain(Plain {
             secret_name: "users".into(),
         });

@@ -30,27 +30,32 @@ struct Socket {
 }
 
 /// Adds the settings of all listeners that the node has or connects to.
-pub fn add(all: &mut BTreeMap<String, String>, input: &Input<'_>, node: &Node<'_>) {
+pub fn add(settings: &mut BTreeMap<String, String>, input: &Input<'_>, node: &Node<'_>) {
     let sockets = sockets(input, node);
-    let listen: Vec<String> = sockets.iter().map(|s| format!("{}://:{}", s.name, s.port)).collect();
-    all.insert("listeners".into(), listen.join(","));
+    let listen: Vec<String> = sockets
+        .iter()
+        .map(|socket| format!("{}://:{}", socket.name, socket.port))
+        .collect();
+    settings.insert("listeners".into(), listen.join(","));
     if by_kubernetes_node(input, node).is_none() {
-        all.insert("advertised.listeners".into(), advertised(&sockets));
+        settings.insert("advertised.listeners".into(), advertised(&sockets));
     }
-    all.insert("controller.listener.names".into(), CONTROLLER.into());
-    all.insert("listener.security.protocol.map".into(), protocols(input, node));
-    mutual_tls(all, CONTROLLER, input.state.principals);
+
+    settings.insert("controller.listener.names".into(), CONTROLLER.into());
+    settings.insert("listener.security.protocol.map".into(), protocols(input, node));
+
+    mutual_tls(settings, CONTROLLER, input.state.principals);
     if node.roles.broker {
-        mutual_tls(all, REPLICATION, input.state.principals);
+        mutual_tls(settings, REPLICATION, input.state.principals);
         for listener in reachable(input, node) {
-            client(all, listener, node);
+            client(settings, listener, node);
         }
     }
 }
 
 fn advertised(sockets: &[Socket]) -> String {
-    let one = |socket: &Socket| format!("{}://{}", socket.name, socket.advertised);
-    sockets.iter().map(one).collect::<Vec<_>>().join(",")
+    let entry = |socket: &Socket| format!("{}://{}", socket.name, socket.advertised);
+    sockets.iter().map(entry).collect::<Vec<_>>().join(",")
 }
 
 /// The advertised listeners of a broker whose address is known only when its pod starts.
@@ -88,7 +93,8 @@ fn field(kind: NodeAddressType) -> &'static str {
     kind.pod_field().unwrap_or("spec.nodeName")
 }
 
-/// Environment variable with that field. There are only two fields, and the name of the `first` is part of the revision.
+/// Environment variable with that field. There are only two fields, and the name of the `first` is part of the
+/// revision.
 fn variable(kind: NodeAddressType, first: NodeAddressType) -> &'static str {
     if field(kind) == field(first) {
         "PK_MACHINE"
@@ -100,15 +106,20 @@ fn variable(kind: NodeAddressType, first: NodeAddressType) -> &'static str {
 /// Client listeners that have an address on this node. Everything in a pod is rendered from these only. Otherwise a
 /// listener without an address would restart the pod twice: when it's added, and when it gets its address.
 pub fn reachable<'a>(input: &Input<'a>, node: &Node<'_>) -> Vec<&'a ClientListener> {
-    let all = by_name(input.cluster).into_iter();
-    all.filter(|listener| node.roles.broker && input.addresses.is_reachable(listener, node.id))
+    if !node.roles.broker {
+        return Vec::new();
+    }
+
+    by_name(input.cluster)
+        .into_iter()
+        .filter(|listener| input.addresses.is_reachable(listener, node.id))
         .collect()
 }
 
 /// Client listeners sorted by name. Their order in the spec has no meaning, so changing it must not restart a node.
 pub fn by_name(cluster: &Cluster) -> Vec<&ClientListener> {
     let mut listeners: Vec<&ClientListener> = cluster.listeners.iter().collect();
-    listeners.sort_by(|a, b| a.name.cmp(&b.name));
+    listeners.sort_by(|left, right| left.name.cmp(&right.name));
     listeners
 }
 
@@ -118,22 +129,24 @@ fn sockets(input: &Input<'_>, node: &Node<'_>) -> Vec<Socket> {
         port,
         advertised,
     };
-    let own = |port: i32| format!("{}:{port}", node.names.host);
+    let pod_address = |port: i32| format!("{}:{port}", node.names.host);
+
     let mut sockets = Vec::new();
     if node.roles.controller {
-        sockets.push(socket(CONTROLLER, ports::CONTROLLER, own(ports::CONTROLLER)));
+        sockets.push(socket(CONTROLLER, ports::CONTROLLER, pod_address(ports::CONTROLLER)));
     }
     if node.roles.broker {
-        sockets.push(socket(REPLICATION, ports::REPLICATION, own(ports::REPLICATION)));
+        sockets.push(socket(REPLICATION, ports::REPLICATION, pod_address(ports::REPLICATION)));
         let first = address_types(input, node).first().copied().unwrap_or_default();
         let clients = reachable(input, node).into_iter();
         sockets.extend(clients.map(|listener| {
             let address = input.addresses.of(&listener.name, node.id);
             let outside = address.map(|address| outside(listener, address, first));
-            let advertised = outside.unwrap_or_else(|| own(listener.pod_port()));
+            let advertised = outside.unwrap_or_else(|| pod_address(listener.pod_port()));
             socket(&listener.kafka_name(), listener.pod_port(), advertised)
         }));
     }
+
     sockets
 }
 
@@ -143,6 +156,7 @@ fn outside(listener: &ClientListener, address: &ListenerAddress, first: NodeAddr
         (Some(host), None) => return with_port(host, address.port),
         (_, kind) => kind.unwrap_or(first),
     };
+
     let reference = format!("$({})", variable(kind, first));
     match kind.pod_field() {
         Some(_) => format!("{reference}:{}", address.port),
@@ -170,41 +184,46 @@ fn prefix(listener: &str) -> String {
 
 /// Adds key store, trust store and principal mapping of an internal listener. Kafka's own clients for these listeners
 /// (Raft, replica fetchers, forwarding) use the same settings.
-fn mutual_tls(all: &mut BTreeMap<String, String>, listener: &str, own: Principals) {
-    key_store(all, listener, &format!("{TLS}/node.pem"));
-    trust(all, listener, &format!("{TLS}/cluster-ca.crt"));
-    if own.are_mapped() {
-        map_principals(all, listener, principals::MAPPING);
+fn mutual_tls(settings: &mut BTreeMap<String, String>, listener: &str, node_principals: Principals) {
+    key_store(settings, listener, &format!("{TLS}/node.pem"));
+    trust(settings, listener, &format!("{TLS}/cluster-ca.crt"));
+    if node_principals.are_mapped() {
+        map_principals(settings, listener, principals::MAPPING);
     }
 }
 
-fn map_principals(all: &mut BTreeMap<String, String>, listener: &str, rules: &str) {
-    all.insert(format!("{}ssl.principal.mapping.rules", prefix(listener)), rules.into());
+fn map_principals(settings: &mut BTreeMap<String, String>, listener: &str, rules: &str) {
+    settings.insert(format!("{}ssl.principal.mapping.rules", prefix(listener)), rules.into());
 }
 
-fn trust(all: &mut BTreeMap<String, String>, listener: &str, authority: &str) {
+fn trust(settings: &mut BTreeMap<String, String>, listener: &str, authority: &str) {
     let prefix = prefix(listener);
-    all.insert(format!("{prefix}ssl.truststore.type"), "PEM".into());
-    all.insert(format!("{prefix}ssl.truststore.location"), authority.to_owned());
-    all.insert(format!("{prefix}ssl.client.auth"), "required".into());
+    settings.insert(format!("{prefix}ssl.truststore.type"), "PEM".into());
+    settings.insert(format!("{prefix}ssl.truststore.location"), authority.to_owned());
+    settings.insert(format!("{prefix}ssl.client.auth"), "required".into());
 }
 
-fn key_store(all: &mut BTreeMap<String, String>, listener: &str, file: &str) {
+fn key_store(settings: &mut BTreeMap<String, String>, listener: &str, file: &str) {
     let prefix = prefix(listener);
-    all.insert(format!("{prefix}ssl.keystore.type"), "PEM".into());
-    all.insert(format!("{prefix}ssl.keystore.location"), file.to_owned());
+    settings.insert(format!("{prefix}ssl.keystore.type"), "PEM".into());
+    settings.insert(format!("{prefix}ssl.keystore.location"), file.to_owned());
 }
 
-fn client(all: &mut BTreeMap<String, String>, listener: &ClientListener, node: &Node<'_>) {
+fn client(settings: &mut BTreeMap<String, String>, listener: &ClientListener, node: &Node<'_>) {
     let name = listener.kafka_name();
-    let given = listener.certificate.as_ref();
-    let key = given.map(|_| format!("{LISTENER_FILES}/{}", certificate_file(&listener.name)));
-    key_store(all, &name, &key.unwrap_or_else(|| format!("{SERVER_TLS}/server.pem")));
+    let key_file = if listener.certificate.is_some() {
+        format!("{LISTENER_FILES}/{}", certificate_file(&listener.name))
+    } else {
+        format!("{SERVER_TLS}/server.pem")
+    };
+    key_store(settings, &name, &key_file);
+
     if listener.authentication == ClientAuth::Mtls {
-        trust(all, &name, &format!("{SERVER_TLS}/clients-ca.crt"));
-        map_principals(all, &name, PRINCIPAL_MAPPING);
+        trust(settings, &name, &format!("{SERVER_TLS}/clients-ca.crt"));
+        map_principals(settings, &name, PRINCIPAL_MAPPING);
         return;
     }
+
     let prefix = prefix(&name);
     let keys = match &listener.authentication {
         ClientAuth::ScramSha512 => scram(),
@@ -214,7 +233,8 @@ fn client(all: &mut BTreeMap<String, String>, listener: &ClientListener, node: &
         ClientAuth::Kerberos(kerberos) => gssapi(kerberos, node),
         ClientAuth::Mtls => Vec::new(),
     };
-    all.extend(keys.into_iter().map(|(key, value)| (format!("{prefix}{key}"), value)));
+
+    settings.extend(keys.into_iter().map(|(key, value)| (format!("{prefix}{key}"), value)));
 }
 
 const MECHANISMS: &str = "sasl.enabled.mechanisms";
@@ -236,19 +256,19 @@ fn scram() -> Keys {
 fn oauth_bearer(listener: &str, oauth: &OAuth) -> Keys {
     // With any option in this line, the broker also creates a token for itself. It never uses that token, but fails
     // without a subject name. The name has no effect on which tokens the broker accepts from clients.
-    let authority = oauth.ca_secret_name.as_ref().map(|_| {
+    let trust_options = if oauth.ca_secret_name.is_some() {
         let file = oauth_authority(listener);
         format!(
             " ssl.truststore.type=\"PEM\" ssl.truststore.location=\"{file}\" unsecuredLoginStringClaim_sub=\"nobody\""
         )
-    });
+    } else {
+        String::new()
+    };
+
     let module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";
     vec![
         (MECHANISMS, "OAUTHBEARER".into()),
-        (
-            "oauthbearer.sasl.jaas.config",
-            format!("{module}{};", authority.unwrap_or_default()),
-        ),
+        ("oauthbearer.sasl.jaas.config", format!("{module}{trust_options};")),
         (
             "oauthbearer.sasl.server.callback.handler.class",
             "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler".into(),

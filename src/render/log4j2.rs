@@ -7,8 +7,8 @@ use crate::api::Audit;
 /// Pattern of a log line. The operator also parses it for the status.
 const LINE: &str = "%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z'}{UTC} %p %m (%c)%n";
 
-/// The file of a Connect worker. Each line names its connector and task. Classes that log all their settings are silent,
-/// because the references to Secrets are resolved in them.
+/// The file of a Connect worker. Each line names its connector and task. Classes that log all their settings are
+/// silent, because the references to Secrets are resolved in them.
 pub fn of_worker() -> String {
     let line = LINE.replace("%m", "%X{connector.context}%m");
     format!(
@@ -50,6 +50,7 @@ pub fn log4j2(audit: Audit) -> String {
         Audit::Denied => "INFO",
         Audit::All => "DEBUG",
     };
+
     format!(
         r#"Configuration:
   status: WARN
@@ -113,6 +114,7 @@ mod tests {
             for logger in loggers["Logger"].as_array().unwrap() {
                 found.insert(text(&logger["name"]), text(&logger["level"]));
             }
+
             let known = at_start(audit);
             let known = known
                 .iter()

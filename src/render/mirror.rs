@@ -3,14 +3,12 @@
 use super::hashes::hash_of;
 use super::helper_pod::{self, File, MOUNT};
 use super::labels::{self, CERTIFICATE};
-use super::{DesiredObject, ObjectKind, file_paths, network_policies, security_context, volumes};
+use super::{DesiredObject, ObjectKind, network_policies, security_context, volumes};
 use crate::api::KafkaMirror;
 use crate::model::Cluster;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
-use k8s_openapi::api::core::v1::{
-    ConfigMap, Container, PodSpec, PodTemplateSpec, Secret, SecretVolumeSource, Volume, VolumeMount,
-};
+use k8s_openapi::api::core::v1::{ConfigMap, Container, PodSpec, PodTemplateSpec, Secret};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,7 +19,7 @@ const SOURCE: &str = "/etc/source";
 /// Where it finds the certificate for its workers.
 pub const WORKERS: &str = "/etc/workers";
 /// Seconds that the pod has to finish its transactions when it's deleted.
-const GRACE: i64 = 30;
+const GRACE_SECONDS: i64 = 30;
 
 /// What the objects of a mirror are rendered from.
 pub struct MirrorInput<'a> {
@@ -70,22 +68,27 @@ pub fn certificate_secret(mirror: &KafkaMirror, cluster: &Cluster, texts: &BTree
 
 /// The objects in the order in which they're applied.
 pub fn objects(input: &MirrorInput<'_>) -> Vec<DesiredObject> {
-    let (mirror, cluster) = (input.mirror, input.cluster);
+    let mirror = input.mirror;
+    let cluster = input.cluster;
     let name = name_of(mirror);
+
     let settings = ConfigMap {
         metadata: metadata(mirror, cluster, &name),
         data: Some(BTreeMap::from([(SETTINGS.to_owned(), input.settings.clone())])),
         ..ConfigMap::default()
     };
-    let policy = cluster.security.network_policy.then(|| {
+    let mut objects = vec![DesiredObject::new(ObjectKind::ConfigMap, &name, &settings)];
+
+    if cluster.security.network_policy {
         let metadata = metadata(mirror, cluster, &name);
         let workers = input
             .workers
-            .as_ref()
-            .map(|_| labels::mirror_maker_labels(&cluster.names, &mirror.name_any()));
-        network_policies::mirror(cluster, metadata, workers, &ports(mirror))
-    });
-    let pod = StatefulSet {
+            .is_some()
+            .then(|| labels::mirror_maker_labels(&cluster.names, &mirror.name_any()));
+        objects.push(network_policies::mirror(cluster, metadata, workers, &ports(mirror)));
+    }
+
+    let stateful_set = StatefulSet {
         metadata: metadata(mirror, cluster, &name),
         spec: Some(StatefulSetSpec {
             replicas: Some(i32::from(!cluster.maintenance.hibernated)),
@@ -97,11 +100,9 @@ pub fn objects(input: &MirrorInput<'_>) -> Vec<DesiredObject> {
         }),
         status: None,
     };
-    [DesiredObject::new(ObjectKind::ConfigMap, &name, &settings)]
-        .into_iter()
-        .chain(policy)
-        .chain([DesiredObject::new(ObjectKind::StatefulSet, &name, &pod)])
-        .collect()
+    objects.push(DesiredObject::new(ObjectKind::StatefulSet, &name, &stateful_set));
+
+    objects
 }
 
 /// Ports of the other cluster: those of the bootstrap servers, and of the OAuth provider.
@@ -113,46 +114,39 @@ pub(super) fn ports(mirror: &KafkaMirror) -> BTreeSet<i32> {
         let authority = url.trim_start_matches("https://").split('/').next().unwrap_or_default();
         port(authority).unwrap_or(443)
     });
+
     brokers.chain(tokens).chain(source.more_ports.iter().copied()).collect()
 }
 
 /// Changes with everything that the pod reads when it starts, so that Kubernetes replaces the pod.
 fn template(input: &MirrorInput<'_>) -> PodTemplateSpec {
-    let (mirror, cluster) = (input.mirror, input.cluster);
+    let mirror = input.mirror;
+    let cluster = input.cluster;
+
     let mut metadata = helper_pod::metadata(cluster, labels::mirror_labels(&cluster.names, &mirror.name_any()));
     let annotations = metadata.annotations.get_or_insert_default();
     annotations.insert(labels::REVISION.into(), hash_of(input.settings.as_bytes()));
     annotations.insert(CERTIFICATE.into(), input.certificate.to_owned());
-    let secret = mirror.spec.source.authentication.secret_name.as_ref();
-    let source = secret.map(|secret| Volume {
-        name: "source".into(),
-        secret: Some(SecretVolumeSource {
-            secret_name: Some(secret.clone()),
-            default_mode: Some(file_paths::KEY_MODE),
-            ..SecretVolumeSource::default()
-        }),
-        ..Volume::default()
-    });
+
     let name = name_of(mirror);
     let settings = File {
         config_map: name.clone(),
         key: SETTINGS,
         path: SETTINGS.to_owned(),
     };
-    let own = helper_pod::input(std::iter::once(settings), name);
-    let workers = input
-        .workers
-        .iter()
-        .map(|secret| volumes::some_keys("workers", secret, &["ca.crt", "tls.crt", "tls.key"]));
-    let pod = helper_pod::spec(
-        cluster,
-        container(input),
-        std::iter::once(own).chain(source).chain(workers).collect(),
-    );
+    let mut pod_volumes = vec![helper_pod::input(std::iter::once(settings), name)];
+    if let Some(secret) = &mirror.spec.source.authentication.secret_name {
+        pod_volumes.push(volumes::keys("source", secret));
+    }
+    if let Some(secret) = &input.workers {
+        pod_volumes.push(volumes::some_keys("workers", secret, &["ca.crt", "tls.crt", "tls.key"]));
+    }
+    let pod = helper_pod::spec(cluster, container(input), pod_volumes);
+
     PodTemplateSpec {
         metadata: Some(metadata),
         spec: Some(PodSpec {
-            termination_grace_period_seconds: Some(GRACE),
+            termination_grace_period_seconds: Some(GRACE_SECONDS),
             tolerations: Some(helper_pod::tolerations(pod.tolerations.clone().unwrap_or_default())),
             ..pod
         }),
@@ -160,7 +154,8 @@ fn template(input: &MirrorInput<'_>) -> PodTemplateSpec {
 }
 
 fn container(input: &MirrorInput<'_>) -> Container {
-    let (settings, tls) = (format!("{MOUNT}/{SETTINGS}"), format!("{MOUNT}/tls"));
+    let settings = format!("{MOUNT}/{SETTINGS}");
+    let tls = format!("{MOUNT}/tls");
     let words = [
         "/productionkafka",
         "mirror-copy",
@@ -171,14 +166,15 @@ fn container(input: &MirrorInput<'_>) -> Container {
         "--source",
         SOURCE,
     ];
-    let secret = input.mirror.spec.source.authentication.secret_name.as_ref();
-    let source = secret.map(|_| VolumeMount {
-        name: "source".into(),
-        mount_path: SOURCE.into(),
-        read_only: Some(true),
-        ..VolumeMount::default()
-    });
-    let workers = input.workers.iter().map(|_| volumes::mount("workers", WORKERS, true));
+
+    let mut mounts = vec![helper_pod::mount_input()];
+    if input.mirror.spec.source.authentication.secret_name.is_some() {
+        mounts.push(volumes::mount("source", SOURCE, true));
+    }
+    if input.workers.is_some() {
+        mounts.push(volumes::mount("workers", WORKERS, true));
+    }
+
     Container {
         name: "mirror".into(),
         image: Some(input.operator_image.to_owned()),
@@ -189,12 +185,7 @@ fn container(input: &MirrorInput<'_>) -> Container {
             helper_pod::amounts("256Mi", "1"),
         )),
         security_context: Some(security_context::container()),
-        volume_mounts: Some(
-            std::iter::once(helper_pod::mount_input())
-                .chain(source)
-                .chain(workers)
-                .collect(),
-        ),
+        volume_mounts: Some(mounts),
         ..Container::default()
     }
 }
@@ -214,6 +205,7 @@ mod tests {
         for pool in &mut cluster.pools {
             pool.template.tolerations.clone_from(&tolerations);
         }
+
         let input = MirrorInput {
             workers: None,
             mirror: &mirror,
@@ -243,13 +235,19 @@ mod tests {
             let pod = pod(&json!({"type": "None"}), given);
             assert_eq!(pod.termination_grace_period_seconds, Some(30));
             let all = pod.tolerations.unwrap();
-            all.iter().map(|one| one.toleration_seconds).collect()
+            all.iter().map(|toleration| toleration.toleration_seconds).collect()
         };
+
         assert_eq!(seconds(json!([])), [Some(30), Some(30)]);
         assert_eq!(seconds(json!([{"operator": "Exists"}])), [None]);
         let other_effect = json!([{"operator": "Exists", "effect": "NoSchedule"}]);
         assert_eq!(seconds(other_effect), [None, Some(30), Some(30)]);
-        let one = json!([{"key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 5}]);
-        assert_eq!(seconds(one), [Some(5), Some(30)]);
+        let one_taint = json!([{
+            "key": "node.kubernetes.io/unreachable",
+            "operator": "Exists",
+            "effect": "NoExecute",
+            "tolerationSeconds": 5,
+        }]);
+        assert_eq!(seconds(one_taint), [Some(5), Some(30)]);
     }
 }

@@ -74,10 +74,12 @@ pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
         .iter()
         .map(|node| config_maps::node_config_map(input, node))
         .collect();
-    let sets = nodes.iter().zip(&children);
-    let sets: Vec<DesiredObject> = sets
+
+    let stateful_sets = nodes.iter().zip(&children);
+    let stateful_sets: Vec<DesiredObject> = stateful_sets
         .map(|(node, files)| stateful_set::stateful_set(input, node, &files.name))
         .collect();
+
     children.push(startup_config::config_map(
         input.cluster,
         crate::model::start_check::StartCheck::of(input.cluster, input.state).as_ref(),
@@ -89,6 +91,7 @@ pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
         input.operator_namespace,
     ));
     children.extend(nodes.iter().flat_map(|node| volumes::claims(input, node)));
-    children.extend(sets);
+    children.extend(stateful_sets);
+
     children
 }

@@ -36,6 +36,7 @@ pub(super) fn network_policies(cluster: &Cluster, operator_namespace: Option<&st
     if !cluster.security.network_policy {
         return Vec::new();
     }
+
     let operator = operator(operator_namespace);
     vec![
         nodes(cluster, &operator),
@@ -54,6 +55,7 @@ fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
         peers => peers.iter().map(peer).chain([operator.clone()]).collect(),
     };
     let metrics = cluster.jmx_exporter.then(|| from(ports::METRICS, readers));
+
     let spec = NetworkPolicySpec {
         pod_selector: Some(labels::matching(labels::nodes_selector(names))),
         policy_types: Some(both_directions()),
@@ -89,13 +91,16 @@ fn brokers(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
         operator.clone(),
     ];
     let mut ingress = vec![from(ports::REPLICATION, peers)];
-    let of_clients = by_name(cluster).into_iter();
-    ingress.extend(of_clients.map(|listener| clients(cluster, listener, operator)));
-    let asked: Vec<&OAuth> = by_name(cluster).into_iter().filter_map(oauth).collect();
-    let mut egress: Vec<NetworkPolicyEgressRule> = asked.iter().flat_map(|oauth| authorities(oauth)).collect();
-    if !asked.is_empty() {
+    let listeners = by_name(cluster).into_iter();
+    ingress.extend(listeners.map(|listener| clients(cluster, listener, operator)));
+
+    let providers: Vec<&OAuth> = by_name(cluster).into_iter().filter_map(oauth).collect();
+    let mut egress: Vec<NetworkPolicyEgressRule> =
+        providers.iter().flat_map(|oauth| oauth_provider_rules(oauth)).collect();
+    if !providers.is_empty() {
         egress.extend(proxies(cluster).into_iter().map(anywhere));
     }
+
     let spec = NetworkPolicySpec {
         pod_selector: Some(labels::matching(labels::role_selector(names, labels::BROKER))),
         policy_types: Some(if egress.is_empty() {
@@ -121,8 +126,8 @@ fn acl_sync(cluster: &Cluster) -> DesiredObject {
     policy(cluster, "acl-sync", spec)
 }
 
-/// Lets the pod of a mirror connect to the cluster's brokers, to the workers with these labels, and to these ports of any
-/// address.
+/// Lets the pod of a mirror connect to the cluster's brokers, to the workers with these labels, and to these ports of
+/// any address.
 pub(super) fn mirror(
     cluster: &Cluster,
     metadata: ObjectMeta,
@@ -142,7 +147,8 @@ pub enum Manager<'a> {
     Mirror(&'a str),
 }
 
-/// Opens the REST API of Connect workers to their manager and to each other. They may connect to the brokers, and as `rules` say.
+/// Opens the REST API of Connect workers to their manager and to each other. They may connect to the brokers, and as
+/// `rules` say.
 pub(super) fn workers(
     cluster: &Cluster,
     metadata: ObjectMeta,
@@ -160,6 +166,7 @@ pub(super) fn workers(
             vec![ports::REPLICATION],
         ),
     };
+
     let ingress = vec![from(ports::CONNECT, vec![group.clone(), manager])];
     let mut egress = vec![
         to(&listeners, behind_service(&cluster.names, labels::BROKER)),
@@ -176,8 +183,8 @@ fn allowed(rule: &EgressRule) -> NetworkPolicyEgressRule {
     }
 }
 
-/// Lets the pods of a backup or restore connect to the brokers, to the port of the storage, and as `rules` say. A workload identity
-/// also needs the cloud's token service, and its agent on the Kubernetes node.
+/// Lets the pods of a backup or restore connect to the brokers, to the port of the storage, and as `rules` say. A
+/// workload identity also needs the cloud's token service, and its agent on the Kubernetes node.
 pub(super) fn backup(
     cluster: &Cluster,
     metadata: ObjectMeta,
@@ -186,12 +193,14 @@ pub(super) fn backup(
 ) -> DesiredObject {
     let mut egress = vec![to(&[ports::REPLICATION], own_nodes(&cluster.names))];
     egress.extend(rules.iter().map(allowed));
+
     let endpoint = storage.endpoint.as_deref().unwrap_or_default();
     let port = endpoint
         .split('/')
         .nth(2)
         .and_then(|authority| authority.rsplit_once(':')?.1.parse().ok());
     let mut others = BTreeSet::from([port.unwrap_or(if endpoint.starts_with("http:") { 80 } else { 443 })]);
+
     if storage.service_account_name.is_some() {
         let ip_block = Some(IPBlock {
             cidr: "169.254.0.0/16".into(),
@@ -206,6 +215,7 @@ pub(super) fn backup(
         ));
         others.insert(443);
     }
+
     for_helper(metadata, Vec::new(), egress, &others)
 }
 
@@ -243,10 +253,11 @@ fn oauth(listener: &ClientListener) -> Option<&OAuth> {
 /// Allows connections to the OAuth provider at any address. For a Service, a policy applies to the port of its pods,
 /// which isn't known here. If the provider is in this Kubernetes cluster, all ports of its namespace are therefore
 /// open.
-fn authorities(oauth: &OAuth) -> Vec<NetworkPolicyEgressRule> {
+fn oauth_provider_rules(oauth: &OAuth) -> Vec<NetworkPolicyEgressRule> {
     let url = oauth.jwks_endpoint.trim_start_matches("https://");
     let authority = url.split(['/', '?']).next().unwrap_or_default();
     let (host, port) = authority.rsplit_once(':').unwrap_or((authority, "443"));
+
     let inside = match host.split('.').collect::<Vec<_>>().as_slice() {
         [_, namespace, "svc", ..] => Some(NetworkPolicyEgressRule {
             to: Some(vec![NetworkPolicyPeer {
@@ -257,6 +268,7 @@ fn authorities(oauth: &OAuth) -> Vec<NetworkPolicyEgressRule> {
         }),
         _ => None,
     };
+
     [anywhere(port.parse().unwrap_or(443))]
         .into_iter()
         .chain(oauth.more_ports.iter().copied().map(anywhere))
@@ -290,30 +302,33 @@ fn anywhere(port: i32) -> NetworkPolicyEgressRule {
 }
 
 fn clients(cluster: &Cluster, listener: &ClientListener, operator: &NetworkPolicyPeer) -> NetworkPolicyIngressRule {
-    let mut given: Vec<NetworkPolicyPeer> = listener.allowed_peers.iter().map(peer).collect();
+    let mut peers: Vec<NetworkPolicyPeer> = listener.allowed_peers.iter().map(peer).collect();
     let ports = Some(pod_ports(listener).chain([ports::MESH]).map(tcp).collect());
-    if given.is_empty() && listener.with_widest_exposure().is_exposed() {
+    if peers.is_empty() && listener.with_widest_exposure().is_exposed() {
         // External traffic comes from Kubernetes nodes or addresses that no selector matches.
         return NetworkPolicyIngressRule { from: None, ports };
     }
-    if given.is_empty() {
+
+    if peers.is_empty() {
         let whole_namespace = NetworkPolicyPeer {
             pod_selector: Some(LabelSelector::default()),
             ..NetworkPolicyPeer::default()
         };
-        given.push(whole_namespace);
+        peers.push(whole_namespace);
     }
+
     let teams = cluster
         .teams
         .iter()
         .filter(|team| team.listeners.is_empty() || team.listeners.contains(&listener.name));
-    given.extend(teams.map(|team| NetworkPolicyPeer {
+    peers.extend(teams.map(|team| NetworkPolicyPeer {
         namespace_selector: Some(labels::matching(labels::namespace(&team.namespace))),
         ..NetworkPolicyPeer::default()
     }));
-    given.push(operator.clone());
+    peers.push(operator.clone());
+
     NetworkPolicyIngressRule {
-        from: Some(given),
+        from: Some(peers),
         ports,
     }
 }
@@ -330,8 +345,8 @@ fn peer(peer: &NetworkPeer) -> NetworkPolicyPeer {
     }
 }
 
-fn policy(cluster: &Cluster, of: &str, spec: NetworkPolicySpec) -> DesiredObject {
-    let name = format!("{}-{of}", cluster.names.cluster);
+fn policy(cluster: &Cluster, suffix: &str, spec: NetworkPolicySpec) -> DesiredObject {
+    let name = format!("{}-{suffix}", cluster.names.cluster);
     let object = NetworkPolicy {
         metadata: labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Node)),
         spec: Some(spec),
@@ -354,8 +369,8 @@ fn own_nodes(names: &ClusterNames) -> NetworkPolicyPeer {
     pods(labels::nodes_selector(names))
 }
 
-/// Nodes with a role, by the selector of their Services. AWS's network plugin allows the address of a Service only if a rule
-/// matches that selector.
+/// Nodes with a role, by the selector of their Services. AWS's network plugin allows the address of a Service only if a
+/// rule matches that selector.
 fn behind_service(names: &ClusterNames, role: &str) -> NetworkPolicyPeer {
     pods(labels::role_selector(names, role))
 }

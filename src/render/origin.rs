@@ -64,11 +64,15 @@ fn below(path: &str, field: &str, table: &[(&str, &str)]) -> String {
     let known = table
         .iter()
         .find_map(|(from, to)| Some((field.strip_prefix(from)?, to)));
-    known.map_or_else(|| path.to_owned(), |(rest, to)| format!("{path}.{to}{rest}"))
+    match known {
+        Some((rest, to)) => format!("{path}.{to}{rest}"),
+        None => path.to_owned(),
+    }
 }
 
 fn of_pool(child: &DesiredObject, field: &str) -> String {
     let pool = format!("spec.nodePools[{}]", pool_of(child));
+
     if let Some((_, amounts)) = field.split_once("].resources") {
         return format!("{pool}.resources{amounts}");
     }
@@ -78,6 +82,7 @@ fn of_pool(child: &DesiredObject, field: &str) -> String {
     if field.starts_with("spec.template.spec.securityContext.sysctls") {
         return "spec.tuning.os.sysctls".to_owned();
     }
+
     below(&pool, field, &OF_POOLS)
 }
 
@@ -99,6 +104,7 @@ fn of_policy(cluster: &Cluster, field: &str) -> Option<String> {
     let (rule, rest) = field.strip_prefix("spec.ingress[")?.split_once("].")?;
     let index = rule.parse::<usize>().ok()?.checked_sub(1)?;
     let listener = by_name(cluster).into_iter().nth(index)?;
+
     let peer = rest.strip_prefix("from").map(|peer| format!(".allowedPeers{peer}"));
     Some(format!("spec.listeners[{}]{}", listener.name, peer.unwrap_or_default()))
 }
@@ -126,6 +132,7 @@ mod tests {
         );
         let policy = child(ObjectKind::NetworkPolicy, "orders-brokers", json!({}));
         let metrics = child(ObjectKind::NetworkPolicy, "orders-nodes", json!({}));
+
         for (child, field, expected) in [
             (
                 &set,

@@ -13,10 +13,10 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 /// Time in seconds for a broker to hand over its leaderships and close its logs. If it's killed before, it needs log
 /// recovery at the next start.
 /// The handover alone takes five minutes if another broker is behind on the metadata log.
-const BROKER_GRACE: i64 = 600;
+const BROKER_GRACE_SECONDS: i64 = 600;
 /// The revision is calculated with the default of version 0.2.0, so that an upgrade of the operator restarts nothing.
-const BROKER_GRACE_IN_REVISION: i64 = 300;
-const CONTROLLER_GRACE: i64 = 60;
+const BROKER_GRACE_SECONDS_IN_REVISION: i64 = 300;
+const CONTROLLER_GRACE_SECONDS: i64 = 60;
 
 /// The pod template with its revision. `config_map` is the name of the ConfigMap with the node's files.
 pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemplateSpec {
@@ -25,6 +25,7 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
         spec: Some(spec(input, node, config_map)),
     };
     let revision = revision_of(&template, &config_maps::stable_hash(input, node));
+
     if node.roles.broker
         && let Some(spec) = &mut template.spec
     {
@@ -32,12 +33,14 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
             .pool
             .template
             .termination_grace_period_seconds
-            .or(Some(BROKER_GRACE));
+            .or(Some(BROKER_GRACE_SECONDS));
     }
+
     // Added after the revision is calculated: the check takes effect when a node starts next, and causes no restart.
     if let Some(kafka) = template.spec.as_mut().and_then(|spec| spec.containers.first_mut()) {
         containers::check_files(kafka, input, node, config_maps::full_hash(input, node));
     }
+
     // Added after the revision is calculated: it matters only when a pod is scheduled, and causes no restart.
     let spread = template
         .spec
@@ -46,8 +49,10 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
     if let Some(spread) = spread {
         spread.extend(affinity::over_zones(input.cluster, node));
     }
+
     // Added after the revision is calculated: it matters only when a pod is created, and causes no restart.
     without_sidecars(template.metadata.get_or_insert_default());
+
     let annotations = template
         .metadata
         .get_or_insert_default()
@@ -58,18 +63,19 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
     if let Some(serial) = input.certificates.get(&node.id) {
         annotations.insert(labels::CERTIFICATE.into(), serial.clone());
     }
+
     template
 }
 
-/// Turns the sidecars of service meshes off, unless the pool's template decides that. The NetworkPolicies don't let a sidecar
-/// reach its control plane, so the pod would never get ready.
+/// Turns the sidecars of service meshes off, unless the pool's template decides that. The NetworkPolicies don't let a
+/// sidecar reach its control plane, so the pod would never get ready.
 fn without_sidecars(metadata: &mut ObjectMeta) {
-    let (own, annotations) = (
-        metadata.labels.get_or_insert_default(),
-        metadata.annotations.get_or_insert_default(),
-    );
-    if !own.contains_key("istio.io/rev") && !annotations.contains_key(labels::ISTIO_SIDECAR) {
-        own.entry(labels::ISTIO_SIDECAR.into())
+    let pod_labels = metadata.labels.get_or_insert_default();
+    let annotations = metadata.annotations.get_or_insert_default();
+
+    if !pod_labels.contains_key("istio.io/rev") && !annotations.contains_key(labels::ISTIO_SIDECAR) {
+        pod_labels
+            .entry(labels::ISTIO_SIDECAR.into())
             .or_insert_with(|| "false".into());
     }
     annotations
@@ -88,19 +94,22 @@ fn without_sidecars(metadata: &mut ObjectMeta) {
 /// from the metadata log.
 pub fn revision_of(template: &PodTemplateSpec, files: &str) -> String {
     let mut template = template.clone();
+
     let volumes = template.spec.as_mut().and_then(|spec| spec.volumes.as_mut());
-    let config = volumes
+    let config_maps = volumes
         .into_iter()
         .flatten()
         .filter_map(|volume| volume.config_map.as_mut());
-    for map in config {
-        files.clone_into(&mut map.name);
+    for config_map in config_maps {
+        files.clone_into(&mut config_map.name);
     }
+
     if let Some(annotations) = template.metadata.as_mut().and_then(|meta| meta.annotations.as_mut()) {
         annotations.remove(labels::REVISION);
         annotations.remove(labels::CERTIFICATE);
         annotations.remove(labels::IMAGE);
     }
+
     if let Some(spec) = template.spec.as_mut() {
         for container in &mut spec.containers {
             container.termination_message_policy = None;
@@ -114,34 +123,38 @@ pub fn revision_of(template: &PodTemplateSpec, files: &str) -> String {
                 env.retain(|variable| variable.name != SOLE_VOTER && !FIRST_DAY.contains(&variable.name.as_str()));
                 // The user's flags are also in the environment of the container `kafka`, so the revision has them
                 // already.
-                let flags = env.iter_mut().filter(|variable| variable.name == JVM);
-                flags.for_each(|variable| variable.value = Some(STORAGE_JVM.to_owned()));
+                for flags in env.iter_mut().filter(|variable| variable.name == JVM) {
+                    flags.value = Some(STORAGE_JVM.to_owned());
+                }
             }
         }
     }
+
     hash_of_json(&template)
 }
 
 /// Labels and annotations of the user, overridden by those of the operator.
 fn metadata(input: &Input<'_>, node: &Node<'_>) -> ObjectMeta {
-    let mut all = node.pool.template.labels.clone();
-    all.extend(labels::node_labels(&input.cluster.names, node));
+    let mut pod_labels = node.pool.template.labels.clone();
+    pod_labels.extend(labels::node_labels(&input.cluster.names, node));
+
     let mut annotations = node.pool.template.annotations.clone();
     annotations.insert("kubectl.kubernetes.io/default-container".into(), "kafka".into());
-    let files = input
-        .addresses
-        .listener_files
-        .as_ref()
-        .filter(|_| volumes::has_files(input, node));
-    annotations.extend(files.map(|mark| (labels::LISTENER_FILES.to_owned(), mark.clone())));
-    let key = input.addresses.delegation_key.clone();
-    annotations.extend(key.map(|mark| (labels::DELEGATION_KEY.to_owned(), mark)));
+    if let Some(mark) = &input.addresses.listener_files
+        && volumes::has_files(input, node)
+    {
+        annotations.insert(labels::LISTENER_FILES.to_owned(), mark.clone());
+    }
+    if let Some(mark) = &input.addresses.delegation_key {
+        annotations.insert(labels::DELEGATION_KEY.to_owned(), mark.clone());
+    }
     let principals = input.state.principals;
     if principals.are_mapped() {
         annotations.insert(labels::PRINCIPALS.into(), principals.as_str().into());
     }
+
     ObjectMeta {
-        labels: Some(all),
+        labels: Some(pod_labels),
         annotations: Some(annotations),
         ..ObjectMeta::default()
     }
@@ -150,10 +163,11 @@ fn metadata(input: &Input<'_>, node: &Node<'_>) -> ObjectMeta {
 fn spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
     let wanted = &node.pool.template;
     let grace = if node.roles.broker {
-        BROKER_GRACE_IN_REVISION
+        BROKER_GRACE_SECONDS_IN_REVISION
     } else {
-        CONTROLLER_GRACE
+        CONTROLLER_GRACE_SECONDS
     };
+
     PodSpec {
         init_containers: Some(vec![
             containers::prepare(input.operator_image, &node.pool.resources),

@@ -21,18 +21,19 @@ pub fn volumes(template: &PodTemplate) -> impl Iterator<Item = Volume> {
 }
 
 fn volume(volume: &ExtraVolume) -> Volume {
-    let some = |items: &[KeyToPath]| (!items.is_empty()).then(|| items.to_vec());
+    let non_empty = |items: &[KeyToPath]| (!items.is_empty()).then(|| items.to_vec());
+
     Volume {
         name: volume.name.clone(),
         secret: volume.secret.as_ref().map(|files| SecretVolumeSource {
             secret_name: Some(files.secret_name.clone()),
-            items: some(&files.items),
+            items: non_empty(&files.items),
             default_mode: Some(KEY_MODE),
             optional: None,
         }),
         config_map: volume.config_map.as_ref().map(|files| ConfigMapVolumeSource {
             name: files.name.clone(),
-            items: some(&files.items),
+            items: non_empty(&files.items),
             default_mode: Some(0o444),
             optional: None,
         }),

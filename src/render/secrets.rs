@@ -75,10 +75,12 @@ pub fn credentials_secret(user: &UserOwner<'_>, texts: &Texts) -> DesiredObject 
         namespace: user.namespace.to_owned(),
         domain: String::new(),
     };
+
     let mut labels = user.template.labels.clone();
     labels.extend(labels::labels(&cluster, Component::Credentials));
     labels.insert(labels::USER.into(), user.name.to_owned());
     let annotations = user.template.annotations.clone();
+
     let metadata = ObjectMeta {
         annotations: Some(annotations).filter(|annotations| !annotations.is_empty()),
         owner_references: Some(vec![labels::owner("KafkaUser", user.name, user.uid)]),

@@ -13,6 +13,7 @@ pub fn pod(user: i64, sysctls: &BTreeMap<String, String>) -> PodSecurityContext 
         name: name.clone(),
         value: value.clone(),
     };
+
     PodSecurityContext {
         run_as_non_root: Some(true),
         run_as_user: Some(user),

@@ -48,8 +48,8 @@ const BROKERS: [(&str, &str); 8] = [
     // A follower often asks a new leader before that one knows that it leads. Writes with `acks=all` wait for its next
     // attempt, which comes after 1 s by default.
     ("replica.fetch.backoff.ms", "100"),
-    // A follower asks for a moved partition only after its open request to the new leader has ended. That takes the whole
-    // wait, 500 ms by default, because the write to this partition holds up the producer's others.
+    // A follower asks for a moved partition only after its open request to the new leader has ended. That takes the
+    // whole wait, 500 ms by default, because the write to this partition holds up the producer's others.
     ("replica.fetch.wait.max.ms", "100"),
     // A misspelled topic name in a client must not create a topic.
     ("auto.create.topics.enable", "false"),
@@ -105,8 +105,8 @@ fn cleaner(all: &mut BTreeMap<String, String>, pool: &Pool) {
     }
 }
 
-/// Kafka lets the active segment of the metadata log grow to 1 GiB, and can't delete it. That would fill small volumes on
-/// all controllers at once. These settings aren't part of the revision, and take effect with the next restart.
+/// Kafka lets the active segment of the metadata log grow to 1 GiB, and can't delete it. That would fill small volumes
+/// on all controllers at once. These settings aren't part of the revision, and take effect with the next restart.
 pub(super) fn metadata_log_limits(cluster: &Cluster, node: &Node<'_>) -> BTreeMap<String, String> {
     const KAFKA_DEFAULTS: [(&str, u64); 2] = [
         ("metadata.log.segment.bytes", 1 << 30),
@@ -114,30 +114,38 @@ pub(super) fn metadata_log_limits(cluster: &Cluster, node: &Node<'_>) -> BTreeMa
     ];
     const MIN_SEGMENT_BYTES: u64 = 8 << 20;
 
+    if !node.roles.controller {
+        return BTreeMap::new();
+    }
+
     let size = node
         .pool
         .volumes
         .first()
         .and_then(|volume| crate::model::quantities::parse_bytes(&volume.size));
     let limit = size.map_or(u64::MAX, |size| (size / 8).max(MIN_SEGMENT_BYTES));
+
     let too_large = KAFKA_DEFAULTS
         .into_iter()
-        .filter(|(key, default)| node.roles.controller && limit < *default && !cluster.config.contains_key(*key));
+        .filter(|(key, default)| limit < *default && !cluster.config.contains_key(*key));
     too_large.map(|(key, _)| (key.to_owned(), limit.to_string())).collect()
 }
 
 /// Text of the file.
 pub fn server_properties(input: &Input<'_>, node: &Node<'_>) -> String {
-    let (cluster, state) = (input.cluster, input.state);
+    let cluster = input.cluster;
+    let state = input.state;
     let roles = node.roles;
+
     let mut all = BTreeMap::new();
     extend(&mut all, &EVERY_NODE);
-    identity_of(&mut all, cluster, state, node);
+    identity(&mut all, cluster, state, node);
     listener_properties::add(&mut all, input, node);
     security(&mut all, cluster, state.principals);
     replication(&mut all, cluster);
     cleaner(&mut all, node.pool);
     all.extend(metadata_log_limits(cluster, node));
+
     if roles.controller {
         extend(&mut all, &CONTROLLERS);
     }
@@ -145,12 +153,20 @@ pub fn server_properties(input: &Input<'_>, node: &Node<'_>) -> String {
         extend(&mut all, &BROKERS);
         racks(&mut all, cluster, node);
     }
+
     // Settings that brokers apply without a restart are cluster-wide dynamic configuration. In this file, they would
     // need a restart.
-    let wanted = |key: &str| {
+    let belongs_in_file = |key: &str| {
         !cluster.is_dynamic(key) && (roles.broker || CONTROLLER_KEYS.iter().any(|known| key.starts_with(known)))
     };
-    all.extend(cluster.config.clone().into_iter().filter(|(key, _)| wanted(key)));
+    all.extend(
+        cluster
+            .config
+            .clone()
+            .into_iter()
+            .filter(|(key, _)| belongs_in_file(key)),
+    );
+
     properties::text(&all)
 }
 
@@ -158,7 +174,7 @@ fn extend(all: &mut BTreeMap<String, String>, table: &[(&str, &str)]) {
     all.extend(table.iter().map(|(key, value)| ((*key).into(), (*value).into())));
 }
 
-fn identity_of(all: &mut BTreeMap<String, String>, cluster: &Cluster, state: &ClusterState, node: &Node<'_>) {
+fn identity(all: &mut BTreeMap<String, String>, cluster: &Cluster, state: &ClusterState, node: &Node<'_>) {
     let mut controllers: Vec<String> = cluster
         .nodes(state)
         .iter()
@@ -168,6 +184,7 @@ fn identity_of(all: &mut BTreeMap<String, String>, cluster: &Cluster, state: &Cl
     // The list has the present controllers, because none of them is ready during the quorum bootstrap, and the Service
     // of the controllers, which also finds later ones.
     controllers.push(format!("{}:{}", cluster.names.controllers_host(), ports::CONTROLLER));
+
     let log_dirs: Vec<String> = (0..node.disks.len()).map(log_dir).collect();
     all.insert("node.id".into(), node.id.to_string());
     all.insert("process.roles".into(), node.roles.process_roles().into());
@@ -203,15 +220,18 @@ fn recovery_threads(pool: &Pool) -> u64 {
 
 /// Adds TLS versions, delegation tokens and super users. Nodes are super users, because controllers authorize the
 /// requests that brokers forward (KIP-590).
-fn security(all: &mut BTreeMap<String, String>, cluster: &Cluster, own: Principals) {
+fn security(all: &mut BTreeMap<String, String>, cluster: &Cluster, principals: Principals) {
     let settings = &cluster.security;
+
     let protocols = match settings.minimum_tls {
         TlsVersion::V13 => "TLSv1.3",
         TlsVersion::V12 => "TLSv1.2,TLSv1.3",
     };
-    let mut users = own.super_users();
+    let mut users = principals.super_users();
     users.extend(settings.super_users.iter().cloned());
+
     all.insert("ssl.enabled.protocols".into(), protocols.into());
+
     if let Some(tokens) = settings.delegation_tokens {
         let keys = [
             ("delegation.token.expiry.time.ms", tokens.expiry),
@@ -219,6 +239,7 @@ fn security(all: &mut BTreeMap<String, String>, cluster: &Cluster, own: Principa
         ];
         all.extend(keys.map(|(key, lifetime)| (key.to_owned(), lifetime.as_millis().to_string())));
     }
+
     // Distinguished names contain commas, so Kafka separates this list by semicolons.
     all.insert("super.users".into(), users.join(";"));
 }
@@ -228,6 +249,7 @@ fn security(all: &mut BTreeMap<String, String>, cluster: &Cluster, own: Principa
 fn replication(all: &mut BTreeMap<String, String>, cluster: &Cluster) {
     let factor = cluster.replication_factor.min(cluster.brokers()).max(1);
     let in_sync = cluster.min_in_sync_replicas.min(factor).max(1);
+
     for key in [
         "default.replication.factor",
         "offsets.topic.replication.factor",

@@ -19,18 +19,21 @@ const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/hostname";
 type Annotations = BTreeMap<String, String>;
 
 pub(super) fn services(cluster: &Cluster, state: &ClusterState) -> Vec<DesiredObject> {
-    let mut all = vec![nodes(cluster), controllers(cluster)];
+    let mut services = vec![nodes(cluster), controllers(cluster)];
+
     let nodes = cluster.nodes(state);
     let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
     let listeners: Vec<ClientListener> = by_name(cluster)
         .into_iter()
         .map(ClientListener::with_widest_exposure)
         .collect();
+
     for listener in listeners.iter().filter(|listener| listener.is_exposed()) {
-        all.extend(brokers.iter().map(|node| broker(cluster, listener, node)));
+        services.extend(brokers.iter().map(|node| broker(cluster, listener, node)));
     }
-    all.extend(listeners.iter().map(|listener| bootstrap(cluster, listener)));
-    all
+
+    services.extend(listeners.iter().map(|listener| bootstrap(cluster, listener)));
+    services
 }
 
 /// The listener for the Secrets of users with this authentication, and its address. `None` until every broker has one.
@@ -50,13 +53,15 @@ pub fn client_address<'a>(
         .listeners
         .iter()
         .find(|listener| listener.name == record.listener.name)?;
+
     let is_current = listener.is_same_for_clients(&record.listener);
     let address = if is_current {
         bootstrap_servers(cluster, listener, addresses)
     } else {
         record.address.clone()
     };
-    Some((listener, address)).filter(|(_, address)| !address.is_empty())
+
+    (!address.is_empty()).then_some((listener, address))
 }
 
 /// All addresses that the Secrets of users get.
@@ -68,6 +73,7 @@ pub fn client_addresses(cluster: &Cluster, records: &ListenerRecords, addresses:
             .map(|listener| Some(listener.name.as_str()))
             .chain([None])
     };
+
     let addresses = IN_SECRETS
         .iter()
         .flat_map(|method| names().filter_map(move |named| client_address(cluster, records, addresses, method, named)));
@@ -90,10 +96,15 @@ fn nodes(cluster: &Cluster) -> DesiredObject {
         port("controller", ports::CONTROLLER),
         port("replication", ports::REPLICATION),
     ];
-    ports.extend(by_name(cluster).iter().map(|l| port(&l.name, l.pod_port())));
+    ports.extend(
+        by_name(cluster)
+            .iter()
+            .map(|listener| port(&listener.name, listener.pod_port())),
+    );
     if cluster.jmx_exporter {
         ports.push(port("metrics", ports::METRICS));
     }
+
     let spec = ServiceSpec {
         cluster_ip: Some("None".into()),
         publish_not_ready_addresses: Some(true),
@@ -101,6 +112,7 @@ fn nodes(cluster: &Cluster) -> DesiredObject {
         ports: Some(ports),
         ..ServiceSpec::default()
     };
+
     service(cluster, &cluster.names.nodes_service(), spec)
 }
 
@@ -121,7 +133,7 @@ fn bootstrap(cluster: &Cluster, listener: &ClientListener) -> DesiredObject {
     let spec = ServiceSpec {
         selector: Some(labels::role_selector(&cluster.names, labels::BROKER)),
         ports: Some(client_ports(listener)),
-        ..first(listener)
+        ..bootstrap_spec(listener)
     };
     annotated(
         cluster,
@@ -151,7 +163,7 @@ fn broker(cluster: &Cluster, listener: &ClientListener, node: &Node<'_>) -> Desi
 
 /// Type of the bootstrap Service. With node ports, it needs none of its own, because clients connect to the node ports
 /// of the brokers.
-fn first(listener: &ClientListener) -> ServiceSpec {
+fn bootstrap_spec(listener: &ClientListener) -> ServiceSpec {
     match listener.exposure.kind {
         ExposureType::NodePort => ServiceSpec {
             type_: Some("ClusterIP".into()),
@@ -204,35 +216,42 @@ fn annotated(
             Some(id) => balancer
                 .brokers
                 .iter()
-                .find(|one| one.id == id)
-                .map(|one| &one.annotations),
+                .find(|settings| settings.id == id)
+                .map(|settings| &settings.annotations),
         };
         annotate(&mut child, &balancer.annotations, balancer.host(broker), own);
     }
+
     // With node ports, the bootstrap Service is for clients inside the Kubernetes cluster.
     if let (Some(port), Some(broker)) = (&listener.exposure.node_port, broker) {
         annotate(&mut child, &port.annotations, port.host(broker), None);
     }
+
     child
 }
 
 /// Adds the annotations of all Services of the listener, the host name for external-dns, and those of this Service.
-fn annotate(child: &mut DesiredObject, all: &Annotations, host: Option<String>, own: Option<&Annotations>) {
-    let host = host.map(|host| (EXTERNAL_DNS.to_owned(), host));
-    let host = host.iter().map(|(key, value)| (key, value));
-    for (key, value) in all.iter().chain(host).chain(own.into_iter().flatten()) {
+fn annotate(child: &mut DesiredObject, shared: &Annotations, host: Option<String>, own: Option<&Annotations>) {
+    for (key, value) in shared {
+        child.annotate(key, value);
+    }
+    if let Some(host) = host {
+        child.annotate(EXTERNAL_DNS, &host);
+    }
+    for (key, value) in own.into_iter().flatten() {
         child.annotate(key, value);
     }
 }
 
 fn service(cluster: &Cluster, name: &str, spec: ServiceSpec) -> DesiredObject {
     let given = &cluster.service_metadata;
-    let mut all = given.labels.clone();
-    all.extend(labels::labels(&cluster.names, labels::Component::Node));
+    let mut all_labels = given.labels.clone();
+    all_labels.extend(labels::labels(&cluster.names, labels::Component::Node));
+
     let object = Service {
         metadata: ObjectMeta {
             annotations: Some(given.annotations.clone()).filter(|given| !given.is_empty()),
-            ..labels::owned(cluster, name, all)
+            ..labels::owned(cluster, name, all_labels)
         },
         spec: Some(spec),
         status: None,
@@ -240,18 +259,20 @@ fn service(cluster: &Cluster, name: &str, spec: ServiceSpec) -> DesiredObject {
     DesiredObject::new(ObjectKind::Service, name, &object)
 }
 
-/// The port of a listener and its former ones. Each leads to the pod's port with the listener's name, so it reaches brokers
-/// before and after they restart with another number.
+/// The port of a listener and its former ones. Each leads to the pod's port with the listener's name, so it reaches
+/// brokers before and after they restart with another number.
 fn client_ports(listener: &ClientListener) -> Vec<ServicePort> {
     let former: BTreeSet<i32> = listener.transition.former.iter().map(|former| former.port).collect();
     let former = former.into_iter().filter(|number| *number != listener.port);
-    let all = former.map(|number| port(&format!("former-{number}"), number));
+    let former_ports = former.map(|number| port(&format!("former-{number}"), number));
+
     let to_listener = |port| ServicePort {
         target_port: Some(IntOrString::String(listener.name.clone())),
         ..port
     };
+
     std::iter::once(port(&listener.name, listener.port))
-        .chain(all)
+        .chain(former_ports)
         .map(to_listener)
         .collect()
 }

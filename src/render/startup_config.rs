@@ -20,10 +20,10 @@ pub const FILE: &str = "starting.properties";
 /// Key with the addresses of the brokers' Kubernetes nodes, as a JSON object.
 pub const NODE_ADDRESSES: &str = "node-addresses.json";
 
-const MINIMUM: &str = "min.insync.replicas";
-const CLEANERS: &str = "log.cleaner.threads";
+const MIN_ISR: &str = "min.insync.replicas";
+const CLEANER_THREADS: &str = "log.cleaner.threads";
 /// Each cleaner thread needs more than this number of bytes of the buffer, or Kafka doesn't start.
-const CLEANER_MIB: u64 = 1 << 20;
+const BYTES_PER_CLEANER: u64 = 1 << 20;
 
 pub(super) fn config_map(
     cluster: &Cluster,
@@ -55,24 +55,24 @@ pub(super) fn config_map(
 
 /// Whether the operator writes this key to the ConfigMap. Others with write access to ConfigMaps could add more keys.
 pub fn is_known(key: &str) -> bool {
-    key == MINIMUM || dynamic_config::is_pool(key)
+    key == MIN_ISR || dynamic_config::is_pool(key)
 }
 
 fn values(cluster: &Cluster) -> BTreeMap<String, String> {
-    let mut all = cluster.dynamic_config();
-    all.retain(|key, value| is_known(key) && (key == MINIMUM || is_valid(cluster, key, value)));
-    all
+    let mut values = cluster.dynamic_config();
+    values.retain(|key, value| is_known(key) && (key == MIN_ISR || is_valid(cluster, key, value)));
+    values
 }
 
 /// Whether a broker can start with this value. A running broker rejects an invalid size and continues, but a starting
 /// one exits.
 fn is_valid(cluster: &Cluster, key: &str, value: &str) -> bool {
     let brokers = cluster.pools.iter().filter(|pool| pool.roles.broker);
-    let most = match key {
-        CLEANERS => brokers.map(cleaner_buffer).min().unwrap_or_default() / (CLEANER_MIB + 1),
+    let maximum = match key {
+        CLEANER_THREADS => brokers.map(cleaner_buffer).min().unwrap_or_default() / (BYTES_PER_CLEANER + 1),
         _ => i32::MAX.unsigned_abs().into(),
     };
-    value.parse().is_ok_and(|size: u64| (1..=most).contains(&size))
+    value.parse().is_ok_and(|size: u64| (1..=maximum).contains(&size))
 }
 
 #[cfg(test)]
@@ -82,7 +82,10 @@ mod tests {
 
     fn text(config: &[(&str, &str)]) -> String {
         let mut cluster = valid_cluster();
-        cluster.config = config.iter().map(|(k, v)| ((*k).into(), (*v).into())).collect();
+        cluster.config = config
+            .iter()
+            .map(|(key, value)| ((*key).into(), (*value).into()))
+            .collect();
         let map = config_map(&cluster, None, &BTreeMap::new()).body;
         map["data"][FILE].as_str().unwrap().to_owned()
     }
@@ -106,10 +109,13 @@ mod tests {
             ("num.io.threads", "-1"),
             ("num.io.threads", "many"),
             ("num.io.threads", "3000000000"),
-            (CLEANERS, "32"),
+            (CLEANER_THREADS, "32"),
         ] {
             assert_eq!(text(&[(key, value)]), minimum, "{key}={value}");
         }
-        assert_eq!(text(&[(CLEANERS, "31")]), format!("log.cleaner.threads=31\n{minimum}"));
+        assert_eq!(
+            text(&[(CLEANER_THREADS, "31")]),
+            format!("log.cleaner.threads=31\n{minimum}")
+        );
     }
 }

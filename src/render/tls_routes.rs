@@ -10,29 +10,32 @@ use std::collections::BTreeSet;
 
 /// All TLSRoutes of the cluster; empty if no listener is behind a Gateway.
 pub fn routes(cluster: &Cluster, state: &ClusterState) -> Vec<DesiredObject> {
-    let mut all = Vec::new();
+    let mut routes = Vec::new();
     for listener in by_name(cluster) {
         let bootstrap = cluster.names.bootstrap_service(&listener.name);
-        all.extend(to_service(cluster, listener, &bootstrap, Gateway::bootstrap_host));
+        routes.extend(to_service(cluster, listener, &bootstrap, Gateway::bootstrap_host));
+
         for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
             let service = cluster.names.broker_service(&listener.name, node.id);
-            all.extend(to_service(cluster, listener, &service, |gateway| {
+            routes.extend(to_service(cluster, listener, &service, |gateway| {
                 gateway.broker_host(node.id)
             }));
         }
     }
-    all
+
+    routes
 }
 
 fn gateway(exposure: &Exposure) -> Option<&Gateway> {
-    exposure
-        .gateway
-        .as_ref()
-        .filter(|_| exposure.kind == ExposureType::Gateway)
+    if exposure.kind == ExposureType::Gateway {
+        exposure.gateway.as_ref()
+    } else {
+        None
+    }
 }
 
-/// A TLSRoute has the same name as the Service that it leads to. Former addresses have another one, so that the status of the
-/// first says whether the Gateway accepts the new address.
+/// A TLSRoute has the same name as the Service that it leads to. Former addresses have another one, so that the status
+/// of the first says whether the Gateway accepts the new address.
 fn to_service(
     cluster: &Cluster,
     listener: &ClientListener,
@@ -43,7 +46,8 @@ fn to_service(
     let former = listener
         .exposures()
         .filter_map(gateway)
-        .filter(|one| Some(*one) != present);
+        .filter(|candidate| Some(*candidate) != present);
+
     let backend = json!({"name": service, "port": listener.port});
     let routes: [(String, Vec<&Gateway>); 2] = [
         (format!("{service}.former"), former.collect()),
@@ -63,6 +67,7 @@ fn route(
     backend: &Value,
 ) -> DesiredObject {
     let hosts: BTreeSet<String> = gateways.iter().copied().map(host).collect();
+
     let parents: BTreeSet<_> = gateways
         .iter()
         .map(|gateway| (&gateway.name, &gateway.section_name))
@@ -71,6 +76,7 @@ fn route(
         Some(section) => json!({"name": name, "sectionName": section}),
         None => json!({"name": name}),
     });
+
     let kind = ObjectKind::TLSRoute;
     let object = json!({
         "apiVersion": kind.api_version(),

@@ -39,6 +39,7 @@ pub fn volumes(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> Vec<Volu
         }),
         ..Volume::default()
     };
+
     let mut volumes = vec![
         files("config", config_map),
         // Mount the directory, never a subPath: Kubernetes doesn't update files that are mounted by subPath.
@@ -51,8 +52,9 @@ pub fn volumes(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> Vec<Volu
         volumes.push(keys(SERVER, &node.names.server_tls_secret));
         volumes.push(files("starting", &input.cluster.names.starting()));
     }
+
     volumes.extend(
-        of_authentication(input, node)
+        authentication_secrets(input, node)
             .into_iter()
             .map(|(name, _, secret)| Volume {
                 name,
@@ -62,6 +64,7 @@ pub fn volumes(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> Vec<Volu
     );
     volumes.extend(node.disks.iter().enumerate().map(disk));
     volumes.extend(pod_additions::volumes(&node.pool.template));
+
     volumes
 }
 
@@ -106,55 +109,64 @@ pub fn some_keys(volume: &str, secret: &str, names: &[&str]) -> Volume {
 
 /// Secrets for the authentication on a broker's listeners, and for delegation tokens on every node, as volume name,
 /// mount path and source.
-fn of_authentication(input: &Input<'_>, node: &Node<'_>) -> Vec<(String, String, SecretVolumeSource)> {
-    let (cluster, listeners) = (input.cluster, reachable(input, node));
+fn authentication_secrets(input: &Input<'_>, node: &Node<'_>) -> Vec<(String, String, SecretVolumeSource)> {
+    let cluster = input.cluster;
+    let listeners = reachable(input, node);
     let source = |secret: String, keys: &[&str]| SecretVolumeSource {
         secret_name: Some(secret),
         default_mode: Some(KEY_MODE),
         items: Some(keys.iter().map(|key| item(key)).collect()),
         ..SecretVolumeSource::default()
     };
-    let mut all = Vec::new();
+
+    let mut secrets = Vec::new();
     for listener in &listeners {
         match &listener.authentication {
-            ClientAuth::Kerberos(kerberos) => all.push((
+            ClientAuth::Kerberos(kerberos) => secrets.push((
                 "kerberos".to_owned(),
                 KERBEROS.to_owned(),
                 source(kerberos.secret_name.clone(), KERBEROS_KEYS),
             )),
-            ClientAuth::OAuth(oauth) => all.extend(oauth.ca_secret_name.clone().map(|secret| {
-                let place = format!("{OAUTH}-{}", listener.name);
-                (format!("oauth-{}", listener.name), place, source(secret, OAUTH_KEYS))
-            })),
+            ClientAuth::OAuth(oauth) => {
+                if let Some(secret) = &oauth.ca_secret_name {
+                    let name = format!("oauth-{}", listener.name);
+                    let path = format!("{OAUTH}-{}", listener.name);
+                    secrets.push((name, path, source(secret.clone(), OAUTH_KEYS)));
+                }
+            }
             ClientAuth::Plain(_) | ClientAuth::ScramSha512 | ClientAuth::Mtls => {}
         }
     }
-    let files = of_listeners(&listeners);
+
+    let files = listener_file_keys(&listeners);
     if !files.is_empty() {
         let files: Vec<&str> = files.iter().map(String::as_str).collect();
         let secret = source(cluster.names.listener_files(), &files);
-        all.push((LISTENERS.to_owned(), LISTENER_FILES.to_owned(), secret));
+        secrets.push((LISTENERS.to_owned(), LISTENER_FILES.to_owned(), secret));
     }
+
     if cluster.security.delegation_tokens.is_some() {
         let secret = source(cluster.names.delegation_key(), &[DELEGATION_FILE]);
-        all.push(("delegation".to_owned(), DELEGATION.to_owned(), secret));
+        secrets.push(("delegation".to_owned(), DELEGATION.to_owned(), secret));
     }
-    all
+
+    secrets
 }
 
 /// Whether the node reads any files of client listeners.
 pub fn has_files(input: &Input<'_>, node: &Node<'_>) -> bool {
-    let all = of_authentication(input, node);
-    all.iter().any(|(name, _, _)| name != "delegation")
+    let secrets = authentication_secrets(input, node);
+    secrets.iter().any(|(name, _, _)| name != "delegation")
 }
 
 /// Keys of the Secret with the operator's files for client listeners.
-fn of_listeners(listeners: &[&ClientListener]) -> Vec<String> {
+fn listener_file_keys(listeners: &[&ClientListener]) -> Vec<String> {
     let mut files: Vec<String> = listeners
         .iter()
         .filter(|listener| listener.certificate.is_some())
         .map(|listener| certificate_file(&listener.name))
         .collect();
+
     if listeners
         .iter()
         .any(|listener| matches!(listener.authentication, ClientAuth::Plain(_)))
@@ -210,8 +222,10 @@ pub fn for_kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<VolumeMount> {
         mounts.push(mount(SERVER, SERVER_TLS, true));
         mounts.push(mount("starting", STARTING, true));
     }
-    let of_authentication = of_authentication(input, node).into_iter();
-    mounts.extend(of_authentication.map(|(name, place, _)| mount(&name, &place, true)));
+
+    for (name, path, _) in authentication_secrets(input, node) {
+        mounts.push(mount(&name, &path, true));
+    }
     mounts.extend(pod_additions::mounts(&node.pool.template));
     mounts
 }
@@ -236,6 +250,7 @@ pub fn claims(input: &Input<'_>, node: &Node<'_>) -> Vec<DesiredObject> {
 
 fn claim(input: &Input<'_>, node: &Node<'_>, index: usize, disk: &MountedVolume) -> Option<DesiredObject> {
     let size = disk.size.clone()?;
+
     let given = &node.pool.claim_metadata;
     let mut annotations = given.annotations.clone();
     annotations.extend(labels::kept_by_argo_cd());
@@ -247,8 +262,10 @@ fn claim(input: &Input<'_>, node: &Node<'_>, index: usize, disk: &MountedVolume)
     if node.pool.reclaim == Reclaim::Delete {
         annotations.insert(labels::RECLAIM.to_owned(), "Delete".to_owned());
     }
+
     let mut labels = given.labels.clone();
     labels.extend(labels::claim_labels(&input.cluster.names, node));
+
     let object = PersistentVolumeClaim {
         metadata: ObjectMeta {
             name: Some(disk.claim.clone()),

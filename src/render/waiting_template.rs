@@ -9,23 +9,28 @@ use serde_json::Value;
 /// next pod starts with.
 pub fn held(live: &Value, wanted: &Value) -> Value {
     let mut template = live.clone();
+
     if let Some(annotations) = annotations(&mut template) {
         annotations.remove(CERTIFICATE);
         let serial = wanted
             .pointer("/metadata/annotations")
-            .and_then(|all| all.get(CERTIFICATE));
-        annotations.extend(serial.map(|serial| (CERTIFICATE.to_owned(), serial.clone())));
+            .and_then(|annotations| annotations.get(CERTIFICATE));
+        if let Some(serial) = serial {
+            annotations.insert(CERTIFICATE.to_owned(), serial.clone());
+        }
     }
+
     let containers = template
         .pointer_mut("/spec/initContainers")
         .and_then(Value::as_array_mut);
     for container in containers.into_iter().flatten() {
         let voting = voting(container.get("name"), wanted);
         if let Some(variables) = container.get_mut("env").and_then(Value::as_array_mut) {
-            variables.retain(|variable| !is_of_voting(variable));
+            variables.retain(|variable| !determines_voters(variable));
             variables.extend(voting);
         }
     }
+
     template
 }
 
@@ -38,12 +43,16 @@ fn voting(name: Option<&Value>, wanted: &Value) -> Vec<Value> {
     let containers = wanted.pointer("/spec/initContainers").and_then(Value::as_array);
     let mut containers = containers.into_iter().flatten();
     let container = containers.find(|container| container.get("name") == name);
+
     let variables = container.and_then(|container| container.get("env")?.as_array());
     let variables = variables.into_iter().flatten();
-    variables.filter(|variable| is_of_voting(variable)).cloned().collect()
+    variables
+        .filter(|variable| determines_voters(variable))
+        .cloned()
+        .collect()
 }
 
-fn is_of_voting(variable: &Value) -> bool {
+fn determines_voters(variable: &Value) -> bool {
     let name = variable.get("name").and_then(Value::as_str).unwrap_or_default();
     name == SOLE_VOTER || FIRST_DAY.contains(&name)
 }
@@ -61,7 +70,10 @@ mod tests {
         json!({
             "metadata": {"annotations": {CERTIFICATE: serial, "example.com/own": image}},
             "spec": {
-                "initContainers": [{"name": "prepare", "image": image}, {"name": "format", "image": image, "env": variables}],
+                "initContainers": [
+                    {"name": "prepare", "image": image},
+                    {"name": "format", "image": image, "env": variables},
+                ],
                 "containers": [{"name": "kafka", "image": image}],
             },
         })
@@ -72,6 +84,7 @@ mod tests {
         let live = template("old", "1", &["PK_INITIAL_VOTERS", "LOG_DIR"]);
         let wanted = template("new", "2", &["LOG_DIR", "PK_SOLE_VOTER"]);
         let kept = held(&live, &wanted);
+
         let mut expected = template("old", "2", &["LOG_DIR"]);
         let variables = expected.pointer_mut("/spec/initContainers/1/env").unwrap();
         let sole = json!({"name": "PK_SOLE_VOTER", "value": "new"});

@@ -24,8 +24,10 @@ pub fn workers<'a>(
     cluster: &'a Cluster,
     operator_namespace: Option<&'a str>,
 ) -> Workers<'a> {
-    let (spec, name) = (&connect.spec, connect.name_any());
-    let own = ConnectNames(&name);
+    let spec = &connect.spec;
+    let name = connect.name_any();
+    let connect_names = ConnectNames(&name);
+
     Workers {
         group: group(connect),
         cluster,
@@ -34,15 +36,15 @@ pub fn workers<'a>(
         } else {
             spec.pods.replicas
         },
-        group_id: own.group(),
-        topics: own.topics(),
+        group_id: connect_names.group(),
+        topics: connect_names.topics(),
         version: &spec.version,
         pods: &spec.pods,
         plugins: &spec.plugins,
         service_account: spec.service_account_name.clone(),
         manager: Manager::Operator(operator_namespace),
         egress: spec.egress.clone(),
-        credentials: names::credentials(&own.objects()),
+        credentials: names::credentials(&connect_names.objects()),
         secrets: spec.secrets.clone(),
         token_endpoint: None,
         config: spec
@@ -56,7 +58,7 @@ pub fn workers<'a>(
 /// The ACLs that the workers need themselves, and those of the spec.
 pub fn acls(connect: &KafkaConnect) -> Vec<AclRule> {
     let name = connect.name_any();
-    let own = ConnectNames(&name);
+    let connect_names = ConnectNames(&name);
     let prefixed = |kind, name, operations: &[AclOperation]| AclRule {
         resource: AclResource {
             kind,
@@ -67,20 +69,22 @@ pub fn acls(connect: &KafkaConnect) -> Vec<AclRule> {
         permission: AclPermission::Allow,
         hosts: Vec::new(),
     };
+
     let needed = [
         prefixed(
             AclResourceType::Topic,
-            own.topics(),
+            connect_names.topics(),
             &[Create, DescribeConfigs, Read, Write],
         ),
         // Resetting the offsets of a sink deletes its group.
-        prefixed(AclResourceType::Group, own.prefix(), &[Read, Delete]),
-        prefixed(AclResourceType::TransactionalId, own.prefix(), &[Write]),
+        prefixed(AclResourceType::Group, connect_names.prefix(), &[Read, Delete]),
+        prefixed(AclResourceType::TransactionalId, connect_names.prefix(), &[Write]),
         prefixed(
             AclResourceType::TransactionalId,
-            format!("connect-cluster-{}", own.group()),
+            format!("connect-cluster-{}", connect_names.group()),
             &[Write],
         ),
     ];
+
     needed.into_iter().chain(connect.spec.acls.clone()).collect()
 }

@@ -77,12 +77,13 @@ impl Group {
     /// The user's constraints, and a preference for different zones and Kubernetes nodes.
     pub fn spread(&self, given: Option<&PodTemplate>) -> Vec<TopologySpreadConstraint> {
         let templates = given.iter();
-        let mut all: Vec<_> = templates
+        let mut constraints: Vec<_> = templates
             .flat_map(|template| template.topology_spread_constraints.clone())
             .collect();
+
         for key in ["topology.kubernetes.io/zone", "kubernetes.io/hostname"] {
-            if all.iter().all(|given| given.topology_key != key) {
-                all.push(TopologySpreadConstraint {
+            if constraints.iter().all(|given| given.topology_key != key) {
+                constraints.push(TopologySpreadConstraint {
                     topology_key: key.to_owned(),
                     max_skew: 1,
                     when_unsatisfiable: "ScheduleAnyway".into(),
@@ -90,12 +91,14 @@ impl Group {
                 });
             }
         }
-        for constraint in &mut all {
+
+        for constraint in &mut constraints {
             constraint
                 .label_selector
                 .get_or_insert_with(|| labels::matching(self.labels.clone()));
         }
-        all
+
+        constraints
     }
 
     pub fn stateful_set(&self, replicas: i32, template: PodTemplateSpec) -> DesiredObject {

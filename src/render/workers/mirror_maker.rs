@@ -50,6 +50,7 @@ pub fn workers<'a>(
     prefix: String,
 ) -> Workers<'a> {
     let group = group(mirror, cluster);
+
     Workers {
         cluster,
         replicas: if cluster.maintenance.hibernated {
@@ -83,42 +84,43 @@ pub struct Logins {
 }
 
 impl Logins {
-    /// `theirs`: the Secret for the other cluster. `ours`: the certificate of the mirror's pod. The error is a key that is missing
-    /// in a Secret.
+    /// `source_secret`: the Secret for the other cluster. `target_secret`: the certificate of the mirror's pod. The
+    /// error is a key that is missing in a Secret.
     pub fn new(
         source: &MirrorSource,
-        theirs: &Texts,
+        source_secret: &Texts,
         bootstrap: &[String],
-        ours: &Texts,
+        target_secret: &Texts,
     ) -> Result<Self, &'static str> {
         let credentials = ClientCredentials::Mtls {
-            certificate: value(ours, "tls.crt")?,
-            key: value(ours, "tls.key")?,
+            certificate: value(target_secret, "tls.crt")?,
+            key: value(target_secret, "tls.key")?,
         };
         Ok(Self {
-            source: source_login(source, theirs)?,
-            target: client_properties::java(&bootstrap.join(","), value(ours, "ca.crt")?, credentials),
+            source: source_login(source, source_secret)?,
+            target: client_properties::java(&bootstrap.join(","), value(target_secret, "ca.crt")?, credentials),
         })
     }
 
     fn connector_settings(&self) -> impl Iterator<Item = (String, &String)> {
         let sides = [("source", &self.source), ("target", &self.target)].into_iter();
-        sides.flat_map(|(side, all)| {
-            all.iter()
+        sides.flat_map(|(side, settings)| {
+            settings
+                .iter()
                 .map(move |(key, value)| (format!("{side}.cluster.{key}"), value))
         })
     }
 
     /// Has the workers' own login, and a file for each setting of the connector.
     pub fn secret(&self, group: &Group) -> DesiredObject {
-        let own = (
+        let worker_login = (
             "client.properties".to_owned(),
             properties::text(&self.target).into_bytes(),
         );
         let files = self
             .connector_settings()
             .map(|(key, value)| (key, value.clone().into_bytes()));
-        group.secret(&logins_secret(group), files.chain([own]))
+        group.secret(&logins_secret(group), files.chain([worker_login]))
     }
 
     /// The settings of the connector, as references to that Secret. So no key is stored in Kafka.
@@ -136,16 +138,17 @@ fn value<'a>(secret: &'a Texts, key: &'static str) -> Result<&'a str, &'static s
 }
 
 fn source_login(source: &MirrorSource, secret: &Texts) -> Result<Texts, &'static str> {
-    let mut all = Texts::new();
-    let mut set = |key: &str, value: &str| all.insert(key.to_owned(), value.to_owned());
-    let (tls, authentication) = (source.tls.unwrap_or_default(), &source.authentication);
+    let mut settings = Texts::new();
+    let mut set = |key: &str, value: &str| settings.insert(key.to_owned(), value.to_owned());
+    let tls = source.tls.unwrap_or_default();
+    let authentication = &source.authentication;
     let sasl = sasl(source, secret)?;
     let transport = if tls == MirrorTls::Disabled { "PLAINTEXT" } else { "SSL" };
+    let sasl_prefix = if sasl.is_some() { "SASL_" } else { "" };
+
     set("bootstrap.servers", &source.bootstrap_servers.join(","));
-    set(
-        "security.protocol",
-        &format!("{}{transport}", sasl.as_ref().map_or("", |_| "SASL_")),
-    );
+    set("security.protocol", &format!("{sasl_prefix}{transport}"));
+
     if tls == MirrorTls::SecretCa || secret.contains_key("ca.crt") {
         set("ssl.truststore.type", "PEM");
         set("ssl.truststore.certificates", value(secret, "ca.crt")?);
@@ -155,6 +158,7 @@ fn source_login(source: &MirrorSource, secret: &Texts) -> Result<Texts, &'static
         set("ssl.keystore.certificate.chain", value(secret, "user.crt")?);
         set("ssl.keystore.key", value(secret, "user.key")?);
     }
+
     if let Some(sasl) = sasl {
         let options: String = sasl
             .options
@@ -169,7 +173,8 @@ fn source_login(source: &MirrorSource, secret: &Texts) -> Result<Texts, &'static
         set("sasl.oauthbearer.token.endpoint.url", endpoint);
         set("sasl.oauthbearer.header.urlencode", "true");
     }
-    Ok(all)
+
+    Ok(settings)
 }
 
 struct Sasl<'a> {
@@ -190,6 +195,7 @@ fn sasl<'a>(source: &'a MirrorSource, secret: &'a Texts) -> Result<Option<Sasl<'
             ("SCRAM-SHA-256", SCRAM_MODULE)
         }
     };
+
     let options = [
         ("username".into(), value(secret, "username")?.trim()),
         ("password".into(), value(secret, "password")?),
@@ -208,19 +214,20 @@ fn oauth<'a>(source: &'a MirrorSource, secret: &'a Texts) -> Result<Sasl<'a>, &'
         ("clientId".into(), value(secret, "client-id")?.trim()),
         ("clientSecret".into(), value(secret, "client-secret")?),
     ]);
-    options.extend(authentication.scope.as_deref().map(|scope| ("scope".into(), scope)));
-    options.extend(
-        authentication
-            .extensions
-            .iter()
-            .map(|(name, text)| (format!("extension_{name}"), text.as_str())),
-    );
+    if let Some(scope) = authentication.scope.as_deref() {
+        options.insert("scope".into(), scope);
+    }
+    for (name, text) in &authentication.extensions {
+        options.insert(format!("extension_{name}"), text.as_str());
+    }
+
     if let Ok(ca) = value(secret, "ca.crt") {
         options.extend([
             ("ssl.truststore.type".into(), "PEM"),
             ("ssl.truststore.certificates".into(), ca),
         ]);
     }
+
     Ok(Sasl {
         mechanism: "OAUTHBEARER",
         module: OAUTH_MODULE,

@@ -20,11 +20,13 @@ pub struct WorkerObjects {
 
 /// `secrets`: a text that changes with the content of the mounted Secrets. Workers read them only when they start.
 pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> WorkerObjects {
-    let (group, cluster) = (&workers.group, workers.cluster);
+    let group = &workers.group;
+    let cluster = workers.cluster;
     let files = BTreeMap::from([
         (pod::PROPERTIES.to_owned(), properties::text(workers)),
         (pod::LOGGING.to_owned(), log4j2::of_worker()),
     ]);
+
     let mut template = pod::template(workers, operator_image);
     let revision = hash_of(json!([template, files, secrets]).to_string().as_bytes());
     let annotations = template
@@ -33,6 +35,7 @@ pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Wo
         .annotations
         .get_or_insert_default();
     annotations.insert(labels::REVISION.into(), revision.clone());
+
     let config = ConfigMap {
         metadata: group.metadata(),
         data: Some(files),
@@ -43,8 +46,15 @@ pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Wo
         DesiredObject::new(ObjectKind::Service, &group.name, &service(workers)),
         disruption_budgets::for_pods(group.metadata(), true, group.labels.clone()),
     ];
-    let policy = || network_policies::workers(cluster, group.metadata(), &workers.manager, &workers.egress);
-    prerequisites.extend(cluster.security.network_policy.then(policy));
+    if cluster.security.network_policy {
+        prerequisites.push(network_policies::workers(
+            cluster,
+            group.metadata(),
+            &workers.manager,
+            &workers.egress,
+        ));
+    }
+
     WorkerObjects {
         prerequisites,
         stateful_set: group.stateful_set(workers.replicas, template),

@@ -10,18 +10,13 @@ pub const DIRECTORY: &str = "/etc/connect/plugins";
 
 pub fn container(plugin: &Plugin, operator_image: &str, resources: &Resources) -> Container {
     let mut command = containers::command(&[TOOL, "install-plugin", &format!("--to={DIRECTORY}/{}", plugin.name)]);
-    command.extend(
-        plugin
-            .directory
-            .iter()
-            .map(|directory| format!("--directory=/{}", directory.trim_start_matches('/'))),
-    );
-    command.extend(
-        plugin
-            .archives
-            .iter()
-            .map(|archive| format!("--archive={}={}", archive.sha512, archive.url)),
-    );
+    if let Some(directory) = &plugin.directory {
+        command.push(format!("--directory=/{}", directory.trim_start_matches('/')));
+    }
+    for archive in &plugin.archives {
+        command.push(format!("--archive={}={}", archive.sha512, archive.url));
+    }
+
     let image = plugin.image.as_deref().unwrap_or(operator_image);
     Container {
         // Kubernetes would replace `$(NAME)`.

@@ -31,6 +31,7 @@ pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec 
         .plugins
         .iter()
         .map(|plugin| plugins::container(plugin, operator_image, &resources));
+
     let mut spec = PodSpec {
         init_containers: Some(
             std::iter::once(containers::prepare(operator_image, &resources))
@@ -50,6 +51,7 @@ pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec 
     if let Some(given) = given {
         helper_pod::add(given, &mut spec);
     }
+
     PodTemplateSpec {
         metadata: Some(helper_pod::metadata_from(base, workers.group.labels.clone())),
         spec: Some(spec),
@@ -62,16 +64,18 @@ fn resources(workers: &Workers<'_>) -> Resources {
         requests: [amount("cpu", "250m"), amount("memory", "2Gi")].into(),
         limits: [amount("memory", "2Gi")].into(),
     });
+
     let storage = "ephemeral-storage";
     if !resources.limits.contains_key(storage) && !resources.requests.contains_key(storage) {
         resources.requests.extend([amount(storage, "512Mi")]);
         resources.limits.extend([amount(storage, LOCAL_STORAGE)]);
     }
+
     resources
 }
 
 fn volumes(workers: &Workers<'_>) -> Vec<Volume> {
-    let mut all = vec![
+    let mut volumes = vec![
         files("config", &workers.group.name),
         some_keys(
             "tls",
@@ -83,13 +87,14 @@ fn volumes(workers: &Workers<'_>) -> Vec<Volume> {
         scratch("tools", "128Mi"),
         scratch(plugins::VOLUME, LOCAL_STORAGE),
     ];
+
     let secrets = workers.secrets.iter().enumerate();
-    all.extend(secrets.map(|(index, name)| keys(&format!("connect-secret-{index}"), name)));
-    all
+    volumes.extend(secrets.map(|(index, name)| keys(&format!("connect-secret-{index}"), name)));
+    volumes
 }
 
 fn mounts(workers: &Workers<'_>) -> Vec<VolumeMount> {
-    let mut all = vec![
+    let mut mounts = vec![
         mount("config", CONFIG, true),
         mount("tls", TLS, true),
         mount("connect-credentials", CREDENTIALS, true),
@@ -97,26 +102,32 @@ fn mounts(workers: &Workers<'_>) -> Vec<VolumeMount> {
         tools(true),
         mount(plugins::VOLUME, plugins::DIRECTORY, true),
     ];
+
     let secrets = workers.secrets.iter().enumerate();
-    all.extend(
+    mounts.extend(
         secrets.map(|(index, name)| mount(&format!("connect-secret-{index}"), &format!("{SECRETS}/{name}"), true)),
     );
-    all
+    mounts
 }
 
 fn environment(workers: &Workers<'_>) -> Vec<EnvVar> {
     let jvm = &workers.pods.jvm;
-    let heap = jvm.heap.as_deref().filter(|heap| *heap != "auto");
-    let heap = heap.map_or_else(|| "-XX:MaxRAMPercentage=50".to_owned(), |size| format!("-Xmx{size}"));
+    let heap = match jvm.heap.as_deref() {
+        None | Some("auto") => "-XX:MaxRAMPercentage=50".to_owned(),
+        Some(size) => format!("-Xmx{size}"),
+    };
+
     let options: Vec<&str> = std::iter::once("-XX:+ExitOnOutOfMemoryError")
         .chain(jvm.options.iter().map(String::as_str))
         .collect();
+
     // A connector's settings must not read the worker's files, or load code with a login module (CVE-2023-25194).
     let limits = format!(
         "{NO_CONFIG_PROVIDERS} -Dorg.apache.kafka.allowed.login.modules={SCRAM_MODULE},{PLAIN_MODULE},{OAUTH_MODULE} \
          -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={}",
         workers.token_endpoint.unwrap_or_default().replace('$', "$$")
     );
+
     vec![
         variable("KAFKA_HEAP_OPTS", &heap),
         // Without a value, Kafka's script enables JMX.
@@ -140,8 +151,10 @@ fn worker(workers: &Workers<'_>, resources: &Resources) -> Container {
         "--host",
         &workers.group.host("probe"),
     ];
+
     let image = workers.pods.image.clone();
     let image = image.unwrap_or_else(|| format!("docker.io/apache/kafka:{}", workers.version));
+
     Container {
         command: Some(containers::command(&["sh", "-ec", &start(workers)])),
         env: Some(environment(workers)),
@@ -163,8 +176,8 @@ fn worker(workers: &Workers<'_>, resources: &Resources) -> Container {
     }
 }
 
-/// Copies the login into the settings, for the worker and each kind of client. With a config provider instead, connectors
-/// could refer to the password, too.
+/// Copies the login into the settings, for the worker and each kind of client. With a config provider instead,
+/// connectors could refer to the password, too.
 fn start(workers: &Workers<'_>) -> String {
     let host = workers.group.host("$HOSTNAME");
     format!(

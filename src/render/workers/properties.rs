@@ -25,35 +25,40 @@ const DEFAULTS: [(&str, &str); 11] = [
     ("status.storage.replication.factor", "-1"),
 ];
 
-/// The client settings that a connector may override. With an address or a login, it could send the workers' credentials to a
-/// server of its choice.
+/// The client settings that a connector may override. With an address or a login, it could send the workers'
+/// credentials to a server of its choice.
 const OVERRIDES: &str = "auto.offset.reset,batch.size,buffer.memory,client.id,compression.type,delivery.timeout.ms,\
 fetch.max.bytes,fetch.max.wait.ms,fetch.min.bytes,group.id,heartbeat.interval.ms,isolation.level,linger.ms,\
 max.partition.fetch.bytes,max.poll.interval.ms,max.poll.records,max.request.size,request.timeout.ms,session.timeout.ms,\
 transaction.timeout.ms";
 
 pub fn text(workers: &Workers<'_>) -> String {
-    let mut all = BTreeMap::from(DEFAULTS.map(|(key, value)| (key.to_owned(), value.to_owned())));
-    all.extend(workers.config.clone());
+    let mut settings = BTreeMap::from(DEFAULTS.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    settings.extend(workers.config.clone());
     // A second listener would have its own TLS settings, or none.
-    all.remove("admin.listeners");
-    let mut set = |key: &str, value: &str| all.insert(key.to_owned(), value.to_owned());
+    settings.remove("admin.listeners");
+
+    let mut set = |key: &str, value: &str| settings.insert(key.to_owned(), value.to_owned());
     set("group.id", &workers.group_id);
     for topic in ["config", "offset", "status"] {
         set(&format!("{topic}.storage.topic"), &format!("{}{topic}", workers.topics));
     }
+
     set("plugin.path", plugins::DIRECTORY);
     set("connector.client.config.override.policy", "Allowlist");
     set("connector.client.config.override.allowlist", OVERRIDES);
+
     // The provider fails if its directory doesn't exist.
     if !workers.secrets.is_empty() {
         set("config.providers", PROVIDER);
         set(&format!("config.providers.{PROVIDER}.class"), DIRECTORY_PROVIDER);
         set(&format!("config.providers.{PROVIDER}.param.allowed.paths"), SECRETS);
     }
+
     set("listeners", &format!("https://:{}", ports::CONNECT));
     set("rest.advertised.listener", "https");
     set("rest.advertised.port", &ports::CONNECT.to_string());
+
     let mut tls = |key: &str, value: &str| set(&format!("listeners.https.ssl.{key}"), value);
     tls("client.auth", "required");
     tls("enabled.protocols", "TLSv1.3");
@@ -64,5 +69,6 @@ pub fn text(workers: &Workers<'_>) -> String {
         tls(&format!("{store}.location"), &format!("{TLS}/{STORE}"));
         tls(&format!("{store}.password"), STORE_PASSWORD);
     }
-    properties::text(&all)
+
+    properties::text(&settings)
 }
