@@ -20,12 +20,13 @@ use std::ops::Range;
 use std::path::PathBuf;
 
 /// Objects that are read at the same time.
-const AT_ONCE: usize = 6;
+const MAX_CONCURRENT_READS: usize = 6;
 
 /// Arguments of `backup`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Keys come from the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_APPLICATION_CREDENTIALS."
+    after_help = "Keys come from the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, \
+                  or GOOGLE_APPLICATION_CREDENTIALS."
 )]
 pub struct Args {
     #[command(subcommand)]
@@ -75,7 +76,11 @@ fn endpoint(text: &str) -> Result<String, &'static str> {
     let is_valid = text
         .parse::<http::Uri>()
         .is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));
-    is_valid.then(|| text.to_owned()).ok_or("write https://HOST:PORT")
+    if is_valid {
+        Ok(text.to_owned())
+    } else {
+        Err("write https://HOST:PORT")
+    }
 }
 
 pub async fn run(args: Args) -> Result<(), BackupError> {
@@ -101,6 +106,7 @@ fn open(
         credentials.ca = std::fs::read_to_string(&path)
             .map_err(|error| BackupError::Invalid(format!("read {}: {error}", path.display())))?;
     }
+
     Bucket::open(
         &ObjectStorage {
             url,
@@ -122,15 +128,24 @@ fn no_backup(bucket: &Bucket) -> BackupError {
 }
 
 pub(crate) async fn list(format: OutputFlag, bucket: &Bucket) -> Result<String, BackupError> {
-    let (owner, times) = (bucket.owner().await?, bucket.checkpoints().await?);
+    let owner = bucket.owner().await?;
+    let times = bucket.checkpoints().await?;
     let (owner, (first, last)) = owner
         .zip(times.first().zip(times.last()))
         .ok_or_else(|| no_backup(bucket))?;
     let last = bucket.checkpoint(*last).await?;
+
     if format.is_json() {
-        let document = json!({"owner": owner, "checkpoints": times.len(), "restorableFrom": first, "completeUntil": last.complete_until(), "last": last});
+        let document = json!({
+            "owner": owner,
+            "checkpoints": times.len(),
+            "restorableFrom": first,
+            "completeUntil": last.complete_until(),
+            "last": last,
+        });
         return Ok(format!("{document:#}\n"));
     }
+
     let width = last.topics.keys().map(String::len).max().unwrap_or(0).clamp(5, 249);
     let mut lines = vec![
         format!(
@@ -149,11 +164,12 @@ pub(crate) async fn list(format: OutputFlag, bucket: &Bucket) -> Result<String, 
         String::new(),
         format!("{:width$}  {:22}  PARTITIONS  GROUPS  BYTES", "TOPIC", "ID"),
     ];
+
     for (name, topic) in &last.topics {
         let bytes = topic
             .partitions
             .values()
-            .fold(0_i64, |sum, it| sum.saturating_add(it.bytes));
+            .fold(0_i64, |sum, partition| sum.saturating_add(partition.bytes));
         lines.push(format!(
             "{name:width$}  {:22}  {:<10}  {:<6}  {bytes}",
             topic.id,
@@ -161,6 +177,7 @@ pub(crate) async fn list(format: OutputFlag, bucket: &Bucket) -> Result<String, 
             topic.groups.len()
         ));
     }
+
     lines.extend(
         last.former
             .iter()
@@ -168,9 +185,10 @@ pub(crate) async fn list(format: OutputFlag, bucket: &Bucket) -> Result<String, 
     );
     lines.extend(
         last.partitions()
-            .filter_map(|(_, it)| it.loss.as_ref())
+            .filter_map(|(_, partition)| partition.loss.as_ref())
             .map(|loss| format!("loss at {:.0}: {}", loss.at, loss.text)),
     );
+
     Ok(lines.iter().chain(&last.problems).map(|line| printable(line)).collect())
 }
 
@@ -181,25 +199,28 @@ fn printable(line: &str) -> String {
 
 pub(crate) async fn verify(format: OutputFlag, bucket: &Bucket) -> Result<(), BackupError> {
     let times = bucket.checkpoints().await?;
-    bucket
-        .owner()
-        .await?
-        .filter(|_| !times.is_empty())
-        .ok_or_else(|| no_backup(bucket))?;
+    if bucket.owner().await?.is_none() || times.is_empty() {
+        return Err(no_backup(bucket));
+    }
+
     let mut tally = Tally {
         format,
         ..Tally::default()
     };
+
     // The offsets that any checkpoint needs, by directory.
     let mut needed = BTreeMap::<String, (TopicPartition, Range<i64>)>::new();
     let mut checkpoints = stream::iter(&times)
         .map(|time| bucket.checkpoint(*time))
-        .buffered(AT_ONCE);
+        .buffered(MAX_CONCURRENT_READS);
     while let Some(checkpoint) = checkpoints.next().await {
-        for (id, it) in tally.note(checkpoint)?.partitions() {
-            needed.entry(it.directory(&id)).or_insert((id, it.start..it.next)).1.end = it.next;
+        for (id, partition) in tally.note(checkpoint)?.partitions() {
+            let directory = partition.directory(&id);
+            let (_, offsets) = needed.entry(directory).or_insert((id, partition.start..partition.next));
+            offsets.end = partition.next;
         }
     }
+
     for (directory, (id, offsets)) in needed {
         let all = tally.note(pieces(
             &Segment::list(bucket, &directory).await?,
@@ -209,14 +230,16 @@ pub(crate) async fn verify(format: OutputFlag, bucket: &Bucket) -> Result<(), Ba
         for gap in all.iter().filter_map(|piece| piece.gap(&id)) {
             format.progress(printable(&gap));
         }
+
         let mut checks = stream::iter(&all)
             .map(|piece| piece.segment.verify(bucket, &directory))
-            .buffered(AT_ONCE);
+            .buffered(MAX_CONCURRENT_READS);
         while let Some(checked) = checks.next().await {
             tally.note(checked)?;
             tally.segments += 1;
         }
     }
+
     format.print(
         &json!({"checkpoints": times.len(), "objects": tally.segments, "broken": tally.broken}),
         || {
@@ -246,6 +269,7 @@ impl Tally {
         let Err(error @ (BackupError::Missing(_) | BackupError::Damaged(_))) = result else {
             return result;
         };
+
         self.format.progress(printable(&error.to_string()));
         self.broken += 1;
         Ok(T::default())
@@ -268,11 +292,16 @@ pub(crate) async fn dump(
         None,
     )
     .await?;
+
     let warn = |text: &String| eprint!("{}", printable(text));
     plan.gaps.iter().chain(&plan.notes).for_each(warn);
+
     for (id, selection) in &plan.partitions {
         for piece in selection.pieces(bucket).await? {
-            piece.gap(id).inspect(warn);
+            if let Some(gap) = piece.gap(id) {
+                warn(&gap);
+            }
+
             let content = piece.segment.read(bucket, &selection.directory).await?;
             let stop = selection.stop(&piece, &content)?;
             let print = |record: &Record<'_>| {
@@ -298,7 +327,13 @@ fn line(id: &TopicPartition, record: &Record<'_>) -> Option<Value> {
     };
     let fields = record.fields()?;
     let headers: Vec<_> = fields.headers.into_iter().map(|header| header.map(text)).collect();
-    Some(
-        json!({"partition": id.partition, "offset": record.offset, "timestamp": record.time, "key": text(fields.key), "value": text(fields.value), "headers": headers}),
-    )
+
+    Some(json!({
+        "partition": id.partition,
+        "offset": record.offset,
+        "timestamp": record.time,
+        "key": text(fields.key),
+        "value": text(fields.value),
+        "headers": headers,
+    }))
 }

@@ -45,6 +45,7 @@ pub fn run(args: &Args) -> ExitCode {
                 Output::Table => output::print(table(&estimate)),
                 Output::Json => output::print(format_args!("{:#}\n", document(&estimate))),
             }
+
             if estimate.suffices() {
                 ExitCode::SUCCESS
             } else {
@@ -74,11 +75,14 @@ fn table(estimate: &Estimate) -> String {
             Some(_) => "TOO FEW",
         };
         let needed = figure.text(figure.needed);
-        let (title, arithmetic) = (figure.title, &figure.arithmetic);
+        let title = figure.title;
+        let arithmetic = &figure.arithmetic;
         format!("{title:<33} {needed:>14} {offered:>14}  {verdict:<8} {arithmetic}\n")
     };
+
     let mut text = format!("{:<33} {:>14} {:>14}  {:<8} HOW\n", "WHAT", "NEEDED", "THERE", "");
     text.extend(estimate.0.iter().map(row));
+
     let shortages = estimate.shortages();
     let verdict = if shortages.is_empty() {
         "the cluster is large enough".to_owned()
@@ -90,7 +94,7 @@ fn table(estimate: &Estimate) -> String {
 }
 
 fn document(estimate: &Estimate) -> Value {
-    let one = |figure: &Figure| {
+    let figure_json = |figure: &Figure| {
         let unit = match figure.unit {
             Unit::Bytes => "bytes",
             Unit::BytesPerSecond => "bytes/s",
@@ -105,9 +109,10 @@ fn document(estimate: &Estimate) -> Value {
             "arithmetic": figure.arithmetic,
         })
     };
+
     json!({
         "sufficient": estimate.suffices(),
-        "figures": estimate.0.iter().map(one).collect::<Vec<_>>(),
+        "figures": estimate.0.iter().map(figure_json).collect::<Vec<_>>(),
     })
 }
 

@@ -79,45 +79,54 @@ pub async fn run(args: Args) -> ExitCode {
 async fn text(args: &Args) -> Result<String, ConfigError> {
     let client = args.kube.client().await?;
     let namespace = client.default_namespace();
-    let read = |what: &str, name: &str| format!("{what} {namespace}/{name}");
+    let qualified = |what: &str, name: &str| format!("{what} {namespace}/{name}");
+
     let users: Api<KafkaUser> = Api::namespaced(client.clone(), namespace);
     // Lists instead of getting, because the operator's own account may only list users.
     let named = ListParams::default().fields(&format!("metadata.name={}", args.user));
     let found = users.list(&named).await;
-    let found = found.map_err(|source| ConfigError::Read(read("KafkaUser", &args.user), source))?;
+    let found = found.map_err(|source| ConfigError::Read(qualified("KafkaUser", &args.user), source))?;
     let user = found.items.into_iter().next();
-    let user = user.ok_or_else(|| ConfigError::Unusable(format!("there's no {}", read("KafkaUser", &args.user))))?;
+    let user =
+        user.ok_or_else(|| ConfigError::Unusable(format!("there's no {}", qualified("KafkaUser", &args.user))))?;
+
     // A team may have no permission in the cluster's namespace.
     if user.team().is_some() && args.listener.is_none() {
         let name = crate::model::names::credentials(&args.user);
         let secret = Api::default_namespaced(client.clone())
             .get(&name)
             .await
-            .map_err(|source| ConfigError::Read(read("Secret", &name), source))?;
+            .map_err(|source| ConfigError::Read(qualified("Secret", &name), source))?;
         return texts(secret)
             .remove(args.format.file())
             .ok_or_else(|| ConfigError::Unusable(format!("Secret {name} has no {}", args.format.file())));
     }
+
     let clusters: Api<ProductionKafka> = Api::namespaced(client.clone(), user.cluster_namespace().unwrap_or(namespace));
     let cluster = clusters.get(&user.spec.cluster).await;
-    let cluster = cluster.map_err(|source| ConfigError::Read(read("ProductionKafka", &user.spec.cluster), source))?;
+    let cluster =
+        cluster.map_err(|source| ConfigError::Read(qualified("ProductionKafka", &user.spec.cluster), source))?;
     let listener = listener(&user, &cluster, args.listener.as_deref()).map_err(ConfigError::Unusable)?;
+
     let secret = user.status.as_ref().and_then(|status| status.secret.clone());
     let secret = secret.ok_or_else(|| {
         ConfigError::Unusable(format!("KafkaUser {} has no Secret yet: see its conditions", args.user))
     })?;
     let secrets: Api<Secret> = Api::namespaced(client.clone(), namespace);
     let mut held = Vec::new();
+    let mut secret_names = vec![&secret];
     // A team can't read the cluster's Secrets. Its own has the CA, too.
-    for name in [&secret]
-        .into_iter()
-        .chain(user.team().is_none().then_some(&listener.certificate_authority))
-    {
-        let found = secrets.get(name).await;
-        held.push(found.map_err(|source| ConfigError::Read(read("Secret", name), source))?);
+    if user.team().is_none() {
+        secret_names.push(&listener.certificate_authority);
     }
-    let mut held = held.into_iter().map(texts);
-    let (own, authority) = (held.next().unwrap_or_default(), held.next().unwrap_or_default());
+    for name in secret_names {
+        let found = secrets.get(name).await;
+        held.push(found.map_err(|source| ConfigError::Read(qualified("Secret", name), source))?);
+    }
+
+    let mut contents = held.into_iter().map(texts);
+    let own = contents.next().unwrap_or_default();
+    let authority = contents.next().unwrap_or_default();
     let ca = authority
         .get("ca.crt")
         .or(own.get("ca.crt"))
@@ -155,6 +164,7 @@ fn file(
             return Err(ConfigError::Unusable(why));
         }
     };
+
     let mut files = client_files(bootstrap, ca, credentials, cluster.spec.tuning.profile);
     Ok(files.remove(args.format.file()).unwrap_or_default())
 }
@@ -171,25 +181,28 @@ fn listener(user: &KafkaUser, cluster: &ProductionKafka, named: Option<&str>) ->
             );
         }
     };
-    let takes: Vec<&str> = cluster
+
+    let accepting: Vec<&str> = cluster
         .spec
         .listeners
         .iter()
         .filter(|listener| listener.authentication.kind == kind)
         .map(|listener| listener.name.as_str())
         .collect();
+
     let wanted = match named {
-        Some(named) if takes.contains(&named) => named,
+        Some(named) if accepting.contains(&named) => named,
         Some(named) => {
-            let those = takes.join(", ");
+            let those = accepting.join(", ");
             return Err(format!(
                 "listener {named} doesn't take {kind:?}: those that do are [{those}]"
             ));
         }
-        None => takes
+        None => accepting
             .first()
             .ok_or_else(|| format!("no listener of the cluster takes {kind:?}"))?,
     };
+
     let status = cluster
         .status
         .as_ref()
@@ -218,7 +231,9 @@ mod tests {
             "spec": {
                 "nodePools": [],
                 "listeners": [
-                    listener("mtls", 9095, "Mtls"), listener("scram", 9094, "ScramSha512"), listener("late", 9096, "ScramSha512")
+                    listener("mtls", 9095, "Mtls"),
+                    listener("scram", 9094, "ScramSha512"),
+                    listener("late", 9096, "ScramSha512"),
                 ],
                 "tuning": {"profile": "Latency"},
             },
@@ -266,6 +281,7 @@ mod tests {
         };
         let own = [("username", "app"), ("password", "secret")];
         let own = own.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
+
         let java = file(&args(Format::Java), &cluster(), &own, "CA", "scram:1").unwrap();
         for line in [
             "linger.ms=0",
@@ -274,6 +290,7 @@ mod tests {
         ] {
             assert!(java.lines().any(|found| found == line), "{line} isn't in\n{java}");
         }
+
         let kcat = file(&args(Format::Kcat), &cluster(), &own, "CA", "scram:1").unwrap();
         assert!(
             kcat.contains("sasl.password=secret") && !kcat.contains("linger"),

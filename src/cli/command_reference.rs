@@ -31,23 +31,27 @@ fn sections(parent: &Command, path: &str) -> String {
 }
 
 fn section(command: &Command, parent: &Command, path: &str) -> String {
-    let is_connected = command.get_arguments().any(|one| one.get_id() == "kubeconfig");
-    let own = command
+    let connects_to_kubernetes = command
         .get_arguments()
-        .filter(|one| !is_connected || !matches!(one.get_id().as_str(), "namespace" | "context" | "kubeconfig"));
-    let rows: String = own.map(row).collect();
-    let mut after = command
+        .any(|argument| argument.get_id() == "kubeconfig");
+    let own_arguments = command.get_arguments().filter(|argument| {
+        !connects_to_kubernetes || !matches!(argument.get_id().as_str(), "namespace" | "context" | "kubeconfig")
+    });
+    let rows: String = own_arguments.map(row).collect();
+
+    let mut after_help = command
         .get_after_help()
         .or(parent.get_after_help())
         .map(ToString::to_string)
         .unwrap_or_default();
-    if !after.contains("Exit codes:") {
-        after += "\n\nExit codes: 0 success; 1 an error.";
+    if !after_help.contains("Exit codes:") {
+        after_help += "\n\nExit codes: 0 success; 1 an error.";
     }
+
     format!(
         "\n##{path}\n\n{}.\n\n| argument | meaning |\n|---|---|\n{rows}\n{}\n",
         command.get_about().unwrap_or_default(),
-        after.trim()
+        after_help.trim()
     )
 }
 
@@ -59,7 +63,10 @@ fn row(argument: &Arg) -> String {
             .iter()
             .map(|value| format!("`{}`", value.get_name()))
             .collect();
-        parts.extend((!values.is_empty()).then(|| format!("Values: {}", values.join(", "))));
+        if !values.is_empty() {
+            parts.push(format!("Values: {}", values.join(", ")));
+        }
+
         parts.extend(
             argument
                 .get_default_values()
@@ -67,7 +74,9 @@ fn row(argument: &Arg) -> String {
                 .map(|value| format!("Default: `{}`", value.display())),
         );
     }
+
     parts.extend(argument.get_env().map(|name| format!("Variable: `{}`", name.display())));
+
     let short = argument
         .get_short()
         .map(|short| format!("`-{short}`, "))

@@ -4,7 +4,8 @@ use clap::Command;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "For `kubectl productionkafka`, put a link to this program named kubectl_complete-productionkafka on your PATH instead."
+    after_help = "For `kubectl productionkafka`, put a link to this program named kubectl_complete-productionkafka on \
+                  your PATH instead."
 )]
 pub struct Args {
     /// The shell that reads the script.
@@ -23,11 +24,13 @@ pub fn for_kubectl(root: &Command, words: &[String]) -> String {
     let command = before
         .iter()
         .fold(root, |command, word| command.find_subcommand(word).unwrap_or(command));
+
     let is_previous = |name: Option<String>| name.is_some() && name.as_ref() == before.last();
     let flag = command.get_arguments().find(|flag| {
         is_previous(flag.get_long().map(|long| format!("--{long}")))
             || is_previous(flag.get_short().map(|short| format!("-{short}")))
     });
+
     let candidates: Vec<String> = match flag.filter(|flag| flag.get_action().takes_values()) {
         Some(flag) => flag
             .get_possible_values()
@@ -40,14 +43,15 @@ pub fn for_kubectl(root: &Command, words: &[String]) -> String {
             .collect(),
         None => command
             .get_subcommands()
-            .filter(|one| !one.is_hide_set())
-            .map(|one| one.get_name().to_owned())
+            .filter(|subcommand| !subcommand.is_hide_set())
+            .map(|subcommand| subcommand.get_name().to_owned())
             .collect(),
     };
+
     let lines: String = candidates
         .iter()
-        .filter(|one| one.starts_with(start))
-        .map(|one| format!("{one}\n"))
+        .filter(|candidate| candidate.starts_with(start))
+        .map(|candidate| format!("{candidate}\n"))
         .collect();
     lines + if candidates.is_empty() { ":0\n" } else { ":4\n" }
 }

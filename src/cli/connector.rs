@@ -1,5 +1,5 @@
-//! `connector`: shows and changes the offsets of a `KafkaConnector`. It reaches a worker through the API server, with the
-//! caller's own permissions.
+//! `connector`: shows and changes the offsets of a `KafkaConnector`. It reaches a worker through the API server, with
+//! the caller's own permissions.
 
 use super::flags::KubeFlags;
 use super::port_forward::client_identity;
@@ -28,7 +28,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Workers give up after 90 s themselves.
-const LIMIT: Duration = Duration::from_secs(100);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(100);
 
 /// Arguments of `connector`.
 #[derive(Debug, clap::Args)]
@@ -94,16 +94,19 @@ pub async fn run(args: Args) -> Result<(), ConnectorError> {
     let (Offsets::Get(place) | Offsets::Set { place, .. } | Offsets::Reset(place)) = &command;
     let client = place.kube.clients().await?.watches;
     let namespace = client.default_namespace();
+
     let connector: KafkaConnector = get(&client, namespace, &place.name).await?;
     if !matches!(command, Offsets::Get(_)) && connector.spec.state != ConnectorState::Stopped {
         return Err(ConnectorError::NotStopped(place.name.clone()));
     }
+
     let name = ConnectNames(&connector.spec.connect).connector(&place.name);
     let worker = worker(&client, namespace, &connector.spec.connect).await?;
     output::print(format_args!(
         "{:#}\n",
         serde_json::json!({"offsets": worker.offsets(&name).await?})
     ));
+
     match &command {
         Offsets::Get(_) => return Ok(()),
         Offsets::Set { file, .. } => {
@@ -112,6 +115,7 @@ pub async fn run(args: Args) -> Result<(), ConnectorError> {
         }
         Offsets::Reset(_) => worker.reset_offsets(&name).await?,
     }
+
     eprintln!(
         "changed the offsets of KafkaConnector {}; the former ones are printed above",
         place.name
@@ -124,6 +128,7 @@ fn read(path: &Path) -> io::Result<Vec<Offset>> {
     struct Document {
         offsets: Vec<Offset>,
     }
+
     let file: Box<dyn Read> = if path == "-" {
         Box::new(io::stdin())
     } else {
@@ -133,6 +138,7 @@ fn read(path: &Path) -> io::Result<Vec<Offset>> {
     if file.take(LARGEST as u64).read_to_end(&mut bytes)? == LARGEST {
         return Err(io::ErrorKind::FileTooLarge.into());
     }
+
     let document: Document = serde_json::from_str(&text::decode(&bytes).map_err(io::Error::other)?)?;
     Ok(document.offsets)
 }
@@ -152,17 +158,20 @@ async fn worker(client: &kube::Client, namespace: &str, connect: &str) -> Result
         .list(&ListParams::default().labels(&format!("{CONNECT}={connect}")))
         .await;
     let listed = listed.map_err(|error| ConnectorError::Read("the workers' pods".into(), error.into()))?;
+
     let pod = listed
         .iter()
         .map(KafkaPod::of)
         .find(|pod| pod.ready && !pod.terminating);
     let pod = pod.ok_or_else(|| ConnectorError::NoWorker(connect.to_owned()))?.name;
+
     let identity = client_identity(get::<Secret>(client, namespace, &group.tls_secret()).await?);
-    let (host, tls) = (group.host(&pod), identity.client_config()?);
+    let host = group.host(&pod);
+    let tls = identity.client_config()?;
     Ok(ConnectClient::over(
         host.clone(),
         Arc::new(WorkerTunnel { pods, pod, host, tls }),
-        LIMIT,
+        REQUEST_TIMEOUT,
     ))
 }
 
@@ -181,6 +190,7 @@ impl Transport for WorkerTunnel {
             let mut forwarder =
                 forwarder.map_err(|error| io::Error::other(format!("forward a port of the pod: {error}")))?;
             let stream = forwarder.take_stream(port).ok_or(io::ErrorKind::NotConnected)?;
+
             exchange(
                 start_tls(stream, &self.host, Arc::clone(&self.tls)).await?,
                 request,

@@ -9,6 +9,7 @@ use serde_json::{Map, Value};
 pub fn checked<K: CustomResourceExt>(resource: &mut Value) -> Vec<String> {
     let definition = serde_json::to_value(K::crd()).unwrap_or_default();
     let schema = definition.pointer("/spec/versions/0/schema/openAPIV3Schema/properties/spec");
+
     let mut unknown = Vec::new();
     if let (Some(schema), Some(spec)) = (schema, resource.get_mut("spec")) {
         walk(spec, schema, "spec", &mut unknown);
@@ -43,22 +44,25 @@ fn whole(number: &serde_json::Number) -> Option<i64> {
 }
 
 fn object(fields: &mut Map<String, Value>, schema: &Value, path: &str, unknown: &mut Vec<String>) {
-    let is_open = schema.get("x-kubernetes-preserve-unknown-fields").is_some();
+    let keeps_unknown_fields = schema.get("x-kubernetes-preserve-unknown-fields").is_some();
+
     if let Some(schema) = schema.get("additionalProperties") {
         for (key, value) in fields {
             walk(value, schema, &format!("{path}[{key}]"), unknown);
         }
         return;
     }
+
     let Some(known) = schema.get("properties").and_then(Value::as_object) else {
         return;
     };
+
     fields.retain(|_, value| !value.is_null());
     for (key, value) in fields {
         let path = format!("{path}.{key}");
         match known.get(key) {
             Some(schema) => walk(value, schema, &path, unknown),
-            None if is_open => {}
+            None if keeps_unknown_fields => {}
             None => unknown.push(match nearest(key, known.keys().map(String::as_str)) {
                 Some(meant) => format!("{path} (is {meant} meant?)"),
                 None => path,
@@ -79,9 +83,14 @@ mod tests {
             "tunning": {"profile": "Latency"},
             "tuning": null,
             "highAvailability": {"replicationFactor": 3.0},
-            "nodePools": [{"name": "a", "replica": 3, "template": {"labels": {"any": "x"}, "affinity": {"nodeAfinity": {}}}}],
+            "nodePools": [{
+                "name": "a",
+                "replica": 3,
+                "template": {"labels": {"any": "x"}, "affinity": {"nodeAfinity": {}}},
+            }],
             "zzz": 1,
         }});
+
         assert_eq!(
             checked::<ProductionKafka>(&mut resource),
             [
@@ -91,6 +100,7 @@ mod tests {
                 "spec.zzz"
             ]
         );
+
         assert!(resource["spec"].get("tuning").is_none());
         assert_eq!(resource["spec"]["highAvailability"]["replicationFactor"], json!(3));
     }

@@ -42,10 +42,13 @@ pub fn name(text: &str) -> Result<String, &'static str> {
         && !text.starts_with('.')
         && text
             .bytes()
-            .all(|sign| matches!(sign, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'));
-    is_name
-        .then(|| text.to_owned())
-        .ok_or("a name has at most 253 lower-case letters, digits, - and .")
+            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'));
+
+    if is_name {
+        Ok(text.to_owned())
+    } else {
+        Err("a name has at most 253 lower-case letters, digits, - and .")
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -114,17 +117,19 @@ impl ManifestFlag {
 /// Moves kubectl's flags from before the subcommand to behind it. kubectl accepts them in both places.
 pub fn after_subcommand(mut words: Vec<OsString>) -> Vec<OsString> {
     let is_flag = |word: &str| matches!(word, "-n" | "--namespace" | "--context" | "--kubeconfig");
-    let mut count = 0;
-    while let Some(word) = words.get(count + 1).and_then(|word| word.to_str()) {
+
+    let mut flag_words = 0;
+    while let Some(word) = words.get(flag_words + 1).and_then(|word| word.to_str()) {
         match word.split_once('=') {
-            Some((flag, _)) if is_flag(flag) => count += 1,
-            None if is_flag(word) => count += 2,
+            Some((flag, _)) if is_flag(flag) => flag_words += 1,
+            None if is_flag(word) => flag_words += 2,
             _ => break,
         }
     }
+
     let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
-    if let Some(own) = words.get_mut(1..end).filter(|own| count < own.len()) {
-        own.rotate_left(count);
+    if let Some(arguments) = words.get_mut(1..end).filter(|arguments| flag_words < arguments.len()) {
+        arguments.rotate_left(flag_words);
     }
     words
 }

@@ -1,5 +1,5 @@
-//! `mirror`: shows a `KafkaMirror`, and changes which of two clusters accepts writes. It only edits resources. The mirrors
-//! of both clusters do the rest, and refuse what would lose records.
+//! `mirror`: shows a `KafkaMirror`, and changes which of two clusters accepts writes. It only edits resources. The
+//! mirrors of both clusters do the rest, and refuse what would lose records.
 
 mod summary;
 mod switch_checks;
@@ -21,7 +21,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Time for a switch. It normally takes seconds.
-const PATIENCE: Duration = Duration::from_mins(5);
+const TAKEOVER_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Arguments of `mirror`.
 #[derive(Debug, clap::Args)]
@@ -78,7 +78,8 @@ enum MirrorError {
     #[error("change KafkaMirror {0}")]
     Write(String, #[source] kube::Error),
     #[error(
-        "there's no KafkaMirror in context {0} that copies these topics from this cluster, with the same names: create one, so that the cluster can follow"
+        "there's no KafkaMirror in context {0} that copies these topics from this cluster, with the same names: create \
+         one, so that the cluster can follow"
     )]
     NoWayBack(String),
     #[error("several KafkaMirrors copy these topics from this cluster ({0}): set spec.role of both sides by hand")]
@@ -143,7 +144,7 @@ async fn edit(api: &Api<KafkaMirror>, name: &str, spec: serde_json::Value) -> Re
 }
 
 /// A text that differs each time, for a field of the spec whose value counts only once.
-fn new_text() -> String {
+fn new_request_id() -> String {
     jiff::Timestamp::now().strftime("%Y-%m-%dT%H-%M-%SZ").to_string()
 }
 
@@ -151,7 +152,8 @@ async fn acknowledge(place: &MirrorArgs) -> Result<(), MirrorError> {
     let api = mirrors(None, place).await?;
     let mirror = read(&api, &place.name).await?;
     place.output.print(&mirror.status, || summary::problems(&mirror));
-    edit(&api, &place.name, json!({"acknowledge": new_text()})).await?;
+
+    edit(&api, &place.name, json!({"acknowledge": new_request_id()})).await?;
     place
         .output
         .progress("acknowledged: losses leave the status in a moment; what you can fix stays until it's fixed\n");
@@ -160,38 +162,42 @@ async fn acknowledge(place: &MirrorArgs) -> Result<(), MirrorError> {
 
 async fn promote(api: &Api<KafkaMirror>, place: &MirrorArgs, accept_loss: bool) -> Result<(), MirrorError> {
     let loss = if accept_loss { "Accept" } else { "Refuse" };
-    let spec = json!({"role": "Primary", "promotion": {"loss": loss, "request": new_text()}});
+    let spec = json!({"role": "Primary", "promotion": {"loss": loss, "request": new_request_id()}});
     edit(api, &place.name, spec).await?;
     follow(api, place, Instant::now()).await
 }
 
 /// Prints what the mirror waits for until applications can write here.
 async fn follow(api: &Api<KafkaMirror>, place: &MirrorArgs, begun: Instant) -> Result<(), MirrorError> {
-    let mut said = String::new();
+    let mut last_action = String::new();
     loop {
         let mirror = read(api, &place.name).await?;
         let generation = mirror.metadata.generation;
         let status = mirror.status.unwrap_or_default();
+
         // After a drill, writes are allowed until the new pod has started.
         let mut conditions = status.conditions.iter();
-        let is_ready = conditions.any(|it| it.is(ConditionType::Ready) && it.status == ConditionStatus::True);
-        let is_open =
+        let is_ready =
+            conditions.any(|condition| condition.is(ConditionType::Ready) && condition.status == ConditionStatus::True);
+        let accepts_writes =
             is_ready && status.writes == Some(MirrorWrites::Allowed) && status.observed_generation == generation;
+
         let next = status.next_action.clone().unwrap_or_default();
-        if next != said {
+        if next != last_action {
             place
                 .output
                 .progress(format_args!("{:>4} s  {next}\n", begun.elapsed().as_secs()));
-            said = next;
+            last_action = next;
         }
-        if is_open {
+
+        if accepts_writes {
             place.output.print(&status, String::new);
             return Ok(());
         }
-        if begun.elapsed() > PATIENCE {
+        if begun.elapsed() > TAKEOVER_TIMEOUT {
             return Err(MirrorError::Overdue {
-                after: PATIENCE,
-                next: said,
+                after: TAKEOVER_TIMEOUT,
+                next: last_action,
             });
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -202,15 +208,19 @@ async fn switch(place: &MirrorArgs, from: &str, to: Option<String>) -> Result<()
     let here = mirrors(to, place).await?;
     let mirror = read(&here, &place.name).await?;
     if let Some(why) = switch_checks::obstacle(&mirror) {
-        let (name, why) = (mirror.name_any(), why.to_owned());
-        return Err(MirrorError::NotReady { name, why });
+        return Err(MirrorError::NotReady {
+            name: mirror.name_any(),
+            why: why.to_owned(),
+        });
     }
+
     let clusters: Api<ProductionKafka> = Api::default_namespaced(here.clone().into_client());
     let other = place.kube.in_context(Some(from.to_owned())).client().await?;
     let name = &mirror.spec.cluster;
     let cluster = clusters.get(name).await;
     let cluster = cluster.map_err(|source| MirrorError::Read(name.clone(), source))?;
     let own_id = cluster.status.and_then(|status| status.cluster_id);
+
     let there: Api<KafkaMirror> = Api::all(other.clone());
     let all = there.list(&ListParams::default()).await;
     let all = all.map_err(|source| MirrorError::Read(from.to_owned(), source))?;
@@ -222,6 +232,7 @@ async fn switch(place: &MirrorArgs, from: &str, to: Option<String>) -> Result<()
     };
     let namespace = back.namespace().unwrap_or_default();
     let there: Api<KafkaMirror> = Api::namespaced(other, &namespace);
+
     let begun = Instant::now();
     place.output.progress(format_args!(
         "   0 s  the cluster in context {from} stops accepting writes\n"
@@ -248,6 +259,7 @@ fn permissions(mirror: &KafkaMirror) -> KafkaUser {
         permission: AclPermission::Allow,
         hosts: Vec::new(),
     };
+
     let reports = Pattern {
         name: PREFIX.to_owned(),
         pattern_type: PatternType::Prefixed,
@@ -263,6 +275,7 @@ fn permissions(mirror: &KafkaMirror) -> KafkaUser {
     let groups = mirror.spec.groups.iter().chain([&reports]);
     let groups = groups.map(|group| rule(AclResourceType::Group, group, &[AclOperation::Describe]));
     let reports = rule(AclResourceType::Topic, &reports, &[AclOperation::Read]);
+
     KafkaUser::new(
         &format!("mirror-{}", mirror.spec.cluster),
         KafkaUserSpec {

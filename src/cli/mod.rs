@@ -150,10 +150,11 @@ pub fn main() -> ExitCode {
         Some("kubectl-productionkafka") => command().bin_name("kubectl productionkafka"),
         _ => command(),
     };
+
     let matches = definition.try_get_matches_from(flags::after_subcommand(words));
     match matches.and_then(|matches| <Cli as clap::FromArgMatches>::from_arg_matches(&matches)) {
         Ok(cli) => dispatch(cli.command),
-        Err(problem) => unparsed(&problem),
+        Err(error) => unparsed(&error),
     }
 }
 
@@ -163,6 +164,7 @@ fn dispatch(chosen: Command) -> ExitCode {
         output::print(text);
         ExitCode::SUCCESS
     };
+
     match chosen {
         Command::Status(args) => finish(status::run(args)),
         Command::Ui(args) => finish(status::ui::run(args)),
@@ -218,24 +220,26 @@ fn finish(command: impl Future<Output = error::CommandResult>) -> ExitCode {
 
 /// Prints the requested help or the error in the arguments. Errors exit with 1 instead of clap's 2, because 2 means
 /// "something would change" for `plan`.
-fn unparsed(problem: &clap::Error) -> ExitCode {
-    let _ = problem.print();
-    if problem.use_stderr() {
+fn unparsed(error: &clap::Error) -> ExitCode {
+    let _ = error.print();
+    if error.use_stderr() {
         ExitCode::FAILURE
     } else {
         ExitCode::SUCCESS
     }
 }
 
-/// Runs on two worker threads, or only on this thread: health checks start every few seconds and must use few resources.
-fn block_on(threads: bool, future: impl Future<Output = ExitCode>) -> ExitCode {
-    let mut builder = if threads {
+/// Runs on two worker threads, or only on this thread: health checks start every few seconds and must use few
+/// resources.
+fn block_on(multi_threaded: bool, future: impl Future<Output = ExitCode>) -> ExitCode {
+    let mut builder = if multi_threaded {
         let mut builder = tokio::runtime::Builder::new_multi_thread();
         builder.worker_threads(2);
         builder
     } else {
         tokio::runtime::Builder::new_current_thread()
     };
+
     match builder.enable_all().build() {
         Ok(runtime) => runtime.block_on(future),
         Err(error) => {

@@ -25,10 +25,11 @@ pub struct Source {
 
 /// Parses the DNS domain in a command line flag.
 pub fn domain(text: &str) -> Result<String, String> {
-    let is_domain = text.split('.').all(is_dns_label);
-    is_domain
-        .then(|| text.to_owned())
-        .ok_or_else(|| "isn't a DNS domain, such as cluster.local".to_owned())
+    if text.split('.').all(is_dns_label) {
+        Ok(text.to_owned())
+    } else {
+        Err("isn't a DNS domain, such as cluster.local".to_owned())
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -55,6 +56,7 @@ fn validated(resource: &ProductionKafka, source: &Source) -> Result<Cluster, Fin
     let mut resource = resource.clone();
     // The encryption of StorageClasses can be checked only in a Kubernetes cluster.
     resource.spec.security.encryption_at_rest.requirement = EncryptionRequirement::Report;
+
     let facts = ValidationFacts {
         cluster_domain: source.cluster_domain.clone(),
         zones: Some(source.zones.clone()),

@@ -1,4 +1,5 @@
-//! Writes to standard output. If the reader stops early, as `head` does, the command continues and keeps its own exit code.
+//! Writes to standard output. If the reader stops early, as `head` does, the command continues and keeps its own exit
+//! code.
 
 use crate::runtime::printable;
 use crate::runtime::telemetry::print_error;
@@ -80,7 +81,9 @@ mod tests {
     fn a_full_disk_is_an_error_and_a_closed_pipe_is_not() {
         let full = write(&mut Broken(ErrorKind::StorageFull), &"text");
         assert_eq!(full.unwrap_err().kind(), ErrorKind::StorageFull);
+
         write(&mut Broken(ErrorKind::BrokenPipe), &"text").unwrap();
+
         let mut text = Vec::new();
         write(&mut text, &format_args!("{}", 1)).unwrap();
         assert_eq!(text, b"1");

@@ -18,8 +18,8 @@ use std::time::Duration;
 use tokio::sync::OnceCell;
 use tokio::time::timeout;
 
-const DIRECT: Duration = Duration::from_secs(2);
-const DIAL: Duration = Duration::from_secs(6);
+const DIRECT_DIAL_TIMEOUT: Duration = Duration::from_secs(2);
+const DIAL_TIMEOUT: Duration = Duration::from_secs(6);
 
 #[derive(Clone)]
 pub struct PortForward {
@@ -56,7 +56,7 @@ impl PortForward {
     pub fn client(&self, identity: &ClientIdentity, endpoints: Endpoints) -> Result<KafkaClient, TlsError> {
         let options = ClientOptions {
             client_id: "kubectl-productionkafka".into(),
-            dial_timeout: DIAL,
+            dial_timeout: DIAL_TIMEOUT,
             retries: 2,
             ..ClientOptions::default()
         };
@@ -70,6 +70,7 @@ impl PortForward {
     async fn forward(&self, address: &str) -> io::Result<Box<dyn Stream>> {
         let (host, port) = address.rsplit_once(':').ok_or(io::ErrorKind::InvalidInput)?;
         let port = port.parse().map_err(io::Error::other)?;
+
         let list = || async {
             self.api
                 .list(&self.selector)
@@ -82,6 +83,7 @@ impl PortForward {
             .find(|pod| pod.host().as_deref() == Some(host))
             .ok_or(io::ErrorKind::HostUnreachable)?
             .name;
+
         let forwarder = self.api.portforward(pod, &[port]).await;
         let mut forwarder = forwarder.map_err(|error| {
             io::Error::other(format!(
@@ -99,13 +101,14 @@ impl Dialer for PortForward {
     fn dial<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         Box::pin(async move {
             let is_in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
-            if is_in_pod && let Ok(Ok(stream)) = timeout(DIRECT, Direct.dial(address)).await {
+            if is_in_pod && let Ok(Ok(stream)) = timeout(DIRECT_DIAL_TIMEOUT, Direct.dial(address)).await {
                 return Ok(stream);
             }
+
             let forwarded = self.forward(address).await;
             if forwarded.is_err()
                 && !is_in_pod
-                && let Ok(Ok(stream)) = timeout(DIRECT, Direct.dial(address)).await
+                && let Ok(Ok(stream)) = timeout(DIRECT_DIAL_TIMEOUT, Direct.dial(address)).await
             {
                 return Ok(stream);
             }
@@ -121,7 +124,7 @@ impl Connections for PortForward {
 
     fn certificate(&self, address: String, limit: Duration) -> BoxFuture<'_, Option<String>> {
         Box::pin(async move {
-            crate::pki::serial_of(&served_certificate::certificate(self, &address, limit.max(DIAL)).await?).ok()
+            crate::pki::serial_of(&served_certificate::certificate(self, &address, limit.max(DIAL_TIMEOUT)).await?).ok()
         })
     }
 

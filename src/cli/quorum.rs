@@ -57,15 +57,23 @@ async fn explain(args: &Args) -> Result<(), QuorumError> {
         .get(name)
         .await
         .map_err(|source| QuorumError::Read(name.clone(), source))?;
+
     let status = resource.status.clone().unwrap_or_default();
     let explanation = report(&resource.name_any(), &status);
-    let document = json!({"quorum": status.quorum, "controllers": controllers(&status).collect::<Vec<_>>(), "explanation": explanation});
+    let document = json!({
+        "quorum": status.quorum,
+        "controllers": controllers(&status).collect::<Vec<_>>(),
+        "explanation": explanation,
+    });
     args.output.print(&document, || explanation);
+
     let Some(id) = args.go_on_with else { return Ok(()) };
     let chosen = decide(&status, id).map_err(QuorumError::Refused)?;
+
     let patch = json!({"metadata": {"annotations": {ANNOTATION: chosen.to_string()}}});
-    let asked = api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await;
-    asked.map_err(|source| QuorumError::Write(name.clone(), source))?;
+    let patched = api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await;
+    patched.map_err(|source| QuorumError::Write(name.clone(), source))?;
+
     args.output.progress(format_args!(
         "requested: {ANNOTATION}={chosen}; the operator carries it out, see `kubectl get productionkafka {name} -o wide`\n"
     ));
@@ -82,26 +90,29 @@ pub(super) fn report(name: &str, status: &ProductionKafkaStatus) -> String {
         condition.message.as_str()
     });
     let mut text = format!("{name}: {verdict}\n");
+
     let quorum = status.quorum.clone().unwrap_or_default();
     for node in controllers(status) {
         let vote = quorum.voters.iter().find(|voter| voter.id == node.id);
-        let survivor = quorum.survivors.iter().find(|one| one.id == node.id);
+        let survivor = quorum.survivors.iter().find(|survivor| survivor.id == node.id);
         let standing = match (vote, survivor) {
             (Some(vote), _) if vote.caught_up => format!("votes with disk {}", vote.directory_id),
             (Some(vote), _) => {
                 let since = vote.last_caught_up.as_deref().unwrap_or("an unknown time");
                 format!("votes with disk {}, behind since {since}", vote.directory_id)
             }
-            (None, Some(one)) => format!(
+            (None, Some(survivor)) => format!(
                 "has epoch {} up to offset {}, committed {}",
-                one.epoch, one.log_end_offset, one.high_watermark
+                survivor.epoch, survivor.log_end_offset, survivor.high_watermark
             ),
             (None, None) if quorum.leader_id.is_some() => "has no vote".to_owned(),
             (None, None) => "says nothing".to_owned(),
         };
+
         let message = node.message.as_ref().map(|why| format!(" ({why})")).unwrap_or_default();
         let _ = writeln!(text, "  controller {}: {}{message}, {standing}", node.id, node.phase);
     }
+
     if healthy.is_some_and(|condition| condition.reason == "NoLeader") {
         text.push_str(&options(name, status));
     }
@@ -116,28 +127,30 @@ fn controllers(status: &ProductionKafkaStatus) -> impl Iterator<Item = &NodeStat
 fn options(name: &str, status: &ProductionKafkaStatus) -> String {
     let survivors = || status.quorum.iter().flat_map(|quorum| &quorum.survivors);
     // Without a leader, no controller is ready. One that reports a log runs with its disk.
-    let has_log = |id: i32| survivors().any(|one| one.id == id && one.log_end_offset > 0);
-    let away: Vec<String> = controllers(status)
+    let has_log = |id: i32| survivors().any(|survivor| survivor.id == id && survivor.log_end_offset > 0);
+    let not_running: Vec<String> = controllers(status)
         .filter(|node| node.phase != NodePhase::Running && !has_log(node.id))
         .map(|node| format!("{} ({})", node.id, node.pod))
         .collect();
+
     let mut text = format!(
-        "what you can do, the safest first:\n1. start controllers with their disks again: {}. The quorum goes on by itself, \
-         and nothing is lost.\n",
-        away.join(", ")
+        "what you can do, the safest first:\n1. start controllers with their disks again: {}. The quorum goes on by \
+         itself, and nothing is lost.\n",
+        not_running.join(", ")
     );
-    match survivors().map(|one| one.id).next() {
+
+    match survivors().map(|survivor| survivor.id).next() {
         Some(id) => {
             let _ = writeln!(
                 text,
-                "2. if the disks are lost for good: continue with controller {id}, whose log is the longest. What only the \
-                 others had\n   is lost: topics, ACLs and settings that were acknowledged. Records in partitions stay.\n     \
-                 productionkafka quorum {name} --go-on-with {id} --accept-metadata-loss"
+                "2. if the disks are lost for good: continue with controller {id}, whose log is the longest. What only \
+                 the others had\n   is lost: topics, ACLs and settings that were acknowledged. Records in partitions \
+                 stay.\n     productionkafka quorum {name} --go-on-with {id} --accept-metadata-loss"
             );
         }
         None => text.push_str(
-            "2. continue with one controller: none has reported where its log ends (the operator reads it from their metrics, \
-             which must be on)\n",
+            "2. continue with one controller: none has reported where its log ends (the operator reads it from their \
+             metrics, which must be on)\n",
         ),
     }
     text
@@ -145,41 +158,44 @@ fn options(name: &str, status: &ProductionKafkaStatus) -> String {
 
 /// The user's decision for this controller, or the objections that the status shows.
 fn decide(status: &ProductionKafkaStatus, id: i32) -> Result<LogEnd, String> {
-    let is = |condition: &&crate::api::Condition| {
+    let reports_no_leader = |condition: &&crate::api::Condition| {
         condition.is(ConditionType::QuorumHealthy) && condition.reason == "NoLeader"
     };
     let standing: Vec<LogEnd> = status
         .quorum
         .iter()
         .flat_map(|quorum| &quorum.survivors)
-        .map(|one| LogEnd {
-            id: one.id,
-            epoch: one.epoch,
-            offset: one.log_end_offset,
+        .map(|survivor| LogEnd {
+            id: survivor.id,
+            epoch: survivor.epoch,
+            offset: survivor.log_end_offset,
         })
         .collect();
     let nodes = || controllers(status);
-    let away = |node: &&NodeStatus| node.phase == NodePhase::Missing || node.phase == NodePhase::Pending;
-    let stranded = LostQuorum {
-        leaderless: status.conditions.iter().find(is).is_some(),
+    let is_absent = |node: &&NodeStatus| node.phase == NodePhase::Missing || node.phase == NodePhase::Pending;
+    let lost_quorum = LostQuorum {
+        leaderless: status.conditions.iter().find(reports_no_leader).is_some(),
         controllers: &nodes().map(|node| node.id).collect(),
         brokers: &nodes().filter(|node| node.is_broker()).map(|node| node.id).collect(),
         running: &nodes()
-            .filter(|node| !away(node))
+            .filter(|node| !is_absent(node))
             .map(|node| node.id)
             .collect::<BTreeSet<i32>>(),
         standing: &standing,
     };
-    let chosen = standing.iter().copied().find(|one| one.id == id);
+
+    let chosen = standing.iter().copied().find(|log_end| log_end.id == id);
     let chosen = chosen.unwrap_or(LogEnd {
         id,
         epoch: 0,
         offset: 0,
     });
-    let against = objections(&stranded, &chosen);
+
+    let against = objections(&lost_quorum, &chosen);
     if against.is_empty() {
         return Ok(chosen);
     }
+
     Err(against.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))
 }
 
@@ -188,7 +204,10 @@ mod tests {
     use super::*;
 
     fn status(leader: bool) -> ProductionKafkaStatus {
-        let node = |id: i32, roles: &str, phase: &str| json!({"id": id, "pool": "nodes", "roles": roles, "pod": format!("orders-controllers-{id}-0"), "phase": phase});
+        let node = |id: i32, roles: &str, phase: &str| {
+            let pod = format!("orders-controllers-{id}-0");
+            json!({"id": id, "pool": "nodes", "roles": roles, "pod": pod, "phase": phase})
+        };
         let (quorum, reason, message) = if leader {
             let voter = |id: i32, caught_up: bool| {
                 let mut voter = json!({"id": id, "directoryId": format!("disk-{id}"), "caughtUp": caught_up});
@@ -211,6 +230,7 @@ mod tests {
                 "there is no active controller",
             )
         };
+
         let condition = json!({
             "type": "QuorumHealthy", "status": "False", "reason": reason, "message": message,
             "lastTransitionTime": "2026-01-31T12:00:00Z",

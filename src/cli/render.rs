@@ -26,9 +26,11 @@ pub struct Args {
 }
 
 fn image(text: &str) -> Result<String, String> {
-    is_reference(text)
-        .then(|| text.to_owned())
-        .ok_or_else(|| "isn't an image, such as registry/path:tag".to_owned())
+    if is_reference(text) {
+        Ok(text.to_owned())
+    } else {
+        Err("isn't an image, such as registry/path:tag".to_owned())
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -60,6 +62,7 @@ fn objects(cluster: &Cluster, operator_image: &str, zones: &[String]) -> Vec<Des
         count = count.wrapping_add(1);
         [count; 16]
     });
+
     render::desired_objects(&Input {
         cluster,
         state: &state,
@@ -93,18 +96,21 @@ mod tests {
         for file in ["minimal.yaml", "production.yaml"] {
             let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples").join(file);
             let cluster = offline::of_path(&path).unwrap();
+
             let twice = [0, 1].map(|_| objects(&cluster, "operator:1", &["a".to_owned()]));
             let [first, second] =
                 twice.map(|all| all.iter().map(|child| document(child, &cluster)).collect::<Vec<_>>());
             assert_eq!(first, second, "{file}");
+
             let sets = first.iter().filter(|object| object["kind"] == "StatefulSet");
             let nodes = cluster.brokers() + cluster.controllers();
             let combined = cluster
                 .pools
                 .iter()
                 .filter(|pool| pool.roles.broker && pool.roles.controller);
-            let twice: i32 = combined.map(|pool| pool.replicas).sum();
-            assert_eq!(i32::try_from(sets.count()).unwrap(), nodes - twice, "{file}");
+            let combined_nodes: i32 = combined.map(|pool| pool.replicas).sum();
+            assert_eq!(i32::try_from(sets.count()).unwrap(), nodes - combined_nodes, "{file}");
+
             for object in &first {
                 assert_ne!(object["kind"], "Secret");
                 assert!(object["metadata"]["name"].is_string() && object["metadata"]["namespace"].is_string());

@@ -49,6 +49,7 @@ pub fn read(path: &Path) -> Result<String, FileError> {
     } else {
         std::fs::read(path)
     };
+
     let path = path.to_owned();
     match bytes {
         Ok(bytes) => text::decode(&bytes).map_err(|source| FileError::Text { path, source }),
@@ -58,16 +59,20 @@ pub fn read(path: &Path) -> Result<String, FileError> {
 
 /// The resource with its namespace: from the file, else `given`, else `otherwise`.
 pub fn resource(text: &str, given: Option<&str>, otherwise: &str) -> Result<ProductionKafka, FileError> {
-    let mut resource = parsed(the_one(text)?)?;
+    let mut resource = parsed(single_cluster(text)?)?;
     if resource.metadata.name.is_none() {
         return Err(FileError::Name);
     }
+
     if let (Some(file), Some(given)) = (&resource.metadata.namespace, given)
         && file != given
     {
-        let (file, given) = (file.clone(), given.to_owned());
-        return Err(FileError::Namespace { file, given });
+        return Err(FileError::Namespace {
+            file: file.clone(),
+            given: given.to_owned(),
+        });
     }
+
     let namespace = resource
         .metadata
         .namespace
@@ -79,18 +84,20 @@ pub fn resource(text: &str, given: Option<&str>, otherwise: &str) -> Result<Prod
 }
 
 /// The single `ProductionKafka`, also inside a `List`.
-fn the_one(text: &str) -> Result<Value, FileError> {
-    let (mut found, mut others) = (Vec::new(), Vec::new());
+fn single_cluster(text: &str) -> Result<Value, FileError> {
+    let mut found = Vec::new();
+    let mut others = Vec::new();
     for resource in documents(text)? {
         match kind_of(&resource) {
             Some("ProductionKafka") => found.push(resource),
             other => others.push(other.unwrap_or("a resource without kind").to_owned()),
         }
     }
+
     let count = found.len();
     match (found.pop(), count) {
         (Some(resource), 1) => Ok(resource),
-        (None, _) => Err(FileError::None(held(&others))),
+        (None, _) => Err(FileError::None(describe_contents(&others))),
         _ => Err(FileError::Several(count)),
     }
 }
@@ -118,17 +125,20 @@ fn items(mut resource: Value) -> Vec<Value> {
 }
 
 /// Describes what the file contains instead.
-fn held(kinds: &[String]) -> String {
-    const NAMED: usize = 5;
+fn describe_contents(kinds: &[String]) -> String {
+    const MAX_LISTED_KINDS: usize = 5;
+
     if kinds.is_empty() {
         return "it's empty".to_owned();
     }
+
     let meant = kinds.iter().find(|kind| kind.eq_ignore_ascii_case("ProductionKafka"));
     if let Some(meant) = meant {
         return format!("write kind: ProductionKafka instead of {meant}");
     }
-    let more = if kinds.len() > NAMED { ", …" } else { "" };
-    let kinds: Vec<&str> = kinds.iter().take(NAMED).map(String::as_str).collect();
+
+    let more = if kinds.len() > MAX_LISTED_KINDS { ", …" } else { "" };
+    let kinds: Vec<&str> = kinds.iter().take(MAX_LISTED_KINDS).map(String::as_str).collect();
     format!("it holds {}{more}", kinds.join(", "))
 }
 
@@ -144,9 +154,11 @@ fn parsed(mut resource: Value) -> Result<ProductionKafka, FileError> {
             problem,
         });
     }
+
     for warning in warnings(&mut resource) {
         super::output::note(format_args!("warning: {warning}"));
     }
+
     serde_path_to_error::deserialize(resource).map_err(|error| FileError::Field {
         path: error.path().to_string(),
         problem: error.into_inner().to_string(),
@@ -160,6 +172,7 @@ fn warnings(resource: &mut Value) -> Vec<String> {
         .iter()
         .map(|field| format!("{field} doesn't exist and is ignored"));
     let mut warnings: Vec<String> = unknown.collect();
+
     if resource.get("apiVersion").is_none() {
         warnings.push(format!(
             "apiVersion is missing: write {}",
@@ -191,17 +204,19 @@ mod tests {
                 r#"{{"kind": "ProductionKafka", "apiVersion": "productionkafka.dev/v1alpha1", "metadata": {metadata}, "spec": {spec}}}"#
             )
         };
-        let of = |metadata: &str, given: Option<&str>| resource(&json(metadata), given, "context");
-        let namespace = |metadata: &str, given| of(metadata, given).unwrap().metadata.namespace.unwrap();
+        let parse = |metadata: &str, given: Option<&str>| resource(&json(metadata), given, "context");
+        let namespace = |metadata: &str, given| parse(metadata, given).unwrap().metadata.namespace.unwrap();
+
         assert_eq!(namespace(r#"{"name": "a"}"#, None), "context");
         assert_eq!(namespace(r#"{"name": "a"}"#, Some("given")), "given");
         assert_eq!(namespace(r#"{"name": "a", "namespace": "file"}"#, Some("file")), "file");
-        let error = of(r#"{"name": "a", "namespace": "file"}"#, Some("given")).unwrap_err();
+
+        let error = parse(r#"{"name": "a", "namespace": "file"}"#, Some("given")).unwrap_err();
         assert_eq!(
             error.to_string(),
             "the file names namespace file, the command line given"
         );
-        assert!(matches!(of("{}", None), Err(FileError::Name)));
+        assert!(matches!(parse("{}", None), Err(FileError::Name)));
     }
 
     #[test]
@@ -250,6 +265,7 @@ mod tests {
             let error = resource(text, None, "x").unwrap_err().to_string();
             assert!(error.contains(expected), "{error}");
         }
+
         assert!(matches!(
             read(Path::new("/nowhere/x.yaml")),
             Err(FileError::Read { .. })

@@ -123,15 +123,19 @@ async fn operate(args: Args) -> Result<(), RunError> {
     if args.leader_announcement.is_some() && !args.leader_elect {
         return Err(RunError::Unannounced);
     }
+
     telemetry::install(args.log_format, &args.log)?;
     // Kubernetes and Kafka connections share one TLS provider. Fails if it's already installed, which is harmless.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let shutdown = Shutdown::on_signals().map_err(RunError::Signals)?;
-    let (health, metrics) = (Health::default(), Metrics::new(VERSION.as_str()));
+
+    let health = Health::default();
+    let metrics = Metrics::new(VERSION.as_str());
     let server = AdminServer::bind(args.http_address).await?;
     let heartbeat = health.heartbeat("queue", Duration::from_mins(5));
     let synced = health.readiness_gate("watches");
     let serving = tokio::spawn(server.serve(health, metrics.clone(), shutdown.clone()));
+
     let clients = client::connect().await?;
     let memory = MemoryLimit(args.memory_limit.or_else(memory_limit::read));
     let stores = Arc::new(WatchCache::new(memory));
@@ -143,11 +147,13 @@ async fn operate(args: Args) -> Result<(), RunError> {
         .cloned()
         .collect();
     start(&clients.watches, &namespaces, &stores, &metrics, &triggers);
+
     tokio::select! {
         () = stores.wait_ready() => synced.set(true),
         () = shutdown.requested() => return Ok(()),
     }
     tracing::info!(version = VERSION.as_str(), "watches are complete");
+
     if let Some(address) = args.status_page_address {
         let stores = Arc::clone(&stores);
         let overview = Box::new(move || Overview::of(&stores.observed(), jiff::Timestamp::now()));
@@ -162,20 +168,23 @@ async fn operate(args: Args) -> Result<(), RunError> {
                 .serve_routes(page.routes(), shutdown.clone()),
         );
     }
+
     let leadership = match lead(&args, &clients, &shutdown, heartbeat.clone()).await {
         Err(LeaseError::ShuttingDown) => return Ok(()),
         outcome => outcome?,
     };
     metrics.set_leader(true);
     tracing::info!("leading");
+
     let fence = leadership.as_ref().map(Leadership::fence);
     let reconcilers = Arc::new(Reconcilers::new(context(&args, &clients, stores, metrics, fence)));
-    let beating = tokio::spawn(fencing_poll::run(
+    let polling = tokio::spawn(fencing_poll::run(
         Arc::clone(&reconcilers),
         triggers.clone(),
         shutdown.clone(),
     ));
     let working = tokio::spawn(work_queue::run(reconcilers, triggers, shutdown.clone(), heartbeat));
+
     let drained = async {
         let _ = working.await;
     };
@@ -185,7 +194,8 @@ async fn operate(args: Args) -> Result<(), RunError> {
         drained.await;
         Outcome::Released
     };
-    beating.abort();
+
+    polling.abort();
     serving.abort();
     match outcome {
         Outcome::Released => Ok(()),
@@ -203,6 +213,7 @@ async fn lead(
     if !args.leader_elect {
         return Ok(None);
     }
+
     let config = LeaseConfig {
         announced_in: args.leader_announcement.clone(),
         ..LeaseConfig::new(
@@ -211,10 +222,11 @@ async fn lead(
             &args.identity,
         )
     };
-    let keeping = keep_alive(heartbeat);
+
+    let keep_alive_task = keep_alive(heartbeat);
     let election = LeaderElection::new(clients.calls.clone(), config)?;
     let acquired = election.acquire(shutdown).await;
-    keeping.abort();
+    keep_alive_task.abort();
     acquired.map(Some)
 }
 
@@ -246,6 +258,7 @@ fn context(
         metrics: metrics.clone(),
         fence,
     };
+
     Context {
         kubernetes,
         settings: Settings {
@@ -298,6 +311,7 @@ mod tests {
         address.set_port(0);
         let server = AdminServer::bind(address).await.unwrap();
         let port = server.local_addr().unwrap().port();
+
         let exists = |host: &&str| std::net::TcpListener::bind((*host, 0)).is_ok();
         for host in ["127.0.0.1", "::1"].into_iter().filter(exists) {
             assert!(std::net::TcpStream::connect((host, port)).is_ok(), "{host}");

@@ -49,16 +49,21 @@ pub fn table<const N: usize>(header: Option<[&str; N]>, rows: impl IntoIterator<
         .load_style(presets::NOTHING)
         .add_rows(header.map(|names| names.map(bold)))
         .add_rows(rows);
-    let fixed: u16 = table
+
+    let fixed_width: u16 = table
         .column_max_content_widths()
         .iter()
         .take(N - 1)
         .fold(0, |sum, width| sum.saturating_add(*width).saturating_add(2));
-    if table.width().is_some_and(|width| width.saturating_sub(fixed) >= 24) {
+    if table
+        .width()
+        .is_some_and(|width| width.saturating_sub(fixed_width) >= 24)
+    {
         table
             .set_content_arrangement(ContentArrangement::Dynamic)
             .set_constraints(vec![ColumnConstraint::ContentWidth; N - 1]);
     }
+
     for column in table.column_iter_mut() {
         column.set_padding((0, 2));
     }

@@ -1,4 +1,5 @@
-//! Decodes text as editors and shells save it: UTF-8, or UTF-16 with a byte-order mark, which Windows PowerShell writes.
+//! Decodes text as editors and shells save it: UTF-8, or UTF-16 with a byte-order mark, which Windows PowerShell
+//! writes.
 
 /// Why a file can't be read as text.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -16,10 +17,11 @@ pub fn decode(bytes: &[u8]) -> Result<String, TextError> {
     if let Some(rest) = bytes.strip_prefix(&[0xfe, 0xff]) {
         return utf16(rest, u16::from_be_bytes);
     }
+
     let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
     std::str::from_utf8(bytes).map(str::to_owned).map_err(|error| {
-        let good = bytes.iter().take(error.valid_up_to());
-        TextError::Encoding(good.filter(|byte| **byte == b'\n').count() + 1)
+        let valid = bytes.iter().take(error.valid_up_to());
+        TextError::Encoding(valid.filter(|byte| **byte == b'\n').count() + 1)
     })
 }
 
@@ -28,11 +30,13 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, TextError> {
     if !rest.is_empty() {
         return Err(TextError::Utf16);
     }
+
     let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
     String::from_utf16(&units).map_err(|_| TextError::Utf16)
 }
 
-/// Finds characters that look like spaces but aren't spaces in YAML. They come from text that was copied from a web page.
+/// Finds characters that look like spaces but aren't spaces in YAML. They come from text that was copied from a web
+/// page.
 pub fn odd_space(text: &str) -> Option<String> {
     let is_odd = |letter: &char| {
         matches!(
@@ -40,6 +44,7 @@ pub fn odd_space(text: &str) -> Option<String> {
             '\u{a0}' | '\u{2000}'..='\u{200b}' | '\u{202f}' | '\u{3000}' | '\u{feff}'
         )
     };
+
     text.lines().enumerate().find_map(|(index, line)| {
         let letter = line.chars().find(is_odd)?;
         let code = u32::from(letter);
@@ -61,6 +66,7 @@ mod tests {
             let units = text.encode_utf16().flat_map(unit);
             mark.into_iter().chain(units).collect()
         };
+
         for bytes in [
             text.as_bytes().to_vec(),
             [b"\xef\xbb\xbf", text.as_bytes()].concat(),

@@ -67,36 +67,38 @@ enum VerifyError {
 }
 
 pub async fn run(args: Args) -> ExitCode {
-    match verify(&args).await {
-        Ok(outcomes) => {
-            let failed = outcomes
-                .iter()
-                .any(|one| one.verdict == Verdict::Fail && !args.except.contains(&one.id));
-            match args.output {
-                Output::Table => output::print(table(&outcomes, &args.except)),
-                Output::Json => output::print(format_args!("{:#}\n", document(&args.name, &outcomes))),
-                Output::Sarif => output::print(format_args!("{:#}\n", sarif(&args.name, &outcomes))),
-            }
-            if failed { ExitCode::from(3) } else { ExitCode::SUCCESS }
-        }
-        Err(error) => output::exit(Err::<(), _>(error)),
+    let outcomes = match verify(&args).await {
+        Ok(outcomes) => outcomes,
+        Err(error) => return output::exit(Err::<(), _>(error)),
+    };
+
+    match args.output {
+        Output::Table => output::print(table(&outcomes, &args.except)),
+        Output::Json => output::print(format_args!("{:#}\n", document(&args.name, &outcomes))),
+        Output::Sarif => output::print(format_args!("{:#}\n", sarif(&args.name, &outcomes))),
     }
+
+    let failed = outcomes
+        .iter()
+        .any(|outcome| outcome.verdict == Verdict::Fail && !args.except.contains(&outcome.id));
+    if failed { ExitCode::from(3) } else { ExitCode::SUCCESS }
 }
 
 async fn verify(args: &Args) -> Result<Vec<Outcome>, VerifyError> {
     let client = args.kube.client().await?;
     let namespace = client.default_namespace().to_owned();
-    Ok(judge(&look(&client, &namespace, args).await?))
+    Ok(judge(&observe(&client, &namespace, args).await?))
 }
 
-async fn look(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjects, VerifyError> {
+async fn observe(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjects, VerifyError> {
     let objects = objects(client, namespace, args).await?;
-    let names = secrets(&args.name, &objects.pods);
+    let secret_names = secrets(&args.name, &objects.pods);
     let account = Account::parse(&args.operator);
+
     let (definitions, attempts, certificates, readers, users, mirrors) = tokio::join!(
         ask("read the definitions", definitions(client)),
         ask("try dangerous settings", attempts::of(client, namespace, &args.name)),
-        ask("read Secrets", certificates(client, namespace, names)),
+        ask("read Secrets", certificates(client, namespace, secret_names)),
         ask(
             "ask who may read Secrets",
             readers::of_keys(client, namespace, &args.name, account.as_ref())
@@ -104,6 +106,7 @@ async fn look(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjec
         ask("list KafkaUsers", users(client, namespace)),
         ask("list KafkaMirrors", mirrors(client, namespace)),
     );
+
     let seen = LiveObjects {
         definitions,
         attempts,
@@ -118,6 +121,7 @@ async fn look(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjec
         ),
         ..objects
     };
+
     match account {
         Some(account) => Ok(operator(client, namespace, &account, &args.kube.cluster, seen).await),
         None => Ok(seen),
@@ -136,12 +140,14 @@ async fn operator(
     let Some(clients) = Clients::of(account, cluster).await else {
         return LiveObjects { operator, ..seen };
     };
+
     let what = "ask in the name of the operator's account";
     let (rules, own_rules, elsewhere) = tokio::join!(
         ask(what, clients.rules(namespace)),
         ask(what, clients.own_rules(namespace)),
         ask(what, clients.elsewhere(client, account, &operator)),
     );
+
     LiveObjects {
         rules: rules.0.ok(),
         own_rules,
@@ -159,9 +165,11 @@ async fn objects(client: &Client, namespace: &str, args: &Args) -> Result<LiveOb
         .get(&args.name)
         .await
         .map_err(|error| VerifyError::Read(named("ProductionKafka"), error))?;
+
     let namespaces: Api<Namespace> = Api::all(client.clone());
     let labels = format!("productionkafka.dev/cluster={}", args.name);
     let pods = list::<Pod>(client, namespace, &format!("{labels},productionkafka.dev/node-id")).await?;
+
     Ok(LiveObjects {
         resource: value(&resource),
         namespace: namespaces
@@ -217,6 +225,7 @@ async fn files(
     let names: BTreeSet<&str> = volumes
         .filter_map(|volume| volume.pointer("/configMap/name")?.as_str())
         .collect();
+
     let api: Api<ConfigMap> = Api::namespaced(client.clone(), namespace);
     let mut all = BTreeMap::new();
     for name in names {
@@ -260,6 +269,7 @@ async fn certificates(client: &Client, namespace: &str, names: BTreeSet<String>)
         async move { api.get_opt(&name).await.map(|found| (name, found)) }
     });
     let found: Vec<(String, Option<Secret>)> = stream::iter(read).buffered(AT_ONCE).try_collect().await?;
+
     let public = |secret: Secret| {
         let data = secret.data.unwrap_or_default().into_iter();
         data.map(|(key, bytes)| (key, public_part(&String::from_utf8_lossy(&bytes.0))))
@@ -287,15 +297,20 @@ async fn mirrors(client: &Client, namespace: &str) -> Result<Vec<Value>, kube::E
 
 fn table(outcomes: &[Outcome], except: &[u8]) -> String {
     let mut text = String::new();
-    for one in outcomes {
-        let accepted = one.verdict == Verdict::Fail && except.contains(&one.id);
-        let verdict = if accepted { "accepted" } else { one.verdict.name() };
-        let _ = writeln!(text, "{:>2}  {verdict:<11}  {}: {}", one.id, one.title, one.evidence);
-        if !one.advice.is_empty() {
-            let _ = writeln!(text, "                 → {}", one.advice);
+    for outcome in outcomes {
+        let accepted = outcome.verdict == Verdict::Fail && except.contains(&outcome.id);
+        let verdict = if accepted { "accepted" } else { outcome.verdict.name() };
+        let _ = writeln!(
+            text,
+            "{:>2}  {verdict:<11}  {}: {}",
+            outcome.id, outcome.title, outcome.evidence
+        );
+        if !outcome.advice.is_empty() {
+            let _ = writeln!(text, "                 → {}", outcome.advice);
         }
     }
-    let count = |verdict: Verdict| outcomes.iter().filter(|one| one.verdict == verdict).count();
+
+    let count = |verdict: Verdict| outcomes.iter().filter(|outcome| outcome.verdict == verdict).count();
     let _ = writeln!(
         text,
         "{} passed, {} failed, {} not applicable, {} not checked",
@@ -308,26 +323,44 @@ fn table(outcomes: &[Outcome], except: &[u8]) -> String {
 }
 
 fn document(name: &str, outcomes: &[Outcome]) -> Value {
-    let one = |one: &Outcome| json!({"id": one.id, "title": one.title, "verdict": one.verdict.name(), "evidence": one.evidence, "advice": one.advice});
-    json!({"cluster": name, "controls": outcomes.iter().map(one).collect::<Vec<_>>()})
+    let control = |outcome: &Outcome| {
+        json!({
+            "id": outcome.id,
+            "title": outcome.title,
+            "verdict": outcome.verdict.name(),
+            "evidence": outcome.evidence,
+            "advice": outcome.advice,
+        })
+    };
+    json!({"cluster": name, "controls": outcomes.iter().map(control).collect::<Vec<_>>()})
 }
 
 fn sarif(name: &str, outcomes: &[Outcome]) -> Value {
-    let rule = |one: &Outcome| json!({"id": format!("PK{:02}", one.id), "shortDescription": {"text": one.title}});
-    let result = |one: &Outcome| {
-        let kind = match one.verdict {
+    let rule = |outcome: &Outcome| {
+        json!({
+            "id": format!("PK{:02}", outcome.id),
+            "shortDescription": {"text": outcome.title},
+        })
+    };
+    let result = |outcome: &Outcome| {
+        let kind = match outcome.verdict {
             Verdict::Pass => "pass",
             Verdict::Fail => "fail",
             Verdict::NotApplicable => "notApplicable",
             Verdict::NotChecked => "open",
         };
-        let level = if one.verdict == Verdict::Fail { "error" } else { "none" };
+        let level = if outcome.verdict == Verdict::Fail {
+            "error"
+        } else {
+            "none"
+        };
         json!({
-            "ruleId": format!("PK{:02}", one.id), "kind": kind, "level": level,
-            "message": {"text": format!("{} {}", one.evidence, one.advice).trim()},
+            "ruleId": format!("PK{:02}", outcome.id), "kind": kind, "level": level,
+            "message": {"text": format!("{} {}", outcome.evidence, outcome.advice).trim()},
             "locations": [{"logicalLocations": [{"fullyQualifiedName": name, "kind": "resource"}]}],
         })
     };
+
     json!({
         "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
         "version": "2.1.0",

@@ -197,6 +197,7 @@ fn text(partitions: &[OfflinePartition]) -> String {
     if partitions.is_empty() {
         return "no partition is offline\n".into();
     }
+
     let or_unknown = |number: Option<i64>| number.map_or("unknown".to_owned(), |number| number.to_string());
     let rows = partitions.iter().map(|row| {
         let ends: Vec<String> = row

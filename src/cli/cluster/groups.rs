@@ -34,31 +34,37 @@ struct Group {
 }
 
 pub async fn run(args: Args) -> CommandResult {
-    let (progress, mut gaps) = (Progress::start("asking Kafka"), Vec::new());
+    let progress = Progress::start("asking Kafka");
+    let mut gaps = Vec::new();
     let mut all = read(&SelectedCluster::open(&args.cluster).await?.kafka().await?, &mut gaps).await?;
     drop(progress);
-    all.retain(|group| !args.lagging || group.lag != Some(0));
+
+    if args.lagging {
+        all.retain(|group| group.lag != Some(0));
+    }
     all.sort_by_key(|group| group.lag.map(std::cmp::Reverse));
+
     if args.cluster.output.is_json() {
         output::json(&serde_json::json!({"items": all}));
     } else {
-        let worst = |one: &Group| {
+        let worst = |group: &Group| {
             Some(format!(
                 "{} ({})",
-                one.worst_partition.as_ref()?,
-                number(one.worst_lag?)
+                group.worst_partition.as_ref()?,
+                number(group.worst_lag?)
             ))
         };
-        let rows = all.iter().map(|one| {
+        let rows = all.iter().map(|group| {
             [
-                plain(&one.name),
-                known(one.lag.map(number)),
-                plain(one.partitions),
-                plain(worst(one).as_deref().unwrap_or("-")),
+                plain(&group.name),
+                known(group.lag.map(number)),
+                plain(group.partitions),
+                plain(worst(group).as_deref().unwrap_or("-")),
             ]
         });
         output::styled(table(Some(["GROUP", "LAG", "PARTITIONS", "WORST PARTITION"]), rows));
     }
+
     for group in &all {
         if let Some(partition) = group.out_of_range.first() {
             output::note(plain(format_args!(
@@ -68,27 +74,30 @@ pub async fn run(args: Args) -> CommandResult {
         }
     }
     gaps.iter().map(plain).for_each(output::note);
-    Ok(exit_code(
-        !gaps.is_empty() || all.iter().any(|group| group.lag.is_none()),
-    ))
+
+    let is_incomplete = !gaps.is_empty() || all.iter().any(|group| group.lag.is_none());
+    Ok(exit_code(is_incomplete))
 }
 
 async fn read(kafka: &KafkaClient, gaps: &mut Vec<String>) -> Result<Vec<Group>, KafkaError> {
-    let (mut leaders, mut coordinators) = (BTreeMap::<i32, Vec<TopicPartition>>::new(), BTreeSet::new());
-    for one in kafka.partitions().await?.partitions {
-        coordinators.extend((one.topic == "__consumer_offsets").then_some(one.leader));
-        if let Some(leader) = one.leader {
+    let mut leaders = BTreeMap::<i32, Vec<TopicPartition>>::new();
+    let mut coordinators = BTreeSet::new();
+    for partition in kafka.partitions().await?.partitions {
+        // The coordinator of a group is the leader of its partition of this topic.
+        if partition.topic == "__consumer_offsets" {
+            coordinators.insert(partition.leader);
+        }
+        if let Some(leader) = partition.leader {
             leaders
                 .entry(leader)
                 .or_default()
-                .push(TopicPartition::new(one.topic, one.partition));
+                .push(TopicPartition::new(partition.topic, partition.partition));
         }
     }
-    gaps.extend(
-        coordinators
-            .contains(&None)
-            .then(|| "groups may be missing: a partition of __consumer_offsets has no leader".into()),
-    );
+    if coordinators.contains(&None) {
+        gaps.push("groups may be missing: a partition of __consumer_offsets has no leader".into());
+    }
+
     let lists = coordinators
         .into_iter()
         .flatten()
@@ -105,9 +114,12 @@ async fn read(kafka: &KafkaClient, gaps: &mut Vec<String>) -> Result<Vec<Group>,
             Err(error) => gaps.push(format!("the groups of broker {broker} are missing: {error}")),
         }
     }
-    let (positions, mut groups) = (kafka.positions_of(&names, false).await, Vec::new());
+
+    let positions = kafka.positions_of(&names, false).await;
     let ranges = kafka.log_ranges(&leaders).await.into_iter();
     let ranges = ranges.filter_map(|(id, range)| Some((id, range.ok()?))).collect();
+
+    let mut groups = Vec::new();
     for (name, positions) in positions {
         match positions {
             Ok(positions) => groups.push(group(name, &positions, &ranges)),
@@ -127,6 +139,7 @@ fn group(name: String, positions: &Positions, ranges: &BTreeMap<TopicPartition, 
         .iter()
         .map(|(id, position)| Some((ranges.get(id)?.end.saturating_sub(position.next.offset).max(0), id)));
     let worst = lags.clone().flatten().max().filter(|(lag, _)| *lag > 0);
+
     Group {
         name,
         lag: lags.map(|known| Some(known?.0)).sum(),

@@ -67,6 +67,7 @@ pub async fn run(args: Args) -> CommandResult {
         }
         None => cluster.pods.iter().map(KafkaPod::of).collect(),
     };
+
     let api = Api::default_namespaced(cluster.clients.watches);
     let log = |pod| Log {
         args: &args,
@@ -79,6 +80,7 @@ pub async fn run(args: Args) -> CommandResult {
     };
     let mut logs: Vec<Log<'_>> = pods.into_iter().map(log).collect();
     join_all(logs.iter_mut().map(|log| log.open(false))).await;
+
     while let Some(oldest) = logs
         .iter_mut()
         .filter(|log| log.next.is_some())
@@ -89,6 +91,7 @@ pub async fn run(args: Args) -> CommandResult {
         }
         oldest.advance().await;
     }
+
     if args.follow {
         select_all(logs.iter_mut().map(|log| Box::pin(log.follow()))).await;
     }
@@ -97,29 +100,31 @@ pub async fn run(args: Args) -> CommandResult {
 
 impl Log<'_> {
     async fn open(&mut self, follow: bool) {
-        let mut which = LogParams {
+        let mut params = LogParams {
             container: Some(self.pod.failed_init_container.as_deref().unwrap_or("kafka").into()),
             timestamps: true,
             follow,
             previous: self.args.previous,
             ..LogParams::default()
         };
+
         // The API takes whole seconds. `follow` skips the lines that come twice.
-        which.since_time = self.last.and_then(|last| Timestamp::from_second(last.as_second()).ok());
+        params.since_time = self.last.and_then(|last| Timestamp::from_second(last.as_second()).ok());
         if self.last.is_none() {
-            which.since_seconds = self.args.since.map(|since| since.as_secs().max(1));
-            which.tail_lines = self
+            params.since_seconds = self.args.since.map(|since| since.as_secs().max(1));
+            params.tail_lines = self
                 .args
                 .tail
                 .or(self.args.since.is_none().then_some(100))
                 .map(i64::from);
         }
+
         match bounded(
             "read the log of",
             "Pod",
             &self.pod.namespace,
             &self.pod.name,
-            self.api.log_stream(&self.pod.name, &which),
+            self.api.log_stream(&self.pod.name, &params),
         )
         .await
         {
@@ -136,9 +141,11 @@ impl Log<'_> {
     }
 
     async fn advance(&mut self) {
-        let (Some(stream), mut bytes) = (&mut self.stream, Vec::new()) else {
+        let Some(stream) = &mut self.stream else {
             return;
         };
+
+        let mut bytes = Vec::new();
         self.next = None;
         match stream.read_until(b'\n', &mut bytes).await {
             Err(error) if !self.args.follow => {
@@ -164,13 +171,16 @@ impl Log<'_> {
 
     /// Returns false once nobody reads the output.
     fn print(&self) -> bool {
-        self.next.as_ref().is_none_or(|line| {
-            output::stream(&if self.args.cluster.output.is_json() {
-                serde_json::json!(line).to_string()
-            } else {
-                format!("{:>4} {}", line.node, line.message)
-            })
-        })
+        let Some(line) = &self.next else {
+            return true;
+        };
+
+        let text = if self.args.cluster.output.is_json() {
+            serde_json::json!(line).to_string()
+        } else {
+            format!("{:>4} {}", line.node, line.message)
+        };
+        output::stream(&text)
     }
 
     async fn follow(&mut self) {
@@ -183,6 +193,7 @@ impl Log<'_> {
                 }
                 self.advance().await;
             }
+
             self.last = self.last.max(printed);
             tokio::time::sleep(Duration::from_secs(2)).await;
         }

@@ -16,7 +16,8 @@ use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Exit codes: 0 deleted, or without --yes safe to delete; 3 it isn't safe, and nothing was deleted; 1 an error."
+    after_help = "Exit codes: 0 deleted, or without --yes safe to delete; 3 it isn't safe, and nothing was deleted; \
+                  1 an error."
 )]
 pub struct Args {
     #[command(flatten)]
@@ -37,14 +38,17 @@ pub async fn run(args: Args) -> CommandResult {
     let cluster = SelectedCluster::open(&args.cluster).await?;
     let pod = cluster.pod(args.node)?;
     let claims = claims(&cluster, &pod, args.volume).await?;
+
     // A missing permission or deletion protection must not stop it halfway.
     delete(&cluster, &claims, &pod, true).await?;
+
     let obstacles = obstacles(&cluster, args.node).await?;
     let is_deleted = args.yes && obstacles.is_empty();
     if is_deleted {
         delete(&cluster, &claims, &pod, false).await?;
     }
     drop(progress);
+
     let names: Vec<String> = claims.iter().map(PersistentVolumeClaim::name_any).collect();
     let objects = format!("PVC {} and pod {}", names.join(", "), pod.name);
     let document = serde_json::json!({"deleted": is_deleted, "claims": names, "pod": pod.name, "blockedBy": obstacles});
@@ -73,12 +77,9 @@ async fn claims(
     pod: &KafkaPod,
     volume: Option<usize>,
 ) -> Result<Vec<PersistentVolumeClaim>, CommandError> {
+    let is_chosen = |name: &str| volume.is_none_or(|index| name.starts_with(&format!("data-{index}-")));
     let mut claims = Vec::new();
-    for name in pod
-        .claims
-        .iter()
-        .filter(|name| volume.is_none_or(|index| name.starts_with(&format!("data-{index}-"))))
-    {
+    for name in pod.claims.iter().filter(|name| is_chosen(name)) {
         claims.push(
             bounded(
                 "get",
@@ -90,6 +91,7 @@ async fn claims(
             .await?,
         );
     }
+
     if claims.is_empty() {
         return Err(CommandError::Failed(format!(
             "pod {} has no such volume, only {}",
@@ -107,21 +109,21 @@ async fn obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, 
         .await?
         .partitions
         .into_iter()
-        .map(|one| one.topic)
+        .map(|partition| partition.topic)
         .collect();
     let minima = kafka.min_in_sync_replicas(topics.into_iter().collect()).await?;
     let features = kafka.describe_features(Target::Brokers).await?;
+
     // What changes quickly is read last.
-    let (quorum, partitions) = (
-        &kafka.describe_quorum(Target::Brokers).await?,
-        &kafka.partitions().await?,
-    );
+    let quorum = &kafka.describe_quorum(Target::Brokers).await?;
+    let partitions = &kafka.partitions().await?;
     let live = SelectedCluster::read(cluster.clients.clone(), &cluster.key.name).await?;
     let ready = live
         .pods
         .iter()
         .map(KafkaPod::of)
         .filter(|pod| pod.ready && !pod.terminating);
+
     let replacement = DiskReplacement {
         node,
         quorum,
@@ -132,12 +134,16 @@ async fn obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, 
             .filter_map(|(topic, minimum)| Some((topic, minimum.ok()?)))
             .collect(),
     };
+
     let mut obstacles: Vec<String> = replacement.obstacles().iter().map(ToString::to_string).collect();
-    if quorum.voters.iter().any(|voter| voter.id == node) && features.finalized.get("kraft.version") < Some(&1) {
+    let is_voter = quorum.voters.iter().any(|voter| voter.id == node);
+    let is_static_quorum = features.finalized.get("kraft.version") < Some(&1);
+    if is_voter && is_static_quorum {
         obstacles.push(
             "the quorum is static, so the empty disk would take over the vote of this one (docs/quorum.md)".into(),
         );
     }
+
     let status = live.resource.status.unwrap_or_default();
     let is_applied = status.observed_generation == live.resource.metadata.generation
         && Cause::of(&status) == Some(Cause::RolloutHalted);
@@ -147,6 +153,7 @@ async fn obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, 
     if may_restart || rollout.current.iter().any(|pod| pod.node != node) {
         obstacles.push("the operator could restart another node at the same time: run `pause --wait` first".into());
     }
+
     Ok(obstacles)
 }
 
@@ -156,7 +163,8 @@ async fn delete(
     pod: &KafkaPod,
     dry_run: bool,
 ) -> Result<(), CommandError> {
-    let exactly = |uid| DeleteParams {
+    // With the UID as a precondition, an object that was recreated under the same name isn't deleted.
+    let only_with_uid = |uid| DeleteParams {
         dry_run,
         preconditions: Some(Preconditions {
             uid,
@@ -164,26 +172,31 @@ async fn delete(
         }),
         ..DeleteParams::default()
     };
+
     for claim in claims
         .iter()
         .filter(|claim| claim.metadata.deletion_timestamp.is_none())
     {
-        let (api, name) = (cluster.api::<PersistentVolumeClaim>(), claim.name_any());
+        let api = cluster.api::<PersistentVolumeClaim>();
+        let name = claim.name_any();
         bounded(
             "delete",
             "PersistentVolumeClaim",
             &pod.namespace,
             &name,
-            api.delete(&name, &exactly(claim.uid())),
+            api.delete(&name, &only_with_uid(claim.uid())),
         )
         .await?;
     }
+
     bounded(
         "delete",
         "Pod",
         &pod.namespace,
         &pod.name,
-        cluster.api::<Pod>().delete(&pod.name, &exactly(Some(pod.uid.clone()))),
+        cluster
+            .api::<Pod>()
+            .delete(&pod.name, &only_with_uid(Some(pod.uid.clone()))),
     )
     .await?;
     Ok(())

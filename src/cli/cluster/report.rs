@@ -42,7 +42,8 @@ const REDACTED: &str = "(redacted)";
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Exit codes: 0 the archive is complete; 3 parts are missing, which missing.txt in it lists; 1 an error."
+    after_help = "Exit codes: 0 the archive is complete; 3 parts are missing, which missing.txt in it lists; 1 an \
+                  error."
 )]
 pub struct Args {
     #[command(flatten)]
@@ -73,11 +74,13 @@ pub async fn run(args: Args) -> CommandResult {
         )
         .into()
     });
+
     let failed = |error| CommandError::Io(format!("write {}", path.display()), error);
     let archive = tar::Builder::new(GzEncoder::new(
         File::create_new(&path).map_err(failed)?,
         flate2::Compression::default(),
     ));
+
     let report = Report {
         cluster,
         archive,
@@ -86,6 +89,7 @@ pub async fn run(args: Args) -> CommandResult {
         progress: Progress::start("reading resources"),
     };
     let missing = Box::pin(report.write()).await.map_err(failed)?;
+
     for part in &missing {
         output::note(format_args!("missing: {part}"));
     }
@@ -106,27 +110,33 @@ impl Report {
         let status = self.cluster.resource.status.clone().unwrap_or_default();
         self.add("quorum.txt", quorum::report(&self.cluster.key.name, &status).as_bytes())?;
         self.resources().await?;
-        let (api, operators) = (
-            Api::<Pod>::all(self.cluster.clients.calls.clone()),
-            ListParams::default().labels_from(&operator_selector().into_iter().collect()),
-        );
-        let operators = bounded("list", "the pods of", "*", "productionkafka", api.list(&operators)).await;
-        let operators = operators
-            .map_err(|error| self.missing.push(error.chain()))
-            .into_iter()
-            .flatten();
+
+        let api = Api::<Pod>::all(self.cluster.clients.calls.clone());
+        let selector = ListParams::default().labels_from(&operator_selector().into_iter().collect());
+        let listed = bounded("list", "the pods of", "*", "productionkafka", api.list(&selector)).await;
+        let operators = match listed {
+            Ok(pods) => pods.items,
+            Err(error) => {
+                self.missing.push(error.chain());
+                Vec::new()
+            }
+        };
         for pod in self.cluster.pods.clone().into_iter().chain(operators) {
             self.logs(&pod).await?;
         }
+
         self.add("missing.txt", self.missing.join("\n").as_bytes())?;
         self.archive.into_inner()?.finish()?;
         Ok(self.missing)
     }
 
     async fn resources(&mut self) -> io::Result<()> {
-        let (name, all) = (self.cluster.key.name.clone(), ListParams::default());
+        let name = self.cluster.key.name.clone();
+        let all = ListParams::default();
         self.add_objects("ProductionKafka", json!([self.cluster.resource]))?;
-        let (mut names, mut connects) = (BTreeSet::from([name.clone()]), BTreeSet::new());
+
+        let mut names = BTreeSet::from([name.clone()]);
+        let mut connects = BTreeSet::new();
         let text = |object: &DynamicObject, path: &str| {
             object
                 .data
@@ -135,18 +145,19 @@ impl Report {
                 .unwrap_or_default()
                 .to_owned()
         };
+
         for kind in OWN_KINDS {
             let mut objects = self.list([GROUP, VERSION, kind], &all).await;
-            objects.retain(|one| text(one, "/spec/cluster") == name || connects.contains(&text(one, "/spec/connect")));
-            connects.extend(
-                objects
-                    .iter()
-                    .filter(|_| kind == "KafkaConnect")
-                    .map(DynamicObject::name_any),
-            );
+            objects.retain(|object| {
+                text(object, "/spec/cluster") == name || connects.contains(&text(object, "/spec/connect"))
+            });
+            if kind == "KafkaConnect" {
+                connects.extend(objects.iter().map(DynamicObject::name_any));
+            }
             names.extend(objects.iter().map(DynamicObject::name_any));
             self.add_objects(kind, json!(objects))?;
         }
+
         for [group, kind] in CHILDREN {
             let objects = self
                 .list([group, "v1", kind], &all.clone().labels(&format!("{CLUSTER}={name}")))
@@ -154,25 +165,31 @@ impl Report {
             names.extend(objects.iter().map(DynamicObject::name_any));
             self.add_objects(kind, json!(objects))?;
         }
+
         let mut events = self.list(["", "v1", "Event"], &all).await;
         events.retain(|event| names.contains(&text(event, "/involvedObject/name")));
         self.add_objects("Event", json!(events))
     }
 
-    async fn list(&mut self, [group, version, kind]: [&'static str; 3], which: &ListParams) -> Vec<DynamicObject> {
+    async fn list(&mut self, [group, version, kind]: [&'static str; 3], params: &ListParams) -> Vec<DynamicObject> {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
         let api = Api::default_namespaced_with(self.cluster.clients.calls.clone(), &resource);
-        let listed = bounded("list", kind, &self.cluster.key.namespace, "*", api.list(which)).await;
-        listed
-            .map(|list| list.items)
-            .map_err(|error| self.missing.push(error.chain()))
-            .unwrap_or_default()
+        let listed = bounded("list", kind, &self.cluster.key.namespace, "*", api.list(params)).await;
+        match listed {
+            Ok(list) => list.items,
+            Err(error) => {
+                self.missing.push(error.chain());
+                Vec::new()
+            }
+        }
     }
 
     async fn logs(&mut self, pod: &Pod) -> io::Result<()> {
-        let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+        let namespace = pod.namespace().unwrap_or_default();
+        let name = pod.name_any();
         self.progress.show(&format!("reading the logs of {name}"));
         let api = Api::<Pod>::namespaced(self.cluster.clients.calls.clone(), &namespace);
+
         for container in pod
             .status
             .iter()
@@ -180,27 +197,31 @@ impl Report {
             .flatten()
             .flatten()
         {
-            for previous in [false].into_iter().chain((container.restart_count > 0).then_some(true)) {
-                let which = LogParams {
+            let runs: &[bool] = if container.restart_count > 0 {
+                &[false, true]
+            } else {
+                &[false]
+            };
+            for &previous in runs {
+                let params = LogParams {
                     container: Some(container.name.clone()),
                     previous,
                     timestamps: true,
                     tail_lines: Some(self.tail.into()),
                     ..LogParams::default()
                 };
+
                 let mut log = Vec::new();
                 let read = async {
-                    Box::pin(api.log_stream(&name, &which).await?)
+                    Box::pin(api.log_stream(&name, &params).await?)
                         .read_to_end(&mut log)
                         .await
                         .map_err(kube::Error::ReadEvents)
                 };
-                self.missing.extend(
-                    bounded("read the log of", "Pod", &namespace, &name, read)
-                        .await
-                        .err()
-                        .map(|error| error.chain()),
-                );
+                if let Err(error) = bounded("read the log of", "Pod", &namespace, &name, read).await {
+                    self.missing.push(error.chain());
+                }
+
                 self.add(
                     &format!(
                         "logs/{name}/{}{}.log",
@@ -239,6 +260,7 @@ fn redact(value: &mut Value, is_connect: bool) {
             .iter()
             .any(|word| name.to_lowercase().contains(word))
     };
+
     match value {
         Value::Array(items) => items.iter_mut().for_each(|item| redact(item, is_connect)),
         Value::String(option) if option.starts_with('-') && is_credential(option) => *option = REDACTED.into(),
@@ -253,13 +275,13 @@ fn redact(value: &mut Value, is_connect: bool) {
                     ("config", Value::Object(all)) => all
                         .iter_mut()
                         .filter(|(key, _)| is_connect || is_credential(key))
-                        .map(|one| one.1)
+                        .map(|(_, setting)| setting)
                         .collect(),
                     // Tools keep copies of the whole spec in annotations.
                     ("annotations", Value::Object(all)) => all
                         .iter_mut()
                         .filter(|(key, _)| !key.starts_with(GROUP))
-                        .map(|one| one.1)
+                        .map(|(_, annotation)| annotation)
                         .collect(),
                     ("url", url) if url.as_str().is_some_and(|url| url.contains('?')) => vec![url],
                     _ => Vec::new(),
@@ -281,12 +303,18 @@ mod tests {
     #[test]
     fn credentials_in_resources_are_removed() {
         let mut object = json!({
-            "metadata": {"annotations": {"kubectl.kubernetes.io/last-applied-configuration": "hunter2", "productionkafka.dev/restart": "kept"}},
+            "metadata": {"annotations": {
+                "kubectl.kubernetes.io/last-applied-configuration": "hunter2",
+                "productionkafka.dev/restart": "kept",
+            }},
             "spec": {
-                "config": {"connection.uri": "mongodb://a:hunter2@db"}, "template": {"env": [{"name": "A", "value": "hunter2"}]},
-                "jvm": {"options": ["-Dhttps.proxyPassword=hunter2"]}, "archives": [{"url": "https://a/b?sig=hunter2"}],
+                "config": {"connection.uri": "mongodb://a:hunter2@db"},
+                "template": {"env": [{"name": "A", "value": "hunter2"}]},
+                "jvm": {"options": ["-Dhttps.proxyPassword=hunter2"]},
+                "archives": [{"url": "https://a/b?sig=hunter2"}],
             },
         });
+
         redact(&mut object, true);
         let text = object.to_string();
         assert!(

@@ -39,7 +39,9 @@ impl SelectedCluster {
     }
 
     pub async fn read(clients: Clients, name: &str) -> Result<Self, CommandError> {
-        let (client, namespace) = (&clients.calls, clients.calls.default_namespace());
+        let client = &clients.calls;
+        let namespace = client.default_namespace();
+
         let resource: ProductionKafka = bounded(
             "get",
             "ProductionKafka",
@@ -56,6 +58,7 @@ impl SelectedCluster {
             Api::default_namespaced(client.clone()).list(&nodes_of(name)),
         )
         .await?;
+
         Ok(Self {
             key: ClusterKey::of(&resource),
             resource,
@@ -101,6 +104,7 @@ impl SelectedCluster {
                 self.key.name
             )));
         }
+
         let name = self.names().operator_tls();
         let secret: Secret = bounded("get", "Secret", &self.key.namespace, &name, self.api().get(&name)).await?;
         let identity = client_identity(secret);
@@ -110,10 +114,12 @@ impl SelectedCluster {
     fn endpoints(&self, role: &str, port: i32) -> Vec<Endpoint> {
         let pods = self.pods.iter().filter(|pod| pod.labels().contains_key(role));
         let endpoints = pods.filter_map(|pod| {
-            let (pool, pod) = (
-                pod.labels().get(POOL)?,
-                Some(KafkaPod::of(pod)).filter(|pod| pod.running)?,
-            );
+            let pool = pod.labels().get(POOL)?;
+            let pod = KafkaPod::of(pod);
+            if !pod.running {
+                return None;
+            }
+
             Some(Endpoint {
                 node_id: pod.node_id,
                 address: format!("{}:{port}", pod.host()?),

@@ -48,7 +48,8 @@ pub async fn run(args: Args) -> CommandResult {
     let kafka = SelectedCluster::open(&args.cluster).await?.kafka().await?;
     let mut view = kafka.partitions_without_copies().await?;
     view.partitions
-        .sort_by(|one, other| (&one.topic, one.partition).cmp(&(&other.topic, other.partition)));
+        .sort_by(|left, right| (&left.topic, left.partition).cmp(&(&right.topic, right.partition)));
+
     let (items, text) = if args.under_replicated {
         let all = under_replicated(&view.partitions);
         (serde_json::json!(all), partition_table(&all))
@@ -57,6 +58,7 @@ pub async fn run(args: Args) -> CommandResult {
         (serde_json::json!(all), topic_table(&all))
     };
     drop(progress);
+
     if args.cluster.output.is_json() {
         output::json(&serde_json::json!({"items": items}));
     } else {
@@ -73,8 +75,9 @@ async fn sizes(
     kafka: &KafkaClient,
     partitions: &[PartitionState],
 ) -> Result<BTreeMap<TopicPartition, u64>, KafkaError> {
-    let leaders: BTreeSet<i32> = partitions.iter().filter_map(|one| one.leader).collect();
+    let leaders: BTreeSet<i32> = partitions.iter().filter_map(|partition| partition.leader).collect();
     let directories = kafka.describe_log_dirs(leaders.into_iter().collect()).await?;
+
     let mut sizes = BTreeMap::<_, u64>::new();
     for replica in directories
         .into_values()
@@ -89,49 +92,59 @@ async fn sizes(
 }
 
 fn topics<'a>(sorted: &'a [PartitionState], sizes: &BTreeMap<TopicPartition, u64>) -> Vec<Topic<'a>> {
-    let topics = sorted.chunk_by(|one, other| one.topic == other.topic).map(|all| Topic {
-        name: all.first().map_or("", |one| &one.topic),
-        partitions: all.len(),
-        replication_factor: all.iter().map(|one| one.replicas.len()).min().unwrap_or_default(),
-        under_replicated: all.iter().filter(|one| one.isr.len() < one.replicas.len()).count(),
-        offline: all.iter().filter(|one| one.leader.is_none()).count(),
-        bytes: all
-            .iter()
-            .map(|one| sizes.get(&TopicPartition::new(one.topic.clone(), one.partition)))
-            .sum(),
-    });
+    let topics = sorted
+        .chunk_by(|left, right| left.topic == right.topic)
+        .map(|all| Topic {
+            name: all.first().map_or("", |partition| &partition.topic),
+            partitions: all.len(),
+            replication_factor: all
+                .iter()
+                .map(|partition| partition.replicas.len())
+                .min()
+                .unwrap_or_default(),
+            under_replicated: all
+                .iter()
+                .filter(|partition| partition.isr.len() < partition.replicas.len())
+                .count(),
+            offline: all.iter().filter(|partition| partition.leader.is_none()).count(),
+            bytes: all
+                .iter()
+                .map(|partition| sizes.get(&TopicPartition::new(partition.topic.clone(), partition.partition)))
+                .sum(),
+        });
     topics.collect()
 }
 
 fn under_replicated(partitions: &[PartitionState]) -> Vec<Partition<'_>> {
-    let all = partitions.iter().map(|one| Partition {
-        topic: &one.topic,
-        index: one.partition,
-        leader: one.leader,
-        in_sync: &one.isr,
-        missing: one
+    let all = partitions.iter().map(|partition| Partition {
+        topic: &partition.topic,
+        index: partition.partition,
+        leader: partition.leader,
+        in_sync: &partition.isr,
+        missing: partition
             .replicas
             .iter()
             .copied()
-            .filter(|id| !one.isr.contains(id))
+            .filter(|id| !partition.isr.contains(id))
             .collect(),
     });
+
     let mut all: Vec<_> = all
-        .filter(|one| one.leader.is_none() || !one.missing.is_empty())
+        .filter(|partition| partition.leader.is_none() || !partition.missing.is_empty())
         .collect();
-    all.sort_by_key(|one| (one.leader.is_some(), one.in_sync.len()));
+    all.sort_by_key(|partition| (partition.leader.is_some(), partition.in_sync.len()));
     all
 }
 
 fn topic_table(all: &[Topic<'_>]) -> String {
-    let rows = all.iter().map(|one| {
+    let rows = all.iter().map(|topic| {
         [
-            plain(one.name),
-            plain(one.partitions),
-            plain(one.replication_factor),
-            plain(one.under_replicated),
-            plain(one.offline),
-            known(one.bytes.map(Bytes)),
+            plain(topic.name),
+            plain(topic.partitions),
+            plain(topic.replication_factor),
+            plain(topic.under_replicated),
+            plain(topic.offline),
+            known(topic.bytes.map(Bytes)),
         ]
     });
     table(
@@ -144,6 +157,7 @@ fn partition_table(all: &[Partition<'_>]) -> String {
     if all.is_empty() {
         return "no partition is under-replicated\n".into();
     }
+
     let ids = |ids: &[i32]| {
         if ids.is_empty() {
             plain("none")
@@ -151,13 +165,13 @@ fn partition_table(all: &[Partition<'_>]) -> String {
             plain(ids.iter().map(i32::to_string).collect::<Vec<_>>().join(","))
         }
     };
-    let rows = all.iter().map(|one| {
+    let rows = all.iter().map(|partition| {
         [
-            plain(one.topic),
-            plain(one.index),
-            ids(one.leader.as_slice()),
-            ids(one.in_sync),
-            ids(&one.missing),
+            plain(partition.topic),
+            plain(partition.index),
+            ids(partition.leader.as_slice()),
+            ids(partition.in_sync),
+            ids(&partition.missing),
         ]
     });
     table(Some(["TOPIC", "PARTITION", "LEADER", "IN-SYNC", "MISSING"]), rows)

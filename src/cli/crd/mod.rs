@@ -72,9 +72,11 @@ pub fn run(args: &Args) -> Result<(), CrdError> {
             source,
         });
     }
+
     let Some(dir) = &args.dir else {
         return Ok(all().iter().try_for_each(|crd| args.output.print(crd))?);
     };
+
     for (name, text) in definitions()? {
         let path = dir.join(name);
         std::fs::write(&path, text).map_err(|source| CrdError::Write { path, source })?;

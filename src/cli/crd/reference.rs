@@ -13,7 +13,7 @@ Made from the types by `productionkafka crd --reference docs/reference.md`; `kub
 Affinity, tolerations, spread constraints and selectors are [those of Kubernetes](https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/#scheduling).
 ";
 
-const OF_KUBERNETES: [&str; 5] = [
+const KUBERNETES_FIELDS: [&str; 5] = [
     "affinity",
     "tolerations",
     "topologySpreadConstraints",
@@ -33,6 +33,7 @@ pub fn markdown<'a>(definitions: impl IntoIterator<Item = &'a CustomResourceDefi
         let schema = document
             .pointer("/spec/versions/0/schema/openAPIV3Schema")
             .unwrap_or(&Value::Null);
+
         for part in ["spec", "status"] {
             let _ = write!(
                 text,
@@ -55,6 +56,7 @@ fn fields(schema: &Value, path: &str, text: &mut String) {
         .flatten()
         .filter_map(Value::as_str)
         .collect();
+
     for (name, property) in properties.into_iter().flatten() {
         let path = if path.is_empty() {
             name.clone()
@@ -66,9 +68,11 @@ fn fields(schema: &Value, path: &str, text: &mut String) {
             None if required.contains(&name.as_str()) => "required".to_owned(),
             None => String::new(),
         };
-        let (kind, about) = (kind(property), about(property));
+        let kind = kind(property);
+        let about = about(property);
         let _ = writeln!(text, "| `{path}` | {kind} | {default} | {about} |");
-        if !OF_KUBERNETES.contains(&name.as_str()) {
+
+        if !KUBERNETES_FIELDS.contains(&name.as_str()) {
             below(property, &path, text);
         }
     }
@@ -91,6 +95,7 @@ fn kind(schema: &Value) -> String {
         let choices = choices.iter().filter(|choice| !choice.is_null());
         return choices.map(code).collect::<Vec<_>>().join(", ");
     }
+
     match word("type") {
         Some("array") => format!("list of {}", schema.get("items").map(kind).unwrap_or_default()),
         Some("object") if schema.get("additionalProperties").is_some() => "map".to_owned(),

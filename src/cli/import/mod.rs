@@ -73,30 +73,32 @@ pub async fn run(args: Args, format: ManifestFlag) -> ExitCode {
 
 async fn write(args: &Args, format: ManifestFlag) -> Result<(), ImportError> {
     let client = bootstrap::open(&args.bootstrap, &args.tls, "productionkafka-import").await?;
-    let snapshot = look(&client).await?;
-    let made = resources::of(&snapshot, &args.cluster, &args.namespace);
-    for topic in &made.topics {
+    let snapshot = observe(&client).await?;
+    let imported = resources::of(&snapshot, &args.cluster, &args.namespace);
+
+    for topic in &imported.topics {
         format.print(topic)?;
     }
-    for user in &made.users {
+    for user in &imported.users {
         format.print(user)?;
     }
-    for note in &made.notes {
+    for note in &imported.notes {
         output::note(format_args!("note: {note}"));
     }
     Ok(())
 }
 
-async fn look(admin: &dyn KafkaAdmin) -> Result<Snapshot, KafkaError> {
+async fn observe(admin: &dyn KafkaAdmin) -> Result<Snapshot, KafkaError> {
     let view = admin.partitions().await?;
     let mut snapshot = Snapshot::default();
-    for partition in view.partitions.iter().filter(|one| !one.internal) {
-        let replicas = snapshot.topics.entry(partition.topic.clone()).or_default();
-        replicas.replicas.push(partition.replicas.len());
+    for partition in view.partitions.iter().filter(|partition| !partition.internal) {
+        let topic = snapshot.topics.entry(partition.topic.clone()).or_default();
+        topic.replicas.push(partition.replicas.len());
     }
+
     let names: BTreeSet<String> = snapshot.topics.keys().cloned().collect();
-    let asked = names.into_iter().map(ConfigResource::Topic).collect();
-    for (resource, entries) in admin.describe_configs(asked).await? {
+    let resources = names.into_iter().map(ConfigResource::Topic).collect();
+    for (resource, entries) in admin.describe_configs(resources).await? {
         if let (ConfigResource::Topic(name), Ok(entries)) = (resource, entries)
             && let Some(topic) = snapshot.topics.get_mut(&name)
         {
@@ -108,6 +110,7 @@ async fn look(admin: &dyn KafkaAdmin) -> Result<Snapshot, KafkaError> {
                 .collect::<BTreeMap<_, _>>();
         }
     }
+
     let quotas = QuotaFilter {
         user: Some(QuotaMatch::Any),
         client_id: None,

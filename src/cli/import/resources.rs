@@ -3,7 +3,7 @@
 //! | in Kafka | resource |
 //! |---|---|
 //! | topic | `KafkaTopic` with its partitions, replication factor and own configuration |
-//! | user with a SCRAM credential | `KafkaUser` of type `ScramSha512` with `passwordFrom`, to keep its unknown password |
+//! | user with a SCRAM credential | `KafkaUser` of type `ScramSha512` with `passwordFrom`, to keep its password |
 //! | any other principal with ACLs or quotas | `KafkaUser` of type `External` |
 
 use crate::api::{
@@ -16,7 +16,7 @@ use crate::model::principals;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// SCRAM user that the operator itself creates, so it isn't imported.
-const GUARD: &str = "scram_guard_gegizuf";
+const SCRAM_GUARD_USER: &str = "scram_guard_gegizuf";
 
 #[derive(Debug, Default)]
 pub struct Topic {
@@ -45,20 +45,24 @@ pub struct ImportedResources {
 
 /// Creates the resources, sorted by name in Kafka.
 pub fn of(snapshot: &Snapshot, cluster: &str, namespace: &str) -> ImportedResources {
-    let mut made = ImportedResources::default();
-    topics(snapshot, cluster, namespace, &mut made);
-    users(snapshot, cluster, namespace, &mut made);
-    made
+    let mut imported = ImportedResources::default();
+    topics(snapshot, cluster, namespace, &mut imported);
+    users(snapshot, cluster, namespace, &mut imported);
+    imported
 }
 
-fn topics(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut ImportedResources) {
+fn topics(snapshot: &Snapshot, cluster: &str, namespace: &str, imported: &mut ImportedResources) {
     let mut taken = BTreeSet::new();
     for (name, topic) in snapshot.topics.iter().filter(|(name, _)| !is_internal(name)) {
         let resource = resource_name(name, 253, &mut taken);
         let least = topic.replicas.iter().min().copied().unwrap_or(1);
         if topic.replicas.iter().any(|replicas| *replicas != least) {
-            made.notes.push(format!("topic {name}: its partitions have different numbers of replicas; the resource names the least, {least}, and would take the others down to it"));
+            imported.notes.push(format!(
+                "topic {name}: its partitions have different numbers of replicas; the resource names the least, \
+                 {least}, and would take the others down to it"
+            ));
         }
+
         let spec = KafkaTopicSpec {
             cluster_namespace: None,
             cluster: cluster.to_owned(),
@@ -68,63 +72,68 @@ fn topics(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut Import
             config: topic.config.clone(),
             deletion_policy: crate::api::DeletionPolicy::Orphan,
         };
+
         let mut object = KafkaTopic::new(&resource, spec);
         object.metadata.namespace = Some(namespace.to_owned());
-        made.topics.push(object);
+        imported.topics.push(object);
     }
 }
 
-fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, made: &mut ImportedResources) {
+fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, imported: &mut ImportedResources) {
     let mut names: BTreeSet<String> = snapshot.passwords.clone();
     for acl in &snapshot.acls {
         match acl.principal.strip_prefix("User:") {
-            Some("*") => made.notes.push(format!(
+            Some("*") => imported.notes.push(format!(
                 "an ACL of User:* ({}) is nobody's: it stays as it is",
                 text(acl)
             )),
-            Some(name) => drop(names.insert(name.to_owned())),
-            None => made
+            Some(name) => {
+                names.insert(name.to_owned());
+            }
+            None => imported
                 .notes
                 .push(format!("an ACL of {} isn't a user's: it stays as it is", acl.principal)),
         }
     }
+
     names.extend(snapshot.quotas.keys().filter_map(|entity| match &entity.user {
         Some(QuotaName::Named(name)) => Some(name.clone()),
         _ => None,
     }));
+
     let mut taken = BTreeSet::new();
-    for name in names
-        .iter()
-        .filter(|name| name.as_str() != GUARD && principals::all().all(|own| own != name.as_str()))
-    {
+    let is_imported = |name: &str| name != SCRAM_GUARD_USER && principals::all().all(|own| own != name);
+    for name in names.iter().filter(|name| is_imported(name)) {
         let resource = resource_name(name, 60, &mut taken);
         let has_password = snapshot.passwords.contains(name);
-        let authentication = authentication(name, &resource, has_password, made);
+        let authentication = authentication(name, &resource, has_password, imported);
         let spec = KafkaUserSpec {
             cluster_namespace: None,
             listener: None,
             cluster: cluster.to_owned(),
             authentication,
-            acls: rules(name, snapshot, made),
+            acls: rules(name, snapshot, imported),
             roles: Vec::new(),
-            quotas: quotas(name, snapshot, made),
+            quotas: quotas(name, snapshot, imported),
             secret: ExtraMetadata::default(),
         };
+
         let mut object = KafkaUser::new(&resource, spec);
         object.metadata.namespace = Some(namespace.to_owned());
-        made.users.push(object);
+        imported.users.push(object);
     }
 }
 
 /// Kafka doesn't reveal passwords, so the password must come from a Secret. Until the Secret exists, the resource is
 /// rejected and the user in Kafka stays as it is.
-fn authentication(name: &str, resource: &str, scram: bool, made: &mut ImportedResources) -> UserAuthentication {
+fn authentication(name: &str, resource: &str, scram: bool, imported: &mut ImportedResources) -> UserAuthentication {
     if scram {
-        made.notes.push(format!(
-            "user {name}: Kafka doesn't tell passwords. Put the present one into Secret {resource}-password, key password, with annotation \
-             productionkafka.dev/password-of: {resource}; until then the user stays as it is"
+        imported.notes.push(format!(
+            "user {name}: Kafka doesn't tell passwords. Put the present one into Secret {resource}-password, key \
+             password, with annotation productionkafka.dev/password-of: {resource}; until then the user stays as it is"
         ));
     }
+
     let password = scram.then(|| PasswordFrom {
         secret_name: format!("{resource}-password"),
         key: "password".to_owned(),
@@ -142,7 +151,7 @@ fn authentication(name: &str, resource: &str, scram: bool, made: &mut ImportedRe
 }
 
 /// Combines ACLs with the same resource, permission and host into one rule.
-fn rules(name: &str, snapshot: &Snapshot, made: &mut ImportedResources) -> Vec<AclRule> {
+fn rules(name: &str, snapshot: &Snapshot, imported: &mut ImportedResources) -> Vec<AclRule> {
     type Key = (
         kafka::AclResourceType,
         String,
@@ -150,16 +159,18 @@ fn rules(name: &str, snapshot: &Snapshot, made: &mut ImportedResources) -> Vec<A
         kafka::AclPermission,
         String,
     );
+
     let principal = format!("User:{name}");
-    let mut alike: BTreeMap<Key, Vec<AclOperation>> = BTreeMap::new();
+    let mut grouped: BTreeMap<Key, Vec<AclOperation>> = BTreeMap::new();
     for acl in snapshot.acls.iter().filter(|acl| acl.principal == principal) {
-        let Some(operation) = operation(acl.operation).filter(|_| resource_type(acl.resource_type).is_some()) else {
-            made.notes.push(format!(
+        let (Some(operation), Some(_)) = (operation(acl.operation), resource_type(acl.resource_type)) else {
+            imported.notes.push(format!(
                 "user {name}: no KafkaUser can list the ACL {}; it stays as it is",
                 text(acl)
             ));
             continue;
         };
+
         let key = (
             acl.resource_type,
             acl.resource_name.clone(),
@@ -167,8 +178,9 @@ fn rules(name: &str, snapshot: &Snapshot, made: &mut ImportedResources) -> Vec<A
             acl.permission,
             acl.host.clone(),
         );
-        alike.entry(key).or_default().push(operation);
+        grouped.entry(key).or_default().push(operation);
     }
+
     let rule = |((kind, name, pattern, permission, host), mut operations): (Key, Vec<AclOperation>)| {
         operations.sort();
         let kind = resource_type(kind)?;
@@ -186,13 +198,13 @@ fn rules(name: &str, snapshot: &Snapshot, made: &mut ImportedResources) -> Vec<A
                 kafka::AclPermission::Allow => AclPermission::Allow,
                 kafka::AclPermission::Deny => AclPermission::Deny,
             },
-            hosts: Some(host).filter(|host| host != "*").into_iter().collect(),
+            hosts: if host == "*" { Vec::new() } else { vec![host] },
         })
     };
-    alike.into_iter().filter_map(rule).collect()
+    grouped.into_iter().filter_map(rule).collect()
 }
 
-fn quotas(name: &str, snapshot: &Snapshot, made: &mut ImportedResources) -> Option<Quotas> {
+fn quotas(name: &str, snapshot: &Snapshot, imported: &mut ImportedResources) -> Option<Quotas> {
     let values = snapshot.quotas.get(&crate::planner::quotas::entity(name))?;
     #[expect(clippy::cast_possible_truncation, reason = "a rate below 2^53")]
     let whole = |key: &str| {
@@ -202,10 +214,13 @@ fn quotas(name: &str, snapshot: &Snapshot, made: &mut ImportedResources) -> Opti
             .filter(|value| *value > 0)
     };
     let small = |key: &str| whole(key).and_then(|value| i32::try_from(value).ok());
+
     if values.values().any(|value| value.fract() != 0.0) {
-        made.notes
+        imported
+            .notes
             .push(format!("user {name}: quotas are rounded to whole numbers"));
     }
+
     Some(Quotas {
         producer_byte_rate: whole("producer_byte_rate"),
         consumer_byte_rate: whole("consumer_byte_rate"),
@@ -222,7 +237,7 @@ fn text(acl: &AclBinding) -> String {
 }
 
 /// A valid Kubernetes name: lower case letters, digits, `-` and `.`. A number is added if the name is already used.
-fn resource_name(name: &str, longest: usize, taken: &mut BTreeSet<String>) -> String {
+fn resource_name(name: &str, max_length: usize, taken: &mut BTreeSet<String>) -> String {
     let plain = |c: char| {
         if c.is_ascii_alphanumeric() || c == '.' {
             c.to_ascii_lowercase()
@@ -230,11 +245,12 @@ fn resource_name(name: &str, longest: usize, taken: &mut BTreeSet<String>) -> St
             '-'
         }
     };
-    let mapped: String = name.chars().map(plain).take(longest - 4).collect();
-    let ends = |c: char| !c.is_ascii_alphanumeric();
+    let mapped: String = name.chars().map(plain).take(max_length - 4).collect();
+
+    let is_separator = |c: char| !c.is_ascii_alphanumeric();
     let parts: Vec<&str> = mapped
         .split('.')
-        .map(|part| part.trim_matches(ends))
+        .map(|part| part.trim_matches(is_separator))
         .filter(|part| !part.is_empty())
         .collect();
     let base = if parts.is_empty() {
@@ -242,6 +258,7 @@ fn resource_name(name: &str, longest: usize, taken: &mut BTreeSet<String>) -> St
     } else {
         parts.join(".")
     };
+
     let numbered = (2..).map(|number| format!("{base}-{number}"));
     let free = std::iter::once(base.clone())
         .chain(numbered)
@@ -363,6 +380,7 @@ mod tests {
                 )
             })
             .collect();
+
         let expected = [
             ("orders-v1".to_owned(), Some("Orders_v1".to_owned()), 2, Some(3)),
             ("orders-v1-2".to_owned(), Some("orders-v1".to_owned()), 2, Some(2)),
@@ -380,16 +398,19 @@ mod tests {
     fn imported_users_keep_their_acls() {
         let snapshot = snapshot();
         let made = of(&snapshot, "orders", "kafka");
+
         let names: Vec<&str> = made
             .users
             .iter()
             .map(|user| user.metadata.name.as_deref().unwrap())
             .collect();
         assert_eq!(names, ["cn-billing-o-us", "legacy-app", "app"]);
+
         for user in &made.users {
             let text = yaml::to_string(user).unwrap();
             let read: KafkaUser = yaml::from_str(&text).unwrap();
             assert_eq!(read.spec, user.spec);
+
             let name = user
                 .spec
                 .authentication
@@ -405,21 +426,23 @@ mod tests {
                 .collect();
             assert_eq!(bindings::bindings(&user.spec, &principal), had, "{text}");
         }
+
         let app = &made.users[2].spec;
         assert_eq!(
             app.authentication.password_from.as_ref().unwrap().secret_name,
             "app-password"
         );
         assert_eq!(app.quotas.as_ref().unwrap().producer_byte_rate, Some(1024));
-        for told in [
+
+        for expected in [
             "User:*",
             "DescribeTokens",
             "Secret app-password",
             "Secret legacy-app-password",
         ] {
             assert!(
-                made.notes.iter().any(|note| note.contains(told)),
-                "{told}: {:?}",
+                made.notes.iter().any(|note| note.contains(expected)),
+                "{expected}: {:?}",
                 made.notes
             );
         }

@@ -1,4 +1,5 @@
-//! `import strimzi`: reads the resources, and prints what `crate::strimzi` makes of them. Secrets are read only if they are printed.
+//! `import strimzi`: reads the resources, and prints what `crate::strimzi` makes of them. Secrets are read only if they
+//! are printed.
 
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::flags::{self, KubeFlags, ManifestFlag};
@@ -62,20 +63,22 @@ pub async fn run(args: Args) -> CommandResult {
             .collect::<Result<Vec<_>, _>>()?
             .concat(),
     };
-    let is = |object: &DynamicObject, start: &str| {
+
+    let has_type = |object: &DynamicObject, prefix: &str| {
         object
             .types
             .as_ref()
-            .is_some_and(|of| format!("{}/{}/", of.api_version, of.kind).starts_with(start))
+            .is_some_and(|types| format!("{}/{}/", types.api_version, types.kind).starts_with(prefix))
     };
-    if !objects.iter().any(|object| is(object, STRIMZI)) {
+    if !objects.iter().any(|object| has_type(object, STRIMZI)) {
         return Err(CommandError::Failed(format!(
             "found no resource of {STRIMZI}: check the namespace or the files"
         )));
     }
+
     let used = objects
         .iter()
-        .filter(|object| is(object, STRIMZI) || is(object, "v1/Secret/"));
+        .filter(|object| has_type(object, STRIMZI) || has_type(object, "v1/Secret/"));
     let namespaces: BTreeSet<String> = used
         .filter_map(DynamicObject::namespace)
         .chain(args.kube.namespace)
@@ -86,29 +89,37 @@ pub async fn run(args: Args) -> CommandResult {
             Vec::from_iter(&namespaces)
         )));
     };
-    let secrets: Vec<DynamicObject> = objects.extract_if(.., |object| is(object, "v1/Secret/")).collect();
+
+    let secrets: Vec<DynamicObject> = objects
+        .extract_if(.., |object| has_type(object, "v1/Secret/"))
+        .collect();
     let import = convert(objects, namespace, &args.rename.into_iter().collect());
     let parts = if args.part.is_empty() {
         vec![Part::Cluster, Part::Mirror, Part::Workloads]
     } else {
         args.part
     };
+
     let mut is_incomplete = import
         .notes
         .keys()
         .any(|note| note.is_failure && parts.contains(&note.part));
-    for copy in import.secrets.iter().filter(|_| parts.contains(&Part::Secrets)) {
-        match secret(copy, namespace, client.as_ref(), &secrets).await {
-            Ok(secret) => args.output.print(&secret)?,
-            Err(why) => {
-                output::note(plain(format_args!("not converted: Secret {}: {why}", copy.name)));
-                is_incomplete = true;
+    if parts.contains(&Part::Secrets) {
+        for copy in &import.secrets {
+            match secret(copy, namespace, client.as_ref(), &secrets).await {
+                Ok(secret) => args.output.print(&secret)?,
+                Err(why) => {
+                    output::note(plain(format_args!("not converted: Secret {}: {why}", copy.name)));
+                    is_incomplete = true;
+                }
             }
         }
     }
+
     for resource in parts.iter().filter_map(|part| import.resources.get(part)).flatten() {
         args.output.print(resource)?;
     }
+
     import.report(&parts).iter().map(plain).for_each(output::note);
     Ok(exit_code(is_incomplete))
 }
@@ -122,17 +133,18 @@ fn file(path: &Path) -> Result<Vec<DynamicObject>, CommandError> {
             with_causes(error).lines().next().unwrap_or_default()
         ))
     };
+
     let documents = resource_file::read(path)
         .and_then(|text| resource_file::documents(&text))
         .map_err(|error| failed(&error))?;
     documents
         .into_iter()
-        .map(|one| serde_path_to_error::deserialize(one).map_err(|error| failed(&error)))
+        .map(|document| serde_path_to_error::deserialize(document).map_err(|error| failed(&error)))
         .collect()
 }
 
 async fn live(client: &Client) -> Result<Vec<DynamicObject>, CommandError> {
-    let (namespace, mut all) = (client.default_namespace(), Vec::new());
+    let namespace = client.default_namespace();
     let group = bounded(
         "find",
         "the API group",
@@ -141,6 +153,8 @@ async fn live(client: &Client) -> Result<Vec<DynamicObject>, CommandError> {
         kube::discovery::group(client, STRIMZI),
     )
     .await?;
+
+    let mut all = Vec::new();
     for (resource, _) in group.resources_by_stability() {
         let api = Api::<DynamicObject>::default_namespaced_with(client.clone(), &resource);
         all.extend(
@@ -161,7 +175,7 @@ async fn secret(
     copy: &SecretCopy,
     namespace: &str,
     client: Option<&Client>,
-    of_files: &[DynamicObject],
+    secrets_in_files: &[DynamicObject],
 ) -> Result<Value, String> {
     let mut data = BTreeMap::<&str, ByteString>::new();
     for copied in &copy.keys {
@@ -178,27 +192,38 @@ async fn secret(
                     )
                     .await
                     .map_err(|error| error.chain())?,
-                    None => of_files
+                    None => secrets_in_files
                         .iter()
-                        .find(|one| one.name_any() == *name)
-                        .and_then(|one| one.clone().try_parse().ok()),
+                        .find(|object| object.name_any() == *name)
+                        .and_then(|object| object.clone().try_parse().ok()),
                 };
+
                 let Secret { data, string_data, .. } = found.unwrap_or_default();
                 let value = string_data
-                    .and_then(|mut all| all.remove(key))
+                    .and_then(|mut entries| entries.remove(key))
                     .map(String::into_bytes)
                     .or_else(|| Some(data?.remove(key)?.0));
-                value.ok_or_else(|| format!("found no Secret {name} with a readable key {key}: wait until Strimzi has created it, or add it to the files"))?
+                value.ok_or_else(|| {
+                    format!(
+                        "found no Secret {name} with a readable key {key}: wait until Strimzi has created it, or add \
+                         it to the files"
+                    )
+                })?
             }
         };
+
         // Several CAs go into one file.
         data.entry(copied.to)
-            .and_modify(|all| all.0.push(b'\n'))
+            .and_modify(|content| content.0.push(b'\n'))
             .or_default()
             .0
             .extend(value);
     }
-    Ok(
-        json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": copy.name, "namespace": namespace, "annotations": copy.annotations}, "data": data}),
-    )
+
+    Ok(json!({
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "metadata": {"name": copy.name, "namespace": namespace, "annotations": copy.annotations},
+        "data": data,
+    }))
 }

@@ -6,10 +6,13 @@ use std::fmt::Write as _;
 
 pub fn summary(mirror: &KafkaMirror) -> String {
     let status = mirror.status.clone().unwrap_or_default();
-    let phase = status.phase;
-    let phase = phase.map_or_else(|| "not started".to_owned(), |phase| format!("{phase:?}"));
+    let phase = match status.phase {
+        Some(phase) => format!("{phase:?}"),
+        None => "not started".to_owned(),
+    };
     let next = status.next_action.as_deref().unwrap_or_default();
     let mut text = format!("{}: {phase}; {next}\n", mirror.name_any());
+
     let writes = match status.writes {
         Some(MirrorWrites::Allowed) => "can write to",
         Some(MirrorWrites::Closing) => "may still be able to write to",
@@ -17,11 +20,14 @@ pub fn summary(mirror: &KafkaMirror) -> String {
     };
     let writes = format!("applications {writes} the mirrored topics here");
     let copied = status.copied.map(|copied| {
-        let (topics, partitions, groups) = (copied.topics, copied.partitions, copied.groups);
+        let topics = copied.topics;
+        let partitions = copied.partitions;
+        let groups = copied.groups;
         format!("copied: {topics} topics, {partitions} partitions, {groups} consumer groups")
     });
     let until = status.complete_until.as_ref();
     let until = until.map(|until| format!("everything that was written to the other cluster before {until} is here"));
+
     let lines = [Some(writes), copied, until].into_iter().flatten();
     let problems = status.problems.iter().map(|problem| format!("fix: {problem}"));
     for line in lines.chain(failover(&status)).chain(problems) {
@@ -42,10 +48,11 @@ fn failover(status: &KafkaMirrorStatus) -> Vec<String> {
         };
         return vec![text.to_owned()];
     };
-    let later = status.counted_at.as_ref().map_or_else(
-        || "; how many more is unknown".to_owned(),
-        |counted| format!(", and everything written after {counted}"),
-    );
+
+    let later = match &status.counted_at {
+        None => "; how many more is unknown".to_owned(),
+        Some(counted) => format!(", and everything written after {counted}"),
+    };
     vec![
         format!(
             "a failover now would lose at least {} records{later}",

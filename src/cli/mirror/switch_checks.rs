@@ -8,10 +8,12 @@ pub fn obstacle(mirror: &KafkaMirror) -> Option<&str> {
     let Some(status) = mirror.status.as_ref().filter(|status| status.phase.is_some()) else {
         return Some("it has no status yet");
     };
+
     let is_drill = mirror.spec.role == MirrorRole::Primary && mirror.spec.promotion.loss == PromotionLoss::Drill;
     if is_drill || status.phase == Some(MirrorPhase::Replaced) {
         return Some("it doesn't copy from the other cluster: set spec.role: Standby first");
     }
+
     let mut conditions = status.conditions.iter();
     let ready = conditions.find(|condition| condition.is(ConditionType::SwitchReady))?;
     if ready.observed_generation != mirror.metadata.generation {
@@ -20,8 +22,8 @@ pub fn obstacle(mirror: &KafkaMirror) -> Option<&str> {
     (ready.status != ConditionStatus::True).then_some(ready.message.as_str())
 }
 
-/// Those of `others` that copy the topics of `mirror` in the other direction. `own_id`: the id of its cluster. If some have
-/// exactly its topics, only those are returned.
+/// Those of `others` that copy the topics of `mirror` in the other direction. `own_id`: the id of its cluster. If some
+/// have exactly its topics, only those are returned.
 pub fn ways_back(mirror: &KafkaMirror, own_id: Option<&str>, mut others: Vec<KafkaMirror>) -> Vec<KafkaMirror> {
     let topics = &mirror.spec.topics;
     others.retain(|other| {
@@ -32,12 +34,13 @@ pub fn ways_back(mirror: &KafkaMirror, own_id: Option<&str>, mut others: Vec<Kaf
         let overlaps = theirs.any(|theirs| topics.iter().any(|ours| ours.overlaps(theirs)));
         own_id.is_some() && source == own_id && keep_names && overlaps
     });
-    let has_the_same = |other: &KafkaMirror| {
+
+    let has_same_topics = |other: &KafkaMirror| {
         let theirs = &other.spec.topics;
-        theirs.iter().all(|one| topics.contains(one)) && topics.iter().all(|one| theirs.contains(one))
+        theirs.iter().all(|topic| topics.contains(topic)) && topics.iter().all(|topic| theirs.contains(topic))
     };
-    if others.iter().any(has_the_same) {
-        others.retain(has_the_same);
+    if others.iter().any(has_same_topics) {
+        others.retain(has_same_topics);
     }
     others
 }
@@ -74,6 +77,7 @@ mod tests {
             let own = mirror("east", topics, &Value::Null);
             names(&ways_back(&own, Some("west"), others.clone()))
         };
+
         assert_eq!(found(&["pay"]), "n/pay");
         assert_eq!(found(&["refunds", "pay"]), "n/pay");
         assert_eq!(found(&["audit", "pay"]), "n/audit, n/pay");
@@ -88,6 +92,7 @@ mod tests {
                 "lastTransitionTime": "", "observedGeneration": generation});
             json!({"phase": "Mirroring", "conditions": [condition]})
         };
+
         assert!(may_begin(&with("True", 2)));
         assert!(may_begin(&json!({"phase": "Mirroring"})), "an earlier release");
         for status in [with("False", 2), with("Unknown", 2), with("True", 1), Value::Null] {

@@ -1,5 +1,6 @@
 //! `plan`: shows what would happen if a resource were applied. Reads the file and the state of Kubernetes and Kafka,
-//! and prints what the operator's own functions decide. It must not change anything: its client sends only GET requests.
+//! and prints what the operator's own functions decide. It must not change anything: its client sends only GET
+//! requests.
 
 pub(crate) mod report;
 
@@ -26,10 +27,13 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 const AFTER_HELP: &str = "\
-Exit codes: 0 nothing would change; 2 something would; 3 something would but is blocked, or the resource is invalid; 1 an error.
+Exit codes: 0 nothing would change; 2 something would; 3 something would but is blocked, or the resource is invalid; \
+1 an error.
 
-The command connects to Kafka with the operator's certificate, through a port-forward or directly. If that isn't possible, it
-uses the status instead and says so. It doesn't repeat the checks of the API server: use `kubectl apply --dry-run=server`.";
+The command connects to Kafka with the operator's certificate, through a port-forward or directly. If that isn't \
+possible, it
+uses the status instead and says so. It doesn't repeat the checks of the API server: use \
+`kubectl apply --dry-run=server`.";
 
 /// Arguments of `plan`.
 #[derive(Debug, clap::Args)]
@@ -91,6 +95,7 @@ async fn report_of(args: &Args) -> Result<(String, Verdict), PlanError> {
     let text = resource_file::read(&args.file)?;
     let client = args.kube.client().await?;
     let resource = resource_file::resource(&text, args.kube.namespace.as_deref(), client.default_namespace())?;
+
     let settings = Settings {
         operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
         operator_namespace: None,
@@ -101,6 +106,7 @@ async fn report_of(args: &Args) -> Result<(String, Verdict), PlanError> {
     let tunnel = PortForward::new(&client, &ClusterKey::of(&resource));
     let context = context(client, settings, Arc::new(tunnel), Environment::real());
     let plan = draft(&context, &resource, args.operator_image.as_deref()).await?;
+
     let text = match args.output {
         Output::Text => report::text(&plan),
         Output::Json => json(&plan)?,
@@ -131,6 +137,7 @@ pub(crate) fn context(
         instance: None,
     };
     let stores = Arc::new(WatchCache::default());
+
     Context {
         settings,
         connections,

@@ -16,7 +16,7 @@ pub(crate) const fn code(verdict: Verdict) -> u8 {
 }
 
 /// Maximum number of settings or fields in one line.
-const SHOWN: usize = 6;
+const MAX_LISTED: usize = 6;
 
 /// The output of `-o json`.
 #[derive(Serialize)]
@@ -42,45 +42,66 @@ impl<'a> Document<'a> {
 /// The plan as text, in the order in which the changes happen.
 pub(crate) fn text(plan: &Preview) -> String {
     let mut text = format!("{}/{}: {}\n", plan.namespace, plan.name, summary(plan));
-    let findings = plan.findings.iter().map(|one| format!("{}: {}", one.path, one.message));
+
+    let findings = plan
+        .findings
+        .iter()
+        .map(|finding| format!("{}: {}", finding.path, finding.message));
     section(&mut text, "invalid, so nothing of it is applied", findings);
+
     section(&mut text, "objects", plan.objects.iter().map(object));
     section(
         &mut text,
         "settings that Kafka applies without a restart",
         plan.settings.iter().map(setting),
     );
-    let nodes = plan.nodes.iter().map(|one| format!("node {} {}", one.node, one.change));
+
+    let nodes = plan
+        .nodes
+        .iter()
+        .map(|node| format!("node {} {}", node.node, node.change));
     section(&mut text, "nodes", nodes);
-    let voters = plan.voters.iter().map(|one| match one.action {
-        VoterAction::Add => format!("add controller {}", one.node),
-        VoterAction::Remove => format!("remove controller {}", one.node),
-        VoterAction::RestartLeader => format!("restart controller {}, so that the other one leads", one.node),
+
+    let voters = plan.voters.iter().map(|voter| match voter.action {
+        VoterAction::Add => format!("add controller {}", voter.node),
+        VoterAction::Remove => format!("remove controller {}", voter.node),
+        VoterAction::RestartLeader => format!("restart controller {}, so that the other one leads", voter.node),
     });
     section(&mut text, "voters, in this order", voters);
     section(&mut text, "replicas that move", moves(&plan.moves));
-    let dynamic = "kraft.version from 0 to 1: the quorum becomes dynamic, which can't be undone; then nodes restart without \
-     the list of voters";
-    section(&mut text, "quorum", plan.dynamic_quorum.then(|| dynamic.to_owned()));
+
+    if plan.dynamic_quorum {
+        let dynamic = "kraft.version from 0 to 1: the quorum becomes dynamic, which can't be undone; then nodes \
+                       restart without the list of voters";
+        section(&mut text, "quorum", [dynamic.to_owned()]);
+    }
+
     section(&mut text, "restarts, in this order", restarts(plan));
-    let left = plan.left.iter().map(|one| format!("{}: {}", one.pod, why(one)));
-    section(&mut text, "restarts that are blocked", left);
+    let blocked = plan
+        .left
+        .iter()
+        .map(|restart| format!("{}: {}", restart.pod, why(restart)));
+    section(&mut text, "restarts that are blocked", blocked);
+
     let disks = plan.disks.iter().map(|id| format!("node {id}"));
     section(&mut text, "new volumes, one node at a time, each with a restart", disks);
-    let levels = plan.levels.iter().map(|one| {
-        let who = if one.automatic {
+
+    let levels = plan.levels.iter().map(|level| {
+        let who = if level.automatic {
             "after the soak"
         } else {
             "manually: spec.upgrade.finalize is Manual"
         };
-        format!("{} from {} to {}, {who}", one.feature, one.from, one.to)
+        format!("{} from {} to {}, {who}", level.feature, level.from, level.to)
     });
     section(&mut text, "feature levels", levels);
+
     let capacity = plan.capacity.iter();
     let changes = capacity.clone().flat_map(|capacity| &capacity.changes).map(setting);
-    let lacks = capacity.flat_map(|capacity| &capacity.shortages);
-    let lacks = lacks.map(|lack| format!("the workload is missing {lack}"));
-    section(&mut text, "capacity", changes.chain(lacks));
+    let shortages = capacity.flat_map(|capacity| &capacity.shortages);
+    let shortages = shortages.map(|lack| format!("the workload is missing {lack}"));
+    section(&mut text, "capacity", changes.chain(shortages));
+
     let holds = plan.holds.iter().map(|hold| match &hold.before {
         Some(pod) => format!("before {pod}: {}", hold.why),
         None => hold.why.clone(),
@@ -91,10 +112,16 @@ pub(crate) fn text(plan: &Preview) -> String {
 }
 
 fn moves(all: &[ReplicaMove]) -> Vec<String> {
-    let line = |one: &ReplicaMove| format!("{}: {:?} → {:?}", one.partition, one.from, one.to);
-    let bytes = crate::planner::capacity::units::Bytes(all.iter().map(|one| one.bytes).sum());
-    let total = (all.len() > SHOWN).then(|| format!("and {} more; {bytes} are copied in all", all.len() - SHOWN));
-    all.iter().take(SHOWN).map(line).chain(total).collect()
+    let line = |replica_move: &ReplicaMove| {
+        format!(
+            "{}: {:?} → {:?}",
+            replica_move.partition, replica_move.from, replica_move.to
+        )
+    };
+    let bytes = crate::planner::capacity::units::Bytes(all.iter().map(|replica_move| replica_move.bytes).sum());
+    let total =
+        (all.len() > MAX_LISTED).then(|| format!("and {} more; {bytes} are copied in all", all.len() - MAX_LISTED));
+    all.iter().take(MAX_LISTED).map(line).chain(total).collect()
 }
 
 fn section(text: &mut String, title: &str, lines: impl IntoIterator<Item = String>) {
@@ -102,6 +129,7 @@ fn section(text: &mut String, title: &str, lines: impl IntoIterator<Item = Strin
     if lines.peek().is_none() {
         return;
     }
+
     let _ = writeln!(text, "{title}:");
     for line in lines {
         let _ = writeln!(text, "  {line}");
@@ -114,12 +142,14 @@ fn summary(plan: &Preview) -> String {
         1 => Some(format!("1 {one}")),
         count => Some(format!("{count} {many}")),
     };
+
     if !plan.findings.is_empty() {
         return counted(plan.findings.len(), "finding", "findings").unwrap_or_default();
     }
     if plan.verdict() == Verdict::Nothing {
         return "nothing would change".to_owned();
     }
+
     let pods = plan.restarts.iter().map(|step| step.pods.len()).sum::<usize>() + plan.left.len();
     let parts = [
         (!plan.exists).then(|| "a new cluster".to_owned()),
@@ -147,7 +177,7 @@ fn object(change: &ObjectChange) -> String {
     if change.fields.is_empty() {
         name
     } else {
-        format!("{name}: {}", some(&change.fields))
+        format!("{name}: {}", abbreviated(&change.fields))
     }
 }
 
@@ -160,8 +190,8 @@ fn setting(change: &SettingChange) -> String {
 fn restarts(plan: &Preview) -> Vec<String> {
     let mut lines = Vec::new();
     for (index, step) in plan.restarts.iter().enumerate() {
-        for (of_step, pod) in step.pods.iter().enumerate() {
-            let number = if of_step == 0 {
+        for (position, pod) in step.pods.iter().enumerate() {
+            let number = if position == 0 {
                 format!("{}.", index + 1)
             } else {
                 "   together with".to_owned()
@@ -174,17 +204,17 @@ fn restarts(plan: &Preview) -> Vec<String> {
 }
 
 fn why(pod: &PodRestart) -> String {
-    let parts = some(&pod.parts);
+    let parts = abbreviated(&pod.parts);
     if pod.settings.is_empty() {
         return parts;
     }
     let settings: Vec<String> = pod.settings.iter().map(setting).collect();
-    format!("{parts}: {}", some(&settings))
+    format!("{parts}: {}", abbreviated(&settings))
 }
 
-fn some(all: &[String]) -> String {
-    let shown = all.iter().take(SHOWN).cloned().collect::<Vec<_>>().join(", ");
-    match all.len().saturating_sub(SHOWN) {
+fn abbreviated(all: &[String]) -> String {
+    let shown = all.iter().take(MAX_LISTED).cloned().collect::<Vec<_>>().join(", ");
+    match all.len().saturating_sub(MAX_LISTED) {
         0 => shown,
         more => format!("{shown} and {more} more"),
     }

@@ -14,7 +14,8 @@ use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Exit codes: 0 nothing needs attention; 3 something is Critical, Warning or Unknown; 1 an error, or nothing has this name."
+    after_help = "Exit codes: 0 nothing needs attention; 3 something is Critical, Warning or Unknown; 1 an error, or \
+                  nothing has this name."
 )]
 pub struct Args {
     /// Show only the resources with this name, and what belongs to them.
@@ -35,7 +36,11 @@ pub struct Args {
 
 pub async fn run(args: Args) -> CommandResult {
     let client = args.kube.clients().await?.watches;
-    let namespace = Some(client.default_namespace()).filter(|_| !args.all_namespaces);
+    let namespace = if args.all_namespaces {
+        None
+    } else {
+        Some(client.default_namespace())
+    };
     let watches = Watches::start(&client, namespace).await.map_err(CommandError::Failed)?;
     let current = || {
         let mut overview = watches.overview();
@@ -44,37 +49,42 @@ pub async fn run(args: Args) -> CommandResult {
         }
         overview
     };
+
     if args.watch {
         watch(&args, current).await;
         return Ok(ExitCode::SUCCESS);
     }
+
     let overview = current();
     if overview.items.is_empty() {
-        let place = namespace.map_or_else(
-            || "any namespace".into(),
-            |name| format!("namespace {name}; -A shows all namespaces"),
-        );
+        let place = match namespace {
+            None => "any namespace".to_owned(),
+            Some(name) => format!("namespace {name}; -A shows all namespaces"),
+        };
         if let Some(name) = &args.name {
             return Err(CommandError::Failed(format!("nothing is named {name} in {place}")));
         }
         output::note(format_args!("there is no ProductionKafka in {place}"));
     }
+
     if args.output.is_json() {
         output::json(&overview);
     } else {
         output::styled(screen::text(&overview, &args.manual));
     }
-    Ok(exit_code(
-        overview
-            .items
-            .iter()
-            .any(|entry| entry.diagnosis.health.needs_attention()),
-    ))
+
+    let needs_attention = overview
+        .items
+        .iter()
+        .any(|entry| entry.diagnosis.health.needs_attention());
+    Ok(exit_code(needs_attention))
 }
 
 /// Returns once nobody reads the output.
 async fn watch(args: &Args, current: impl Fn() -> Overview) {
-    let (terminal, mut shown) = (console::Term::stdout(), None);
+    let terminal = console::Term::stdout();
+    let mut shown = None;
+
     loop {
         let overview = current();
         let text = screen::text(&overview, &args.manual);
@@ -93,6 +103,7 @@ async fn watch(args: &Args, current: impl Fn() -> Overview) {
                 return;
             }
         }
+
         shown = Some(text);
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
@@ -100,7 +111,8 @@ async fn watch(args: &Args, current: impl Fn() -> Overview) {
 
 /// The lines that fit, so that the worst problem doesn't scroll away.
 fn first_screen(text: &str, terminal: &console::Term) -> String {
-    let ((height, width), mut used) = (terminal.size(), 0);
+    let (height, width) = terminal.size();
+    let mut used = 0;
     let lines = text.split_inclusive('\n').take_while(|line| {
         used += console::measure_text_width(line.trim_end())
             .div_ceil(width.max(1).into())

@@ -7,20 +7,24 @@ use crate::overview::snapshot::Overview;
 use crate::overview::text::{count, shortened};
 
 /// Limits that keep a large cluster on one screen.
-const NODES: usize = 12;
-const DETAILS: usize = 4;
+const MAX_NODES: usize = 12;
+const MAX_DETAILS: usize = 4;
 
 pub fn text(overview: &Overview, manual: &Manual) -> String {
     let Some(worst) = overview.items.first() else {
         return String::new();
     };
+
     let mut parts = vec![headline(worst, manual)];
     let mut listed: Vec<&Entry> = overview.items.iter().collect();
     if let [only] = *overview.roots() {
         parts.push(details(only, !std::ptr::eq(only, worst)));
-        parts.extend((!only.nodes.is_empty()).then(|| nodes(&only.nodes)));
+        if !only.nodes.is_empty() {
+            parts.push(nodes(&only.nodes));
+        }
         listed.retain(|entry| !std::ptr::eq(*entry, only));
     }
+
     if !listed.is_empty() {
         let rows = listed.iter().map(|entry| {
             let health = entry.diagnosis.health;
@@ -33,40 +37,46 @@ pub fn text(overview: &Overview, manual: &Manual) -> String {
         });
         parts.push(table(Some(["RESOURCE", "HEALTH", "REASON", "SUMMARY"]), rows));
     }
+
     parts.extend(overview.notes.iter().map(|note| format!("note: {}\n", plain(note))));
     parts.join("\n")
 }
 
 fn headline(entry: &Entry, manual: &Manual) -> String {
-    let first = &entry.diagnosis;
-    let state = coloured(first.health, format_args!("{} ({})", first.health, first.reason));
-    let mut lines = vec![format!("{}: {state}: {}\n", bold(entry.title()), plain(&first.message))];
-    lines.extend(
-        first
-            .command
-            .iter()
-            .map(|command| format!("  command: {}\n", plain(command))),
+    let diagnosis = &entry.diagnosis;
+    let state = coloured(
+        diagnosis.health,
+        format_args!("{} ({})", diagnosis.health, diagnosis.reason),
     );
-    lines.extend(
-        first
-            .runbook
-            .map(|runbook| format!("  runbook: {}\n", runbook.url(manual).unwrap_or_else(|| runbook.path()))),
-    );
+    let mut lines = vec![format!(
+        "{}: {state}: {}\n",
+        bold(entry.title()),
+        plain(&diagnosis.message)
+    )];
+
+    if let Some(command) = &diagnosis.command {
+        lines.push(format!("  command: {}\n", plain(command)));
+    }
+    if let Some(runbook) = diagnosis.runbook {
+        lines.push(format!(
+            "  runbook: {}\n",
+            runbook.url(manual).unwrap_or_else(|| runbook.path())
+        ));
+    }
     lines.concat()
 }
 
 fn details(entry: &Entry, needs_diagnosis: bool) -> String {
     let mut rows = vec![[bold(&entry.name), plain(&entry.summary)]];
-    for one in needs_diagnosis
-        .then_some(&entry.diagnosis)
-        .into_iter()
-        .chain(&entry.also)
-    {
+
+    let main_diagnosis = needs_diagnosis.then_some(&entry.diagnosis);
+    for diagnosis in main_diagnosis.into_iter().chain(&entry.also) {
         rows.push([
-            coloured(one.health, one.health),
-            plain(format_args!("{}: {}", one.reason, one.message)),
+            coloured(diagnosis.health, diagnosis.health),
+            plain(format_args!("{}: {}", diagnosis.reason, diagnosis.message)),
         ]);
     }
+
     for fact in &entry.facts {
         let mut details = fact.details.iter();
         let first = details.next().map(|detail| format!("; {detail}")).unwrap_or_default();
@@ -74,19 +84,23 @@ fn details(entry: &Entry, needs_diagnosis: bool) -> String {
         rows.extend(
             details
                 .by_ref()
-                .take(DETAILS - 1)
+                .take(MAX_DETAILS - 1)
                 .map(|detail| [plain(""), plain(detail)]),
         );
-        rows.extend((details.len() > 0).then(|| [plain(""), plain("and more (-o json)")]));
+        if details.next().is_some() {
+            rows.push([plain(""), plain("and more (-o json)")]);
+        }
     }
+
     table(None, rows)
 }
 
 fn nodes(all: &[Node]) -> String {
     let mut shown: Vec<&Node> = all.iter().collect();
     shown.sort_by_key(|node| node.health);
-    shown.truncate(NODES);
+    shown.truncate(MAX_NODES);
     shown.sort_by_key(|node| node.status.id);
+
     let rows = shown.iter().map(|node| {
         let disk = node
             .disk_percent()
@@ -105,10 +119,11 @@ fn nodes(all: &[Node]) -> String {
             coloured(node.health, node.state() + &why),
         ]
     });
-    let more = (all.len() > NODES).then(|| {
+
+    let more = (all.len() > MAX_NODES).then(|| {
         format!(
             "and {}, none of them worse (-o json)\n",
-            count(all.len() - NODES, "more node")
+            count(all.len() - MAX_NODES, "more node")
         )
     });
     table(Some(["NODE", "ROLE", "ZONE", "DISK", "STATE"]), rows) + &more.unwrap_or_default()

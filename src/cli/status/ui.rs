@@ -33,18 +33,23 @@ pub struct Args {
 
 pub async fn run(args: Args) -> CommandResult {
     let client = args.kube.clients().await?.watches;
-    let namespace = Some(client.default_namespace()).filter(|_| !args.all_namespaces);
+    let namespace = if args.all_namespaces {
+        None
+    } else {
+        Some(client.default_namespace())
+    };
     let watches = Watches::start(&client, namespace).await.map_err(CommandError::Failed)?;
+
     let server = AdminServer::bind((Ipv4Addr::LOCALHOST, args.port.unwrap_or(0)).into()).await?;
     let failed = |error| CommandError::Io("start the server".into(), error);
-    let (port, shutdown) = (
-        server.local_addr().map_err(failed)?.port(),
-        Shutdown::on_signals().map_err(failed)?,
-    );
+    let port = server.local_addr().map_err(failed)?.port();
+    let shutdown = Shutdown::on_signals().map_err(failed)?;
+
     let mut random = [0; 16];
     aws_lc_rs::rand::fill(&mut random).map_err(|error| failed(std::io::Error::other(error)))?;
     let token = format!("{:032x}", u128::from_be_bytes(random));
     let url = format!("http://127.0.0.1:{port}/{token}/");
+
     args.output
         .print(&serde_json::json!({"url": url}), || format!("{url}\n"));
     output::note("the status page runs until you press Ctrl+C");
@@ -56,6 +61,7 @@ pub async fn run(args: Args) -> CommandResult {
             "open the address yourself, because no browser has started: {error}"
         ));
     }
+
     let page = StatusServer {
         overview: Box::new(move || watches.overview()),
         access: Access::Local { port, token },

@@ -1,4 +1,5 @@
-//! Finds out what the operator's ServiceAccount may do, by impersonating it, and reads the Deployment that runs under it.
+//! Finds out what the operator's ServiceAccount may do, by impersonating it, and reads the Deployment that runs under
+//! it.
 
 use super::ask::{AT_ONCE, ask};
 use crate::k8s::client::KubeContext;
@@ -94,15 +95,17 @@ impl Clients {
         if served.is_empty() {
             return Ok(Vec::new());
         }
+
         let all: Api<Namespace> = Api::all(client.clone());
         let names = all.list_metadata(&ListParams::default()).await?;
         let names = names.items.iter().map(ResourceExt::name_any);
         let others = names.filter(|name| !served.contains(name.as_str()) && *name != account.namespace);
-        let places = others.map(|namespace| async move {
+
+        let permissions = others.map(|namespace| async move {
             let rules = self.own_rules(&namespace).await?;
             Ok(NamespacePermissions { namespace, rules })
         });
-        stream::iter(places).buffered(AT_ONCE).try_collect().await
+        stream::iter(permissions).buffered(AT_ONCE).try_collect().await
     }
 }
 
@@ -122,6 +125,7 @@ async fn rules(client: &Client, namespace: &str) -> Result<Vec<Rule>, kube::Erro
         ..SelfSubjectRulesReview::default()
     };
     let answer = api.create(&PostParams::default(), &review).await?;
+
     let rule = |rule: ResourceRule| Rule {
         groups: rule.api_groups.unwrap_or_default(),
         resources: rule.resources.unwrap_or_default(),
@@ -135,12 +139,13 @@ async fn rules(client: &Client, namespace: &str) -> Result<Vec<Rule>, kube::Erro
 pub(super) async fn deployment(client: &Client, account: &Account) -> Answer<Value> {
     let api: Api<Deployment> = Api::namespaced(client.clone(), &account.namespace);
     let all = ask("list Deployments", api.list(&ListParams::default())).await;
+
     let runs_under = |deployment: &Deployment| {
         let pod = deployment.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
         pod.and_then(|pod| pod.service_account_name.as_deref()) == Some(&account.name)
     };
     Answer(all.0.and_then(|all| {
-        let found = all.items.iter().find(|one| runs_under(one));
+        let found = all.items.iter().find(|deployment| runs_under(deployment));
         found.map(value).ok_or_else(|| {
             let Account { namespace, name } = account;
             format!(

@@ -5,11 +5,11 @@ use futures::future::LocalBoxFuture;
 use std::time::Duration;
 
 /// Timeout of a query, however many requests it sends.
-const PATIENCE: Duration = Duration::from_secs(30);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum number of concurrent requests of a query.
 pub(super) const AT_ONCE: usize = 8;
 /// Maximum length of a reason, in characters.
-const LONGEST: usize = 300;
+const MAX_REASON_CHARS: usize = 300;
 
 /// Runs a query. `what` completes "can't …" in the reason.
 pub(super) fn ask<'a, T: 'a>(
@@ -17,12 +17,15 @@ pub(super) fn ask<'a, T: 'a>(
     question: impl Future<Output = Result<T, kube::Error>> + 'a,
 ) -> LocalBoxFuture<'a, Answer<T>> {
     Box::pin(async move {
-        let why = match tokio::time::timeout(PATIENCE, question).await {
+        let why = match tokio::time::timeout(QUERY_TIMEOUT, question).await {
             Ok(Ok(found)) => return Answer(Ok(found)),
             Ok(Err(kube::Error::Api(status))) => status.message.clone(),
             Ok(Err(error)) => error.to_string(),
-            Err(_) => format!("no answer within {} s", PATIENCE.as_secs()),
+            Err(_) => format!("no answer within {} s", QUERY_TIMEOUT.as_secs()),
         };
-        Answer(Err(format!("can't {what}: {why}").chars().take(LONGEST).collect()))
+        Answer(Err(format!("can't {what}: {why}")
+            .chars()
+            .take(MAX_REASON_CHARS)
+            .collect()))
     })
 }

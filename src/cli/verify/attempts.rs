@@ -42,7 +42,8 @@ pub(super) async fn of(client: &Client, namespace: &str, cluster: &str) -> Resul
         dry_run: true,
         ..PatchParams::default()
     };
-    let mut all = Vec::new();
+
+    let mut attempts = Vec::new();
     for Dangerous { what, named, spec } in dangerous() {
         let answer = api.patch(cluster, &params, &Patch::Merge(json!({"spec": spec}))).await;
         let rejected = match answer {
@@ -50,10 +51,10 @@ pub(super) async fn of(client: &Client, namespace: &str, cluster: &str) -> Resul
             Err(kube::Error::Api(status)) if status.is_invalid() && status.message.contains(named) => true,
             Err(error) => return Err(error),
         };
-        all.push(Attempt {
+        attempts.push(Attempt {
             setting: format!("{what} ({named})"),
             rejected,
         });
     }
-    Ok(all)
+    Ok(attempts)
 }

@@ -11,17 +11,17 @@ use kube::{Client, ResourceExt};
 use std::collections::BTreeSet;
 
 /// Label of the bindings that every API server creates for the components of Kubernetes.
-const OF_KUBERNETES: &str = "kubernetes.io/bootstrapping";
+const BOOTSTRAPPING_LABEL: &str = "kubernetes.io/bootstrapping";
 
 /// User and groups of a subject, as an access review needs them.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Somebody {
+struct Identity {
     shown: String,
     user: Option<String>,
     groups: Vec<String>,
 }
 
-fn somebody(subject: Subject, namespace: &str) -> Somebody {
+fn identity(subject: Subject, namespace: &str) -> Identity {
     let authenticated = || vec!["system:authenticated".to_owned()];
     match subject.kind.as_str() {
         "ServiceAccount" => {
@@ -29,18 +29,18 @@ fn somebody(subject: Subject, namespace: &str) -> Somebody {
                 namespace: subject.namespace.unwrap_or_else(|| namespace.to_owned()),
                 name: subject.name,
             };
-            Somebody {
+            Identity {
                 shown: format!("ServiceAccount {}/{}", account.namespace, account.name),
                 user: Some(account.user()),
                 groups: account.groups(),
             }
         }
-        "Group" => Somebody {
+        "Group" => Identity {
             shown: format!("Group {}", subject.name),
             user: None,
             groups: vec![subject.name],
         },
-        _ => Somebody {
+        _ => Identity {
             shown: format!("User {}", subject.name),
             user: Some(subject.name),
             groups: authenticated(),
@@ -56,29 +56,31 @@ pub(super) async fn of_keys(
     operator: Option<&Account>,
 ) -> Result<Vec<Reader>, kube::Error> {
     let operator = operator.map(Account::user);
-    let (here, everywhere): (Api<RoleBinding>, Api<ClusterRoleBinding>) =
-        (Api::namespaced(client.clone(), namespace), Api::all(client.clone()));
+    let role_bindings: Api<RoleBinding> = Api::namespaced(client.clone(), namespace);
+    let cluster_role_bindings: Api<ClusterRoleBinding> = Api::all(client.clone());
     let all = ListParams::default();
-    let (here, everywhere) = tokio::try_join!(here.list(&all), everywhere.list(&all))?;
+    let (here, everywhere) = tokio::try_join!(role_bindings.list(&all), cluster_role_bindings.list(&all))?;
+
     let everywhere = everywhere
         .items
         .into_iter()
-        .filter(|binding| !binding.labels().contains_key(OF_KUBERNETES));
+        .filter(|binding| !binding.labels().contains_key(BOOTSTRAPPING_LABEL));
     let subjects = everywhere
         .filter_map(|binding| binding.subjects)
         .chain(here.items.into_iter().filter_map(|binding| binding.subjects));
-    let people: BTreeSet<Somebody> = subjects.flatten().map(|subject| somebody(subject, namespace)).collect();
-    let people = people
+    let identities: BTreeSet<Identity> = subjects.flatten().map(|subject| identity(subject, namespace)).collect();
+    let identities = identities
         .into_iter()
-        .filter(|one| one.user.is_none() || one.user != operator);
-    let judged = people.map(|one| reader(client, one, namespace, cluster));
+        .filter(|identity| identity.user.is_none() || identity.user != operator);
+
+    let judged = identities.map(|identity| reader(client, identity, namespace, cluster));
     let judged: Vec<Option<Reader>> = stream::iter(judged).buffered(AT_ONCE).try_collect().await?;
     Ok(judged.into_iter().flatten().collect())
 }
 
 async fn reader(
     client: &Client,
-    somebody: Somebody,
+    identity: Identity,
     namespace: &str,
     cluster: &str,
 ) -> Result<Option<Reader>, kube::Error> {
@@ -89,40 +91,43 @@ async fn reader(
         name,
         ..ResourceAttributes::default()
     };
-    let ways = [
+    let requests = [
         secret("get", Some(format!("{cluster}-cluster-ca"))),
         secret("get", Some(format!("{cluster}-clients-ca"))),
         secret("list", None),
     ];
-    for way in ways {
-        if may(client, &somebody, way).await? {
+
+    for request in requests {
+        if may(client, &identity, request).await? {
             let everything = ResourceAttributes {
                 verb: Some("*".into()),
                 group: Some("*".into()),
                 resource: Some("*".into()),
                 ..ResourceAttributes::default()
             };
-            let administrator = may(client, &somebody, everything).await?;
+            let administrator = may(client, &identity, everything).await?;
             return Ok(Some(Reader {
-                who: somebody.shown,
+                who: identity.shown,
                 administrator,
             }));
         }
     }
+
     Ok(None)
 }
 
-async fn may(client: &Client, somebody: &Somebody, what: ResourceAttributes) -> Result<bool, kube::Error> {
+async fn may(client: &Client, identity: &Identity, what: ResourceAttributes) -> Result<bool, kube::Error> {
     let api: Api<SubjectAccessReview> = Api::all(client.clone());
     let review = SubjectAccessReview {
         spec: SubjectAccessReviewSpec {
-            user: somebody.user.clone(),
-            groups: Some(somebody.groups.clone()),
+            user: identity.user.clone(),
+            groups: Some(identity.groups.clone()),
             resource_attributes: Some(what),
             ..SubjectAccessReviewSpec::default()
         },
         ..SubjectAccessReview::default()
     };
+
     let answer = api.create(&PostParams::default(), &review).await?;
     Ok(answer.status.is_some_and(|status| status.allowed))
 }

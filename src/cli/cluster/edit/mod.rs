@@ -1,5 +1,5 @@
-//! `restart`, `pause`, `resume`, `hibernate`, `wake`, `rebalance` and `renew`. Each sends the edit that a user could write by
-//! hand, and prints what the planner makes of it. The operator does the work.
+//! `restart`, `pause`, `resume`, `hibernate`, `wake`, `rebalance` and `renew`. Each sends the edit that a user could
+//! write by hand, and prints what the planner makes of it. The operator does the work.
 
 pub mod request;
 mod wait;
@@ -74,15 +74,19 @@ pub struct RebalanceArgs {
 }
 
 pub async fn run(request: Request, args: EditArgs) -> CommandResult {
-    let (cluster, format) = (SelectedCluster::open(&args.cluster).await?, args.cluster.output);
+    let cluster = SelectedCluster::open(&args.cluster).await?;
+    let format = args.cluster.output;
     let now = Timestamp::from_second(Timestamp::now().as_second()).unwrap_or_default();
-    // A pause must not wait for the plan. Other requests are sent afterwards, or the plan would miss the operator's first step.
+
+    // A pause must not wait for the plan. Other requests are sent afterwards, or the plan would miss the operator's
+    // first step.
     let is_urgent = request == Request::Pause && !args.dry_run;
     let edited = send(&cluster, request, now, !is_urgent).await?;
     let preview = Box::pin(preview(&cluster, &edited, request, &args)).await;
     if !args.dry_run && !is_urgent {
         send(&cluster, request, now, false).await?;
     }
+
     let document = serde_json::json!({
         "requested": !args.dry_run, "patch": request.patch(now),
         "plan": preview.as_ref().ok().map(plan::report::Document::of), "planError": preview.as_ref().err(),
@@ -108,14 +112,16 @@ pub async fn run(request: Request, args: EditArgs) -> CommandResult {
             }
         )
     });
+
     if args.wait {
         let outcome = wait::until_done(&cluster, request, now, args.timeout.unsigned_abs()).await;
-        output::note(outcome.as_ref().map_or_else(
-            |why| format!("not done, and the request stays: {why}"),
-            |()| "done".into(),
-        ));
+        output::note(match &outcome {
+            Err(why) => format!("not done, and the request stays: {why}"),
+            Ok(()) => "done".to_owned(),
+        });
         return Ok(exit_code(outcome.is_err()));
     }
+
     let is_blocked = |plan: Preview| !plan.findings.is_empty() || (request != Request::Pause && !plan.holds.is_empty());
     Ok(exit_code(preview.is_ok_and(is_blocked)))
 }
@@ -127,29 +133,32 @@ async fn send(
     now: Timestamp,
     dry_run: bool,
 ) -> Result<ProductionKafka, CommandError> {
-    let how = PatchParams {
+    let params = PatchParams {
         dry_run,
         field_manager: Some("kubectl-productionkafka".into()),
         ..PatchParams::default()
     };
-    let (patch, key) = (Patch::Merge(request.patch(now)), &cluster.key);
+    let patch = Patch::Merge(request.patch(now));
+    let key = &cluster.key;
+
     let Some(node) = request.node() else {
         return Ok(bounded(
             "patch",
             "ProductionKafka",
             &key.namespace,
             &key.name,
-            cluster.api().patch(&key.name, &how, &patch),
+            cluster.api().patch(&key.name, &params, &patch),
         )
         .await?);
     };
+
     let pod = cluster.pod(node)?.name;
     bounded(
         "patch",
         "Pod",
         &key.namespace,
         &pod,
-        cluster.api::<Pod>().patch(&pod, &how, &patch),
+        cluster.api::<Pod>().patch(&pod, &params, &patch),
     )
     .await?;
     Ok(cluster.resource.clone())
@@ -172,6 +181,7 @@ async fn preview(
     };
     let tunnel = Arc::new(PortForward::new(&cluster.clients.watches, &cluster.key));
     let context = plan::context(cluster.clients.calls.clone(), settings, tunnel, Environment::real());
+
     let restart = request.node().map(|node| dry_run::RestartRequest {
         node,
         is_forced: request == Request::ForceRestart(node),

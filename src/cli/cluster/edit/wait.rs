@@ -14,8 +14,8 @@ use k8s_openapi::api::core::v1::Secret;
 use std::time::{Duration, Instant};
 
 /// The request may end an earlier stall, once the operator has seen it.
-const GRACE: Duration = Duration::from_secs(20);
-const EVERY: Duration = Duration::from_secs(2);
+const STALL_GRACE_PERIOD: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 enum State {
     Done,
@@ -30,7 +30,10 @@ pub async fn until_done(
     at: Timestamp,
     limit: Duration,
 ) -> Result<(), String> {
-    let (progress, begun, mut was_done) = (Progress::start("waiting for the operator"), Instant::now(), false);
+    let progress = Progress::start("waiting for the operator");
+    let begun = Instant::now();
+    let mut was_done = false;
+
     loop {
         let state = state(before, request, at)
             .await
@@ -40,11 +43,12 @@ pub async fn until_done(
             State::Done if was_done => return Ok(()),
             State::Done => {}
             State::Waiting(ref why) if begun.elapsed() < limit => progress.show(why),
-            State::Stalled(ref why) if begun.elapsed() < GRACE.min(limit) => progress.show(why),
+            State::Stalled(ref why) if begun.elapsed() < STALL_GRACE_PERIOD.min(limit) => progress.show(why),
             State::Waiting(why) | State::Stalled(why) => return Err(why),
         }
+
         was_done = matches!(state, State::Done);
-        tokio::time::sleep(EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -59,6 +63,7 @@ async fn state(before: &SelectedCluster, request: Request, at: Timestamp) -> Res
     else {
         return Ok(waiting());
     };
+
     let is_done = match request {
         Request::Restart | Request::RestartNode(_) | Request::ForceRestart(_) => {
             are_replaced(before, &now, request.node())
@@ -85,21 +90,24 @@ async fn state(before: &SelectedCluster, request: Request, at: Timestamp) -> Res
             has_reason(status, ConditionType::CertificatesValid, "Current") && last_renewal(&now).await? >= Some(at)
         }
     };
-    Ok(
-        match status
-            .next_action
-            .clone()
-            .filter(|_| Cause::of(status) != Some(Cause::Settled))
-        {
-            _ if is_done => State::Done,
-            Some(why) if is_true(&status.conditions, ConditionType::Stalled) => State::Stalled(why),
-            why => why.map_or_else(waiting, State::Waiting),
-        },
-    )
+    if is_done {
+        return Ok(State::Done);
+    }
+
+    let is_settled = Cause::of(status) == Some(Cause::Settled);
+    Ok(match status.next_action.clone() {
+        None => waiting(),
+        Some(_) if is_settled => waiting(),
+        Some(why) if is_true(&status.conditions, ConditionType::Stalled) => State::Stalled(why),
+        Some(why) => State::Waiting(why),
+    })
 }
 
 fn has_reason(status: &ProductionKafkaStatus, kind: ConditionType, reason: &str) -> bool {
-    status.conditions.iter().any(|one| one.is(kind) && one.reason == reason)
+    status
+        .conditions
+        .iter()
+        .any(|condition| condition.is(kind) && condition.reason == reason)
 }
 
 fn is_rolled_out(status: &ProductionKafkaStatus) -> bool {

@@ -1,5 +1,5 @@
-//! `shell`: Kafka's tools in a temporary pod, with a temporary user. A Job owns both, so Kubernetes deletes them even if this
-//! command is killed.
+//! `shell`: Kafka's tools in a temporary pod, with a temporary user. A Job owns both, so Kubernetes deletes them even
+//! if this command is killed.
 
 mod objects;
 
@@ -24,7 +24,7 @@ use std::io::IsTerminal as _;
 use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
-const START: Duration = Duration::from_secs(180);
+const START_TIMEOUT: Duration = Duration::from_secs(180);
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -50,18 +50,21 @@ pub async fn run(args: Args) -> CommandResult {
     let cluster = SelectedCluster::open(&args.cluster).await?;
     let objects = ShellObjects::new(&cluster).map_err(CommandError::Failed)?;
     let shutdown = Shutdown::on_signals().map_err(|error| CommandError::Io("listen for signals".into(), error))?;
+
     let job: Job = create(&cluster, "Job", objects.job(args.minutes)).await?;
     let result = tokio::select! {
         result = async { execute(&args, &start(&cluster, &objects, &job, args.admin).await?).await } => result,
         () = shutdown.requested() => Err(CommandError::Failed("interrupted".into())),
     };
-    let (name, how) = (&objects.name, DeleteParams::background());
+
+    let name = &objects.name;
+    let params = DeleteParams::background();
     if let Err(error) = bounded(
         "delete",
         "Job",
         &cluster.key.namespace,
         name,
-        cluster.api::<Job>().delete(name, &how),
+        cluster.api::<Job>().delete(name, &params),
     )
     .await
     {
@@ -100,26 +103,30 @@ async fn start(
     job: &Job,
     is_admin: bool,
 ) -> Result<KafkaPod, CommandError> {
-    let (progress, begun) = (Progress::start("creating a user"), Instant::now());
-    let (namespace, name) = (&cluster.key.namespace, &objects.name);
+    let progress = Progress::start("creating a user");
+    let begun = Instant::now();
+    let namespace = &cluster.key.namespace;
+    let name = &objects.name;
+
     create::<KafkaUser>(cluster, "KafkaUser", objects.user(job, is_admin)).await?;
+
     // If no policy selects the brokers yet, a first one would lock all other clients out.
     let policy = format!("{}-brokers", cluster.key.name);
-    if bounded(
+    let broker_policy = bounded(
         "get",
         "NetworkPolicy",
         namespace,
         &policy,
         cluster.api::<NetworkPolicy>().get_opt(&policy),
     )
-    .await?
-    .is_some()
-    {
+    .await?;
+    if broker_policy.is_some() {
         for policy in objects.policies(job) {
             create::<NetworkPolicy>(cluster, "NetworkPolicy", policy).await?;
         }
     }
-    let own = ListParams::default().labels(&format!("{}={name}", objects::LABEL));
+
+    let own_pods = ListParams::default().labels(&format!("{}={name}", objects::LABEL));
     loop {
         let user: KafkaUser = bounded("get", "KafkaUser", namespace, name, cluster.api().get(name)).await?;
         let pods = bounded(
@@ -127,15 +134,16 @@ async fn start(
             "the pods of Job",
             namespace,
             name,
-            cluster.api::<Pod>().list(&own),
+            cluster.api::<Pod>().list(&own_pods),
         )
         .await?;
+
         let ready = user
             .status
             .unwrap_or_default()
             .conditions
             .into_iter()
-            .find(|one| one.is(ConditionType::Ready));
+            .find(|condition| condition.is(ConditionType::Ready));
         let why = match (ready, pods.iter().map(KafkaPod::of).next()) {
             (None, _) => format!("KafkaUser {name} waits for the operator"),
             (Some(ready), _) if ready.status != ConditionStatus::True => format!("KafkaUser {name}: {}", ready.message),
@@ -143,12 +151,14 @@ async fn start(
             (_, Some(pod)) if pod.ready => return Ok(pod),
             (_, Some(pod)) => format!("pod {}: {}", pod.name, pod.trouble.as_deref().unwrap_or("starting")),
         };
-        if begun.elapsed() > START {
+
+        if begun.elapsed() > START_TIMEOUT {
             return Err(CommandError::Failed(format!(
                 "not ready after {} s: {why}",
-                START.as_secs()
+                START_TIMEOUT.as_secs()
             )));
         }
+
         progress.show(&why);
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
@@ -156,7 +166,9 @@ async fn start(
 
 /// kubectl handles the terminal.
 async fn execute(args: &Args, pod: &KafkaPod) -> CommandResult {
-    let (chosen, is_json) = (&args.cluster.kube.cluster, args.cluster.output.is_json());
+    let chosen = &args.cluster.kube.cluster;
+    let is_json = args.cluster.output.is_json();
+
     let mut kubectl = tokio::process::Command::new("kubectl");
     kubectl.kill_on_drop(true).args([
         "exec",
@@ -166,14 +178,16 @@ async fn execute(args: &Args, pod: &KafkaPod) -> CommandResult {
         &pod.namespace,
         &pod.name,
     ]);
-    kubectl.args(chosen.context.iter().map(|context| format!("--context={context}")));
-    kubectl.args(
-        chosen
-            .kubeconfig
-            .iter()
-            .flat_map(|path| ["--kubeconfig".as_ref(), path.as_os_str()]),
-    );
-    kubectl.args((!is_json && std::io::stdin().is_terminal() && std::io::stdout().is_terminal()).then_some("--tty"));
+    if let Some(context) = &chosen.context {
+        kubectl.arg(format!("--context={context}"));
+    }
+    if let Some(path) = &chosen.kubeconfig {
+        kubectl.arg("--kubeconfig").arg(path);
+    }
+    if !is_json && std::io::stdin().is_terminal() && std::io::stdout().is_terminal() {
+        kubectl.arg("--tty");
+    }
+
     kubectl
         .args(["--", "sh", "-c", r#"PATH=$PATH:/opt/kafka/bin; exec "$@""#, "sh"])
         .args(&args.command);
@@ -184,6 +198,7 @@ async fn execute(args: &Args, pod: &KafkaPod) -> CommandResult {
     if is_json {
         kubectl.stdout(Stdio::piped());
     }
+
     let failed = |error| CommandError::Io("run kubectl".into(), error);
     let ended = kubectl
         .spawn()
@@ -191,6 +206,7 @@ async fn execute(args: &Args, pod: &KafkaPod) -> CommandResult {
         .wait_with_output()
         .await
         .map_err(failed)?;
+
     let code = ended
         .status
         .code()

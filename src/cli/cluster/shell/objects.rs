@@ -22,24 +22,28 @@ pub struct ShellObjects<'a> {
 
 impl<'a> ShellObjects<'a> {
     pub fn new(cluster: &'a SelectedCluster) -> Result<Self, String> {
-        let (spec, name) = (&cluster.resource.spec, &cluster.key.name);
-        let usable = spec.listeners.iter().filter(|one| {
+        let spec = &cluster.resource.spec;
+        let name = &cluster.key.name;
+
+        let usable = spec.listeners.iter().filter(|listener| {
             matches!(
-                one.authentication.kind,
+                listener.authentication.kind,
                 AuthenticationType::ScramSha512 | AuthenticationType::Mtls
             )
         });
-        let listener = usable.min_by_key(|one| {
+        let listener = usable.min_by_key(|listener| {
             (
-                one.exposure.kind != crate::api::ExposureType::default(),
-                one.authentication.kind == AuthenticationType::Mtls,
+                listener.exposure.kind != crate::api::ExposureType::default(),
+                listener.authentication.kind == AuthenticationType::Mtls,
             )
         });
         let listener = listener.ok_or_else(|| {
             format!("ProductionKafka {name} needs a listener with ScramSha512 or Mtls for a temporary user")
         })?;
+
         let mut random = [0; 4];
         aws_lc_rs::rand::fill(&mut random).map_err(|_| "the system has no random numbers")?;
+
         let mut brokers = cluster.pods.iter().filter(|pod| pod.labels().contains_key(BROKER));
         let objects = brokers.find_map(|pod| {
             let broker = pod.spec.as_ref()?;
@@ -60,13 +64,18 @@ impl<'a> ShellObjects<'a> {
     }
 
     pub fn job(&self, minutes: u32) -> Value {
-        let (secret, seconds, broker) = (names::credentials(&self.name), minutes * 60, self.broker);
-        let (mut labels, mut annotations) = (self.template.labels.clone(), self.template.annotations.clone());
+        let secret = names::credentials(&self.name);
+        let seconds = minutes * 60;
+        let broker = self.broker;
+
+        let mut labels = self.template.labels.clone();
+        let mut annotations = self.template.annotations.clone();
         labels.extend([
             (LABEL.into(), self.name.clone()),
             (ISTIO_SIDECAR.into(), "false".into()),
         ]);
         annotations.insert(LINKERD_SIDECAR.into(), "disabled".into());
+
         let container = json!({
             "name": "tools", "image": self.kafka.image, "command": ["sleep", seconds.to_string()], "workingDir": "/tmp",
             "env": [
@@ -76,17 +85,30 @@ impl<'a> ShellObjects<'a> {
                 {"name": "LOG_DIR", "value": "/tmp"},
                 {"name": "HOME", "value": "/tmp"},
             ],
-            "resources": {"requests": {"cpu": "50m", "memory": "256Mi"}, "limits": {"cpu": "2", "memory": "768Mi", "ephemeral-storage": "256Mi"}},
+            "resources": {
+                "requests": {"cpu": "50m", "memory": "256Mi"},
+                "limits": {"cpu": "2", "memory": "768Mi", "ephemeral-storage": "256Mi"},
+            },
             "securityContext": self.kafka.security_context,
-            "volumeMounts": [{"name": "credentials", "mountPath": "/etc/kafka-credentials"}, {"name": "tmp", "mountPath": "/tmp"}],
+            "volumeMounts": [
+                {"name": "credentials", "mountPath": "/etc/kafka-credentials"},
+                {"name": "tmp", "mountPath": "/tmp"},
+            ],
         });
+
         let pod = json!({
-            "restartPolicy": "Never", "terminationGracePeriodSeconds": 1, "automountServiceAccountToken": false, "enableServiceLinks": false,
-            "securityContext": broker.security_context, "imagePullSecrets": broker.image_pull_secrets,
-            "tolerations": broker.tolerations, "nodeSelector": self.template.node_selector,
+            "restartPolicy": "Never",
+            "terminationGracePeriodSeconds": 1,
+            "automountServiceAccountToken": false,
+            "enableServiceLinks": false,
+            "securityContext": broker.security_context,
+            "imagePullSecrets": broker.image_pull_secrets,
+            "tolerations": broker.tolerations,
+            "nodeSelector": self.template.node_selector,
             "containers": [container],
             "volumes": [{"name": "credentials", "secret": {"secretName": secret}}, {"name": "tmp", "emptyDir": {}}],
         });
+
         json!({
             "metadata": {"name": self.name, "labels": {LABEL: self.name}},
             "spec": {
@@ -97,12 +119,19 @@ impl<'a> ShellObjects<'a> {
     }
 
     fn owned(&self, job: &Job, suffix: &str, spec: &Value) -> Value {
-        let metadata = json!({"name": format!("{}{suffix}", self.name), "labels": {LABEL: self.name}, "ownerReferences": [job.owner_ref(&())]});
+        let metadata = json!({
+            "name": format!("{}{suffix}", self.name),
+            "labels": {LABEL: self.name},
+            "ownerReferences": [job.owner_ref(&())],
+        });
         json!({"metadata": metadata, "spec": spec})
     }
 
     pub fn user(&self, job: &Job, is_admin: bool) -> Value {
-        let rule = |resource: Value, read: &[&str], write: &[&str]| json!({"resource": resource, "operations": if is_admin { write } else { read }});
+        let rule = |resource: Value, read: &[&str], write: &[&str]| {
+            let operations = if is_admin { write } else { read };
+            json!({"resource": resource, "operations": operations})
+        };
         let acls = [
             rule(
                 json!({"type": "Topic", "name": "*"}),
@@ -122,23 +151,31 @@ impl<'a> ShellObjects<'a> {
                 &["Alter", "DescribeConfigs"],
             ),
         ];
+
         let authentication = json!({"type": self.listener.authentication.kind});
-        self.owned(job, "", &json!({"cluster": self.cluster.key.name, "listener": self.listener.name, "authentication": authentication, "acls": acls}))
+        let spec = json!({
+            "cluster": self.cluster.key.name,
+            "listener": self.listener.name,
+            "authentication": authentication,
+            "acls": acls,
+        });
+        self.owned(job, "", &spec)
     }
 
     /// They let the pod reach its listener despite `allowedPeers`, or a policy that denies everything.
     pub fn policies(&self, job: &Job) -> [Value; 2] {
-        let (own, brokers) = (
-            json!({"matchLabels": {LABEL: self.name}}),
-            json!({"matchLabels": labels::role_selector(&self.cluster.names(), BROKER)}),
-        );
+        let own = json!({"matchLabels": {LABEL: self.name}});
+        let brokers = json!({"matchLabels": labels::role_selector(&self.cluster.names(), BROKER)});
+
         let port = self
             .kafka
             .ports
             .iter()
             .flatten()
             .find(|port| port.name.as_ref() == Some(&self.listener.name));
-        let ports = json!([{"port": port.map_or(self.listener.port, |port| port.container_port)}, {"port": crate::model::ports::MESH}]);
+        let listener_port = port.map_or(self.listener.port, |port| port.container_port);
+        let ports = json!([{"port": listener_port}, {"port": crate::model::ports::MESH}]);
+
         [
             self.owned(
                 job,
