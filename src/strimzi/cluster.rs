@@ -12,38 +12,60 @@ const CONFIG: &str = "/spec/kafka/config";
 pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[&Source]) -> Draft {
     let topics = members
         .iter()
-        .filter(|one| one.kind == "KafkaTopic")
-        .map(|one| topic_name(one));
+        .filter(|member| member.kind == "KafkaTopic")
+        .map(|member| topic_name(member));
     let topics: Vec<String> = topics.filter(|name| !name.starts_with("__")).collect();
+
     keep_record_times(kafka, &format!("{CONFIG}/log.message.timestamp.type"));
+
     let pools = node_pools(kafka, pools);
     let brokers = pools.iter().filter(|pool| {
         pool.get("roles")
             .and_then(Value::as_array)
             .is_some_and(|roles| roles.contains(&json!("Broker")))
     });
-    let availability = availability(
-        kafka,
-        brokers
-            .filter_map(|pool| pool.get("replicas")?.as_i64())
-            .fold(0, i64::saturating_add),
-    );
+    let broker_count = brokers
+        .filter_map(|pool| pool.get("replicas")?.as_i64())
+        .fold(0, i64::saturating_add);
+    let availability = availability(kafka, broker_count);
+
     let creation = format!("{CONFIG}/auto.create.topics.enable");
     if kafka.text(&creation).as_deref() != Some("false") {
-        kafka.note(&creation, format!(
-            "applications can't create a topic by writing to it any more: write a KafkaTopic for each new one. The mirror copies all existing topics, \
-             and `topics {name}` then lists them. These have a KafkaTopic: [{}]", topics.join(", ")
-        ));
+        kafka.note(
+            &creation,
+            format!(
+                "applications can't create a topic by writing to it any more: write a KafkaTopic for each new one. \
+                 The mirror copies all existing topics, and `topics {name}` then lists them. These have a KafkaTopic: \
+                 [{}]",
+                topics.join(", ")
+            ),
+        );
     }
+
     let listeners = listeners::convert(kafka);
     let has_certificates = listeners
         .iter()
-        .any(|one| one.pointer("/authentication/type") == Some(&json!("Mtls")));
+        .any(|listener| listener.pointer("/authentication/type") == Some(&json!("Mtls")));
     let ca = has_certificates.then(|| clients_ca(kafka, name));
+
+    let version = pods::version(kafka, "/spec/kafka/version");
+    let authorization = authorization(kafka, members);
+    let quotas = if kafka.is("/spec/kafka/quotas/type", "kafka") {
+        kafka.same("/spec/kafka/quotas", &QUOTAS)
+    } else {
+        Value::Null
+    };
+
     let spec = json!({
-        "version": pods::version(kafka, "/spec/kafka/version"), "nodePools": pools, "highAvailability": availability, "listeners": listeners,
-        "security": {"authorization": authorization(kafka, members), "tls": {"clientsAuthority": {"secretName": ca.as_ref().map(|ca| &ca.name)}}},
-        "defaultUserQuotas": kafka.is("/spec/kafka/quotas/type", "kafka").then(|| kafka.same("/spec/kafka/quotas", &QUOTAS)),
+        "version": version,
+        "nodePools": pools,
+        "highAvailability": availability,
+        "listeners": listeners,
+        "security": {
+            "authorization": authorization,
+            "tls": {"clientsAuthority": {"secretName": ca.as_ref().map(|ca| &ca.name)}},
+        },
+        "defaultUserQuotas": quotas,
         "tuning": {"config": kafka.settings(CONFIG)},
     });
     Draft {
@@ -62,9 +84,11 @@ fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
             .map(|[path, name, role]| merged(json!({"name": name, "roles": [role]}), pool(kafka, path)))
             .into();
     }
+
     if pools.is_empty() {
         kafka.note("/spec", "the input has no KafkaNodePool of this cluster: add them");
     }
+
     for field in [
         "resources",
         "jvmOptions",
@@ -77,6 +101,7 @@ fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
             pool.inherit(&format!("/spec/{field}"), &value);
         }
     }
+
     let converted = pools.iter_mut().map(|source| {
         let roles: Vec<_> = source
             .items("/spec/roles")
@@ -87,8 +112,13 @@ fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
         merged(json!({"name": name, "roles": roles}), pool(source, "/spec"))
     });
     let converted: Vec<Value> = converted.collect();
+
     if converted.iter().any(|pool| pool.get("resources").is_none()) {
-        kafka.note("/spec", "a pool without resources gets this operator's default memory limit: set resources to what the old pods use (docs/cluster.md)");
+        kafka.note(
+            "/spec",
+            "a pool without resources gets this operator's default memory limit: set resources to what the old pods \
+             use (docs/cluster.md)",
+        );
     }
     converted
 }
@@ -98,12 +128,13 @@ fn pool_name(source: &mut Source) -> String {
     if source.name.len() <= 20 {
         return source.name.clone();
     }
-    let mut ends = source
+
+    let mut suffixes = source
         .name
         .match_indices('-')
         .filter_map(|(index, _)| source.name.get(index + 1..));
-    let name = ends
-        .find(|end| end.len() <= 20 && end.starts_with(char::is_alphabetic))
+    let name = suffixes
+        .find(|suffix| suffix.len() <= 20 && suffix.starts_with(char::is_alphabetic))
         .unwrap_or(&source.name)
         .to_owned();
     source.note(
@@ -124,11 +155,15 @@ fn pool(source: &mut Source, path: &str) -> Value {
         source.is(&format!("{first}/kraftMetadata"), "shared");
     }
     let volumes: Vec<Value> = volumes.iter().map(|path| volume(source, path)).collect();
+
     let claims = source.same(
         &format!("{path}/template/persistentVolumeClaim/metadata"),
         &["labels", "annotations"],
     );
-    let own = json!({"replicas": source.take(&format!("{path}/replicas")), "storage": {"volumes": volumes, "persistentVolumeClaims": claims}});
+    let own = json!({
+        "replicas": source.take(&format!("{path}/replicas")),
+        "storage": {"volumes": volumes, "persistentVolumeClaims": claims},
+    });
     merged(own, pods::settings(source, path, "kafkaContainer"))
 }
 
@@ -137,6 +172,7 @@ fn volume(source: &mut Source, path: &str) -> Value {
     // The position in the list takes the place of the id.
     source.take(&at("id"));
     source.is(&at("deleteClaim"), "false");
+
     if source.is(&at("type"), "ephemeral") {
         let size = source.text(&at("sizeLimit")).unwrap_or_else(|| "10Gi".into());
         source.note(
@@ -145,6 +181,7 @@ fn volume(source: &mut Source, path: &str) -> Value {
         );
         return json!({"size": size});
     }
+
     source.is(&at("type"), "persistent-claim");
     json!({"size": source.take(&at("size")), "storageClassName": source.take(&at("class"))})
 }
@@ -153,53 +190,83 @@ fn availability(kafka: &mut Source, brokers: i64) -> Value {
     let mut number = |key: &str, default: i64| {
         let path = format!("{CONFIG}/{key}");
         kafka.text(&path).and_then(|text| text.parse().ok()).unwrap_or_else(|| {
-            kafka.note(&path, format!("has no number, so it becomes {default} instead of Kafka's 1: change highAvailability if that is too many"));
+            kafka.note(
+                &path,
+                format!(
+                    "has no number, so it becomes {default} instead of Kafka's 1: change highAvailability if that is \
+                     too many"
+                ),
+            );
             default
         })
     };
+
     let factor = number("default.replication.factor", brokers.clamp(1, 3));
     let minimum = number("min.insync.replicas", factor.saturating_sub(1).max(1));
+
     kafka.is("/spec/kafka/rack/type", "topology-label");
-    json!({"replicationFactor": factor, "minInSyncReplicas": minimum, "rack": kafka.same("/spec/kafka/rack", &["topologyKey"])})
+    json!({
+        "replicationFactor": factor,
+        "minInSyncReplicas": minimum,
+        "rack": kafka.same("/spec/kafka/rack", &["topologyKey"]),
+    })
 }
 
 fn authorization(kafka: &mut Source, members: &[&Source]) -> Value {
     let path = "/spec/kafka/authorization";
     if !kafka.has(path) {
-        kafka.note(path, "the old cluster allows everything, and the new one nothing without an ACL: give each KafkaUser the roles that its application needs (docs/users.md)");
+        kafka.note(
+            path,
+            "the old cluster allows everything, and the new one nothing without an ACL: give each KafkaUser the \
+             roles that its application needs (docs/users.md)",
+        );
     }
     kafka.is(&format!("{path}/type"), "simple");
+
     // Here, the name of a certificate's user is its common name alone. That must not make another user a super user.
     let principal = |old: &Value| {
         let old = old
             .as_str()
             .filter(|name| *name != "ANONYMOUS" && !name.contains(','))?;
         let name = old.strip_prefix("CN=").unwrap_or(old);
-        let user = members.iter().find(|one| one.kind == "KafkaUser" && one.name == name);
+        let user = members
+            .iter()
+            .find(|member| member.kind == "KafkaUser" && member.name == name);
         let has_certificate = user.map(|user| {
             matches!(
                 user.get("/spec/authentication/type").as_str(),
                 Some("tls" | "tls-external")
             )
         });
-        has_certificate
-            .is_none_or(|has| has == (name != old))
-            .then(|| format!("User:{name}"))
+
+        let is_common_name = name != old;
+        let is_same_user = has_certificate.is_none_or(|has_certificate| has_certificate == is_common_name);
+        is_same_user.then(|| format!("User:{name}"))
     };
-    let mut all = Vec::new();
+
+    let mut super_users = Vec::new();
     for item in kafka.items(&format!("{path}/superUsers")) {
-        all.extend(kafka.convert(&item, principal));
-        kafka.leave_out(&item, "is no super user any more, because others could have its name here: give it ACLs, or add User:COMMON-NAME to security.authorization.superUsers");
+        super_users.extend(kafka.convert(&item, principal));
+        kafka.leave_out(
+            &item,
+            "is no super user any more, because others could have its name here: give it ACLs, or add \
+             User:COMMON-NAME to security.authorization.superUsers",
+        );
     }
-    json!({"superUsers": all})
+    json!({"superUsers": super_users})
 }
 
 fn clients_ca(kafka: &mut Source, name: &str) -> SecretCopy {
-    let (old, name) = (
-        format!("{}-clients-ca", kafka.name),
-        format!("{name}-imported-clients-ca"),
+    let old = format!("{}-clients-ca", kafka.name);
+    let name = format!("{name}-imported-clients-ca");
+    kafka.note(
+        "/spec/clientsCa",
+        format!(
+            "users' certificates stay valid, but nobody renews the CA in Secret {name}: replace it before it expires \
+             (docs/certificates.md)"
+        ),
     );
-    kafka.note("/spec/clientsCa", format!("users' certificates stay valid, but nobody renews the CA in Secret {name}: replace it before it expires (docs/certificates.md)"));
+
     SecretCopy {
         name,
         annotations: json!({}),

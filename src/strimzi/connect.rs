@@ -20,6 +20,7 @@ pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: O
         "/spec/authentication",
         format!("the workers log in to {cluster} as a user of their own, {access}"),
     );
+
     source.same(
         "/spec",
         &[
@@ -29,94 +30,139 @@ pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: O
             "offsetStorageTopic",
         ],
     );
-    source.note("/spec/groupId", "the workers get a new group and new internal topics, and their REST API is closed: write a KafkaConnector for each connector that has none");
+    source.note(
+        "/spec/groupId",
+        "the workers get a new group and new internal topics, and their REST API is closed: write a KafkaConnector \
+         for each connector that has none",
+    );
     source.note(
         "/spec",
         "the workers can connect to Kafka only: allow your databases and downloads in egress (docs/connect.md)",
     );
+
     let settings = connectors
         .iter()
-        .filter_map(|one| one.spec.get("config")?.as_object())
+        .filter_map(|connector| connector.spec.get("config")?.as_object())
         .flat_map(|config| config.values().filter_map(Value::as_str));
     let secrets: BTreeSet<&str> = settings
         .flat_map(SecretReference::all)
         .flatten()
         .map(|reference| reference.secret)
         .collect();
+
     // Strimzi's defaults.
     let converter = "org.apache.kafka.connect.json.JsonConverter";
     let config = merged(
         json!({"key.converter": converter, "value.converter": converter}),
         source.settings("/spec/config").into(),
     );
+
     let spec = json!({
-        "cluster": cluster, "version": pods::version(source, "/spec/version"), "replicas": source.convert("/spec/replicas", Value::as_i64).unwrap_or(3),
-        "plugins": plugins(source), "secrets": secrets, "acls": acls, "config": config,
+        "cluster": cluster,
+        "version": pods::version(source, "/spec/version"),
+        "replicas": source.convert("/spec/replicas", Value::as_i64).unwrap_or(3),
+        "plugins": plugins(source),
+        "secrets": secrets,
+        "acls": acls,
+        "config": config,
     });
     let spec = merged(spec, pods::settings(source, "/spec", "connectContainer"));
     Draft::new("KafkaConnect", &source.name.replace('.', "-"), spec)
 }
 
 fn plugins(source: &mut Source) -> Vec<Value> {
-    let archive = |one: &Value| {
-        let is_known = matches!(one.get("type")?.as_str()?, "jar" | "tgz" | "zip") && one.as_object()?.len() == 3;
-        is_known.then_some(json!({"url": one.get("url")?, "sha512": one.get("sha512sum")?}))
+    let archive = |artifact: &Value| {
+        let is_known =
+            matches!(artifact.get("type")?.as_str()?, "jar" | "tgz" | "zip") && artifact.as_object()?.len() == 3;
+        is_known.then_some(json!({"url": artifact.get("url")?, "sha512": artifact.get("sha512sum")?}))
     };
-    let plugin = |one: &Value| {
-        let archives: Option<Vec<Value>> = one.get("artifacts")?.as_array()?.iter().map(archive).collect();
-        Some(
-            json!({"name": one.get("name")?.as_str()?.replace('_', "-"), "archives": archives.filter(|all| !all.is_empty())?}),
-        )
+    let convert_plugin = |plugin: &Value| {
+        let name = plugin.get("name")?.as_str()?.replace('_', "-");
+        let artifacts = plugin.get("artifacts")?.as_array()?;
+        let archives = artifacts.iter().map(archive).collect::<Option<Vec<Value>>>()?;
+        if archives.is_empty() {
+            return None;
+        }
+        Some(json!({"name": name, "archives": archives}))
     };
-    let mut all = Vec::new();
+
+    let mut converted = Vec::new();
     for path in [source.items("/spec/build/plugins"), source.items("/spec/plugins")].concat() {
-        all.extend(source.convert(&path, plugin));
+        converted.extend(source.convert(&path, convert_plugin));
         let name = source.get(&format!("{path}/name")).to_string();
-        source.leave_out(&path, format!("plugin {name} is left out, so its connectors can't start: add it with the url and sha512 of each file, or with an image and its directory (docs/connect.md)"));
+        source.leave_out(
+            &path,
+            format!(
+                "plugin {name} is left out, so its connectors can't start: add it with the url and sha512 of each \
+                 file, or with an image and its directory (docs/connect.md)"
+            ),
+        );
     }
-    all
+    converted
 }
 
 pub fn connector(source: &mut Source, connect: &str, namespace: &str) -> Draft {
     source.same("/spec", &["state", "pause"]);
-    source.note("/spec/state", "is Stopped, because it would start from the beginning: set its offsets or its old group, then state: Running (docs/move-from-strimzi.md)");
+    source.note(
+        "/spec/state",
+        "is Stopped, because it would start from the beginning: set its offsets or its old group, then state: \
+         Running (docs/move-from-strimzi.md)",
+    );
+
     for key in ["name", "connector.class"] {
         source.leave_out(
             &format!("/spec/config/{key}"),
             "is left out, because it comes from the resource's name and class",
         );
     }
+
     let tasks = source
         .text("/spec/tasksMax")
         .or(source.text("/spec/config/tasks.max"))
         .map(|text| text.parse::<i64>().map_or(json!(text), Value::from));
+
     let mut config = source.settings("/spec/config");
     for (key, value) in &mut config {
         let text = value
             .as_str()
             .unwrap_or_default()
             .replace(&format!("${{secrets:{namespace}/"), "${secret:");
-        if text
-            .split("${")
-            .skip(1)
-            .any(|rest| !rest.starts_with("secret:") && rest.split('}').next().is_some_and(|inner| inner.contains(':')))
-        {
-            source.note(&format!("/spec/config/{key}"), "the workers don't have this config provider, so the connector can't run: write ${secret:NAME:KEY}, and list the Secret in the KafkaConnect");
+
+        let uses_other_provider = text.split("${").skip(1).any(|rest| {
+            !rest.starts_with("secret:") && rest.split('}').next().is_some_and(|inner| inner.contains(':'))
+        });
+        if uses_other_provider {
+            source.note(
+                &format!("/spec/config/{key}"),
+                "the workers don't have this config provider, so the connector can't run: write ${secret:NAME:KEY}, \
+                 and list the Secret in the KafkaConnect",
+            );
         }
-        if text.contains("-kafka-bootstrap")
-            || [
-                ".override.bootstrap.",
-                ".override.sasl.",
-                ".override.security.",
-                ".override.ssl.",
-            ]
-            .iter()
-            .any(|part| key.contains(part))
-        {
-            source.note(&format!("/spec/config/{key}"), "is an address or a login for the old cluster: change it, or remove it if it overrides that of the workers (docs/connect.md)");
+
+        let overrides = [
+            ".override.bootstrap.",
+            ".override.sasl.",
+            ".override.security.",
+            ".override.ssl.",
+        ];
+        let overrides_connection = overrides.iter().any(|part| key.contains(part));
+        if text.contains("-kafka-bootstrap") || overrides_connection {
+            source.note(
+                &format!("/spec/config/{key}"),
+                "is an address or a login for the old cluster: change it, or remove it if it overrides that of the \
+                 workers (docs/connect.md)",
+            );
         }
+
         *value = text.into();
     }
-    let spec = json!({"connect": connect.replace('.', "-"), "class": source.take("/spec/class"), "tasks": tasks, "state": "Stopped", "config": config});
+
+    let spec = json!({
+        "connect": connect.replace('.', "-"),
+        "class": source.take("/spec/class"),
+        "tasks": tasks,
+        "state": "Stopped",
+        "config": config,
+    });
     Draft::new("KafkaConnector", &source.name, spec)
 }

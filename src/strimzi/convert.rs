@@ -24,15 +24,17 @@ pub fn convert(objects: Vec<DynamicObject>, namespace: &str, new_names: &BTreeMa
     let (rest, others): (Vec<Source>, _) = objects
         .into_iter()
         .map(Source::new)
-        .partition(|one| one.api_version.starts_with(STRIMZI));
+        .partition(|source| source.api_version.starts_with(STRIMZI));
     let mut converter = Converter {
         rest,
         import,
         new_names,
     };
+
     for kafka in converter.take("Kafka", None) {
         converter.cluster(kafka);
     }
+
     // Workers get the ACLs of their user, so users come first.
     for kind in [
         "KafkaTopic",
@@ -45,22 +47,26 @@ pub fn convert(objects: Vec<DynamicObject>, namespace: &str, new_names: &BTreeMa
             converter.other(source);
         }
     }
+
     for source in std::mem::take(&mut converter.rest) {
         converter.other(source);
     }
+
     for mut source in others {
-        (_, source.metadata) = (source.take("/spec"), kube::core::ObjectMeta::default());
+        source.take("/spec");
+        source.metadata = kube::core::ObjectMeta::default();
         source.note("/apiVersion", "isn't a resource of Strimzi, and is skipped");
         converter.import.finish(Part::Cluster, source);
     }
+
     converter.import
 }
 
 impl Converter<'_> {
     fn take(&mut self, kind: &str, parent: Option<&String>) -> Vec<Source> {
         self.rest
-            .extract_if(.., |one| {
-                one.kind == kind && (parent.is_none() || one.parent.as_ref() == parent)
+            .extract_if(.., |source| {
+                source.kind == kind && (parent.is_none() || source.parent.as_ref() == parent)
             })
             .collect()
     }
@@ -71,10 +77,12 @@ impl Converter<'_> {
     }
 
     fn cluster(&mut self, mut kafka: Source) {
-        let (name, user) = (self.new_name(&kafka.name), mirrors::user_name(&kafka.name));
-        let existing = self
+        let name = self.new_name(&kafka.name);
+        let user = mirrors::user_name(&kafka.name);
+
+        let existing_user = self
             .rest
-            .extract_if(.., |one| one.kind == "KafkaUser" && one.name == user)
+            .extract_if(.., |source| source.kind == "KafkaUser" && source.name == user)
             .last();
         let source_user = mirrors::source_user(&mut kafka, &self.import.namespace);
         self.import
@@ -82,18 +90,20 @@ impl Converter<'_> {
             .entry(Part::SourceUser)
             .or_default()
             .extend(source_user);
+
         let mirror = mirrors::for_move(
             &mut kafka,
             &name,
             &self.import.namespace,
-            existing.as_ref().map_or(&user, topics_and_users::secret_of),
+            existing_user.as_ref().map_or(&user, topics_and_users::secret_of),
         );
         self.import.add(Part::Mirror, &mut kafka, mirror);
+
         let mut pools = self.take("KafkaNodePool", Some(&kafka.name));
         let members: Vec<&Source> = self
             .rest
             .iter()
-            .filter(|one| one.parent.as_ref() == Some(&kafka.name))
+            .filter(|source| source.parent.as_ref() == Some(&kafka.name))
             .collect();
         let draft = cluster::convert(&mut kafka, &mut pools, &name, &members);
         self.import.add(Part::Cluster, &mut kafka, Ok(draft));
@@ -108,6 +118,7 @@ impl Converter<'_> {
         } else {
             Part::Workloads
         };
+
         match self.drafts(&mut source) {
             Ok(drafts) => {
                 for draft in drafts {
@@ -124,18 +135,36 @@ impl Converter<'_> {
             .parent
             .clone()
             .ok_or_else(|| format!("it has no label {CLUSTER_LABEL}, so Strimzi ignores it, too: add the label"));
+
         let draft = match source.kind.as_str() {
-            "KafkaTopic" => return Ok(Vec::from_iter(topics_and_users::topic(source, &self.new_name(&parent?)).map(Ok))),
+            "KafkaTopic" => {
+                let draft = topics_and_users::topic(source, &self.new_name(&parent?));
+                return Ok(draft.into_iter().map(Ok).collect());
+            }
             "KafkaUser" => topics_and_users::user(source, &self.new_name(&parent?)),
             "KafkaConnect" => self.workers(source)?,
             "KafkaConnector" => connect::connector(source, &parent?, &self.import.namespace),
             "KafkaMirrorMaker2" => {
-                let cluster = self.cluster_at(source, &mirrors::cluster_path(source, "/spec/target", "/spec/connectCluster"))?;
+                let cluster = self.cluster_at(
+                    source,
+                    &mirrors::cluster_path(source, "/spec/target", "/spec/connectCluster"),
+                )?;
                 return Ok(mirrors::of_mirror_maker(source, &cluster));
             }
             "KafkaNodePool" => return Err(format!("its Kafka {} isn't in the input: add it", parent?)),
-            "KafkaBridge" => return Err("there is no HTTP bridge: keep running it, with the address and a KafkaUser of the new cluster".into()),
-            "KafkaRebalance" => return Err("there is no Cruise Control: run `rebalance`. The operator itself moves the replicas of removed brokers (docs/scaling.md)".into()),
+            "KafkaBridge" => {
+                return Err(
+                    "there is no HTTP bridge: keep running it, with the address and a KafkaUser of the new cluster"
+                        .into(),
+                );
+            }
+            "KafkaRebalance" => {
+                return Err(
+                    "there is no Cruise Control: run `rebalance`. The operator itself moves the replicas of removed \
+                     brokers (docs/scaling.md)"
+                        .into(),
+                );
+            }
             _ => return Err("this kind has no equivalent: keep running it with Strimzi".into()),
         };
         Ok(vec![Ok(draft)])
@@ -146,22 +175,32 @@ impl Converter<'_> {
         let mut connectors = self.take("KafkaConnector", Some(&source.name));
         let drafts: Vec<Draft> = connectors
             .iter_mut()
-            .map(|one| connect::connector(one, &source.name, &self.import.namespace))
+            .map(|connector| connect::connector(connector, &source.name, &self.import.namespace))
             .collect();
-        let names = ["username", "certificateAndKey/secretName"]
+
+        let user_names = ["username", "certificateAndKey/secretName"]
             .map(|field| Some(source.get(&format!("/spec/authentication/{field}"))));
         let converted = self.import.resources.values().flatten();
         let acls: Option<&Value> = converted
-            .filter(|one| names.contains(&one.pointer("/metadata/name")))
+            .filter(|resource| user_names.contains(&resource.pointer("/metadata/name")))
             .find_map(|user| user.pointer("/spec/acls"));
         let workers = connect::workers(source, &cluster, &drafts, acls);
+
         let user = format!("connect-{}", workers.name);
-        if self.import.resources.values().flatten().any(|one| {
-            one.get("kind").is_some_and(|kind| kind == "KafkaUser")
-                && one.pointer("/metadata/name").is_some_and(|name| *name == user)
-        }) {
-            source.note("/metadata/name", format!("the workers can't start while the imported KafkaUser {user} has the name of their own user: delete that first"));
+        let is_user_taken = self.import.resources.values().flatten().any(|resource| {
+            resource.get("kind").is_some_and(|kind| kind == "KafkaUser")
+                && resource.pointer("/metadata/name").is_some_and(|name| *name == user)
+        });
+        if is_user_taken {
+            source.note(
+                "/metadata/name",
+                format!(
+                    "the workers can't start while the imported KafkaUser {user} has the name of their own user: \
+                     delete that first"
+                ),
+            );
         }
+
         for (mut connector, draft) in connectors.into_iter().zip(drafts) {
             self.import.add(Part::Workloads, &mut connector, Ok(draft));
             self.import.finish(Part::Workloads, connector);
@@ -175,18 +214,21 @@ impl Converter<'_> {
             .get(&format!("{path}/bootstrapServers"))
             .as_str()
             .unwrap_or_default();
-        let mut labels = servers
-            .split_once("://")
-            .map_or(servers, |(_, rest)| rest)
-            .split(':')
-            .next()
-            .unwrap_or_default()
-            .split('.');
+
+        let address = servers.split_once("://").map_or(servers, |(_, rest)| rest);
+        let mut labels = address.split(':').next().unwrap_or_default().split('.');
         let name = labels.next().and_then(|host| {
             host.strip_suffix("-kafka-bootstrap")
                 .or(host.strip_suffix("-kafka-brokers"))
         });
-        let name = name.filter(|_| labels.next().is_none_or(|namespace| namespace == self.import.namespace));
-        name.map(|name| self.new_name(name)).ok_or_else(|| format!("{servers:?} isn't a Strimzi cluster of this namespace, and the new resource must be beside its cluster: give a copy of it the cluster's namespace, import that with -f, and copy its Secrets"))
+        let is_in_namespace = labels.next().is_none_or(|namespace| namespace == self.import.namespace);
+
+        match name {
+            Some(name) if is_in_namespace => Ok(self.new_name(name)),
+            _ => Err(format!(
+                "{servers:?} isn't a Strimzi cluster of this namespace, and the new resource must be beside its \
+                 cluster: give a copy of it the cluster's namespace, import that with -f, and copy its Secrets"
+            )),
+        }
     }
 }

@@ -48,6 +48,7 @@ impl Source {
         if value.is_null() || self.has(path) {
             return;
         }
+
         let place = path.split('/').skip(1).try_fold(&mut self.body, |parent, name| {
             Some(
                 parent
@@ -63,7 +64,9 @@ impl Source {
 
     /// Takes a field if `convert` understands its value.
     pub fn convert<T>(&mut self, path: &str, convert: impl FnOnce(&Value) -> Option<T>) -> Option<T> {
-        convert(self.get(path)).inspect(|_| drop(self.take(path)))
+        let converted = convert(self.get(path))?;
+        self.take(path);
+        Some(converted)
     }
 
     pub fn text(&mut self, path: &str) -> Option<String> {
@@ -95,15 +98,16 @@ impl Source {
 
     /// Takes a map of settings, with each value as text.
     pub fn settings(&mut self, path: &str) -> serde_json::Map<String, Value> {
-        let fields = self
-            .body
-            .pointer_mut(path)
-            .and_then(Value::as_object_mut)
-            .into_iter()
-            .flatten();
-        fields
-            .filter_map(|(name, value)| Some((name.clone(), as_text(value).inspect(|_| *value = Value::Null)?.into())))
-            .collect()
+        let fields = self.body.pointer_mut(path).and_then(Value::as_object_mut);
+
+        let mut settings = serde_json::Map::new();
+        for (name, value) in fields.into_iter().flatten() {
+            if let Some(text) = as_text(value) {
+                settings.insert(name.clone(), Value::String(text));
+                *value = Value::Null;
+            }
+        }
+        settings
     }
 
     /// The paths of a list's items.
@@ -135,6 +139,7 @@ impl Source {
             Value::Array(_) => self.items(path),
             _ => return vec![path.to_owned()],
         };
+
         below.iter().flat_map(|path| self.leftovers(path)).collect()
     }
 }
@@ -174,23 +179,20 @@ pub fn without_empty(value: Value) -> Value {
         Value::Array(items) if items.is_empty() => Value::Null,
         Value::Array(items) => items.into_iter().map(without_empty).collect(),
         Value::Object(fields) => {
-            let inner = fields.into_iter().map(|(name, value)| {
-                (
-                    name.clone(),
-                    if name.ends_with("Selector") || name == "emptyDir" {
-                        value
-                    } else {
-                        without_empty(value)
-                    },
-                )
-            });
-            Some(
-                inner
-                    .filter(|(_, value)| !value.is_null())
-                    .collect::<serde_json::Map<_, _>>(),
-            )
-            .filter(|all| !all.is_empty())
-            .into()
+            let mut kept = serde_json::Map::new();
+            for (name, field) in fields {
+                let may_be_empty = name.ends_with("Selector") || name == "emptyDir";
+                let field = if may_be_empty { field } else { without_empty(field) };
+                if !field.is_null() {
+                    kept.insert(name, field);
+                }
+            }
+
+            if kept.is_empty() {
+                Value::Null
+            } else {
+                Value::Object(kept)
+            }
         }
         other => other,
     }

@@ -13,21 +13,31 @@ pub fn convert(kafka: &mut Source) -> Vec<Value> {
         .iter()
         .filter_map(|path| kafka.get(&format!("{path}/port")).as_i64())
         .collect();
-    let mut free = PORTS.filter(|port| !taken.contains(port));
-    kafka.note(LISTENERS, "the new cluster has other addresses and another CA: give applications bootstrap.servers and ca.crt of their new Secret USER-kafka-credentials");
-    paths.iter().map(|path| listener(kafka, path, &mut free)).collect()
+    let mut free_ports = PORTS.filter(|port| !taken.contains(port));
+
+    kafka.note(
+        LISTENERS,
+        "the new cluster has other addresses and another CA: give applications bootstrap.servers and ca.crt of their \
+         new Secret USER-kafka-credentials",
+    );
+    paths
+        .iter()
+        .map(|path| listener(kafka, path, &mut free_ports))
+        .collect()
 }
 
-fn listener(kafka: &mut Source, path: &str, free: &mut impl Iterator<Item = i64>) -> Value {
+fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item = i64>) -> Value {
     let at = |field: &str| format!("{path}/{field}");
+
     let mut name = kafka.text(&at("name")).unwrap_or_default();
     if crate::model::validate::listeners::TAKEN.contains(&name.as_str()) {
         name.push('2');
         kafka.note(&at("name"), format!("is reserved, so the listener is called {name}"));
     }
+
     let port = kafka
         .convert(&at("port"), |port| port.as_i64().filter(|port| PORTS.contains(port)))
-        .or_else(|| free.next());
+        .or_else(|| free_ports.next());
     kafka.leave_out(
         &at("port"),
         format!(
@@ -35,9 +45,17 @@ fn listener(kafka: &mut Source, path: &str, free: &mut impl Iterator<Item = i64>
             json!(port)
         ),
     );
+
     if kafka.take(&at("tls")) != true {
-        kafka.note(&at("tls"), format!("listener {name} gets TLS, so its applications can't connect as they are: set security.protocol=SASL_SSL, and trust ca.crt"));
+        kafka.note(
+            &at("tls"),
+            format!(
+                "listener {name} gets TLS, so its applications can't connect as they are: set \
+                 security.protocol=SASL_SSL, and trust ca.crt"
+            ),
+        );
     }
+
     let login = kafka.choice(
         &at("authentication/type"),
         &[["tls", "Mtls"], ["scram-sha-512", "ScramSha512"]],
@@ -53,14 +71,16 @@ fn listener(kafka: &mut Source, path: &str, free: &mut impl Iterator<Item = i64>
             format!("listener {name} gets ScramSha512, so its applications can't connect as they are: {remedy}"),
         );
     }
-    let exposure = match kafka.choice(
+
+    let exposure_type = kafka.choice(
         &at("type"),
         &[
             ["internal", "Internal"],
             ["loadbalancer", "LoadBalancer"],
             ["nodeport", "NodePort"],
         ],
-    ) {
+    );
+    let exposure = match exposure_type {
         Some("LoadBalancer") => {
             json!({"type": "LoadBalancer", "loadBalancer": load_balancer(kafka, &at("configuration"))})
         }
@@ -70,45 +90,59 @@ fn listener(kafka: &mut Source, path: &str, free: &mut impl Iterator<Item = i64>
         }}),
         _ => Value::Null,
     };
-    kafka.leave_out(&at("type"), format!("listener {name} can only be reached inside Kubernetes: set its exposure to LoadBalancer, NodePort or Gateway (docs/expose.md)"));
+    kafka.leave_out(
+        &at("type"),
+        format!(
+            "listener {name} can only be reached inside Kubernetes: set its exposure to LoadBalancer, NodePort or \
+             Gateway (docs/expose.md)"
+        ),
+    );
+
     if exposure.is_null() && kafka.items(&at("networkPolicyPeers")).is_empty() {
         kafka.note(
             &at("networkPolicyPeers"),
             format!("only pods of this namespace can reach listener {name}: list other namespaces in its allowedPeers"),
         );
     }
-    json!({"name": name, "port": port, "authentication": {"type": login.unwrap_or("ScramSha512")}, "exposure": exposure, "allowedPeers": kafka.take(&at("networkPolicyPeers"))})
+
+    json!({
+        "name": name,
+        "port": port,
+        "authentication": {"type": login.unwrap_or("ScramSha512")},
+        "exposure": exposure,
+        "allowedPeers": kafka.take(&at("networkPolicyPeers")),
+    })
 }
 
-/// Annotations often make a load balancer private, so they are kept. Those for DNS would take the names of the old cluster.
+/// Annotations often make a load balancer private, so they are kept. Those for DNS would take the names of the old
+/// cluster.
 fn load_balancer(kafka: &mut Source, path: &str) -> Value {
     let mut annotations = serde_json::Map::new();
     // All listeners share these, so they aren't taken.
     for service in ["externalBootstrapService", "perPodService"] {
-        annotations.extend(
-            kafka
-                .get(&format!("/spec/kafka/template/{service}/metadata/annotations"))
-                .as_object()
-                .cloned()
-                .unwrap_or_default(),
-        );
+        let shared = kafka.get(&format!("/spec/kafka/template/{service}/metadata/annotations"));
+        annotations.extend(shared.as_object().cloned().unwrap_or_default());
     }
     annotations.extend(kafka.settings(&format!("{path}/perBrokerAnnotationsTemplate")));
-    for service in kafka
-        .items(&format!("{path}/brokers"))
-        .into_iter()
-        .chain([format!("{path}/bootstrap")])
-    {
+    let mut services = kafka.items(&format!("{path}/brokers"));
+    services.push(format!("{path}/bootstrap"));
+    for service in services {
         annotations.extend(kafka.settings(&format!("{service}/annotations")));
     }
+
     annotations.retain(|name, value| !name.contains("dns") && !value.to_string().contains("{node"));
-    kafka.note(path, format!(
-        "each new load balancer gets only the annotations {:?}, and is public unless one prevents that: check them, \
-         also for names and addresses of the old ones",
-        annotations.keys().collect::<Vec<_>>()
-    ));
+    kafka.note(
+        path,
+        format!(
+            "each new load balancer gets only the annotations {:?}, and is public unless one prevents that: check \
+             them, also for names and addresses of the old ones",
+            annotations.keys().collect::<Vec<_>>()
+        ),
+    );
+
     json!({
-        "annotations": annotations, "class": kafka.take(&format!("{path}/class")),
+        "annotations": annotations,
+        "class": kafka.take(&format!("{path}/class")),
         "sourceRanges": kafka.take(&format!("{path}/loadBalancerSourceRanges")),
         "externalTrafficPolicy": kafka.take(&format!("{path}/externalTrafficPolicy")),
     })

@@ -25,6 +25,7 @@ impl Connection {
     fn draft(self, name: &str, spec: Value) -> Draft {
         let name: String = name.to_lowercase().replace(['.', '_'], "-").chars().take(20).collect();
         let name = name.trim_end_matches('-');
+
         let tls = match (self.has_tls, self.keys.iter().any(|key| key.to == "ca.crt")) {
             (true, true) => "SecretCa",
             (true, false) => "PublicCa",
@@ -35,8 +36,10 @@ impl Connection {
             annotations: json!({CREDENTIALS_OF: name}),
             keys: self.keys,
         });
+
         let source = json!({
-            "bootstrapServers": self.servers.split(',').map(str::trim).collect::<Vec<_>>(), "tls": tls,
+            "bootstrapServers": self.servers.split(',').map(str::trim).collect::<Vec<_>>(),
+            "tls": tls,
             "authentication": {"type": self.login, "secretName": secret.as_ref().map(|secret| &secret.name)},
         });
         Draft {
@@ -60,9 +63,11 @@ fn best_listener(kafka: &Source) -> Option<String> {
         let get = |field: &str| kafka.get(&format!("{path}/{field}"));
         let login = [json!("scram-sha-512"), json!("tls"), Value::Null]
             .iter()
-            .position(|one| one == get("authentication/type"))?;
+            .position(|kind| kind == get("authentication/type"))?;
         let is_usable = get("type") == "internal" && get("configuration/brokerCertChainAndKey").is_null();
-        is_usable.then_some((get("authentication").is_null(), get("tls") != true, login, path.clone()))
+        let is_anonymous = get("authentication").is_null();
+        let is_plaintext = get("tls") != true;
+        is_usable.then_some((is_anonymous, is_plaintext, login, path.clone()))
     });
     ranked.min().map(|(.., path)| path)
 }
@@ -73,23 +78,35 @@ pub fn source_user(kafka: &mut Source, namespace: &str) -> Option<Value> {
         .get(&format!("{}/authentication/type", best_listener(kafka)?))
         .as_str()
         .map(str::to_owned);
+
     let authorization = |field: &str| kafka.get(&format!("/spec/kafka/authorization/{field}"));
     let has_acls = authorization("type") == "simple"
         || authorization("supportsAdminApi") == true
         || authorization("delegateToKafkaAcls") == true;
     if kafka.has("/spec/kafka/authorization") && (!has_acls || login.is_none()) {
-        kafka.note("/spec/kafka/authorization", "the mirror gets no ACLs on the old cluster: let it read all topics and their settings, and describe all groups");
+        kafka.note(
+            "/spec/kafka/authorization",
+            "the mirror gets no ACLs on the old cluster: let it read all topics and their settings, and describe all \
+             groups",
+        );
     }
+
     let login = login?;
     if !kafka.has("/spec/entityOperator/userOperator") {
-        kafka.note("/spec/entityOperator", "has no userOperator, so Strimzi doesn't create the mirror's user: enable it, or create that user and its Secret by hand");
+        kafka.note(
+            "/spec/entityOperator",
+            "has no userOperator, so Strimzi doesn't create the mirror's user: enable it, or create that user and \
+             its Secret by hand",
+        );
     }
+
     let rule =
         |kind: &str, operations: &[&str]| json!({"resource": {"type": kind, "name": "*"}, "operations": operations});
     let acls =
         json!({"type": "simple", "acls": [rule("topic", &["Read", "DescribeConfigs"]), rule("group", &["Describe"])]});
     Some(super::fields::without_empty(json!({
-        "apiVersion": kafka.api_version, "kind": "KafkaUser",
+        "apiVersion": kafka.api_version,
+        "kind": "KafkaUser",
         "metadata": {"name": user_name(&kafka.name), "namespace": namespace, "labels": {CLUSTER_LABEL: kafka.name}},
         "spec": {"authentication": {"type": login}, "authorization": has_acls.then_some(acls)},
     })))
@@ -97,11 +114,22 @@ pub fn source_user(kafka: &mut Source, namespace: &str) -> Option<Value> {
 
 /// `secret`: where Strimzi keeps the credentials of the mirror's user.
 pub fn for_move(kafka: &mut Source, cluster: &str, namespace: &str, secret: &str) -> Result<Draft, String> {
-    let path = best_listener(kafka).ok_or("the mirror needs an internal listener with Strimzi's certificate, and with scram-sha-512, tls or no authentication: add one to the old cluster")?;
+    let path = best_listener(kafka).ok_or(
+        "the mirror needs an internal listener with Strimzi's certificate, and with scram-sha-512, tls or no \
+         authentication: add one to the old cluster",
+    )?;
     if kafka.has(&format!("{path}/networkPolicyPeers")) {
-        kafka.note(&path, format!("the mirror uses this listener: add pods with the label productionkafka.dev/mirrors-to={cluster} to its networkPolicyPeers on the old cluster"));
+        kafka.note(
+            &path,
+            format!(
+                "the mirror uses this listener: add pods with the label productionkafka.dev/mirrors-to={cluster} to \
+                 its networkPolicyPeers on the old cluster"
+            ),
+        );
     }
-    let (get, old) = (|field: &str| kafka.get(&format!("{path}/{field}")), &kafka.name);
+
+    let get = |field: &str| kafka.get(&format!("{path}/{field}"));
+    let old = &kafka.name;
     let copy = |key| CopiedKey::new(key, secret, key);
     let (login, mut keys) = match get("authentication/type").as_str() {
         Some("tls") => ("Mtls", vec![copy("user.crt"), copy("user.key")]),
@@ -118,7 +146,10 @@ pub fn for_move(kafka: &mut Source, cluster: &str, namespace: &str, secret: &str
         None => ("None", Vec::new()),
     };
     let has_tls = get("tls") == true;
-    keys.extend(has_tls.then(|| CopiedKey::new("ca.crt", format!("{old}-cluster-ca-cert"), "ca.crt")));
+    if has_tls {
+        keys.push(CopiedKey::new("ca.crt", format!("{old}-cluster-ca-cert"), "ca.crt"));
+    }
+
     let connection = Connection {
         servers: format!("{old}-kafka-bootstrap.{namespace}.svc:{}", get("port")),
         has_tls,
@@ -147,13 +178,26 @@ pub fn of_mirror_maker(source: &mut Source, cluster: &str) -> Vec<Result<Draft, 
         format!("the mirrors write to {cluster}, with credentials and settings from the operator"),
     );
     source.same("/spec", &["connectCluster", "version", "replicas", "resources"]);
-    source.note("/spec", "each mirror runs in one small pod, so version, replicas and resources are left out: for several workers, set mirrorMaker (docs/mirrors.md)");
-    source.note("/spec/mirrors", "applications can't write to the copies, and a new mirror doesn't continue where MirrorMaker was: delete the moved copies first, or set startAt: Newest");
-    source
-        .items("/spec/mirrors")
-        .iter()
-        .map(|path| mirror(source, path, cluster).inspect_err(|_| drop(source.take(path))))
-        .collect()
+    source.note(
+        "/spec",
+        "each mirror runs in one small pod, so version, replicas and resources are left out: for several workers, \
+         set mirrorMaker (docs/mirrors.md)",
+    );
+    source.note(
+        "/spec/mirrors",
+        "applications can't write to the copies, and a new mirror doesn't continue where MirrorMaker was: delete the \
+         moved copies first, or set startAt: Newest",
+    );
+
+    let mut drafts = Vec::new();
+    for path in source.items("/spec/mirrors") {
+        let draft = mirror(source, &path, cluster);
+        if draft.is_err() {
+            source.take(&path);
+        }
+        drafts.push(draft);
+    }
+    drafts
 }
 
 fn mirror(source: &mut Source, path: &str, cluster: &str) -> Result<Draft, String> {
@@ -164,6 +208,7 @@ fn mirror(source: &mut Source, path: &str, cluster: &str) -> Result<Draft, Strin
         .text(&format!("{from}/alias"))
         .ok_or("a mirror has no source cluster of its own")?;
     let connection = connection(source, &from)?;
+
     let separator = source
         .text(&at("sourceConnector/config/replication.policy.separator"))
         .unwrap_or_else(|| ".".into());
@@ -176,19 +221,21 @@ fn mirror(source: &mut Source, path: &str, cluster: &str) -> Result<Draft, Strin
         }
         _ => Some(format!("{alias}{separator}")),
     };
-    let [topics, groups] = [["topics", "sourceConnector"], ["groups", "checkpointConnector"]].map(|[of, connector]| {
+
+    let mut patterns_of = |of: &str, connector: &str| {
         let setting = at(&format!("{connector}/config/{of}"));
-        if ["exclude", "blacklist"]
+        let excludes_by_setting = ["exclude", "blacklist"]
             .iter()
-            .any(|word| source.has(&format!("{setting}.{word}")))
-            || ["Exclude", "Blacklist"]
-                .iter()
-                .any(|word| source.has(&at(&format!("{of}{word}Pattern"))))
-        {
+            .any(|word| source.has(&format!("{setting}.{word}")));
+        let excludes_by_field = ["Exclude", "Blacklist"]
+            .iter()
+            .any(|word| source.has(&at(&format!("{of}{word}Pattern"))));
+        if excludes_by_setting || excludes_by_field {
             return Err(format!(
                 "a KafkaMirror can't exclude {of}: list the names or prefixes to copy in {of}Pattern"
             ));
         }
+
         let text = source
             .text(&setting)
             .or(source.text(&at(&format!("{of}Pattern"))))
@@ -197,7 +244,10 @@ fn mirror(source: &mut Source, path: &str, cluster: &str) -> Result<Draft, Strin
         patterns.ok_or_else(|| {
             format!("{of}Pattern {text} isn't a list of names and prefixes: write it as `orders|payments-.*`")
         })
-    });
+    };
+    let topics = patterns_of("topics", "sourceConnector");
+    let groups = patterns_of("groups", "checkpointConnector");
+
     Ok(connection.draft(
         &format!("mm2-{alias}"),
         json!({"cluster": cluster, "topicPrefix": prefix, "topics": topics?, "groups": groups?}),
@@ -209,23 +259,32 @@ fn pattern(text: &str) -> Option<Value> {
     let text = text.trim().trim_start_matches('^').trim_end_matches('$');
     let prefix = text.strip_suffix(".*");
     let name = prefix.unwrap_or(text).replace("\\.", ".");
-    name.chars()
-        .all(|sign| sign.is_ascii_alphanumeric() || "._-".contains(sign))
-        .then(|| match prefix {
-            Some("") => json!({"name": "*"}),
-            _ => json!({"name": name, "patternType": prefix.map(|_| "Prefixed")}),
-        })
+    let is_name = name
+        .chars()
+        .all(|letter| letter.is_ascii_alphanumeric() || "._-".contains(letter));
+    if !is_name {
+        return None;
+    }
+
+    Some(match prefix {
+        Some("") => json!({"name": "*"}),
+        _ => json!({"name": name, "patternType": prefix.map(|_| "Prefixed")}),
+    })
 }
 
 fn connection(source: &mut Source, path: &str) -> Result<Connection, String> {
     let at = |field: &str| format!("{path}/{field}");
-    let (has_tls, login) = (
-        source.has(&at("tls")),
-        source.choice(&at("authentication/type"), &LOGINS),
-    );
+    let has_tls = source.has(&at("tls"));
+    let login = source.choice(&at("authentication/type"), &LOGINS);
+
     if login.is_none() && !source.take(&at("authentication")).is_null() {
-        return Err("the login to the source isn't a password or a certificate: write the KafkaMirror by hand (docs/mirrors.md)".into());
+        return Err(
+            "the login to the source isn't a password or a certificate: write the KafkaMirror by hand \
+             (docs/mirrors.md)"
+                .into(),
+        );
     }
+
     let mut keys = Vec::from_iter(source.text(&at("authentication/username")).map(|name| CopiedKey {
         to: "username",
         from: Origin::Text(name),
@@ -238,6 +297,7 @@ fn connection(source: &mut Source, path: &str) -> Result<Connection, String> {
                 .filter_map(|[to, field]| Some(CopiedKey::new(to, text("secretName")?, text(field).unwrap_or(to)))),
         );
     };
+
     copy(
         source.take(&at("authentication/passwordSecret")),
         &[["password", "password"]],
@@ -246,6 +306,7 @@ fn connection(source: &mut Source, path: &str) -> Result<Connection, String> {
         source.take(&at("authentication/certificateAndKey")),
         &[["user.crt", "certificate"], ["user.key", "key"]],
     );
+
     for trusted in source.items(&at("tls/trustedCertificates")) {
         source.leave_out(
             &format!("{trusted}/pattern"),
@@ -254,6 +315,7 @@ fn connection(source: &mut Source, path: &str) -> Result<Connection, String> {
         copy(source.take(&trusted), &[["ca.crt", "certificate"]]);
     }
     source.convert(&at("tls"), |tls| (*tls == json!({})).then_some(()));
+
     Ok(Connection {
         servers: source.text(&at("bootstrapServers")).unwrap_or_default(),
         has_tls,

@@ -1,7 +1,7 @@
 //! Converts Strimzi's resources, of the API versions v1beta2 and v1.
 //!
-//! A converter takes each field that it understands out of the resource. Whatever is left is reported, so a field that Strimzi adds
-//! later isn't dropped silently either.
+//! A converter takes each field that it understands out of the resource. Whatever is left is reported, so a field that
+//! Strimzi adds later isn't dropped silently either.
 
 mod cluster;
 mod connect;

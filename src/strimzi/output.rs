@@ -95,23 +95,32 @@ impl Import {
             Ok(draft) => draft,
             Err(why) => return self.note(part, source, [String::new(), why], true),
         };
+
         let metadata = json!({"name": draft.name, "namespace": self.namespace});
-        let mut resource = json!({"apiVersion": format!("{GROUP}/{VERSION}"), "kind": draft.kind, "metadata": metadata, "spec": without_empty(draft.spec)});
+        let mut resource = json!({
+            "apiVersion": format!("{GROUP}/{VERSION}"),
+            "kind": draft.kind,
+            "metadata": metadata,
+            "spec": without_empty(draft.spec),
+        });
+
         let mut reasons = validation::repair(draft.kind, &mut resource, source);
-        if self
+        let is_duplicate = self
             .resources
             .values()
             .flatten()
-            .any(|other| other.get("metadata") == Some(&metadata) && other.get("kind") == resource.get("kind"))
-        {
+            .any(|other| other.get("metadata") == Some(&metadata) && other.get("kind") == resource.get("kind"));
+        if is_duplicate {
             reasons.push(format!(
                 "another resource becomes {} {}, too: rename one of them",
                 draft.kind, draft.name
             ));
         }
+
         if reasons.is_empty() {
             self.resources.entry(part).or_default().push(without_empty(resource));
         }
+
         // The user may correct the resource, and needs its Secrets then.
         self.secrets.extend(draft.secrets);
         for why in reasons {
@@ -125,6 +134,7 @@ impl Import {
             let (path, remedy) = remedies::of(&path);
             source.note(&path, remedy);
         }
+
         let keys = source
             .metadata
             .labels
@@ -136,8 +146,16 @@ impl Import {
             .filter(|key| ![CLUSTER_LABEL, "kubectl.kubernetes.io/last-applied-configuration"].contains(key))
             .collect();
         if !keys.is_empty() {
-            source.note("/metadata", format!("labels and annotations aren't copied, because tools use them to find their own objects: add those of {} that you need", keys.join(", ")));
+            source.note(
+                "/metadata",
+                format!(
+                    "labels and annotations aren't copied, because tools use them to find their own objects: add \
+                     those of {} that you need",
+                    keys.join(", ")
+                ),
+            );
         }
+
         for note in std::mem::take(&mut source.notes) {
             self.note(part, &source, note, false);
         }
@@ -163,12 +181,10 @@ impl Import {
             .iter()
             .filter(|(note, _)| parts.contains(&note.part))
             .map(|(note, names)| {
-                let (
-                    Note {
-                        kind, field, message, ..
-                    },
-                    names,
-                ) = (note, names.iter().map(String::as_str).collect::<Vec<_>>().join(", "));
+                let Note {
+                    kind, field, message, ..
+                } = note;
+                let names = names.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
                 if note.is_failure {
                     format!("not converted: {kind} {names}: {message}")
                 } else {

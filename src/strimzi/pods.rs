@@ -5,7 +5,7 @@ use crate::api::default_version;
 use crate::model::KafkaVersion;
 use serde_json::{Value, json};
 
-const SAME: [&str; 7] = [
+const IDENTICAL_POD_FIELDS: [&str; 7] = [
     "tolerations",
     "priorityClassName",
     "schedulerName",
@@ -19,6 +19,7 @@ pub fn version(source: &mut Source, path: &str) -> String {
     if let Some(known) = source.convert(path, |text| KafkaVersion::parse(text.as_str()?)) {
         return known.to_string();
     }
+
     source.leave_out(
         path,
         format!(
@@ -46,7 +47,12 @@ pub fn settings(source: &mut Source, path: &str, container: &str) -> Value {
             "the memory request is the limit, too, from which the heap follows: raise it if the pods use more",
         );
     }
-    json!({"resources": resources, "jvm": jvm(source, &format!("{path}/jvmOptions")), "template": template(source, &format!("{path}/template"), container)})
+
+    json!({
+        "resources": resources,
+        "jvm": jvm(source, &format!("{path}/jvmOptions")),
+        "template": template(source, &format!("{path}/template"), container),
+    })
 }
 
 fn jvm(source: &mut Source, path: &str) -> Value {
@@ -56,6 +62,7 @@ fn jvm(source: &mut Source, path: &str) -> Value {
     source.convert(&format!("{path}/-Xms"), |size| {
         (size.as_str().map(str::to_lowercase) == heap).then_some(())
     });
+
     let flags = source
         .settings(&format!("{path}/-XX"))
         .into_iter()
@@ -64,16 +71,18 @@ fn jvm(source: &mut Source, path: &str) -> Value {
             "false" => format!("-XX:-{name}"),
             value => format!("-XX:{name}={value}"),
         });
+
     let properties = source.items(&format!("{path}/javaSystemProperties")).into_iter();
     let properties = properties.filter_map(|item| {
-        source.convert(&item, |one| {
+        source.convert(&item, |property| {
             Some(format!(
                 "-D{}={}",
-                one.get("name")?.as_str()?,
-                one.get("value")?.as_str()?
+                property.get("name")?.as_str()?,
+                property.get("value")?.as_str()?
             ))
         })
     });
+
     json!({"heap": heap, "options": flags.chain(properties).collect::<Vec<_>>()})
 }
 
@@ -86,37 +95,43 @@ fn template(source: &mut Source, path: &str, container: &str) -> Value {
             "is below 300, so the default applies. Applications aren't affected",
         );
     }
+
     for rule in [
         "affinity/podAffinity",
         "affinity/podAntiAffinity",
         "topologySpreadConstraints",
-    ]
-    .map(|rule| format!("{pod}/{rule}"))
-    {
+    ] {
+        let rule = format!("{pod}/{rule}");
         if source.get(&rule).to_string().contains("strimzi.io/") {
-            source.leave_out(&rule, "is left out, because it selects Strimzi's pods: write it again with the label productionkafka.dev/cluster");
+            source.leave_out(
+                &rule,
+                "is left out, because it selects Strimzi's pods: write it again with the label \
+                 productionkafka.dev/cluster",
+            );
         }
     }
-    let mut those = |list: String, is_known: &dyn Fn(&Value) -> bool| -> Vec<Value> {
+
+    let mut take_known = |list: String, is_known: &dyn Fn(&Value) -> bool| -> Vec<Value> {
         source
             .items(&list)
             .iter()
-            .filter_map(|item| source.convert(item, |one| is_known(one).then(|| one.clone())))
+            .filter_map(|item| source.convert(item, |value| is_known(value).then(|| value.clone())))
             .collect()
     };
-    let env = those(format!("{path}/{container}/env"), &|variable| {
+    let env = take_known(format!("{path}/{container}/env"), &|variable| {
         variable.get("value").is_some()
     });
-    let volumes = those(format!("{pod}/volumes"), &|volume| {
+    let volumes = take_known(format!("{pod}/volumes"), &|volume| {
         ["secret", "configMap", "emptyDir", "csi"]
             .iter()
             .any(|kind| volume.get(kind).is_some())
     });
-    let mounts = those(format!("{path}/{container}/volumeMounts"), &|mount| {
+    let mounts = take_known(format!("{path}/{container}/volumeMounts"), &|mount| {
         volumes.iter().any(|volume| volume.get("name") == mount.get("name"))
     });
+
     let parts = [
-        source.same(&pod, &SAME),
+        source.same(&pod, &IDENTICAL_POD_FIELDS),
         source.same(&pod, &["affinity", "topologySpreadConstraints"]),
         source.same(&format!("{pod}/metadata"), &["labels", "annotations"]),
     ];

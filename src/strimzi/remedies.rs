@@ -8,11 +8,13 @@ const REMEDIES: &[[&str; 2]] = &[
     ],
     [
         "cruiseControl",
-        "there is no Cruise Control, so nothing is balanced by CPU or network load. Run `rebalance` after adding brokers (docs/scaling.md)",
+        "there is no Cruise Control, so nothing is balanced by CPU or network load. Run `rebalance` after adding \
+         brokers (docs/scaling.md)",
     ],
     [
         "kafkaExporter",
-        "the operator exports consumer lag itself, under other names: change your dashboards and alerts (docs/monitoring.md)",
+        "the operator exports consumer lag itself, under other names: change your dashboards and alerts \
+         (docs/monitoring.md)",
     ],
     [
         "metricsConfig",
@@ -28,7 +30,8 @@ const REMEDIES: &[[&str; 2]] = &[
     ],
     [
         "maintenanceTimeWindows",
-        "restarts can happen at any time: set spec.maintenance.windows, which have a start and a duration (docs/restarts.md)",
+        "restarts can happen at any time: set spec.maintenance.windows, which have a start and a duration \
+         (docs/restarts.md)",
     ],
     [
         "clusterCa clientsCa validityDays renewalDays",
@@ -36,19 +39,23 @@ const REMEDIES: &[[&str; 2]] = &[
     ],
     [
         "authorization",
-        "only Kafka's own ACLs are checked: give each KafkaUser the roles or ACLs that its application needs (docs/users.md)",
+        "only Kafka's own ACLs are checked: give each KafkaUser the roles or ACLs that its application needs \
+         (docs/users.md)",
     ],
     [
         "quotas",
-        "there are no limits for a whole broker, and producers aren't stopped before a disk is full: use defaultUserQuotas and the disk alerts",
+        "there are no limits for a whole broker, and producers aren't stopped before a disk is full: use \
+         defaultUserQuotas and the disk alerts",
     ],
     [
         "brokerCertChainAndKey",
-        "the listener gets a certificate of the new cluster CA: for your own, with the new host names, set its certificate.secretName (docs/certificates.md)",
+        "the listener gets a certificate of the new cluster CA: for your own, with the new host names, set its \
+         certificate.secretName (docs/certificates.md)",
     ],
     [
         "configuration",
-        "the listener gets addresses of its own, because the old ones are in use during the move: set its exposure (docs/expose.md)",
+        "the listener gets addresses of its own, because the old ones are in use during the move: set its exposure \
+         (docs/expose.md)",
     ],
     [
         "image brokerRackInitImage clientRackInitImage",
@@ -76,11 +83,13 @@ const REMEDIES: &[[&str; 2]] = &[
     ],
     [
         "storage",
-        "volumes have only a size and a StorageClass, and the first one has the metadata log: put other wishes into the StorageClass",
+        "volumes have only a size and a StorageClass, and the first one has the metadata log: put other wishes into \
+         the StorageClass",
     ],
     [
         "securityContext",
-        "pods always have the restricted security profile: for another user id, set spec.security.runAsUser of the cluster",
+        "pods always have the restricted security profile: for another user id, set spec.security.runAsUser of the \
+         cluster",
     ],
     [
         "template",
@@ -92,7 +101,8 @@ const REMEDIES: &[[&str; 2]] = &[
     ],
     [
         "rack",
-        "isn't converted, so clients may read from another zone: set highAvailability.rack of the cluster, and client.rack of consumers",
+        "isn't converted, so clients may read from another zone: set highAvailability.rack of the cluster, and \
+         client.rack of consumers",
     ],
     ["tracing", "no traces are sent: instrument the applications instead"],
     [
@@ -101,7 +111,8 @@ const REMEDIES: &[[&str; 2]] = &[
     ],
     [
         "externalConfiguration",
-        "connectors don't get these files and variables: list their Secrets in spec.secrets, and write ${secret:NAME:KEY}",
+        "connectors don't get these files and variables: list their Secrets in spec.secrets, and write \
+         ${secret:NAME:KEY}",
     ],
     [
         "autoRestart",
@@ -113,7 +124,8 @@ const REMEDIES: &[[&str; 2]] = &[
     ],
     [
         "sourceConnector checkpointConnector heartbeatConnector",
-        "a KafkaMirror always copies settings and group positions, and no ACLs, heartbeats or transformations: check that this suits you (docs/mirrors.md)",
+        "a KafkaMirror always copies settings and group positions, and no ACLs, heartbeats or transformations: check \
+         that this suits you (docs/mirrors.md)",
     ],
     [
         "config",
@@ -148,5 +160,12 @@ pub fn of(path: &str) -> (String, &'static str) {
         let length = index + if PARTLY_CONVERTED.contains(name) { 3 } else { 1 };
         Some((parts.get(..length).unwrap_or(&parts).join("/"), *remedy))
     });
-    found.unwrap_or_else(|| (path.to_owned(), "the importer doesn't know this field or value, so it has no effect: look for an equivalent in docs/reference.md"))
+
+    found.unwrap_or_else(|| {
+        (
+            path.to_owned(),
+            "the importer doesn't know this field or value, so it has no effect: look for an equivalent in \
+             docs/reference.md",
+        )
+    })
 }

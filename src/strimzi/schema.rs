@@ -27,19 +27,20 @@ pub struct SchemaCheck {
 
 impl SchemaCheck {
     pub fn of(kind: &str, spec: &mut Value) -> Self {
-        let (mut check, schema) = (
-            Self::default(),
-            DEFINITIONS
-                .get(kind)
-                .and_then(|all| all.pointer("/0/schema/openAPIV3Schema/properties/spec")),
-        );
+        let schema = DEFINITIONS
+            .get(kind)
+            .and_then(|versions| versions.pointer("/0/schema/openAPIV3Schema/properties/spec"));
+
+        let mut check = Self::default();
         check.walk(spec, schema.unwrap_or_default(), "spec");
         check
     }
 
     fn walk(&mut self, value: &mut Value, schema: &Value, path: &str) {
-        self.violations
-            .extend(violation(value, schema).map(|why| format!("{path} {why}")));
+        if let Some(why) = violation(value, schema) {
+            self.violations.push(format!("{path} {why}"));
+        }
+
         match value {
             Value::Array(items) => {
                 for (index, item) in items.iter_mut().enumerate() {
@@ -53,7 +54,7 @@ impl SchemaCheck {
             Value::Object(fields) => fields.retain(|name, field| {
                 let inner = schema
                     .get("properties")
-                    .and_then(|all| all.get(name))
+                    .and_then(|properties| properties.get(name))
                     .or(schema.get("additionalProperties"));
                 match inner {
                     Some(inner) => self.walk(field, inner, &format!("{path}.{name}")),
@@ -76,6 +77,7 @@ fn violation(value: &Value, schema: &Value) -> Option<String> {
     {
         return Some(format!("must match {pattern}"));
     }
+
     let (size, [least, most], unit) = match value {
         Value::String(text) => (
             text.chars().count().try_into().ok()?,
@@ -90,13 +92,17 @@ fn violation(value: &Value, schema: &Value) -> Option<String> {
         ),
         other => (other.as_i64()?, ["minimum", "maximum"], ""),
     };
+
     let limit = |name| schema.get(name)?.as_f64()?.to_string().parse::<i64>().ok();
-    let below = limit(least)
-        .filter(|least| size < *least)
-        .map(|least| format!("needs at least {least}{unit}"));
-    below.or_else(|| {
-        limit(most)
-            .filter(|most| size > *most)
-            .map(|most| format!("can have at most {most}{unit}"))
-    })
+    if let Some(least) = limit(least)
+        && size < least
+    {
+        return Some(format!("needs at least {least}{unit}"));
+    }
+    if let Some(most) = limit(most)
+        && size > most
+    {
+        return Some(format!("can have at most {most}{unit}"));
+    }
+    None
 }

@@ -30,9 +30,14 @@ pub fn topic(source: &mut Source, cluster: &str) -> Option<Draft> {
         .any(|(name, value)| name == "strimzi.io/managed" && value == "false");
     if is_unmanaged || topic_name(source).starts_with("__") {
         source.take("/spec");
-        source.note("/spec", "gets no KafkaTopic, because Strimzi doesn't manage it or its name begins with __. The mirror copies such a name only if you add it to its topics");
+        source.note(
+            "/spec",
+            "gets no KafkaTopic, because Strimzi doesn't manage it or its name begins with __. The mirror copies \
+             such a name only if you add it to its topics",
+        );
         return None;
     }
+
     for (keys, remedy) in [
         (
             "message.format.version message.downconversion.enable message.timestamp.difference.max.ms",
@@ -43,17 +48,23 @@ pub fn topic(source: &mut Source, cluster: &str) -> Option<Draft> {
             "there is no tiered storage: size the volumes for all records",
         ),
     ] {
-        keys.split(' ')
-            .for_each(|key| source.leave_out(&format!("/spec/config/{key}"), remedy));
+        for key in keys.split(' ') {
+            source.leave_out(&format!("/spec/config/{key}"), remedy);
+        }
     }
+
     keep_record_times(source, "/spec/config/message.timestamp.type");
     source.note(
         "/spec",
         "deleting the new resource keeps the topic: for Strimzi's behaviour, set deletionPolicy: Delete",
     );
+
     let spec = json!({
-        "cluster": cluster, "topicName": source.take("/spec/topicName"), "partitions": source.take("/spec/partitions"),
-        "replicationFactor": source.take("/spec/replicas"), "config": source.settings("/spec/config"),
+        "cluster": cluster,
+        "topicName": source.take("/spec/topicName"),
+        "partitions": source.take("/spec/partitions"),
+        "replicationFactor": source.take("/spec/replicas"),
+        "config": source.settings("/spec/config"),
     });
     Some(Draft::new("KafkaTopic", &source.name, spec))
 }
@@ -74,8 +85,13 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
     );
     let password = (kind == Some("ScramSha512")).then(|| password(source));
     if matches!(kind, Some("ScramSha512" | "Mtls")) {
-        source.note("/spec/authentication", "the new Secret USER-kafka-credentials has no user.p12, user.password or sasl.jaas.config: let applications read its client.properties before you delete Strimzi's Secret");
+        source.note(
+            "/spec/authentication",
+            "the new Secret USER-kafka-credentials has no user.p12, user.password or sasl.jaas.config: let \
+             applications read its client.properties before you delete Strimzi's Secret",
+        );
     }
+
     source.is("/spec/authorization/type", "simple");
     let acls: Vec<Value> = source
         .items("/spec/authorization/acls")
@@ -88,9 +104,15 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
             "has no ACLs, so it can do nothing unless it's a super user: add roles (docs/users.md)",
         );
     }
+
     let spec = json!({
-        "cluster": cluster, "acls": acls, "quotas": source.same("/spec/quotas", &QUOTAS),
-        "authentication": {"type": kind.unwrap_or("External"), "passwordFrom": {"secretName": password.as_ref().map(|copy| &copy.name)}},
+        "cluster": cluster,
+        "acls": acls,
+        "quotas": source.same("/spec/quotas", &QUOTAS),
+        "authentication": {
+            "type": kind.unwrap_or("External"),
+            "passwordFrom": {"secretName": password.as_ref().map(|copy| &copy.name)},
+        },
         "secret": source.same("/spec/template/secret/metadata", &["labels", "annotations"]),
     });
     Draft {
@@ -120,6 +142,7 @@ fn acl(source: &mut Source, path: &str) -> Value {
             .choice(&path, pairs)
             .map_or_else(|| source.take(&path), Value::from)
     };
+
     let kind = take(
         "resource/type",
         &[
@@ -129,12 +152,26 @@ fn acl(source: &mut Source, path: &str) -> Value {
             ["transactionalId", "TransactionalId"],
         ],
     );
-    let resource = json!({"type": kind, "name": take("resource/name", &[]), "patternType": take("resource/patternType", &[["literal", "Literal"], ["prefix", "Prefixed"]])});
-    let operations = Some(take("operations", &[]))
-        .filter(|all| !all.is_null())
-        .unwrap_or_else(|| json!([take("operation", &[])]));
-    let hosts = Vec::from_iter(Some(take("host", &[])).filter(|host| !host.is_null() && host != "*"));
-    json!({"resource": resource, "operations": operations, "hosts": hosts, "permission": take("type", &[["allow", "Allow"], ["deny", "Deny"]])})
+    let resource = json!({
+        "type": kind,
+        "name": take("resource/name", &[]),
+        "patternType": take("resource/patternType", &[["literal", "Literal"], ["prefix", "Prefixed"]]),
+    });
+
+    let mut operations = take("operations", &[]);
+    if operations.is_null() {
+        operations = json!([take("operation", &[])]);
+    }
+
+    let host = take("host", &[]);
+    let hosts = if host.is_null() || host == "*" {
+        Vec::new()
+    } else {
+        vec![host]
+    };
+    let permission = take("type", &[["allow", "Allow"], ["deny", "Deny"]]);
+
+    json!({"resource": resource, "operations": operations, "hosts": hosts, "permission": permission})
 }
 
 pub fn keep_record_times(source: &mut Source, path: &str) {

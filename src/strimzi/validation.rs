@@ -1,4 +1,5 @@
-//! Checks a converted resource with the operator's own rules. A single setting that they reject is left out with a note.
+//! Checks a converted resource with the operator's own rules. A single setting that they reject is left out with a
+//! note.
 
 use super::fields::Source;
 use super::schema::SchemaCheck;
@@ -34,6 +35,7 @@ pub fn repair(kind: &str, resource: &mut Value, source: &mut Source) -> Vec<Stri
             format!("{field} doesn't exist in a {kind}, and is left out: look for an equivalent in docs/reference.md"),
         );
     }
+
     loop {
         let found = findings(kind, resource).unwrap_or_else(|why| {
             check.violations.push(why);
@@ -57,18 +59,18 @@ fn parsed<K: DeserializeOwned>(resource: &Value, longest_name: usize) -> Result<
         .pointer("/metadata/name")
         .and_then(Value::as_str)
         .unwrap_or_default();
-    if name.len() > longest_name
-        || !name.split('.').all(|part| {
-            !part.is_empty()
-                && part
-                    .bytes()
-                    .all(|sign| matches!(sign, b'a'..=b'z' | b'0'..=b'9' | b'-'))
-        })
-    {
+    let is_label = |part: &str| {
+        !part.is_empty()
+            && part
+                .bytes()
+                .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+    };
+    if name.len() > longest_name || !name.split('.').all(is_label) {
         return Err(format!(
             "its name {name:?} needs 1 to {longest_name} lower-case letters, digits or dashes"
         ));
     }
+
     serde_path_to_error::deserialize(resource).map_err(|error| error.to_string())
 }
 
@@ -80,21 +82,23 @@ fn findings(kind: &str, resource: &Value) -> Result<Vec<Finding>, String> {
         protects: true,
         ..ValidationFacts::default()
     };
+
     match kind {
         "ProductionKafka" => {
-            return Ok(validate(&parsed::<ProductionKafka>(resource, 30)?, &facts)
-                .err()
-                .unwrap_or_default()
-                .0);
+            let cluster = parsed::<ProductionKafka>(resource, 30)?;
+            return Ok(validate(&cluster, &facts).err().unwrap_or_default().0);
         }
         "KafkaConnect" => {
-            return Ok(workers::connect(&parsed::<KafkaConnect>(resource, 40)?.spec, &facts)
-                .0
-                .into_iter()
-                .filter(|one| !one.awaited)
-                .collect());
+            let connect = parsed::<KafkaConnect>(resource, 40)?;
+            let found = workers::connect(&connect.spec, &facts).0;
+            return Ok(found.into_iter().filter(|finding| !finding.awaited).collect());
         }
-        "KafkaUser" => bindings::finding(&parsed::<KafkaUser>(resource, 60)?.spec, None).map_or(Ok(()), Err)?,
+        "KafkaUser" => {
+            let user = parsed::<KafkaUser>(resource, 60)?;
+            if let Some(why) = bindings::finding(&user.spec, None) {
+                return Err(why);
+            }
+        }
         "KafkaConnector" => drop(parsed::<KafkaConnector>(resource, 120)?),
         "KafkaMirror" => drop(parsed::<KafkaMirror>(resource, 20)?),
         _ => drop(parsed::<KafkaTopic>(resource, 253)?),
@@ -107,9 +111,11 @@ fn remove(value: &mut Value, path: &str) -> Option<Value> {
     if path == ".jvm.heap" {
         return value.get_mut("jvm")?.as_object_mut()?.remove("heap");
     }
+
     let (fields, rest) = path.trim_start_matches('.').split_once('[')?;
     let (key, rest) = rest.split_once(']')?;
     let is_optional = OPTIONAL.contains(&fields.rsplit('.').next()?) && fields != "storage.volumes";
+
     match value.pointer_mut(&format!("/{}", fields.replace('.', "/")))? {
         Value::Object(entries) if is_optional => entries.remove(key),
         Value::Array(items) => {
@@ -124,6 +130,7 @@ fn remove(value: &mut Value, path: &str) -> Option<Value> {
                 .position(is_meant)
                 .or(key.parse().ok())
                 .filter(|index| *index < items.len())?;
+
             if is_optional {
                 Some(items.remove(index))
             } else {
