@@ -77,7 +77,8 @@ impl Diagnosis {
 
     /// A status of an earlier generation proves nothing about the present spec.
     pub fn of_generation(metadata: &ObjectMeta, observed: Option<i64>) -> Option<Self> {
-        let message = "the operator hasn't reported on the current spec yet; if this lasts, check that it runs and watches this namespace";
+        let message = "the operator hasn't reported on the current spec yet; if this lasts, check that it runs and \
+                       watches this namespace";
         (observed < metadata.generation)
             .then(|| Self::new(Health::Unknown, "NotObserved", message).see(Runbook::OperatorDown))
     }
@@ -198,9 +199,12 @@ pub struct Entry {
 impl Entry {
     /// Of equally urgent diagnoses, the earlier one leads.
     pub fn new(kind: Kind, metadata: &ObjectMeta, mut all: Vec<Diagnosis>) -> Self {
-        all.sort_by_key(|one| one.health);
+        all.sort_by_key(|diagnosis| diagnosis.health);
         let mut reasons = std::collections::BTreeSet::new();
-        let mut all = all.into_iter().filter(|one| reasons.insert(one.reason.clone()));
+        let mut all = all
+            .into_iter()
+            .filter(|diagnosis| reasons.insert(diagnosis.reason.clone()));
+
         Self {
             kind,
             namespace: metadata.namespace.clone().unwrap_or_default(),
@@ -210,7 +214,7 @@ impl Entry {
             diagnosis: all
                 .next()
                 .unwrap_or_else(|| Diagnosis::new(Health::Unknown, "NotObserved", "the resource has no status")),
-            also: all.filter(|one| one.health != Health::Healthy).collect(),
+            also: all.filter(|diagnosis| diagnosis.health != Health::Healthy).collect(),
             summary: String::new(),
             facts: Vec::new(),
             nodes: Vec::new(),
@@ -240,6 +244,7 @@ impl Entry {
 
 /// A command of the plugin for this resource.
 pub fn command(words: &str, metadata: &ObjectMeta) -> String {
-    let [name, namespace] = [&metadata.name, &metadata.namespace].map(|text| text.as_deref().unwrap_or_default());
+    let name = metadata.name.as_deref().unwrap_or_default();
+    let namespace = metadata.namespace.as_deref().unwrap_or_default();
     format!("kubectl productionkafka {words} {name} -n {namespace}")
 }

@@ -1,5 +1,5 @@
-//! The health of all resources, for `status` in the terminal and for the status page. It comes from their statuses alone, so it
-//! needs no access to Kafka or to Secrets.
+//! The health of all resources, for `status` in the terminal and for the status page. It comes from their statuses
+//! alone, so it needs no access to Kafka or to Secrets.
 
 mod cluster;
 mod cluster_problems;

@@ -35,9 +35,11 @@ fn address(text: &str) -> Result<String, &'static str> {
     let is_web = text
         .parse::<http::Uri>()
         .is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));
-    is_web
-        .then(|| text.trim_end_matches('/').to_owned())
-        .ok_or("write https://HOST/PATH")
+    if is_web {
+        Ok(text.trim_end_matches('/').to_owned())
+    } else {
+        Err("write https://HOST/PATH")
+    }
 }
 
 impl Runbook {

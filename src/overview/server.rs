@@ -9,7 +9,8 @@ use axum::http::{Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 
-const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; \
+                                       img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 pub enum Access {
     /// A NetworkPolicy decides who can connect.
@@ -30,7 +31,7 @@ impl StatusServer {
         let server = Arc::new(self);
         Router::new().fallback(move |request: Request| {
             let headers = [
-                (header::CONTENT_SECURITY_POLICY, POLICY),
+                (header::CONTENT_SECURITY_POLICY, CONTENT_SECURITY_POLICY),
                 (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
                 (header::REFERRER_POLICY, "no-referrer"),
                 (header::CACHE_CONTROL, "no-store"),
@@ -48,6 +49,7 @@ impl StatusServer {
             )
                 .into_response();
         }
+
         match self.file(request) {
             None => (
                 StatusCode::FORBIDDEN,
@@ -68,8 +70,10 @@ impl StatusServer {
         let Access::Local { port, token } = &self.access else {
             return Some(path);
         };
+
         let (given, file) = path.split_once('/')?;
         aws_lc_rs::constant_time::verify_slices_are_equal(given.as_bytes(), token.as_bytes()).ok()?;
+
         let host = request.headers().get(header::HOST)?;
         ["127.0.0.1", "localhost"]
             .iter()
@@ -85,16 +89,20 @@ impl StatusServer {
                 .split('&')
                 .find_map(|pair| pair.strip_prefix(name))
         };
-        let (mut overview, chosen) = ((self.overview)(), parameter("show="));
+
+        let mut overview = (self.overview)();
+        let chosen = parameter("show=");
         if let Some(chosen) = chosen {
             overview.retain(|entry| page::id(entry) == chosen);
         }
+
         let accept = request.headers().get(header::ACCEPT);
         if parameter("format=") == Some("json")
             || accept.is_some_and(|accept| accept.as_bytes().starts_with(b"application/json"))
         {
             return typed("application/json", serde_json::json!(overview).to_string());
         }
+
         typed(
             "text/html; charset=utf-8",
             Page {

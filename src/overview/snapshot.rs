@@ -11,7 +11,7 @@ use serde::Serialize;
 use std::sync::Arc;
 
 /// Number of events that are shown for a resource.
-const EVENTS: usize = 10;
+const MAX_EVENTS: usize = 10;
 
 /// Something that was read from Kubernetes.
 #[derive(Clone)]
@@ -40,6 +40,7 @@ impl Observed {
             Kind::KafkaBackup => object.try_parse().map(Arc::new).map(Self::Backup),
             Kind::KafkaRestore => object.try_parse().map(Arc::new).map(Self::Restore),
         };
+
         parsed.unwrap_or_else(|error| {
             Self::unreadable(
                 kind,
@@ -65,9 +66,12 @@ pub struct Overview {
 
 impl Overview {
     pub fn of(observed: &[Observed], now: Timestamp) -> Self {
-        let (mut items, mut notes, mut events, mut is_outdated) = (Vec::new(), Vec::new(), Vec::new(), false);
-        for one in observed {
-            match one {
+        let mut items = Vec::new();
+        let mut notes = Vec::new();
+        let mut events = Vec::new();
+        let mut is_outdated = false;
+        for observation in observed {
+            match observation {
                 Observed::Cluster(resource) => items.push(cluster::entry(resource, now)),
                 Observed::Mirror(resource) => items.push(workloads::mirror(resource, now)),
                 Observed::Connect(resource) => items.push(workloads::connect(resource)),
@@ -80,6 +84,7 @@ impl Overview {
                 Observed::Note(note) => notes.push(note.clone()),
             }
         }
+
         let workers: Vec<Entry> = items
             .iter()
             .filter(|entry| entry.kind == Kind::KafkaConnect)
@@ -94,6 +99,7 @@ impl Overview {
                 mark_outdated(entry);
             }
         }
+
         items.sort_by_cached_key(|entry| (entry.diagnosis.health, entry.kind, entry.title()));
         Self {
             time: now,
@@ -133,6 +139,7 @@ fn mark_outdated(entry: &mut Entry) {
     if last.health != Health::Healthy {
         entry.also.insert(0, last);
     }
+
     for node in &mut entry.nodes {
         node.health = Health::Unknown;
     }
@@ -141,9 +148,12 @@ fn mark_outdated(entry: &mut Entry) {
 fn events_of(entry: &Entry, all: &[&Event]) -> Vec<RecentEvent> {
     let kind = entry.kind.to_string();
     let own = all.iter().filter(|event| {
-        let of = &event.involved_object;
-        [&of.name, &of.namespace, &of.kind].map(Option::as_ref) == [&entry.name, &entry.namespace, &kind].map(Some)
+        let object = &event.involved_object;
+        object.name.as_ref() == Some(&entry.name)
+            && object.namespace.as_ref() == Some(&entry.namespace)
+            && object.kind.as_ref() == Some(&kind)
     });
+
     let recent = own.map(|event| {
         let last = event
             .series
@@ -160,8 +170,9 @@ fn events_of(entry: &Entry, all: &[&Event]) -> Vec<RecentEvent> {
             message: event.message.clone().unwrap_or_default(),
         }
     });
+
     let mut recent: Vec<RecentEvent> = recent.collect();
-    recent.sort_by(|one, other| other.time.cmp(&one.time));
-    recent.truncate(EVENTS);
+    recent.sort_by(|left, right| right.time.cmp(&left.time));
+    recent.truncate(MAX_EVENTS);
     recent
 }

@@ -31,9 +31,9 @@ pub fn age(time: &str, now: Timestamp) -> String {
 }
 
 /// At most this many characters.
-pub fn shortened(text: &str, most: usize) -> String {
-    let end = text.chars().nth(most).map(|_| '…');
-    text.chars().take(most).chain(end).collect()
+pub fn shortened(text: &str, max_chars: usize) -> String {
+    let ellipsis = text.chars().nth(max_chars).map(|_| '…');
+    text.chars().take(max_chars).chain(ellipsis).collect()
 }
 
 /// `broker 100`, `brokers 100, 101`, `12 brokers`

@@ -18,10 +18,10 @@ use strum::IntoEnumIterator as _;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-const FIRST_LIST: Duration = Duration::from_secs(20);
-const RETRY: Duration = Duration::from_secs(3);
+const FIRST_LIST_TIMEOUT: Duration = Duration::from_secs(20);
+const RETRY_INTERVAL: Duration = Duration::from_secs(3);
 /// Permissions and definitions rarely change.
-const RETRY_REJECTED: Duration = Duration::from_secs(300);
+const REJECTED_RETRY_INTERVAL: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Source {
@@ -48,23 +48,30 @@ fn sources() -> impl Iterator<Item = Source> {
 impl Watches {
     /// Returns once each list has ended. Fails if clusters can't be listed. Without a namespace, it watches all.
     pub async fn start(client: &Client, namespace: Option<&str>) -> Result<Self, String> {
-        let (listings, mut tasks) = (Listings::default(), JoinSet::new());
+        let listings = Listings::default();
+        let mut tasks = JoinSet::new();
         for source in sources() {
             tasks.spawn(keep_watching(source, source.api(client, namespace), listings.clone()));
         }
+
         let mut changes = listings.subscribe();
-        if tokio::time::timeout(FIRST_LIST, changes.wait_for(|all| all.len() == sources().count()))
-            .await
-            .is_err()
+        if tokio::time::timeout(
+            FIRST_LIST_TIMEOUT,
+            changes.wait_for(|all| all.len() == sources().count()),
+        )
+        .await
+        .is_err()
         {
             return Err(format!(
                 "the Kubernetes API server hasn't answered within {} s",
-                FIRST_LIST.as_secs()
+                FIRST_LIST_TIMEOUT.as_secs()
             ));
         }
+
         if let Some(Err(why)) = listings.borrow().get(&Source::Resources(Kind::ProductionKafka)) {
             return Err(format!("list ProductionKafkas: {why}"));
         }
+
         Ok(Self {
             listings,
             _tasks: tasks,
@@ -89,9 +96,10 @@ impl Source {
             Self::Events => ApiResource::erase::<Event>(&()),
             Self::Operators => ApiResource::erase::<Deployment>(&()),
         };
-        match namespace.filter(|_| self != Self::Operators) {
-            Some(namespace) => Api::namespaced_with(client.clone(), namespace, &resource),
-            None => Api::all_with(client.clone(), &resource),
+
+        match namespace {
+            Some(namespace) if self != Self::Operators => Api::namespaced_with(client.clone(), namespace, &resource),
+            _ => Api::all_with(client.clone(), &resource),
         }
     }
 
@@ -99,8 +107,12 @@ impl Source {
         let all = watcher::Config::default();
         match self {
             Self::Resources(_) => all,
-            // The API server sends no bookmarks for events, so it must end a quiet watch before the client's read timeout does.
-            Self::Events => all.timeout(120).fields(&format!("involvedObject.apiVersion={GROUP}/{VERSION},involvedObject.kind!=KafkaTopic,involvedObject.kind!=KafkaUser")),
+            // The API server sends no bookmarks for events, so it must end a quiet watch before the client's read
+            // timeout does.
+            Self::Events => all.timeout(120).fields(&format!(
+                "involvedObject.apiVersion={GROUP}/{VERSION},involvedObject.kind!=KafkaTopic,\
+                 involvedObject.kind!=KafkaUser"
+            )),
             Self::Operators => all.labels_from(&Selector::from_iter(operator_selector())),
         }
     }
@@ -115,15 +127,16 @@ impl Source {
                 .collect(),
             (Self::Events, Err(why)) => vec![Observed::Note(format!("events aren't shown: {why}"))],
             (Self::Operators, Ok(all)) => {
-                let is_down = |one: &&DynamicObject| one.data.pointer("/status/readyReplicas").is_none();
-                if all.clone().all(|one| is_down(&one)) {
+                let is_down = |deployment: &&DynamicObject| deployment.data.pointer("/status/readyReplicas").is_none();
+                if all.clone().all(|deployment| is_down(&deployment)) {
                     return vec![Observed::OperatorDown];
                 }
-                let note = |one: &DynamicObject| {
+
+                let note = |deployment: &DynamicObject| {
                     format!(
                         "operator {}/{} has no ready pod, so the status of its resources may be out of date",
-                        one.namespace().unwrap_or_default(),
-                        one.name_any()
+                        deployment.namespace().unwrap_or_default(),
+                        deployment.name_any()
                     )
                 };
                 all.filter(is_down).map(note).map(Observed::Note).collect()
@@ -156,8 +169,14 @@ async fn keep_watching(source: Source, api: Api<DynamicObject>, listings: Listin
             None => Some(Err(with_causes(&error))),
         };
         listings.send_modify(|all| all.extend(listing.map(|listing| (source, listing))));
+
         let is_rejected = status.is_some_and(|status| matches!(status.code, 403 | 404));
-        tokio::time::sleep(if is_rejected { RETRY_REJECTED } else { RETRY }).await;
+        tokio::time::sleep(if is_rejected {
+            REJECTED_RETRY_INTERVAL
+        } else {
+            RETRY_INTERVAL
+        })
+        .await;
     }
 }
 
@@ -165,9 +184,11 @@ async fn follow(source: Source, api: Api<DynamicObject>, listings: &Listings) ->
     let mut events = Box::pin(watcher(api, source.selection()));
     let mut listed = BTreeMap::new();
     let row = |mut object: DynamicObject| {
-        (object.metadata.managed_fields, object.metadata.annotations) = (None, None);
+        object.metadata.managed_fields = None;
+        object.metadata.annotations = None;
         [(object.uid().unwrap_or_default(), object)]
     };
+
     while let Some(event) = events.try_next().await? {
         listings.send_modify(|all| match (event, all.get_mut(&source)) {
             (watcher::Event::InitApply(object), _) => listed.extend(row(object)),

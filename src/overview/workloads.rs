@@ -20,8 +20,9 @@ struct CommonStatus {
 }
 
 fn entry(kind: Kind, metadata: &ObjectMeta, runbook: Runbook, status: CommonStatus) -> Entry {
-    let mut all = Vec::from_iter(Diagnosis::of_generation(metadata, status.observed_generation));
+    let mut candidates = Vec::from_iter(Diagnosis::of_generation(metadata, status.observed_generation));
     let is_ready = crate::api::conditions::is_true(&status.conditions, ConditionType::Ready);
+
     for condition in &status.conditions {
         let is_proof = condition.is_any(&[ConditionType::CaughtUp, ConditionType::Complete]);
         let health = match condition.status {
@@ -33,28 +34,33 @@ fn entry(kind: Kind, metadata: &ObjectMeta, runbook: Runbook, status: CommonStat
             ConditionStatus::True if condition.is(ConditionType::Stalled) => Health::Warning,
             _ => continue,
         };
+
         let diagnosis = Diagnosis::new(health, &condition.reason, &condition.message);
-        all.push(if health.needs_attention() {
+        candidates.push(if health.needs_attention() {
             diagnosis.see(runbook)
         } else {
             diagnosis
         });
     }
-    let problems = Some(status.problems).filter(|problems| !problems.is_empty());
+
+    let mut facts = Vec::new();
+    if !status.problems.is_empty() {
+        let listed = format!("{} listed", status.problems.len());
+        facts.push(Fact::new(Topic::Problems, listed, status.problems));
+    }
+
     Entry {
         conditions: status.conditions,
-        facts: Vec::from_iter(
-            problems.map(|problems| Fact::new(Topic::Problems, format!("{} listed", problems.len()), problems)),
-        ),
-        ..Entry::new(kind, metadata, all)
+        facts,
+        ..Entry::new(kind, metadata, candidates)
     }
 }
 
 fn complete_until(time: Option<&String>, now: Timestamp) -> String {
-    time.map_or_else(
-        || "delay unknown".into(),
-        |time| format!("complete until {} ago", age(time, now)),
-    )
+    match time {
+        None => "delay unknown".into(),
+        Some(time) => format!("complete until {} ago", age(time, now)),
+    }
 }
 
 pub fn mirror(resource: &KafkaMirror, now: Timestamp) -> Entry {
@@ -66,6 +72,7 @@ pub fn mirror(resource: &KafkaMirror, now: Timestamp) -> Entry {
         }
         _ => complete_until(status.complete_until.as_ref(), now),
     };
+
     let unready = if status.phase == Some(MirrorPhase::WaitingForSource) {
         Health::Critical
     } else {
@@ -77,6 +84,7 @@ pub fn mirror(resource: &KafkaMirror, now: Timestamp) -> Entry {
         problems: status.problems,
         unready,
     };
+
     let mut entry = entry(Kind::KafkaMirror, &resource.metadata, Runbook::Mirror, common);
     entry.diagnosis.command = Some(command("mirror status", &resource.metadata));
     Entry {
@@ -87,7 +95,9 @@ pub fn mirror(resource: &KafkaMirror, now: Timestamp) -> Entry {
 }
 
 pub fn connect(resource: &KafkaConnect) -> Entry {
-    let (status, wanted) = (resource.status.clone().unwrap_or_default(), resource.spec.pods.replicas);
+    let status = resource.status.clone().unwrap_or_default();
+    let wanted = resource.spec.pods.replicas;
+
     let unready = match (status.ready_replicas, wanted) {
         (_, 0) => Health::Paused,
         (Some(0), _) => Health::Critical,
@@ -99,6 +109,7 @@ pub fn connect(resource: &KafkaConnect) -> Entry {
         problems: Vec::new(),
         unready,
     };
+
     Entry {
         cluster: Some(resource.spec.cluster.clone()),
         summary: format!(
@@ -115,6 +126,7 @@ pub fn connector(resource: &KafkaConnector) -> Entry {
         .tasks
         .iter()
         .filter_map(|task| Some(format!("task {} on {}: {}", task.id, task.worker, task.error.as_ref()?)));
+
     let unready = if status.state == Some(TaskState::Failed) {
         Health::Critical
     } else {
@@ -126,10 +138,12 @@ pub fn connector(resource: &KafkaConnector) -> Entry {
         problems: failures.collect(),
         unready,
     };
+
     let mut entry = entry(Kind::KafkaConnector, &resource.metadata, Runbook::Connector, common);
     if matches!(status.state, Some(TaskState::Paused | TaskState::Stopped)) {
         entry.diagnosis.health = entry.diagnosis.health.min(Health::Paused);
     }
+
     let summary = resource.spec.class.rsplit('.').next().unwrap_or_default().to_owned();
     Entry {
         connect: Some(resource.spec.connect.clone()),
@@ -146,6 +160,7 @@ pub fn backup(resource: &KafkaBackup, now: Timestamp) -> Entry {
         problems: status.problems,
         unready: Health::Warning,
     };
+
     Entry {
         cluster: Some(resource.spec.cluster.clone()),
         summary: complete_until(status.complete_until.as_ref(), now),
@@ -160,14 +175,17 @@ pub fn restore(resource: &KafkaRestore) -> Entry {
         Some(RestorePhase::Planned) => Health::Paused,
         _ => Health::Warning,
     };
+
     let common = CommonStatus {
         observed_generation: status.observed_generation,
         conditions: status.conditions,
         problems: status.problems,
         unready,
     };
-    let [done, all] =
-        [status.restored_records, status.records].map(|records| records.map_or_else(|| "?".into(), number));
+
+    let or_unknown = |records: Option<i64>| records.map_or_else(|| "?".to_owned(), number);
+    let done = or_unknown(status.restored_records);
+    let all = or_unknown(status.records);
     Entry {
         cluster: Some(resource.spec.cluster.clone()),
         summary: format!("{done} of {all} records"),

@@ -15,9 +15,9 @@ pub const SCRIPT: &str = include_str!("page.js");
 pub const ICON: &str = include_str!("icon.svg");
 
 /// Limits that keep the page of a large cluster below 100 KiB. Its JSON has everything.
-const RELATED: usize = 30;
-const NODE_MESSAGES: usize = 10;
-const SHORT: usize = 240;
+const MAX_RELATED: usize = 30;
+const MAX_NODE_MESSAGES: usize = 10;
+const MAX_MESSAGE_CHARS: usize = 240;
 
 /// The value of the parameter `show`.
 pub fn id(entry: &Entry) -> String {
@@ -37,13 +37,17 @@ impl Page<'_> {
             .iter()
             .find(|entry| Some(id(entry).as_str()) == chosen);
         let title = entry.map_or_else(|| "all clusters".into(), Entry::title);
+
         let page = html! {
             (DOCTYPE)
             html lang="en" {
                 head {
                     meta charset="utf-8";
                     meta name="viewport" content="width=device-width, initial-scale=1";
-                    title { @if let Some(worst) = self.overview.items.first() { (worst.diagnosis.health) ": " } (title) }
+                    title {
+                        @if let Some(worst) = self.overview.items.first() { (worst.diagnosis.health) ": " }
+                        (title)
+                    }
                     link rel="icon" href="icon.svg";
                     link rel="stylesheet" href="page.css";
                     script type="module" src="page.js" {}
@@ -68,6 +72,7 @@ impl Page<'_> {
                 }
             }
         };
+
         printable::text(&page.into_string())
     }
 
@@ -75,14 +80,15 @@ impl Page<'_> {
         // A line shows the worst of a cluster and of what belongs to it.
         let mut rows = Vec::new();
         for root in self.overview.roots() {
-            let is_worse = |one: &&Entry| {
-                one.belongs_to(root)
-                    && one.diagnosis.health.needs_attention()
-                    && one.diagnosis.health < root.diagnosis.health
+            let is_worse = |entry: &&Entry| {
+                entry.belongs_to(root)
+                    && entry.diagnosis.health.needs_attention()
+                    && entry.diagnosis.health < root.diagnosis.health
             };
             rows.push((root, self.overview.items.iter().find(is_worse).unwrap_or(root)));
         }
         rows.sort_by_key(|(_, worst)| worst.diagnosis.health);
+
         html! {
             .title {
                 h1 { "Clusters" }
@@ -93,7 +99,7 @@ impl Page<'_> {
             }
             @if rows.is_empty() {
                 p.card {
-                    @if let Some(id) = missing { "There is no " (shortened(id, SHORT)) "." }
+                    @if let Some(id) = missing { "There is no " (shortened(id, MAX_MESSAGE_CHARS)) "." }
                     @else { "There is no ProductionKafka in the namespaces that this page watches." }
                 }
             } @else {
@@ -107,8 +113,11 @@ impl Page<'_> {
             .overview
             .items
             .iter()
-            .filter(|one| !std::ptr::eq(*one, entry))
+            .filter(|other| !std::ptr::eq(*other, entry))
             .collect();
+        let is_worse =
+            |other: &Entry| other.diagnosis.health.needs_attention() && other.diagnosis.health < entry.diagnosis.health;
+
         html! {
             .title {
                 h1 { span { (entry.namespace) " / " } (entry.name) }
@@ -117,23 +126,28 @@ impl Page<'_> {
             }
             (self.diagnosis(&entry.diagnosis, None))
             @for also in &entry.also { (self.diagnosis(also, None)) }
-            @for other in related.iter().filter(|one| one.diagnosis.health.needs_attention() && one.diagnosis.health < entry.diagnosis.health).take(3) {
+            @for other in related.iter().filter(|other| is_worse(other)).take(3) {
                 (self.diagnosis(&other.diagnosis, Some(other)))
             }
             @if !entry.nodes.is_empty() { (nodes(&entry.nodes)) }
             .facts { @for fact in &entry.facts { (self.fact(fact, entry)) } }
             @if !related.is_empty() {
                 h2 { @if entry.kind == Kind::KafkaConnect { "Connectors" } @else { "Mirrors, Connect and backups" } }
-                .rows { @for one in related.iter().take(RELATED) { (row(one, one)) } }
-                @if related.len() > RELATED { p.note { "These are the " (RELATED) " worst of " (related.len()) ". The JSON has all." } }
+                .rows { @for other in related.iter().take(MAX_RELATED) { (row(other, other)) } }
+                @if related.len() > MAX_RELATED {
+                    p.note { "These are the " (MAX_RELATED) " worst of " (related.len()) ". The JSON has all." }
+                }
             }
         }
     }
 
-    fn diagnosis(&self, diagnosis: &Diagnosis, of: Option<&Entry>) -> Markup {
+    fn diagnosis(&self, diagnosis: &Diagnosis, owner: Option<&Entry>) -> Markup {
         html! {
             section.diagnosis.(diagnosis.health) {
-                p { b { @if let Some(of) = of { (of.title()) ": " } (diagnosis.reason) } " " (diagnosis.message) }
+                p {
+                    b { @if let Some(owner) = owner { (owner.title()) ": " } (diagnosis.reason) }
+                    " " (diagnosis.message)
+                }
                 (self.help(diagnosis.command.as_deref(), diagnosis.runbook))
             }
         }
@@ -144,7 +158,11 @@ impl Page<'_> {
             footer {
                 @if let Some(command) = command { code { @for word in command.split(' ') { span { (word) } " " } } }
                 @if let Some(runbook) = runbook {
-                    @if let Some(url) = runbook.url(self.manual) { a href=(url) { "Runbook" } } @else { span { (runbook.path()) } }
+                    @if let Some(url) = runbook.url(self.manual) {
+                        a href=(url) { "Runbook" }
+                    } @else {
+                        span { (runbook.path()) }
+                    }
                 }
             }
         }
@@ -167,15 +185,23 @@ impl Page<'_> {
         html! {
             details #conditions {
                 summary { (count(entry.conditions.len(), "condition")) }
-                @for one in &entry.conditions {
-                    p { b { (one.kind) ": " (format!("{:?}", one.status)) } span { (one.message) } i { (age(&one.last_transition_time, now)) } }
+                @for condition in &entry.conditions {
+                    p {
+                        b { (condition.kind) ": " (format!("{:?}", condition.status)) }
+                        span { (condition.message) }
+                        i { (age(&condition.last_transition_time, now)) }
+                    }
                 }
             }
             @if !entry.events.is_empty() {
                 details #events {
                     summary { (count(entry.events.len(), "recent event")) }
-                    @for one in &entry.events {
-                        p.Warning[one.warning] { b { (one.reason) } span { (shortened(&one.message, SHORT)) } i { (age(&one.time, now)) } }
+                    @for event in &entry.events {
+                        p.Warning[event.warning] {
+                            b { (event.reason) }
+                            span { (shortened(&event.message, MAX_MESSAGE_CHARS)) }
+                            i { (age(&event.time, now)) }
+                        }
                     }
                 }
             }
@@ -194,7 +220,7 @@ fn row(entry: &Entry, worst: &Entry) -> Markup {
             b { (entry.title().trim_start_matches("cluster ")) }
             span {
                 @if worst.kind != entry.kind { (worst.kind.noun()) " " (worst.name) ": " }
-                (shortened(&worst.diagnosis.message, SHORT))
+                (shortened(&worst.diagnosis.message, MAX_MESSAGE_CHARS))
             }
             i { (entry.summary) }
         }
@@ -209,6 +235,7 @@ fn nodes(all: &[Node]) -> Markup {
     let messages = all
         .iter()
         .filter_map(|node| Some((node.status.id, node.status.message.as_ref()?)));
+
     html! {
         .zones {
             @for (zone, nodes) in zones {
@@ -228,8 +255,12 @@ fn nodes(all: &[Node]) -> Markup {
                 }
             }
         }
-        @for (id, message) in messages.take(NODE_MESSAGES) { p.note { b { "Node " (id) ": " } (shortened(message, 2 * SHORT)) } }
-        @if all.len() >= ProductionKafkaStatus::LISTED_NODES { p.note { "At most " (all.len()) " nodes are listed. Healthy brokers are left out first." } }
+        @for (id, message) in messages.take(MAX_NODE_MESSAGES) {
+            p.note { b { "Node " (id) ": " } (shortened(message, 2 * MAX_MESSAGE_CHARS)) }
+        }
+        @if all.len() >= ProductionKafkaStatus::LISTED_NODES {
+            p.note { "At most " (all.len()) " nodes are listed. Healthy brokers are left out first." }
+        }
     }
 }
 
@@ -242,9 +273,16 @@ fn partitions(all: &ReplicationStatus) -> Markup {
             0
         }
     };
+
+    let bars = [
+        (Health::Healthy, all.partitions),
+        (Health::Warning, all.under_replicated),
+        (Health::Critical, all.offline),
+    ];
+
     html! {
         svg viewBox="0 0 100 1" preserveAspectRatio="none" aria-hidden="true" {
-            @for (health, part) in [(Health::Healthy, all.partitions), (Health::Warning, all.under_replicated), (Health::Critical, all.offline)] {
+            @for (health, part) in bars {
                 rect.(health) x=(100 - width(part)) width=(width(part)) height="1" {}
             }
         }
