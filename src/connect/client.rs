@@ -1,4 +1,5 @@
-//! The requests. Any worker accepts all of them, and forwards those that another worker must handle. Nothing is retried.
+//! The requests. Any worker accepts all of them, and forwards those that another worker must handle. Nothing is
+//! retried.
 
 use super::connectors::{Config, ConfigProblem, Connector, Instance, Offset, TargetState, Task};
 use super::error::{ConnectError, Failure};
@@ -17,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Characters of a worker's error message that are kept.
-const MESSAGE: usize = 1000;
+const MAX_MESSAGE_CHARS: usize = 1000;
 /// Characters that are escaped in a path: all but the unreserved ones of RFC 3986.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
@@ -71,14 +72,19 @@ impl ConnectClient {
             connector: Instance,
             tasks: Vec<Task>,
         }
+
         let path = "/connectors?expand=info&expand=status";
         let all: BTreeMap<String, Expanded> = self.ask(Method::GET, path, None).await?;
+
         let connector = |Expanded { info, status }| Connector {
             config: info.config,
             instance: status.connector,
             tasks: status.tasks,
         };
-        Ok(all.into_iter().map(|(name, one)| (name, connector(one))).collect())
+        Ok(all
+            .into_iter()
+            .map(|(name, expanded)| (name, connector(expanded)))
+            .collect())
     }
 
     pub async fn exists(&self, name: &str) -> Result<bool, ConnectError> {
@@ -98,11 +104,13 @@ impl ConnectClient {
         struct Setting {
             value: Option<ConfigProblem>,
         }
+
         let path = format!(
             "/connector-plugins/{}/config/validate",
             utf8_percent_encode(class, RESERVED)
         );
         let checked: Validation = self.ask(Method::PUT, &path, Some(json!(config))).await?;
+
         let values = checked.configs.into_iter().filter_map(|setting| setting.value);
         Ok(values.filter(|value| !value.errors.is_empty()).collect())
     }
@@ -141,6 +149,7 @@ impl ConnectClient {
         struct Offsets {
             offsets: Vec<Offset>,
         }
+
         let all: Offsets = self.ask(Method::GET, &path(name, "/offsets"), None).await?;
         Ok(all.offsets)
     }
@@ -188,10 +197,12 @@ impl ConnectClient {
             .header(header::CONTENT_TYPE, "application/json")
             .body(body.map(|body| Bytes::from(body.to_string())).unwrap_or_default())
             .map_err(io::Error::other)?;
+
         let response = self.transport.send(request).await?;
         if response.status().is_success() {
             return Ok(response.into_body());
         }
+
         Err(Failure::Rejected {
             status: response.status(),
             message: message(response.body()),
@@ -214,9 +225,10 @@ fn message(body: &[u8]) -> String {
     struct Rejection {
         message: String,
     }
+
     let text = parse(body).map_or_else(
         |_| String::from_utf8_lossy(body),
         |Rejection { message }| message.into(),
     );
-    text.chars().take(MESSAGE).collect()
+    text.chars().take(MAX_MESSAGE_CHARS).collect()
 }

@@ -37,8 +37,8 @@ impl ConnectError {
         format!("{self}: {}", self.failure)
     }
 
-    /// The HTTP status, if the worker has rejected the request. 404 means that the connector doesn't exist, and 409 that it
-    /// exists already or that the workers are rebalancing.
+    /// The HTTP status, if the worker has rejected the request. 404 means that the connector doesn't exist, and 409
+    /// that it exists already or that the workers are rebalancing.
     pub fn status(&self) -> Option<StatusCode> {
         match self.failure {
             Failure::Rejected { status, .. } => Some(status),
