@@ -9,31 +9,41 @@ use super::input::{Phase, PodRequest, Recovery};
 use super::restart_reasons::{OutdatedPod, STUCK, is_stuck};
 use super::state::State;
 
-/// Nodes that have to restart together because their certificates have expired. Such nodes only communicate over connections
-/// from before the expiry, so one that restarted alone could connect to none of the others.
+/// Nodes that have to restart together because their certificates have expired. Such nodes only communicate over
+/// connections from before the expiry, so one that restarted alone could connect to none of the others.
 pub(crate) fn ended<'p, 'a>(index: &Index<'_>, state: &State, due: &'p [OutdatedPod<'a>]) -> Vec<&'p OutdatedPod<'a>> {
     let input = index.input;
-    let runs = |phase: &Phase| matches!(phase, Phase::Ready { .. } | Phase::Starting { .. });
-    let have_ended = |has_role: fn(&Node) -> bool| {
+    let is_running = |phase: &Phase| matches!(phase, Phase::Ready { .. } | Phase::Starting { .. });
+    let have_all_expired = |has_role: fn(&Node) -> bool| {
         let mut running = input
             .nodes
             .iter()
-            .filter(|node| has_role(node) && node.phase().is_some_and(runs))
+            .filter(|node| has_role(node) && node.phase().is_some_and(is_running))
             .peekable();
         running.peek().is_some() && running.all(|node| node.ended)
     };
+
     // As long as Kafka answers completely, the guards decide.
-    let brokers = input.kafka.is_none_or(|kafka| !kafka.complete) && have_ended(|node| node.roles.broker);
+    let brokers_expired = input.kafka.is_none_or(|kafka| !kafka.complete) && have_all_expired(|node| node.roles.broker);
+
     // If no node answers although some broker has a valid certificate, the cause is another one.
-    let controllers = input.kafka.map_or(brokers, |kafka| !kafka.complete) && have_ended(|node| node.roles.controller);
+    let is_view_missing = match input.kafka {
+        Some(kafka) => !kafka.complete,
+        None => brokers_expired,
+    };
+    let controllers_expired = is_view_missing && have_all_expired(|node| node.roles.controller);
+
     // The operator may have been interrupted after the first pod of such a batch.
     let begun = state.batch.as_ref().filter(|batch| batch.members.len() > 1);
-    let goes = |due: &&OutdatedPod<'_>| {
+    let must_restart = |due: &&OutdatedPod<'_>| {
         let is_begun = begun.is_some_and(|batch| batch.members.iter().any(|member| member.uid == due.pod.uid));
-        let is_due = (brokers && due.node.roles.broker) || (controllers && due.node.roles.controller) || is_begun;
-        is_due && due.node.ended && runs(&due.pod.phase) && due.node.refused.is_none()
+        let is_due = (brokers_expired && due.node.roles.broker)
+            || (controllers_expired && due.node.roles.controller)
+            || is_begun;
+        is_due && due.node.ended && is_running(&due.pod.phase) && due.node.refused.is_none()
     };
-    due.iter().filter(goes).collect()
+
+    due.iter().filter(must_restart).collect()
 }
 
 /// Returns the next batch with its warnings, or the reasons why there is none.
@@ -43,35 +53,40 @@ pub(crate) fn next<'p, 'a>(
     due: &'p [OutdatedPod<'a>],
 ) -> Result<(Vec<&'p OutdatedPod<'a>>, Vec<BlockedReason>), BlockedReasons> {
     let mut against = BlockedReasons::default();
-    due.iter()
-        .filter_map(|due| guards::refusal(due.node))
-        .for_each(|reason| against.push(reason));
+    for reason in due.iter().filter_map(|due| guards::refusal(due.node)) {
+        against.push(reason);
+    }
     if let Err(reason) = guards::view(index.input) {
         against.push(reason);
         return Err(against);
     }
-    let now: Vec<&OutdatedPod<'_>> = due.iter().filter(|due| due.may_begin(index.input)).collect();
-    let controllers = now.iter().any(|due| due.node.roles.controller);
-    for first in now {
+
+    let candidates: Vec<&OutdatedPod<'_>> = due.iter().filter(|due| due.may_begin(index.input)).collect();
+    let controllers_due = candidates.iter().any(|due| due.node.roles.controller);
+    for first in candidates {
         let node = first.node;
-        let well = node.is_ready() && !index.behind(node.id);
-        if !can_go(index, first) {
+        let is_healthy = node.is_ready() && !index.behind(node.id);
+        if !is_restartable(index, first) {
             against.push(guards::not_ready(node));
             continue;
         }
-        if controllers && !node.roles.controller && well {
+
+        // Healthy brokers restart after the controllers, even while the guards block those.
+        if controllers_due && !node.roles.controller && is_healthy {
             continue;
         }
+
         match guards::judge(index, due, &alone(first)) {
-            Ok(warnings) => return Ok(grown(index, state, due, first, warnings)),
+            Ok(warnings) => return Ok(grow_batch(index, state, due, first, warnings)),
             Err(reasons) => against.add(reasons),
         }
     }
+
     Err(against)
 }
 
-/// A restart that doesn't wait for a rolling update that is halted or stuck: a user has requested it for this pod, or its
-/// certificate is about to expire.
+/// A restart that doesn't wait for a rolling update that is halted or stuck: a user has requested it for this pod, or
+/// its certificate is about to expire.
 pub(crate) fn out_of_turn<'p, 'a>(
     index: &Index<'_>,
     state: &State,
@@ -80,13 +95,14 @@ pub(crate) fn out_of_turn<'p, 'a>(
 ) -> Option<&'p OutdatedPod<'a>> {
     due.iter().find(|candidate| {
         let node = candidate.node;
-        let of_others = state.batch.as_ref().filter(|batch| batch.ids() != [node.id]);
-        let is_due = match (of_others, node.pod_request) {
+        let other_batch = state.batch.as_ref().filter(|batch| batch.ids() != [node.id]);
+        let is_due = match (other_batch, node.pod_request) {
             (Some(_), Some(PodRequest::Force)) => true,
             (Some(batch), request) => request.is_some() && index.input.now.duration_since(batch.since) > STUCK,
             (None, request) => is_halted && (request.is_some() || node.urgent),
         };
-        is_due && can_go(index, candidate) && guards::judge(index, due, &alone(candidate)).is_ok()
+
+        is_due && is_restartable(index, candidate) && guards::judge(index, due, &alone(candidate)).is_ok()
     })
 }
 
@@ -98,7 +114,7 @@ fn alone<'p, 'a>(first: &'p OutdatedPod<'a>) -> Proposal<'p, 'a> {
 }
 
 /// Adds brokers of the first one's rack, one at a time, as long as the whole batch passes the guards.
-fn grown<'p, 'a>(
+fn grow_batch<'p, 'a>(
     index: &Index<'_>,
     state: &State,
     due: &'p [OutdatedPod<'a>],
@@ -115,6 +131,7 @@ fn grown<'p, 'a>(
     if first.node.rack.is_none() || !may_join(first) {
         return (batch.go, warnings);
     }
+
     for mate in due.iter().filter(|due| due.node.id != first.node.id && may_join(due)) {
         if batch.go.len() >= index.input.policy.max_unavailable {
             break;
@@ -122,18 +139,20 @@ fn grown<'p, 'a>(
         if mate.node.rack != first.node.rack {
             continue;
         }
+
         batch.go.push(mate);
         match guards::judge(index, due, &batch) {
-            Ok(costs) => warnings = costs,
+            Ok(batch_warnings) => warnings = batch_warnings,
             Err(_) => {
                 batch.go.pop();
             }
         }
     }
+
     (batch.go, warnings)
 }
 
-fn can_go(index: &Index<'_>, due: &OutdatedPod<'_>) -> bool {
+fn is_restartable(index: &Index<'_>, due: &OutdatedPod<'_>) -> bool {
     match &due.pod.phase {
         Phase::Ready { .. } => true,
         Phase::Starting {

@@ -232,7 +232,10 @@ impl fmt::Display for BlockedReason {
             Self::Paused { would } => write!(out, "paused by spec.maintenance.paused; would {would}"),
             Self::WindowClosed { nodes, opens } => {
                 write!(out, "node {nodes} waits for a maintenance window")?;
-                opens.map_or(Ok(()), |opens| write!(out, ", the next opens at {opens}"))
+                if let Some(opens) = opens {
+                    write!(out, ", the next opens at {opens}")?;
+                }
+                Ok(())
             }
             Self::Unreachable => out.write_str("Kafka can't be reached, so no running pod restarts"),
             Self::ViewIncomplete => out.write_str("Kafka's answer is incomplete"),
@@ -256,8 +259,8 @@ impl fmt::Display for BlockedReason {
             }
             Self::RecoveryUnknown { node } => write!(
                 out,
-                "broker {node} is starting and doesn't report whether it recovers its logs; to replace it anyway, request its \
-                 restart"
+                "broker {node} is starting and doesn't report whether it recovers its logs; to replace it anyway, \
+                 request its restart"
             ),
             Self::StillStarting { node } => write!(out, "node {node} is starting"),
             Self::Unregistered { node } => write!(out, "broker {node} isn't registered"),
@@ -290,12 +293,13 @@ impl BlockedReason {
             }
             Self::SingleReplica { nodes, partitions } => write!(
                 out,
-                "restarting {nodes} makes partitions unavailable that have no spare replica: {partitions}; add replicas, or set \
-                 maintenance.singleReplicaPartitions to Restart"
+                "restarting {nodes} makes partitions unavailable that have no spare replica: {partitions}; add \
+                 replicas, or set maintenance.singleReplicaPartitions to Restart"
             ),
             Self::DiskReplaced { nodes, partitions } => write!(
                 out,
-                "{nodes} gets an empty disk, and these partitions have no spare replica: {partitions}; add replicas to them"
+                "{nodes} gets an empty disk, and these partitions have no spare replica: {partitions}; add replicas to \
+                 them"
             ),
             Self::Reassigning { nodes, partitions } => {
                 write!(out, "partitions of {nodes} are being reassigned: {partitions}")
@@ -360,6 +364,7 @@ impl BlockedReasons {
         if self.shown.contains(&reason) {
             return;
         }
+
         if self.shown.len() < SHOWN {
             self.shown.push(reason);
         }
@@ -387,16 +392,23 @@ impl BlockedReasons {
 
     /// One line per reason. The last line counts the reasons that aren't shown.
     pub fn lines(&self) -> Vec<String> {
-        let follows = |(id, distance): (i32, u8)| {
+        let has_closer_reason = |(id, distance): (i32, u8)| {
             let mut others = self.shown.iter().filter_map(BlockedReason::about);
-            others.any(|(node, nearer)| node == id && nearer < distance)
+            others.any(|(node, other_distance)| node == id && other_distance < distance)
         };
         // `ActiveLast` is only worth showing if nothing else blocks the restart.
-        let is_news = |reason: &&BlockedReason| match reason {
+        let is_worth_showing = |reason: &&BlockedReason| match reason {
             BlockedReason::ActiveLast { .. } => self.total == 1,
-            _ => !reason.about().is_some_and(follows),
+            _ => !reason.about().is_some_and(has_closer_reason),
         };
-        let mut lines: Vec<String> = self.shown.iter().filter(is_news).map(ToString::to_string).collect();
+
+        let mut lines: Vec<String> = self
+            .shown
+            .iter()
+            .filter(is_worth_showing)
+            .map(ToString::to_string)
+            .collect();
+
         let more = self.total.saturating_sub(self.shown.len());
         if more > 0 {
             lines.push(format!("and {more} more"));
@@ -425,7 +437,9 @@ mod tests {
         ] {
             reasons.push(reason);
         }
+
         assert_eq!(reasons.lines(), ["broker 101 is fenced", "pod of node 100 is starting"]);
+
         reasons.push(BlockedReason::Recovering {
             node: 100,
             logs_left: 7,

@@ -26,6 +26,7 @@ pub(crate) fn crashed(input: &PlannerInput<'_>, state: &State, due: &[OutdatedPo
                 .pod
                 .as_ref()
                 .filter(|pod| pod.runs.revision == node.wants.revision)?;
+
             let why = match &pod.phase {
                 Phase::Failing { why } => guards::bounded(why),
                 Phase::Ready { restarts: 1.., .. } => format!(
@@ -38,7 +39,8 @@ pub(crate) fn crashed(input: &PlannerInput<'_>, state: &State, due: &[OutdatedPo
         })
 }
 
-/// Call this once the canary has its partitions back. Returns the reason to wait, until it has led them for long enough.
+/// Call this once the canary has its partitions back. Returns the reason to wait, until it has led them for long
+/// enough.
 pub(crate) fn soak(input: &PlannerInput<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Option<BlockedReason> {
     let node = state.soaking?;
     let since = *state.soaking_since.get_or_insert(input.now);

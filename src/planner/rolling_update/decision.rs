@@ -1,4 +1,5 @@
-//! The planner's decisions. Each carries its reason, which is used for actions, events, conditions and the command `plan`.
+//! The planner's decisions. Each carries its reason, which is used for actions, events, conditions and the command
+//! `plan`.
 
 use super::blocked::{BlockedReason, BlockedReasons};
 use super::input::RestartReason;
@@ -59,13 +60,14 @@ impl Restart {
 
 impl fmt::Display for Restart {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut why: Vec<RestartReason> = self.pods.iter().flat_map(|chosen| chosen.why.clone()).collect();
-        why.sort_unstable();
-        why.dedup();
-        let why: Vec<&str> = why.into_iter().map(RestartReason::name).collect();
+        let mut reasons: Vec<RestartReason> = self.pods.iter().flat_map(|chosen| chosen.why.clone()).collect();
+        reasons.sort_unstable();
+        reasons.dedup();
+        let names: Vec<&str> = reasons.into_iter().map(RestartReason::name).collect();
+
         let verb = if self.repair { "replace" } else { "restart" };
         let first = if self.canary { ", the first one" } else { "" };
-        write!(out, "{verb} node {}{first}: {}", self.nodes(), why.join(", "))
+        write!(out, "{verb} node {}{first}: {}", self.nodes(), names.join(", "))
     }
 }
 

@@ -30,8 +30,8 @@ impl Proposal<'_, '_> {
     }
 }
 
-/// What can block the restart of a broker, the strictest first. If every unhealthy broker blocked all others, two of them
-/// could never be repaired.
+/// What can block the restart of a broker, the strictest first. If every unhealthy broker blocked all others, two of
+/// them could never be repaired.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum GuardScope {
     WholeCluster,
@@ -46,6 +46,7 @@ fn scope(index: &Index<'_>, proposal: &Proposal<'_, '_>) -> GuardScope {
     let [due] = proposal.go.as_slice() else {
         return GuardScope::WholeCluster;
     };
+
     let node = due.node;
     // Kafka notices a stopped voter only after seconds.
     let risks_quorum = node.roles.controller
@@ -93,28 +94,30 @@ pub(crate) fn judge(
     let ids = proposal.ids();
     let mut verdict = Verdict::default();
     let against = &mut verdict.against;
+
     if scope(index, proposal) < GuardScope::OwnPartitions {
-        others(input, &ids, against);
+        check_other_pods(input, &ids, against);
     }
-    shape(input, &ids, against);
-    proposal.go.iter().for_each(|due| itself(due, against));
-    due.iter()
-        .filter_map(|due| refusal(due.node))
-        .for_each(|reason| against.push(reason));
+    check_batch_shape(input, &ids, against);
+    for outdated in &proposal.go {
+        check_own_pod(outdated, against);
+    }
+    for reason in due.iter().filter_map(|due| refusal(due.node)) {
+        against.push(reason);
+    }
+
     match view(input) {
         Err(reason) => against.push(reason),
         Ok(kafka) => {
-            brokers(index, due, proposal, &mut verdict);
-            for node in proposal
-                .go
-                .iter()
-                .map(|due| due.node)
-                .filter(|node| node.roles.controller)
-            {
-                controller(input, kafka, due, node, &mut verdict);
+            check_brokers(index, due, proposal, &mut verdict);
+
+            let nodes = proposal.go.iter().map(|due| due.node);
+            for node in nodes.filter(|node| node.roles.controller) {
+                check_controller(input, kafka, due, node, &mut verdict);
             }
         }
     }
+
     if verdict.against.is_empty() {
         Ok(verdict.warnings)
     } else {
@@ -127,6 +130,7 @@ pub(crate) fn judge(
 pub(crate) fn view<'a>(input: &PlannerInput<'a>) -> Result<&'a KafkaView, BlockedReason> {
     let kafka = input.kafka.ok_or(BlockedReason::Unreachable)?;
     let age = input.now.duration_since(kafka.taken_at);
+
     if !kafka.complete {
         Err(BlockedReason::ViewIncomplete)
     } else if age > VIEW_BOUND || age.is_negative() {
@@ -144,7 +148,7 @@ pub(crate) fn view<'a>(input: &PlannerInput<'a>) -> Result<&'a KafkaView, Blocke
 }
 
 /// Requires that no pod outside the batch is down or restarted recently.
-fn others(input: &PlannerInput<'_>, batch: &[i32], against: &mut BlockedReasons) {
+fn check_other_pods(input: &PlannerInput<'_>, batch: &[i32], against: &mut BlockedReasons) {
     for node in input.nodes.iter().filter(|node| !batch.contains(&node.id)) {
         match node.phase() {
             Some(Phase::Ready { since, restarts }) => {
@@ -190,18 +194,20 @@ pub(crate) fn bounded(text: &str) -> String {
 }
 
 /// Requires a batch of one pod, or of brokers of one rack up to the limit.
-fn shape(input: &PlannerInput<'_>, ids: &[i32], against: &mut BlockedReasons) {
+fn check_batch_shape(input: &PlannerInput<'_>, ids: &[i32], against: &mut BlockedReasons) {
     let allowed = input.policy.max_unavailable.max(1);
     if ids.len() < 2 {
         return;
     }
+
     let nodes: Vec<&Node> = ids.iter().filter_map(|id| input.node(*id)).collect();
     if nodes.iter().any(|node| node.roles.controller) {
         against.push(BlockedReason::OneController { nodes: node_list(ids) });
     }
+
     let rack = nodes.first().and_then(|node| node.rack.as_ref());
-    let one_rack = rack.is_some() && nodes.iter().all(|node| node.rack.as_ref() == rack);
-    if !one_rack || ids.len() > allowed {
+    let is_one_rack = rack.is_some() && nodes.iter().all(|node| node.rack.as_ref() == rack);
+    if !is_one_rack || ids.len() > allowed {
         against.push(BlockedReason::BatchShape {
             nodes: node_list(ids),
             allowed,
@@ -210,7 +216,7 @@ fn shape(input: &PlannerInput<'_>, ids: &[i32], against: &mut BlockedReasons) {
 }
 
 /// Requires that the pod itself doesn't recover its logs, and that its Kubernetes node responds.
-fn itself(due: &OutdatedPod<'_>, against: &mut BlockedReasons) {
+fn check_own_pod(due: &OutdatedPod<'_>, against: &mut BlockedReasons) {
     let node = due.node.id;
     match &due.pod.phase {
         Phase::Starting { recovery, .. } if due.node.pod_request != Some(PodRequest::Force) => match recovery {
@@ -238,13 +244,15 @@ pub(crate) fn refusal(node: &Node) -> Option<BlockedReason> {
 
 /// Requires that the replicas of all other brokers are in sync, that enough stay in sync without the batch, and that
 /// a new version reaches the controllers first.
-fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '_>, verdict: &mut Verdict) {
+fn check_brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '_>, verdict: &mut Verdict) {
     let input = index.input;
     if !proposal.go.iter().any(|due| due.node.roles.broker) {
         return;
     }
+
     let ids = proposal.ids();
     let scope = scope(index, proposal);
+
     for (id, reason) in &index.health {
         let blocks = match reason {
             BlockedReason::OutOfSync { .. } => scope == GuardScope::WholeCluster,
@@ -263,10 +271,13 @@ fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '
             .go
             .iter()
             .all(|due| due.is_urgent() && due.node.disks != Disks::Replaced);
-        let (problems, costs) = partition_availability::restart_impact(index, &ids, spare(input, proposal), is_repair);
+
+        let (problems, costs) =
+            partition_availability::restart_impact(index, &ids, unavailability_policy(input, proposal), is_repair);
         for reason in problems {
             // A restart delays a move, but doesn't harm it.
-            if !(matches!(reason, BlockedReason::Reassigning { .. }) && (is_urgent || is_repair)) {
+            let is_waived = matches!(reason, BlockedReason::Reassigning { .. }) && (is_urgent || is_repair);
+            if !is_waived {
                 verdict.against.push(reason);
             }
         }
@@ -274,22 +285,20 @@ fn brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal<'_, '
     }
 
     let changes_image = |due: &OutdatedPod<'_>| due.why.contains(&RestartReason::ImageChanged);
-    let controllers_wait = due.iter().any(|due| due.node.roles.controller && changes_image(due));
-    for due in proposal
-        .go
-        .iter()
-        .filter(|due| !due.node.roles.controller && changes_image(due))
-    {
-        if controllers_wait {
-            verdict
-                .against
-                .push(BlockedReason::ControllersFirst { node: due.node.id });
+    let controllers_await_image = due.iter().any(|due| due.node.roles.controller && changes_image(due));
+    if controllers_await_image {
+        for due in &proposal.go {
+            if !due.node.roles.controller && changes_image(due) {
+                verdict
+                    .against
+                    .push(BlockedReason::ControllersFirst { node: due.node.id });
+            }
         }
     }
 }
 
 /// How to treat partitions without a spare replica.
-fn spare(input: &PlannerInput<'_>, proposal: &Proposal<'_, '_>) -> UnavailabilityPolicy {
+fn unavailability_policy(input: &PlannerInput<'_>, proposal: &Proposal<'_, '_>) -> UnavailabilityPolicy {
     let mut nodes = proposal.go.iter().map(|due| due.node);
     if nodes.clone().any(|node| node.disks == Disks::Replaced) {
         UnavailabilityPolicy::BlockDataLoss
@@ -304,7 +313,7 @@ fn spare(input: &PlannerInput<'_>, proposal: &Proposal<'_, '_>) -> Unavailabilit
 
 /// Requires that a majority of the voters is caught up without this one. The active controller restarts after all
 /// other controllers.
-fn controller(
+fn check_controller(
     input: &PlannerInput<'_>,
     kafka: &KafkaView,
     due: &[OutdatedPod<'_>],
@@ -313,12 +322,15 @@ fn controller(
 ) {
     let id = node.id;
     let voters = &kafka.quorum.voters;
+
+    // A single voter has no majority without itself, so waiting for one would block its restart for ever.
     if let [only] = voters.as_slice()
         && only.id == id
     {
         verdict.warnings.push(BlockedReason::SingleController { node: id });
         return;
     }
+
     let left = voters.iter().filter(|voter| voter.caught_up && voter.id != id).count();
     let needed = voters.len() / 2 + 1;
     if left < needed {
@@ -329,8 +341,10 @@ fn controller(
             needed,
         });
     }
-    let another = |due: &OutdatedPod<'_>| due.node.roles.controller && due.node.id != id && due.may_begin(input);
-    if kafka.quorum.leader == Some(id) && due.iter().any(another) {
+
+    let is_other_controller =
+        |due: &OutdatedPod<'_>| due.node.roles.controller && due.node.id != id && due.may_begin(input);
+    if kafka.quorum.leader == Some(id) && due.iter().any(is_other_controller) {
         verdict.against.push(BlockedReason::ActiveLast { node: id });
     }
 }

@@ -30,24 +30,26 @@ impl<'a> Index<'a> {
     /// The partitions with replicas on any of these brokers, in the order of Kafka's answer.
     pub fn hosted_by(&self, brokers: &[i32]) -> impl Iterator<Item = &'a Partition> {
         let partitions = self.input.kafka.map_or(&[][..], |kafka| kafka.partitions.as_slice());
-        let hosted = self.hosted.get_or_init(|| hosted(partitions));
-        let positions = brokers.iter().filter_map(|id| hosted.get(id)).flatten();
+        let positions_by_broker = self.hosted.get_or_init(|| hosted(partitions));
+
+        let positions = brokers.iter().filter_map(|id| positions_by_broker.get(id)).flatten();
         let positions: BTreeSet<usize> = positions.copied().collect();
         positions.into_iter().filter_map(|position| partitions.get(position))
     }
 }
 
 fn hosted(partitions: &[Partition]) -> HashMap<i32, Vec<usize>> {
-    let mut all: HashMap<i32, Vec<usize>> = HashMap::new();
+    let mut positions_by_broker: HashMap<i32, Vec<usize>> = HashMap::new();
     for (position, partition) in partitions.iter().enumerate() {
         for id in partition.replicas.iter().chain(&partition.isr) {
-            let own = all.entry(*id).or_default();
-            if own.last() != Some(&position) {
-                own.push(position);
+            let positions = positions_by_broker.entry(*id).or_default();
+            if positions.last() != Some(&position) {
+                positions.push(position);
             }
         }
     }
-    all
+
+    positions_by_broker
 }
 
 /// Whether Kafka relies on the node, whatever Kubernetes reports about its pod.
@@ -62,34 +64,37 @@ pub(crate) fn serves(kafka: &KafkaView, node: &Node) -> bool {
             .iter()
             .any(|voter| voter.id == id && voter.caught_up)
     };
+
     (node.roles.broker && (unfenced || in_sync())) || (node.roles.controller && votes())
 }
 
 /// Finds brokers that are unregistered, fenced, out of sync, or run without the wanted settings. Brokers outside this
 /// cluster are ignored here; only `partition_availability` considers their replicas.
 fn health(input: &PlannerInput<'_>, kafka: &KafkaView) -> BTreeMap<i32, BlockedReason> {
-    let ours = input
+    let brokers = input
         .nodes
         .iter()
         .filter(|node| node.roles.broker && (node.pod.is_some() || !node.leaving));
-    let mut found = BTreeMap::new();
+
+    let mut unhealthy = BTreeMap::new();
     let mut lagging: BTreeMap<i32, ShortList> = BTreeMap::new();
-    for node in ours.clone() {
+    for node in brokers.clone() {
         match kafka.brokers.get(&node.id) {
             None => {
-                found.insert(node.id, BlockedReason::Unregistered { node: node.id });
+                unhealthy.insert(node.id, BlockedReason::Unregistered { node: node.id });
             }
             Some(broker) if broker.fenced => {
-                found.insert(node.id, BlockedReason::Fenced { node: node.id });
+                unhealthy.insert(node.id, BlockedReason::Fenced { node: node.id });
             }
             Some(_) if kafka.quorum.stale_brokers.contains(&node.id) => {
-                found.insert(node.id, BlockedReason::StaleMetadata { node: node.id });
+                unhealthy.insert(node.id, BlockedReason::StaleMetadata { node: node.id });
             }
             Some(_) => {
                 lagging.insert(node.id, ShortList::default());
             }
         }
     }
+
     for partition in &kafka.partitions {
         for id in partition.lagging() {
             if let Some(partitions) = lagging.get_mut(&id) {
@@ -98,11 +103,13 @@ fn health(input: &PlannerInput<'_>, kafka: &KafkaView) -> BTreeMap<i32, BlockedR
         }
     }
     let lagging = lagging.into_iter().filter(|(_, partitions)| !partitions.is_empty());
-    found.extend(lagging.map(|(node, partitions)| (node, BlockedReason::OutOfSync { node, partitions })));
-    for (node, settings) in ours.filter_map(|node| Some((node.id, node.other_settings.clone()?))) {
-        found
+    unhealthy.extend(lagging.map(|(node, partitions)| (node, BlockedReason::OutOfSync { node, partitions })));
+
+    for (node, settings) in brokers.filter_map(|node| Some((node.id, node.other_settings.clone()?))) {
+        unhealthy
             .entry(node)
             .or_insert(BlockedReason::OtherSettings { node, settings });
     }
-    found
+
+    unhealthy
 }

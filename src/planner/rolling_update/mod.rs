@@ -1,5 +1,5 @@
-//! Decides which Kafka pods may be restarted now, and why others must wait. Pure: [`plan`] turns the observed facts into
-//! one decision with its reason, and into the state to save before the decision is carried out.
+//! Decides which Kafka pods may be restarted now, and why others must wait. Pure: [`plan`] turns the observed facts
+//! into one decision with its reason, and into the state to save before the decision is carried out.
 //!
 //! The caller must:
 //! - list the pods live, and ask Kafka after that, before it acts;
@@ -9,14 +9,14 @@
 //!
 //! Repeating a decision is harmless.
 //!
-//! | phase            | meaning                                 | ends when                                             |
-//! |------------------|-----------------------------------------|-------------------------------------------------------|
-//! | Settled          | every pod runs what it should           | a restart is due                                      |
-//! | Waiting          | restarts are due but blocked            | all guards pass                                       |
-//! | Rolling          | pods are being replaced                 | the new pods are ready, in sync, and caught-up voters |
-//! | Halted           | a replaced pod doesn't become ready     | it becomes ready, or the resource changes             |
-//! | Paused           | restarts are paused in the resource     | the pause is removed                                  |
-//! | RestoringLeaders | preferred leaders are being restored    | Kafka has elected them, once after each restart       |
+//! | phase            | meaning                               | ends when                                             |
+//! |------------------|---------------------------------------|-------------------------------------------------------|
+//! | Settled          | every pod runs what it should         | a restart is due                                      |
+//! | Waiting          | restarts are due but blocked          | all guards pass                                       |
+//! | Rolling          | pods are being replaced               | the new pods are ready, in sync, and caught-up voters |
+//! | Halted           | a replaced pod doesn't become ready   | it becomes ready, or the resource changes             |
+//! | Paused           | restarts are paused in the resource   | the pause is removed                                  |
+//! | RestoringLeaders | preferred leaders are being restored  | Kafka has elected them, once after each restart       |
 
 mod batches;
 mod blocked;

@@ -23,7 +23,7 @@ pub(crate) enum UnavailabilityPolicy {
 pub(crate) fn restart_impact(
     index: &Index<'_>,
     batch: &[i32],
-    spare: UnavailabilityPolicy,
+    policy: UnavailabilityPolicy,
     is_repair: bool,
 ) -> (Vec<BlockedReason>, Vec<BlockedReason>) {
     let mut down = batch.to_vec();
@@ -42,46 +42,49 @@ pub(crate) fn restart_impact(
     let mut losses = Losses::default();
     for partition in index.hosted_by(batch) {
         if !is_repair || partition.isr.iter().any(|id| batch.contains(id)) {
-            losses.judge(partition, &down, spare);
+            losses.judge(partition, &down, policy);
         }
     }
-    losses.reasons(batch, spare)
+
+    losses.reasons(batch, policy)
 }
 
 #[derive(Default)]
 struct Losses {
-    below: ShortList,
-    last: ShortList,
-    single: ShortList,
+    below_min_isr: ShortList,
+    last_replica: ShortList,
+    no_spare_replica: ShortList,
     allowed: ShortList,
-    moving: ShortList,
+    reassigning: ShortList,
 }
 
 impl Losses {
-    fn judge(&mut self, partition: &Partition, batch: &[i32], spare: UnavailabilityPolicy) {
-        let without = |ids: &[i32]| ids.iter().filter(|id| !batch.contains(id)).count();
-        let left = without(&partition.isr);
+    fn judge(&mut self, partition: &Partition, batch: &[i32], policy: UnavailabilityPolicy) {
+        let count_outside_batch = |ids: &[i32]| ids.iter().filter(|id| !batch.contains(id)).count();
+        let left = count_outside_batch(&partition.isr);
         let required = partition.required();
+
         if partition.reassigning {
-            self.moving.push(|| partition.name());
+            self.reassigning.push(|| partition.name());
         }
-        if partition.replicas.len().saturating_sub(partition.adding.len()) <= required {
-            let full = partition.lagging().next().is_none();
-            let one = partition.isr.len() - left <= 1;
-            if matches!(
-                spare,
+
+        let has_no_spare_replica = partition.replicas.len().saturating_sub(partition.adding.len()) <= required;
+        if has_no_spare_replica {
+            let is_fully_in_sync = partition.lagging().next().is_none();
+            let stops_at_most_one = partition.isr.len() - left <= 1;
+            let may_be_unavailable = matches!(
+                policy,
                 UnavailabilityPolicy::Allow | UnavailabilityPolicy::AllowForCertificate
-            ) && full
-                && one
-            {
+            );
+            if may_be_unavailable && is_fully_in_sync && stops_at_most_one {
                 self.allowed.push(|| partition.name());
             } else {
-                self.single.push(|| partition.name());
+                self.no_spare_replica.push(|| partition.name());
             }
-        } else if left + without(&partition.elr) == 0 {
-            self.last.push(|| partition.name());
+        } else if left + count_outside_batch(&partition.elr) == 0 {
+            self.last_replica.push(|| partition.name());
         } else if left < required {
-            self.below.push(|| {
+            self.below_min_isr.push(|| {
                 let replicas = if left == 1 { "replica" } else { "replicas" };
                 format!(
                     "{} with {left} in-sync {replicas} (minimum {required})",
@@ -91,42 +94,45 @@ impl Losses {
         }
     }
 
-    fn reasons(self, batch: &[i32], spare: UnavailabilityPolicy) -> (Vec<BlockedReason>, Vec<BlockedReason>) {
-        let what = if batch.len() == 1 { "broker" } else { "brokers" };
-        let nodes = format!("{what} {}", node_list(batch));
+    fn reasons(self, batch: &[i32], policy: UnavailabilityPolicy) -> (Vec<BlockedReason>, Vec<BlockedReason>) {
+        let noun = if batch.len() == 1 { "broker" } else { "brokers" };
+        let nodes = format!("{noun} {}", node_list(batch));
+
         let mut against = Vec::new();
-        let mut reason = |partitions: ShortList, make: fn(String, ShortList) -> BlockedReason| {
+        let mut add_reason = |partitions: ShortList, make: fn(String, ShortList) -> BlockedReason| {
             if !partitions.is_empty() {
                 against.push(make(nodes.clone(), partitions));
             }
         };
-        reason(self.last, |nodes, partitions| BlockedReason::LastReplica {
+        add_reason(self.last_replica, |nodes, partitions| BlockedReason::LastReplica {
             nodes,
             partitions,
         });
-        reason(self.below, |nodes, partitions| BlockedReason::MinIsr {
+        add_reason(self.below_min_isr, |nodes, partitions| BlockedReason::MinIsr {
             nodes,
             partitions,
         });
-        let single: fn(String, ShortList) -> BlockedReason = match spare {
+        let no_spare_reason: fn(String, ShortList) -> BlockedReason = match policy {
             UnavailabilityPolicy::BlockDataLoss => {
                 |nodes, partitions| BlockedReason::DiskReplaced { nodes, partitions }
             }
             _ => |nodes, partitions| BlockedReason::SingleReplica { nodes, partitions },
         };
-        reason(self.single, single);
-        reason(self.moving, |nodes, partitions| BlockedReason::Reassigning {
+        add_reason(self.no_spare_replica, no_spare_reason);
+        add_reason(self.reassigning, |nodes, partitions| BlockedReason::Reassigning {
             nodes,
             partitions,
         });
+
         let allowed = self.allowed;
-        let costs = (!allowed.is_empty()).then(|| {
-            if spare == UnavailabilityPolicy::AllowForCertificate {
-                BlockedReason::CertificateFirst { partitions: allowed }
-            } else {
-                BlockedReason::Unavailable { partitions: allowed }
-            }
-        });
-        (against, costs.into_iter().collect())
+        let costs = if allowed.is_empty() {
+            Vec::new()
+        } else if policy == UnavailabilityPolicy::AllowForCertificate {
+            vec![BlockedReason::CertificateFirst { partitions: allowed }]
+        } else {
+            vec![BlockedReason::Unavailable { partitions: allowed }]
+        };
+
+        (against, costs)
     }
 }

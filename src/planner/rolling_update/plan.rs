@@ -19,33 +19,37 @@ use crate::model::WindowState;
 use jiff::SignedDuration;
 
 /// Time until the next check while a batch is in progress or only a newer answer from Kafka is missing.
-const SOON: SignedDuration = SignedDuration::from_millis(500);
+const SHORT_RECHECK_INTERVAL: SignedDuration = SignedDuration::from_millis(500);
 /// Time until the next check otherwise.
-const LATER: SignedDuration = SignedDuration::from_secs(5);
+const RECHECK_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
 /// Longest time until the next check while the maintenance window is closed.
-const CLOSED: SignedDuration = SignedDuration::from_mins(5);
+const MAX_CLOSED_WINDOW_INTERVAL: SignedDuration = SignedDuration::from_mins(5);
 
 /// Decides what to do next. The caller saves the state in `status.rollout` before it carries out the decision.
 pub fn plan(input: &PlannerInput<'_>) -> (Decision, State) {
     let index = Index::of(input);
     let mut state = progress::carried(&index);
     let due = restart_reasons::outdated_pods(&index, &state);
+
     let decision = if input.policy.paused {
         paused(&index, &state, &due)
     } else {
         decide(&index, &mut state, &due)
     };
+
     report(input, &mut state, &due, &decision);
     (decision, state)
 }
 
 fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Decision {
     let input = index.input;
+
     // A node that is being decommissioned has no turn, but it can't hand over its replicas while it fails.
     let leaving = restart_reasons::outdated_leaving_pods(input, state);
-    if let Some(dead) = repair::repair(index, state, due).or_else(|| repair::repair(index, state, &leaving)) {
-        return restart(input, state, &[dead], true, Vec::new());
+    if let Some(failed) = repair::repair(index, state, due).or_else(|| repair::repair(index, state, &leaving)) {
+        return restart(input, state, &[failed], true, Vec::new());
     }
+
     let ended = batches::ended(index, state, due);
     if !ended.is_empty() {
         let decision = restart(input, state, &ended, true, Vec::new());
@@ -56,35 +60,42 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
     if let Some(requested) = batches::out_of_turn(index, state, due, crash.is_some()) {
         return as_before(restart(input, state, &[requested], false, Vec::new()));
     }
+
     if let Some(canary::Crash { node, why }) = crash {
         return Decision::Halted {
             node,
             canary: true,
             why,
-            again: LATER,
+            again: RECHECK_INTERVAL,
         };
     }
+
     if let Some(batch) = state.batch.clone() {
-        return under_way(index, state, due, &batch);
+        return continue_batch(index, state, due, &batch);
     }
+
     if preferred_leaders::have_just_moved(state.elected, input.now) && (state.restore_leaders || !due.is_empty()) {
         return Decision::Hold {
             reasons: BlockedReasons::of(BlockedReason::LeadersMoved),
-            again: SOON,
+            again: SHORT_RECHECK_INTERVAL,
         };
     }
-    // Also between two restarts. Otherwise the brokers that restart last lead more and more partitions, and each of their
-    // restarts interrupts more clients.
-    let elect = restore_leaders(index, state);
-    if due.is_empty() || matches!(elect, Decision::ElectPreferredLeaders { .. }) {
-        return elect;
+
+    // Also between two restarts. Otherwise the brokers that restart last lead more and more partitions, and each of
+    // their restarts interrupts more clients.
+    let election = restore_leaders(index, state);
+    if due.is_empty() || matches!(election, Decision::ElectPreferredLeaders { .. }) {
+        return election;
     }
+
     if !due.iter().any(|due| due.may_begin(input)) {
-        return out_of_hours(index, due);
+        return wait_for_window(index, due);
     }
+
     if let Some(reason) = canary::soak(input, state, due) {
         return hold(BlockedReasons::of(reason));
     }
+
     match batches::next(index, state, due) {
         Ok((batch, warnings)) => restart(input, state, &batch, false, warnings),
         Err(reasons) => hold(reasons),
@@ -100,21 +111,22 @@ fn paused(index: &Index<'_>, state: &State, due: &[OutdatedPod<'_>]) -> Decision
             reasons: BlockedReasons::of(BlockedReason::Paused {
                 would: decision.to_string(),
             }),
-            again: LATER,
+            again: RECHECK_INTERVAL,
         },
     }
 }
 
 /// Continues a batch: pods that aren't deleted yet are checked again, and the others are waited for.
-fn under_way(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>], batch: &Batch) -> Decision {
+fn continue_batch(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>], batch: &Batch) -> Decision {
     let input = index.input;
-    let alive = |due: &&OutdatedPod<'_>| batch.members.iter().any(|member| is(due, member));
-    let go: Vec<&OutdatedPod<'_>> = due.iter().filter(alive).collect();
+    let is_undeleted_member = |due: &&OutdatedPod<'_>| batch.members.iter().any(|member| is_chosen_pod(due, member));
+    let go: Vec<&OutdatedPod<'_>> = due.iter().filter(is_undeleted_member).collect();
     let down: Vec<i32> = batch
         .ids()
         .into_iter()
         .filter(|id| go.iter().all(|due| due.node.id != *id))
         .collect();
+
     let mut reasons = BlockedReasons::default();
     if !go.is_empty() {
         let proposal = Proposal { go, down: down.clone() };
@@ -122,6 +134,8 @@ fn under_way(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>], batc
             Ok(warnings) => return restart(input, state, &proposal.go, false, warnings),
             Err(against) => reasons.add(against),
         }
+
+        // The guards block the pods that still run, so only those that are already down stay in the batch.
         let members: Vec<Member> = batch
             .members
             .iter()
@@ -133,47 +147,59 @@ fn under_way(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>], batc
             ..batch.clone()
         });
     }
-    wait(index, state, reasons)
+
+    wait_for_batch(index, state, reasons)
 }
 
-fn wait(index: &Index<'_>, state: &State, mut reasons: BlockedReasons) -> Decision {
+fn wait_for_batch(index: &Index<'_>, state: &State, mut reasons: BlockedReasons) -> Decision {
     let Some(batch) = &state.batch else {
         return hold(reasons);
     };
+
     if let Some((node, why)) = progress::lost(index.input, batch) {
         return Decision::Halted {
             node,
             canary: batch.canary,
             why,
-            again: LATER,
+            again: RECHECK_INTERVAL,
         };
     }
+
     let nodes: Vec<_> = batch.ids().into_iter().filter_map(|id| index.input.node(id)).collect();
     for node in &nodes {
         for reason in progress::awaited(index, node) {
             reasons.push(reason);
         }
     }
-    Decision::Hold { reasons, again: SOON }
+
+    Decision::Hold {
+        reasons,
+        again: SHORT_RECHECK_INTERVAL,
+    }
 }
 
 /// Whether the due pod is still the one that was chosen.
-fn is(due: &OutdatedPod<'_>, member: &Member) -> bool {
+fn is_chosen_pod(due: &OutdatedPod<'_>, member: &Member) -> bool {
     due.node.id == member.node && due.pod.uid == member.uid && !matches!(due.pod.phase, Phase::Terminating { .. })
 }
 
-/// Gives restarted brokers their partitions back, once all replicas are in sync. A few come first, then all others. Each step is tried
-/// once after a restart, so that a partition for which Kafka refuses it blocks nothing.
+/// Gives restarted brokers their partitions back, once all replicas are in sync. A few come first, then all others.
+/// Each step is tried once after a restart, so that a partition for which Kafka refuses it blocks nothing.
 fn restore_leaders(index: &Index<'_>, state: &mut State) -> Decision {
     if !state.restore_leaders {
         return Decision::Settled;
     }
+
     match preferred_leaders::misplaced(index) {
         Err(reasons) => hold(reasons),
-        Ok(all) => {
-            let few = preferred_leaders::first_few(&all);
-            state.restore_leaders = state.elected.is_none() && (1..all.len()).contains(&few.len());
-            let partitions = if state.restore_leaders { few } else { all };
+        Ok(misplaced) => {
+            let first_few = preferred_leaders::first_few(&misplaced);
+
+            // Leaders are restored in two steps if this is the first election since the restart and the first few
+            // aren't all.
+            state.restore_leaders = state.elected.is_none() && (1..misplaced.len()).contains(&first_few.len());
+
+            let partitions = if state.restore_leaders { first_few } else { misplaced };
             if partitions.is_empty() {
                 Decision::Settled
             } else {
@@ -185,26 +211,33 @@ fn restore_leaders(index: &Index<'_>, state: &mut State) -> Decision {
 }
 
 /// The maintenance window is closed, so no restart begins.
-fn out_of_hours(index: &Index<'_>, due: &[OutdatedPod<'_>]) -> Decision {
+fn wait_for_window(index: &Index<'_>, due: &[OutdatedPod<'_>]) -> Decision {
     let opens = match index.input.policy.window {
         WindowState::Closed { opens } => opens,
         _ => None,
     };
-    let wait = opens.map_or(CLOSED, |opens| opens.duration_since(index.input.now));
+    let until_open = opens.map_or(MAX_CLOSED_WINDOW_INTERVAL, |opens| {
+        opens.duration_since(index.input.now)
+    });
+
     Decision::Hold {
         reasons: BlockedReasons::of(BlockedReason::WindowClosed {
             nodes: progress::few(due.iter().map(|due| due.node)),
             opens,
         }),
-        again: wait.clamp(SOON, CLOSED),
+        again: until_open.clamp(SHORT_RECHECK_INTERVAL, MAX_CLOSED_WINDOW_INTERVAL),
     }
 }
 
 fn hold(reasons: BlockedReasons) -> Decision {
-    let soon = reasons.shown.contains(&BlockedReason::ViewOlderThanPods);
+    let needs_newer_view = reasons.shown.contains(&BlockedReason::ViewOlderThanPods);
     Decision::Hold {
         reasons,
-        again: if soon { SOON } else { LATER },
+        again: if needs_newer_view {
+            SHORT_RECHECK_INTERVAL
+        } else {
+            RECHECK_INTERVAL
+        },
     }
 }
 
@@ -223,11 +256,12 @@ fn as_before(decision: Decision) -> Decision {
 fn restart(
     input: &PlannerInput<'_>,
     state: &mut State,
-    go: &[&OutdatedPod<'_>],
+    outdated: &[&OutdatedPod<'_>],
     repair: bool,
     warnings: Vec<BlockedReason>,
 ) -> Decision {
-    let canary = go.iter().any(|due| !state.proven.contains(&due.node.pool));
+    let canary = outdated.iter().any(|due| !state.proven.contains(&due.node.pool));
+
     let mut batch = state.batch.take().unwrap_or(Batch {
         members: Vec::new(),
         canary,
@@ -235,16 +269,17 @@ fn restart(
     });
     batch.since = input.now;
     batch.canary |= canary;
+
     batch
         .members
-        .retain(|member| go.iter().all(|due| due.node.id != member.node));
-    batch.members.extend(go.iter().map(|due| Member {
+        .retain(|member| outdated.iter().all(|due| due.node.id != member.node));
+    batch.members.extend(outdated.iter().map(|due| Member {
         node: due.node.id,
         uid: due.pod.uid.clone(),
     }));
     state.batch = Some(batch);
 
-    for due in go.iter().filter(|due| due.changes_revision()) {
+    for due in outdated.iter().filter(|due| due.changes_revision()) {
         state.updated.insert(due.node.id);
         if canary && due.node.roles.broker {
             state.soaking = Some(due.node.id);
@@ -253,8 +288,9 @@ fn restart(
     }
 
     state.elected = None;
-    state.restore_leaders |= go.iter().any(|due| due.node.roles.broker);
-    let pods = go.iter().map(|due| PodToRestart {
+    state.restore_leaders |= outdated.iter().any(|due| due.node.roles.broker);
+
+    let pods = outdated.iter().map(|due| PodToRestart {
         node: due.node.id,
         uid: due.pod.uid.clone(),
         why: due.why.clone(),
@@ -277,6 +313,7 @@ fn report(input: &PlannerInput<'_>, state: &mut State, due: &[OutdatedPod<'_>], 
         };
         return;
     }
+
     let phase = match decision {
         Decision::Settled => RolloutPhase::Settled,
         Decision::Halted { .. } => RolloutPhase::Halted,
@@ -292,13 +329,16 @@ fn report(input: &PlannerInput<'_>, state: &mut State, due: &[OutdatedPod<'_>], 
         _ if due.is_empty() => RolloutPhase::RestoringLeaders,
         _ => RolloutPhase::Waiting,
     };
+
     if state.phase != phase || state.since.is_none() {
         state.since = Some(input.now);
     }
     state.phase = phase;
+
     let current = state.batch.as_ref().map_or_else(Vec::new, Batch::ids);
-    let waits = due.iter().map(|due| due.node.id).filter(|id| !current.contains(id));
-    state.queue = waits.collect();
+    let waiting = due.iter().map(|due| due.node.id).filter(|id| !current.contains(id));
+    state.queue = waiting.collect();
+
     state.blocked_by = match decision {
         Decision::Hold { reasons, .. } => reasons.lines(),
         Decision::Halted { .. } => vec![decision.to_string()],

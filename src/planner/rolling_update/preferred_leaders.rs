@@ -6,15 +6,15 @@ use super::index::Index;
 use jiff::{SignedDuration, Timestamp};
 
 /// Time for clients and followers to connect to new leaders: twice their longest `reconnect.backoff.max.ms` by default.
-const FOLLOW: SignedDuration = SignedDuration::from_secs(2);
+const RECONNECT_DELAY: SignedDuration = SignedDuration::from_secs(2);
 
 /// Whether an election was a moment ago. A time in the future comes from another clock, and doesn't count.
 pub(crate) fn have_just_moved(elected: Option<Timestamp>, now: Timestamp) -> bool {
-    elected.is_some_and(|at| (SignedDuration::ZERO..FOLLOW).contains(&now.duration_since(at)))
+    elected.is_some_and(|at| (SignedDuration::ZERO..RECONNECT_DELAY).contains(&now.duration_since(at)))
 }
 
-/// The partitions that a restarted broker gets first: every tenth of those of applications. Its first requests as a leader
-/// are slow, because the JVM loads their code and every client logs in. So only these partitions wait for that.
+/// The partitions that a restarted broker gets first: every tenth of those of applications. Its first requests as a
+/// leader are slow, because the JVM loads their code and every client logs in. So only these partitions wait for that.
 pub(crate) fn first_few(misplaced: &[(String, i32)]) -> Vec<(String, i32)> {
     let of_applications = misplaced.iter().filter(|(topic, _)| !topic.starts_with("__"));
     of_applications.step_by(10).cloned().collect()
@@ -23,6 +23,7 @@ pub(crate) fn first_few(misplaced: &[(String, i32)]) -> Vec<(String, i32)> {
 /// Partitions that aren't led by their preferred leader, or the reasons why it is too early to check.
 pub(crate) fn misplaced(index: &Index<'_>) -> Result<Vec<(String, i32)>, BlockedReasons> {
     let kafka = guards::view(index.input).map_err(BlockedReasons::of)?;
+
     let mut lagging = ShortList::default();
     for reason in index.health.values() {
         lagging.push(|| reason.to_string());
@@ -30,6 +31,7 @@ pub(crate) fn misplaced(index: &Index<'_>) -> Result<Vec<(String, i32)>, Blocked
     if !lagging.is_empty() {
         return Err(BlockedReasons::of(BlockedReason::LeadersWait { partitions: lagging }));
     }
+
     let misplaced = kafka.partitions.iter().filter(|partition| {
         let preferred = partition.replicas.first();
         preferred.is_some_and(|id| partition.leader != Some(*id) && partition.isr.contains(id))

@@ -20,26 +20,34 @@ use super::state::{Batch, Member, State};
 pub(crate) fn carried(index: &Index<'_>) -> State {
     let input = index.input;
     let mut state = input.state.clone();
+
     let target = restart_reasons::target(input.nodes);
     if state.target != target {
         state.proven.clear();
         state.soaking = None;
         state.target = target;
     }
+
     forget_answered(input, &mut state);
+
     let Some(batch) = state.batch.take() else {
         return state;
     };
-    let mut left = Vec::new();
+
+    let mut pending = Vec::new();
     for member in &batch.members {
         if let Some(node) = input.node(member.node).filter(|node| !node.leaving) {
-            answer(input, &batch, node, member, &mut state);
+            record_answered_request(input, &batch, node, member, &mut state);
             if settle(index, &batch, node, member, &mut state) {
-                left.push(member.clone());
+                pending.push(member.clone());
             }
         }
     }
-    state.batch = (!left.is_empty()).then_some(Batch { members: left, ..batch });
+
+    state.batch = (!pending.is_empty()).then_some(Batch {
+        members: pending,
+        ..batch
+    });
     state
 }
 
@@ -48,10 +56,12 @@ fn settle(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state:
     let Some(pod) = &node.pod else {
         return true;
     };
+
     let is_due = !restart_reasons::reasons(index.input.now, node, pod, state).is_empty();
     if pod.uid == member.uid {
         return is_due || matches!(pod.phase, Phase::Terminating { .. });
     }
+
     // A pod that runs but doesn't get healthy must not block the edit or the request that repairs it.
     let is_overdue = index.input.now.duration_since(batch.since) > restart_reasons::STUCK;
     let is_repairable = match pod.phase {
@@ -78,11 +88,14 @@ pub(crate) fn awaited(index: &Index<'_>, node: &Node) -> Vec<BlockedReason> {
     let Some(Phase::Ready { since, restarts }) = node.phase() else {
         return vec![guards::not_ready(node)];
     };
+
     let kafka = match guards::view(input) {
         Ok(kafka) => kafka,
         Err(reason) => return vec![reason],
     };
-    let mut lacks: Vec<BlockedReason> = index.health.get(&node.id).cloned().into_iter().collect();
+
+    let mut reasons: Vec<BlockedReason> = index.health.get(&node.id).cloned().into_iter().collect();
+
     let caught_up = |id: i32| {
         kafka
             .quorum
@@ -91,18 +104,18 @@ pub(crate) fn awaited(index: &Index<'_>, node: &Node) -> Vec<BlockedReason> {
             .any(|voter| voter.id == id && voter.caught_up)
     };
     if node.roles.controller && !caught_up(node.id) {
-        lacks.push(BlockedReason::NotCaughtUp { node: node.id });
+        reasons.push(BlockedReason::NotCaughtUp { node: node.id });
     }
     // The clock of the pod's Kubernetes node may be ahead.
     let ready_for = input.now.duration_since(*since).max(jiff::SignedDuration::ZERO);
     if *restarts > 0 && ready_for < STABLE {
-        lacks.push(BlockedReason::Unstable {
+        reasons.push(BlockedReason::Unstable {
             node: node.id,
             restarts: *restarts,
         });
     }
 
-    lacks
+    reasons
 }
 
 /// The first member that doesn't become ready by itself, and why.
@@ -112,14 +125,14 @@ pub(crate) fn lost(input: &PlannerInput<'_>, batch: &Batch) -> Option<(i32, Stri
         let gone_for_long = || input.now.duration_since(batch.since) > restart_reasons::STUCK;
         match node.phase() {
             Some(Phase::Failing { why }) => Some((node.id, guards::bounded(why))),
-            Some(phase) if is_stuck(input.now, phase) => Some((node.id, stuck(node))),
+            Some(phase) if is_stuck(input.now, phase) => Some((node.id, stuck_reason(node))),
             None if gone_for_long() => Some((node.id, "its pod isn't created".to_owned())),
             _ => None,
         }
     })
 }
 
-fn stuck(node: &Node) -> String {
+fn stuck_reason(node: &Node) -> String {
     match node.phase() {
         Some(Phase::Pending { why, .. }) => format!("pending: {}", guards::bounded(why)),
         _ => format!(
@@ -129,11 +142,13 @@ fn stuck(node: &Node) -> String {
     }
 }
 
-/// Records the restart request as answered by the new pod. Because clocks differ, the pod may look older than the request.
-fn answer(input: &PlannerInput<'_>, batch: &Batch, node: &Node, member: &Member, state: &mut State) {
+/// Records the restart request as answered by the new pod. Because clocks differ, the pod may look older than the
+/// request.
+fn record_answered_request(input: &PlannerInput<'_>, batch: &Batch, node: &Node, member: &Member, state: &mut State) {
     let (Some(pod), Some(asked)) = (&node.pod, node.restart_asked) else {
         return;
     };
+
     if pod.uid != member.uid && pod.created < asked && asked <= batch.since.min(input.now) {
         state.answered.insert(node.id, asked);
     }
@@ -152,7 +167,9 @@ fn forget_answered(input: &PlannerInput<'_>, state: &mut State) {
 
 /// The ids of the nodes, for a reason.
 pub(crate) fn few<'n>(nodes: impl Iterator<Item = &'n Node>) -> ShortList {
-    let mut few = ShortList::default();
-    nodes.for_each(|node| few.push(|| node.id.to_string()));
-    few
+    let mut ids = ShortList::default();
+    for node in nodes {
+        ids.push(|| node.id.to_string());
+    }
+    ids
 }

@@ -64,10 +64,10 @@ fn outdated<'a>(now: Timestamp, node: &'a Node, state: &State) -> Option<Outdate
 }
 
 fn rank(index: &Index<'_>, due: &OutdatedPod<'_>) -> u8 {
-    let active = index.input.kafka.and_then(|kafka| kafka.quorum.leader) == Some(due.node.id);
+    let is_active_controller = index.input.kafka.and_then(|kafka| kafka.quorum.leader) == Some(due.node.id);
     match due.node {
         node if !node.is_ready() => u8::from(!node.roles.controller),
-        node if node.roles.controller => 3 + u8::from(active),
+        node if node.roles.controller => 3 + u8::from(is_active_controller),
         node if index.behind(node.id) => 2,
         _ => 5,
     }
@@ -76,6 +76,7 @@ fn rank(index: &Index<'_>, due: &OutdatedPod<'_>) -> u8 {
 /// Why `pod` should be restarted; empty if it is up to date.
 pub fn reasons(now: Timestamp, node: &Node, pod: &Pod, state: &State) -> Vec<RestartReason> {
     let mut why = node.extra_restart_reasons.clone();
+
     // The revision covers the image. The image alone decides nothing, since admission webhooks may rewrite it.
     if node.wants.revision != pod.runs.revision {
         why.push(if node.wants.image == pod.runs.image {
@@ -87,15 +88,17 @@ pub fn reasons(now: Timestamp, node: &Node, pod: &Pod, state: &State) -> Vec<Res
             why.push(RestartReason::VolumeChanged);
         }
     }
+
     if node.wants.certificate.is_some() && node.wants.certificate != pod.runs.certificate {
         why.push(RestartReason::CertificateRenewed);
     }
     if node.ended {
         why.push(RestartReason::CertificateEnded);
     }
-    if asked_anew(now, node, pod, state) {
+    if has_new_request(now, node, pod, state) {
         why.push(RestartReason::ManualRestart);
     }
+
     why.sort_unstable();
     why.dedup();
     why
@@ -103,7 +106,7 @@ pub fn reasons(now: Timestamp, node: &Node, pod: &Pod, state: &State) -> Vec<Res
 
 /// Whether a user's request applies to this pod. A request counts once per pod, and not before its time: a date in
 /// the future would restart the pod again and again.
-fn asked_anew(now: Timestamp, node: &Node, pod: &Pod, state: &State) -> bool {
+fn has_new_request(now: Timestamp, node: &Node, pod: &Pod, state: &State) -> bool {
     let answered = state.answered.get(&node.id).copied();
     node.restart_asked
         .is_some_and(|asked| asked > pod.created && asked <= now && answered.is_none_or(|answered| asked > answered))
@@ -125,6 +128,7 @@ pub(crate) fn is_stuck(now: Timestamp, phase: &Phase) -> bool {
 pub(crate) fn target(nodes: &[Node]) -> String {
     let mut wanted: Vec<&Node> = nodes.iter().filter(|node| !node.leaving).collect();
     wanted.sort_by_key(|node| node.id);
+
     let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
     for node in wanted {
         let certificate = node.wants.certificate.as_deref().unwrap_or_default();
@@ -136,5 +140,6 @@ pub(crate) fn target(nodes: &[Node]) -> String {
             hash = (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
         }
     }
+
     format!("{hash:016x}")
 }

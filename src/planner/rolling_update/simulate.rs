@@ -42,11 +42,16 @@ pub struct BlockedStep {
 
 /// Simulates the rolling update that follows if only the planner changes the cluster.
 pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
-    let (mut simulation, mut is_paused) = (Simulation::of(input), false);
-    let (mut steps, mut holds) = (Vec::new(), Vec::new());
+    let mut simulation = Simulation::of(input);
+    let mut paused_before = false;
+    let mut steps = Vec::new();
+    let mut holds = Vec::new();
+
     // Each restart is followed by an election and a pause, and each of the three kinds of obstacle is removed once.
     for _ in 0..3 * input.nodes.len() + 8 {
-        let was_paused = std::mem::replace(&mut is_paused, simulation.policy.paused) && !simulation.policy.paused;
+        let pause_just_lifted = paused_before && !simulation.policy.paused;
+        paused_before = simulation.policy.paused;
+
         let (decision, state) = plan(&simulation.input());
         simulation.state = state;
         match decision {
@@ -58,12 +63,13 @@ pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
             Decision::ElectPreferredLeaders { .. } => simulation.give_leaders_back(),
             // This pause ends by itself.
             Decision::Hold { reasons, .. } if reasons.shown == [BlockedReason::LeadersMoved] => {
-                (simulation.state.elected, simulation.state.restore_leaders) = (None, false);
+                simulation.state.elected = None;
+                simulation.state.restore_leaders = false;
             }
             held => {
                 let after = steps.len();
                 // A pause has already reported what would happen without it.
-                if !was_paused {
+                if !pause_just_lifted {
                     holds.push(BlockedStep { after, decision: held });
                 }
                 if !simulation.lift() {
@@ -72,6 +78,7 @@ pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
             }
         }
     }
+
     SimulatedUpdate {
         steps,
         holds,
@@ -103,7 +110,7 @@ struct Simulation {
     nodes: Vec<Node>,
     policy: Policy,
     state: State,
-    well: bool,
+    is_healed: bool,
 }
 
 impl Simulation {
@@ -112,6 +119,7 @@ impl Simulation {
             taken_at: kafka.taken_at.max(input.pods_at),
             ..kafka
         });
+
         Self {
             now: input.now,
             kafka,
@@ -122,7 +130,7 @@ impl Simulation {
                 ..input.policy.clone()
             },
             state: input.state.clone(),
-            well: false,
+            is_healed: false,
         }
     }
 
@@ -142,26 +150,33 @@ impl Simulation {
     fn bring_back(&mut self, restart: &Restart) {
         let ids: Vec<i32> = restart.pods.iter().map(|chosen| chosen.node).collect();
         let since = self.long_ago();
+
         for node in self.nodes.iter_mut().filter(|node| ids.contains(&node.id)) {
             let before = node.pod.take();
-            let mut pod = current(node, before.as_ref(), self.now, since);
-            if let Some(before) = before.filter(|_| restart.as_before) {
+            let mut pod = up_to_date_pod(node, before.as_ref(), self.now, since);
+            if restart.as_before
+                && let Some(before) = before
+            {
                 pod.runs.revision = before.runs.revision;
                 pod.runs.image = before.runs.image;
             } else {
                 node.disks = Disks::Kept;
             }
+
             node.pod = Some(pod);
             node.extra_restart_reasons.clear();
             node.pod_request = None;
-            (node.other_settings, node.ended) = (None, false);
+            node.other_settings = None;
+            node.ended = false;
         }
+
         let Some(kafka) = &mut self.kafka else { return };
         if kafka.quorum.leader.is_some_and(|leader| ids.contains(&leader)) {
             let mut voters = kafka.quorum.voters.iter();
             let other = voters.find(|voter| voter.caught_up && !ids.contains(&voter.id));
             kafka.quorum.leader = other.map(|voter| voter.id).or(kafka.quorum.leader);
         }
+
         // A repaired pod was fenced and out of sync only because it didn't run.
         if restart.repair {
             let repaired: Vec<Node> = self
@@ -189,20 +204,25 @@ impl Simulation {
             self.policy.paused = false;
             return true;
         }
+
         if !self.policy.window.is_open() {
             self.policy.window = WindowState::Always;
             return true;
         }
-        if self.well {
+
+        if self.is_healed {
             return false;
         }
-        self.well = true;
+
+        self.is_healed = true;
         self.policy.single_replica = SingleReplica::Restart;
+
         let since = self.long_ago();
         for node in self.nodes.iter_mut().filter(|node| !node.leaving) {
             recover(node, self.now, since);
             node.other_settings = None;
         }
+
         let view = self.kafka.get_or_insert_with(|| unseen(&self.nodes, None, self.now));
         view.taken_at = self.now;
         view.complete = true;
@@ -228,7 +248,7 @@ impl Simulation {
 }
 
 /// A ready pod that runs what the node wants.
-fn current(node: &Node, before: Option<&Pod>, now: Timestamp, since: Timestamp) -> Pod {
+fn up_to_date_pod(node: &Node, before: Option<&Pod>, now: Timestamp, since: Timestamp) -> Pod {
     let before = before.map(|pod| pod.uid.as_str()).unwrap_or_default();
     Pod {
         uid: format!("{before}+"),
@@ -244,7 +264,7 @@ fn recover(node: &mut Node, now: Timestamp, since: Timestamp) {
         Some(pod) if !matches!(pod.phase, Phase::Terminating { .. }) => pod.phase = Phase::Ready { since, restarts: 0 },
         before => {
             let before = before.take();
-            node.pod = Some(current(node, before.as_ref(), now, since));
+            node.pod = Some(up_to_date_pod(node, before.as_ref(), now, since));
         }
     }
 }
@@ -252,11 +272,13 @@ fn recover(node: &mut Node, now: Timestamp, since: Timestamp) {
 /// Makes every node registered, caught up and in sync.
 fn make_healthy(view: &mut KafkaView, nodes: &[Node]) {
     register(view, nodes);
+
     let quorum = &mut view.quorum;
-    let is_there = |id: i32| nodes.iter().any(|node| node.id == id);
-    if !quorum.leader.is_some_and(is_there) {
+    let is_known_node = |id: i32| nodes.iter().any(|node| node.id == id);
+    if !quorum.leader.is_some_and(is_known_node) {
         quorum.leader = quorum.voters.first().map(|voter| voter.id);
     }
+
     for partition in &mut view.partitions {
         catch_up(partition, |_| true);
         partition.reassigning = false;
@@ -265,10 +287,10 @@ fn make_healthy(view: &mut KafkaView, nodes: &[Node]) {
 }
 
 /// Puts the replicas on these brokers in sync.
-fn catch_up(partition: &mut Partition, on: impl Fn(i32) -> bool) {
-    let lacks = |id: &i32| on(*id) && !partition.isr.contains(id);
-    let lacking: Vec<i32> = partition.replicas.iter().copied().filter(lacks).collect();
-    partition.isr.extend(lacking);
+fn catch_up(partition: &mut Partition, is_selected: impl Fn(i32) -> bool) {
+    let is_out_of_sync = |id: &i32| is_selected(*id) && !partition.isr.contains(id);
+    let out_of_sync: Vec<i32> = partition.replicas.iter().copied().filter(is_out_of_sync).collect();
+    partition.isr.extend(out_of_sync);
 }
 
 /// Registers these nodes as voters and unfenced brokers, each in its roles.
@@ -278,6 +300,7 @@ fn register(view: &mut KafkaView, nodes: &[Node]) {
             view.brokers.insert(node.id, Broker { fenced: false });
             view.quorum.stale_brokers.remove(&node.id);
         }
+
         if !node.roles.controller {
             continue;
         }

@@ -58,17 +58,19 @@ impl State {
         let Some(status) = status else {
             return Self::default();
         };
-        let members: Vec<Member> = status.current.iter().map(member).collect();
-        let since = time(status.current_since.as_ref()).unwrap_or(Timestamp::UNIX_EPOCH);
+
+        let members: Vec<Member> = status.current.iter().map(to_member).collect();
+        let since = parse_time(status.current_since.as_ref()).unwrap_or(Timestamp::UNIX_EPOCH);
         let answered = status.answered.iter();
+
         Self {
             phase: status.phase,
-            since: time(status.since.as_ref()),
+            since: parse_time(status.since.as_ref()),
             target: status.target.clone().unwrap_or_default(),
             proven: status.proven.iter().cloned().collect(),
             updated: status.updated.iter().copied().collect(),
             soaking: status.soaking,
-            soaking_since: time(status.soaking_since.as_ref()),
+            soaking_since: parse_time(status.soaking_since.as_ref()),
             batch: (!members.is_empty()).then_some(Batch {
                 members,
                 canary: status.canary,
@@ -77,7 +79,7 @@ impl State {
             queue: status.queue.clone(),
             blocked_by: status.blocked_by.clone(),
             restore_leaders: status.restore_leaders,
-            elected: time(status.leaders_elected_at.as_ref()),
+            elected: parse_time(status.leaders_elected_at.as_ref()),
             answered: answered
                 .filter_map(|answer| Some((answer.node, answer.asked.parse().ok()?)))
                 .collect(),
@@ -89,6 +91,7 @@ impl State {
         if self.phase == RolloutPhase::Settled && self.answered.is_empty() && !self.restore_leaders {
             return None;
         }
+
         let batch = self.batch.as_ref();
         Some(RolloutStatus {
             phase: self.phase,
@@ -98,7 +101,7 @@ impl State {
             updated: self.updated.iter().copied().collect(),
             soaking: self.soaking,
             soaking_since: self.soaking_since.map(|since| since.to_string()),
-            current: batch.map_or_else(Vec::new, |batch| batch.members.iter().map(pod).collect()),
+            current: batch.map_or_else(Vec::new, |batch| batch.members.iter().map(to_rollout_pod).collect()),
             canary: batch.is_some_and(|batch| batch.canary),
             current_since: batch.map(|batch| batch.since.to_string()),
             queue: self.queue.iter().take(SHOWN).copied().collect(),
@@ -118,18 +121,18 @@ impl State {
     }
 }
 
-fn time(text: Option<&String>) -> Option<Timestamp> {
+fn parse_time(text: Option<&String>) -> Option<Timestamp> {
     text.and_then(|text| text.parse().ok())
 }
 
-fn member(pod: &RolloutPod) -> Member {
+fn to_member(pod: &RolloutPod) -> Member {
     Member {
         node: pod.node,
         uid: pod.uid.clone(),
     }
 }
 
-fn pod(member: &Member) -> RolloutPod {
+fn to_rollout_pod(member: &Member) -> RolloutPod {
     RolloutPod {
         node: member.node,
         uid: member.uid.clone(),
