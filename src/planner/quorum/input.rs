@@ -75,13 +75,13 @@ impl QuorumSnapshot {
     /// lists stopped observers for minutes, so the one that is caught up is preferred.
     pub(crate) fn candidate(&self, id: i32) -> Option<&Replica> {
         let voter = self.voter(id).map(|replica| &replica.voter);
-        let mut others: Vec<&Replica> = self
+        let mut candidates: Vec<&Replica> = self
             .observers
             .iter()
             .filter(|replica| replica.voter.id == id && Some(&replica.voter) != voter)
             .collect();
-        others.sort_by_key(|replica| (!replica.caught_up, replica.lag));
-        others.first().copied()
+        candidates.sort_by_key(|replica| (!replica.caught_up, replica.lag));
+        candidates.first().copied()
     }
 
     /// Number of caught-up voters, not counting `without`.

@@ -55,46 +55,58 @@ pub fn plan(input: &PlannerInput<'_>) -> Step {
     let Some(seen) = input.seen else {
         return Step::Hold(vec![BlockedReason::NoLeader]);
     };
-    let wish = wish(input, seen);
-    if wish == Step::Settled {
-        return wish;
+
+    let step = desired_step(input, seen);
+    if step == Step::Settled {
+        return step;
     }
+
     if !seen.dynamic {
         return Step::Hold(vec![BlockedReason::Static]);
     }
-    if let (true, Some(why)) = (wish.is_disruptive(), open(input, seen)) {
-        return Step::Hold(vec![why]);
+
+    // Two changes at once can create two majorities that share no voter.
+    let pending = pending_change(input, seen);
+    if step.is_disruptive()
+        && let Some(reason) = pending
+    {
+        return Step::Hold(vec![reason]);
     }
-    wish
+
+    step
 }
 
 /// Whether a controller that isn't wanted may be deleted: it isn't a voter, and that is committed. Before that, it
 /// may still be needed for the majority that commits its removal.
 pub fn may_go(input: &PlannerInput<'_>, id: i32) -> bool {
-    let without = |seen: &QuorumSnapshot| seen.voter(id).is_none() && open(input, seen).is_none();
-    !input.wanted.contains(&id) && input.seen.is_some_and(without)
+    let is_removal_committed =
+        |seen: &QuorumSnapshot| seen.voter(id).is_none() && pending_change(input, seen).is_none();
+    !input.wanted.contains(&id) && input.seen.is_some_and(is_removal_committed)
 }
 
 /// The step to take if no earlier change is pending.
-fn wish(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
-    let (lost, mut waits) = replaced(input, seen);
+fn desired_step(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
+    let (lost, mut waits) = remove_lost_voter(input, seen);
     if let Some(step) = lost {
         return step;
     }
-    let (next, missing) = added(input, seen);
+
+    let (next, missing) = add_missing_voter(input, seen);
     if let Some(step) = next {
         return step;
     }
+
     waits.extend(missing);
     // All wanted controllers are added before any voter is removed, so that a change never reduces redundancy.
     if !waits.is_empty() {
         return Step::Hold(waits);
     }
-    removed(input, seen)
+
+    remove_surplus_voter(input, seen)
 }
 
 /// Why no change may begin now: an earlier one may still be pending.
-fn open(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Option<BlockedReason> {
+fn pending_change(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Option<BlockedReason> {
     if let Some(attempt) = input.attempt {
         let left = SETTLES_AFTER - input.now.duration_since(attempt.at);
         if left.is_positive() {
@@ -103,10 +115,15 @@ fn open(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Option<BlockedReason
             });
         }
     }
-    let settled = input.before.is_some_and(|before| is_committed(before, seen));
-    let later = input.before.zip(input.attempt);
-    let after = later.is_none_or(|(before, attempt)| before.at >= attempt.at + SETTLES_AFTER);
-    (!settled || !after).then_some(BlockedReason::Unsettled)
+
+    let is_settled = input.before.is_some_and(|before| is_committed(before, seen));
+    // An observation from the time when the attempt could still take effect proves nothing about its outcome.
+    let is_after_attempt = input
+        .before
+        .zip(input.attempt)
+        .is_none_or(|(before, attempt)| before.at >= attempt.at + SETTLES_AFTER);
+
+    (!is_settled || !is_after_attempt).then_some(BlockedReason::Unsettled)
 }
 
 /// Whether everything in the leader's log at the earlier observation is committed, with the same leader and voters.
@@ -120,21 +137,24 @@ fn is_committed(before: &QuorumSnapshot, seen: &QuorumSnapshot) -> bool {
 }
 
 /// Removes the old voter of a node that runs with another disk, once the node has caught up.
-fn replaced(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<BlockedReason>) {
+fn remove_lost_voter(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<BlockedReason>) {
     let mut waits = Vec::new();
     for id in input.wanted {
         let (Some(former), Some(candidate)) = (seen.voter(*id), seen.candidate(*id)) else {
             continue;
         };
+
         // A caught-up voter still runs with its disk. The other replica is an outdated entry in the leader's list.
         if former.caught_up || *id == seen.leader {
             continue;
         }
+
         if !candidate.caught_up {
             waits.push(catching_up(candidate));
             continue;
         }
-        match remaining(seen, &former.voter) {
+
+        match check_majority_without(seen, &former.voter) {
             Ok(()) => {
                 let voter = former.voter.clone();
                 return (Some(Step::Remove { voter, lost: true }), Vec::new());
@@ -142,22 +162,26 @@ fn replaced(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, V
             Err(reason) => waits.push(reason),
         }
     }
+
     (None, waits)
 }
 
 /// Adds the first wanted controller that has caught up and isn't a voter.
-fn added(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<BlockedReason>) {
+fn add_missing_voter(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<BlockedReason>) {
     let mut waits = Vec::new();
     for id in input.wanted.iter().filter(|id| seen.voter(**id).is_none()) {
         let Some(candidate) = seen.candidate(*id) else {
             waits.push(BlockedReason::Missing { id: *id });
             continue;
         };
+
         if !candidate.caught_up {
             waits.push(catching_up(candidate));
             continue;
         }
-        let (voters, caught_up) = (seen.voters.len() + 1, seen.caught_up_without(None) + 1);
+
+        let voters = seen.voters.len() + 1;
+        let caught_up = seen.caught_up_without(None) + 1;
         if caught_up < majority(voters) {
             waits.push(BlockedReason::Majority {
                 id: *id,
@@ -166,28 +190,35 @@ fn added(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option<Step>, Vec<
             });
             continue;
         }
+
         return (Some(Step::Add(candidate.voter.clone())), Vec::new());
     }
+
     (None, waits)
 }
 
 /// Removes the first voter that isn't wanted: voters that lag first, the active controller last.
-fn removed(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
-    let surplus = |replica: &&Replica| !input.wanted.contains(&replica.voter.id);
-    let mut surplus: Vec<&Replica> = seen.voters.iter().filter(surplus).collect();
+fn remove_surplus_voter(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
+    let is_surplus = |replica: &&Replica| !input.wanted.contains(&replica.voter.id);
+    let mut surplus: Vec<&Replica> = seen.voters.iter().filter(is_surplus).collect();
     surplus.sort_by_key(|replica| (replica.caught_up, replica.voter.id == seen.leader, replica.voter.id));
     let Some(first) = surplus.first() else {
         return Step::Settled;
     };
+
     let behind = seen
         .voters
         .iter()
         .find(|replica| input.wanted.contains(&replica.voter.id) && !replica.caught_up);
-    if let (true, Some(behind)) = (first.caught_up, behind) {
+    // A caught-up voter is still needed while a voter that stays isn't caught up.
+    if first.caught_up
+        && let Some(behind) = behind
+    {
         return Step::Hold(vec![BlockedReason::Behind { id: behind.voter.id }]);
     }
+
     let voter = first.voter.clone();
-    match remaining(seen, &voter) {
+    match check_majority_without(seen, &voter) {
         Ok(()) if voter.id == seen.leader && seen.voters.len() == 2 => Step::Resign(voter),
         Ok(()) => Step::Remove { voter, lost: false },
         Err(reason) => Step::Hold(vec![reason]),
@@ -195,11 +226,13 @@ fn removed(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> Step {
 }
 
 /// Checks that the caught-up voters are still a majority without this one.
-fn remaining(seen: &QuorumSnapshot, voter: &VoterId) -> Result<(), BlockedReason> {
-    let (voters, caught_up) = (seen.voters.len().saturating_sub(1), seen.caught_up_without(Some(voter)));
+fn check_majority_without(seen: &QuorumSnapshot, voter: &VoterId) -> Result<(), BlockedReason> {
+    let voters = seen.voters.len().saturating_sub(1);
+    let caught_up = seen.caught_up_without(Some(voter));
     if voters > 0 && caught_up >= majority(voters) {
         return Ok(());
     }
+
     Err(BlockedReason::Majority {
         id: voter.id,
         caught_up,
