@@ -1,5 +1,5 @@
-//! Annotations of the resource that request new certificates. The value is a time: everything that was issued before it is
-//! replaced. A request is carried out once, even if the operator restarts.
+//! Annotations of the resource that request new certificates. The value is a time: everything that was issued before it
+//! is replaced. A request is carried out once, even if the operator restarts.
 
 use crate::api::ProductionKafka;
 use jiff::Timestamp;
@@ -38,8 +38,9 @@ impl RotationRequests {
     pub fn unreadable(resource: &ProductionKafka) -> Option<String> {
         let all = [RENEW, RENEW_NODES, REPLACE_CLUSTER_CA, REPLACE_CLIENTS_CA].into_iter();
         let given = all.filter_map(|name| Some((name, resource.annotations().get(name)?)));
-        let mut bad = given.filter(|(_, text)| text.parse::<Timestamp>().is_err());
-        bad.next().map(|(name, text)| {
+        let mut invalid = given.filter(|(_, text)| text.parse::<Timestamp>().is_err());
+
+        invalid.next().map(|(name, text)| {
             format!(
                 "metadata.annotations[{name}]: {text:?} isn't a time such as 2026-01-31T12:00:00Z: nothing is renewed"
             )

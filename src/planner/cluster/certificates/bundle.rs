@@ -69,21 +69,33 @@ pub struct ClusterCertificates {
 pub fn secrets_of(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertificates) -> Vec<DesiredObject> {
     let names = &cluster.names;
     let mut secrets = Vec::new();
+
     for role in CaRole::BOTH {
-        secrets.extend(certs.ca(role).rotation().map(|ca| role.secret(names, ca)));
+        if let Some(ca) = certs.ca(role).rotation() {
+            secrets.push(role.secret(names, ca));
+        }
     }
     if let Some(public) = certs.cluster_ca.public() {
         let public = BTreeMap::from([("ca.crt".to_owned(), public.to_owned())]);
         secrets.push(render::cluster_ca_cert_secret(cluster, &public));
     }
-    let texts = |name: &str| certs.leaves.get(name).map(|leaf| &leaf.data.0);
-    secrets.extend(texts(&names.operator_tls()).map(|texts| render::operator_tls_secret(cluster, texts)));
-    secrets.extend(texts(&names.acl_sync_tls()).map(|texts| render::acl_sync_tls_secret(cluster, texts)));
+
+    let data_of = |name: &str| certs.leaves.get(name).map(|leaf| &leaf.data.0);
+    if let Some(data) = data_of(&names.operator_tls()) {
+        secrets.push(render::operator_tls_secret(cluster, data));
+    }
+    if let Some(data) = data_of(&names.acl_sync_tls()) {
+        secrets.push(render::acl_sync_tls_secret(cluster, data));
+    }
+
     for node in cluster.nodes(state) {
         for name in [&node.names.tls_secret, &node.names.server_tls_secret] {
-            secrets.extend(texts(name).map(|texts| render::node_tls_secret(cluster, &node, name, texts)));
+            if let Some(data) = data_of(name) {
+                secrets.push(render::node_tls_secret(cluster, &node, name, data));
+            }
         }
     }
+
     secrets
 }
 
@@ -118,8 +130,13 @@ impl ClusterCertificates {
 
     /// The CAs that are stored with a certificate of this kind, for its user to trust.
     pub(crate) fn trusted(&self, layout: Layout) -> Option<&str> {
-        let (_, clients) = layout.trusted();
-        if clients { &self.clients_ca } else { &self.cluster_ca }.trusted()
+        let (_, is_clients_ca) = layout.trusted();
+        let ca = if is_clients_ca {
+            &self.clients_ca
+        } else {
+            &self.cluster_ca
+        };
+        ca.trusted()
     }
 
     /// Whether a stored certificate can be kept. `None` without a signing CA.
@@ -131,7 +148,9 @@ impl ClusterCertificates {
     ) -> Option<LeafDecision> {
         let security = &self.made_for.cluster.security;
         let requests = &self.made_for.requests;
-        let (ca, trusted) = (self.cluster_ca.signer()?, self.trusted(wanted.layout)?);
+        let ca = self.cluster_ca.signer()?;
+        let trusted = self.trusted(wanted.layout)?;
+
         let parts = stored.map(|stored| {
             let (cert, key) = wanted.layout.pem_of(&stored.data);
             (cert, SecretPem::new(key))
@@ -139,21 +158,25 @@ impl ClusterCertificates {
         let existing = parts
             .as_ref()
             .map(|(cert_pem, key_pem)| ExistingLeaf { cert_pem, key_pem });
-        let of_node = wanted.layout == Layout::Node;
+
+        let is_node_certificate = wanted.layout == Layout::Node;
         let renewal = Renewal {
             before: security.renew_before,
-            in_the_middle: of_node,
-            asked: if of_node {
+            in_the_middle: is_node_certificate,
+            asked: if is_node_certificate {
                 requests.node_certificates
             } else {
                 requests.certificates
             },
         };
         let decision = decide(ca, existing, &wanted.request_to(ca), renewal, now);
-        let lies_beside = stored.and_then(|stored| stored.data.0.get(wanted.layout.trusted().0));
-        let changed = lies_beside.is_none_or(|pem| trusts(pem) != trusts(trusted));
+
+        // A change of the trusted CAs gets a new certificate too, so that a node that serves it has also read the new
+        // CAs.
+        let stored_trust = stored.and_then(|stored| stored.data.0.get(wanted.layout.trusted().0));
+        let has_trust_changed = stored_trust.is_none_or(|pem| trusts(pem) != trusts(trusted));
         Some(match decision {
-            LeafDecision::Keep { .. } if changed => LeafDecision::Issue {
+            LeafDecision::Keep { .. } if has_trust_changed => LeafDecision::Issue {
                 reason: IssueReason::TrustChanged,
             },
             decision => decision,
@@ -171,17 +194,20 @@ impl ClusterCertificates {
                 let formers = node_certificates::read(leaf.data.0.get(node_certificates::FORMER));
                 self.running.formers.insert(id, formers);
             }
-            (Some(id), _) => drop(self.servers.insert(id, leaf.serial.clone())),
+            (Some(id), _) => {
+                self.servers.insert(id, leaf.serial.clone());
+            }
             (None, _) => {}
         }
+
         self.leaves.insert(wanted.secret.clone(), leaf);
     }
 
     /// Serial number of the certificate that a broker should serve to clients, and when it was issued.
     pub fn shown_by(&self, node: &Node<'_>) -> Option<(&str, Option<Timestamp>)> {
         let leaf = self.leaves.get(&node.names.server_tls_secret)?;
-        let made = leaf.not_after.checked_sub(self.made_for.cluster.security.leaf_lifetime);
-        Some((&leaf.serial, made.ok()))
+        let issued = leaf.not_after.checked_sub(self.made_for.cluster.security.leaf_lifetime);
+        Some((&leaf.serial, issued.ok()))
     }
 
     /// The certificate that the operator uses for Kafka, and its serial number.

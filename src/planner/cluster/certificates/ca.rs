@@ -1,6 +1,6 @@
-//! The cluster CA and the clients CA. They're created before the first node starts. Afterwards only a CA rotation changes
-//! them: without the old CA, no node would trust another. If a CA is lost, the operator reports that and only stops what
-//! needs the CA's key.
+//! The cluster CA and the clients CA. They're created before the first node starts. Afterwards only a CA rotation
+//! changes them: without the old CA, no node would trust another. If a CA is lost, the operator reports that and only
+//! stops what needs the CA's key.
 //!
 //! A CA that comes from an external Secret is copied, and changes of that Secret are followed (`external_ca`).
 //!
@@ -127,7 +127,8 @@ impl NewCa {
     }
 }
 
-/// Decides where a CA comes from. It's created only if the cluster has never started. `leaves` are the stored certificates.
+/// Decides where a CA comes from. It's created only if the cluster has never started. `leaves` are the stored
+/// certificates.
 pub fn plan_ca(
     view: KubernetesView<'_>,
     role: CaRole,
@@ -138,15 +139,19 @@ pub fn plan_ca(
     if let Some(known) = known.filter(|known| known.rotation.is_some()) {
         return Ok(CaAction::Use(known.clone()));
     }
+
     // Once a node may have started, it trusts the existing CAs.
     let has_started = view.state.bootstrapped || view.watched.of_kind(ObjectKind::StatefulSet).next().is_some();
     if !has_started && known.is_none() {
         reject_stacked(view, live)?;
     }
+
     let keys: &[&str] = role.choose(&[CA, CLUSTER_CA], &[CLIENTS_CA]);
-    let mut texts = leaves.values().flat_map(|leaf| &leaf.data.0);
-    let trusted = texts.find_map(|(key, pem)| keys.contains(&key.as_str()).then(|| pem.clone()));
-    let (namespace, name) = (&view.cluster.names.namespace, role.secret_name(&view.cluster.names));
+    let mut leaf_entries = leaves.values().flat_map(|leaf| &leaf.data.0);
+    let trusted = leaf_entries.find_map(|(key, pem)| keys.contains(&key.as_str()).then(|| pem.clone()));
+
+    let namespace = &view.cluster.names.namespace;
+    let name = role.secret_name(&view.cluster.names);
     let problem = match live.secret(&name)?.as_ref().map(parse) {
         Some(Err(problem)) => problem,
         Some(Ok(rotation)) => {
@@ -157,17 +162,20 @@ pub fn plan_ca(
             "has another CA than the one that the nodes trust".to_owned()
         }
         None if has_started => "is missing, and a new CA would disconnect every node".to_owned(),
+
         None => {
             return Ok(CaAction::Create(match role.external(view.cluster) {
-                Some(secret) => NewCa::Copy(Box::new(external(secret, view, live)?)),
+                Some(secret) => NewCa::Copy(Box::new(read_external(secret, view, live)?)),
                 None => NewCa::generate(view.cluster, name),
             }));
         }
     };
+
     let loss = Some(format!(
-        "Secret {namespace}/{name} {problem}: restore it from a backup, with its labels; until then the operator creates and \
-         renews no certificates, and everything else continues"
+        "Secret {namespace}/{name} {problem}: restore it from a backup, with its labels; until then the operator \
+         creates and renews no certificates, and everything else continues"
     ));
+
     Ok(CaAction::Use(StoredCa {
         rotation: None,
         public: trusted.clone(),
@@ -176,13 +184,17 @@ pub fn plan_ca(
     }))
 }
 
-fn external(secret: &str, view: KubernetesView<'_>, live: &ObjectReads) -> Result<CertificateAuthority, Undecided> {
+fn read_external(
+    secret: &str,
+    view: KubernetesView<'_>,
+    live: &ObjectReads,
+) -> Result<CertificateAuthority, Undecided> {
     external_ca::read(secret, view.now, live)?.map_err(|problem| invalid_secret(secret, problem))
 }
 
 /// Checks the external CAs of a new cluster before they're copied.
 fn reject_stacked(view: KubernetesView<'_>, live: &ObjectReads) -> Result<(), Undecided> {
-    let read = |secret| external(secret, view, live).map(CaRotation::alone);
+    let read = |secret| read_external(secret, view, live).map(CaRotation::alone);
     match CaRole::BOTH.map(|role| role.external(view.cluster)) {
         [Some(cluster), Some(clients)] if are_stacked(&read(cluster)?, &read(clients)?) => {
             Err(invalid_secret(clients, external_ca::STACKED))
@@ -203,8 +215,10 @@ fn parse(data: &SecretData) -> Result<CaRotation, String> {
     let text = |key: &str| data.0.get(key).map(String::as_str).unwrap_or_default();
     let signer = CertificateAuthority::from_pem(text("ca.crt"), text("ca.key"));
     let signer = signer.map_err(|error| format!("can't be used ({error})"))?;
+
     // A missing or unreadable time counts as long ago: a mistake in the Secret doesn't delay the rotation.
     let since = text(SINCE).trim().parse().unwrap_or(jiff::Timestamp::UNIX_EPOCH);
+
     // The next CA may still be in the Secret after it has become the signing one. It isn't used again.
     let is_new = |next: &CertificateAuthority| next.key_pem() != signer.key_pem();
     let beside = match (given_next(data)?.filter(is_new), text(FORMER)) {
@@ -218,6 +232,7 @@ fn parse(data: &SecretData) -> Result<CaRotation, String> {
             since,
         }),
     };
+
     Ok(CaRotation {
         signer,
         beside,
@@ -230,6 +245,7 @@ pub fn given_next(data: &SecretData) -> Result<Option<CertificateAuthority>, Str
     let (Some(cert), Some(key)) = (data.0.get(NEXT.0), data.0.get(NEXT.1)) else {
         return Ok(None);
     };
+
     let next = CertificateAuthority::from_pem(cert, key);
     next.map(Some)
         .map_err(|error| format!("holds {} and {} that can't be used ({error})", NEXT.0, NEXT.1))
@@ -242,7 +258,10 @@ fn texts(rotation: &CaRotation) -> BTreeMap<String, String> {
         ("ca.crt".to_owned(), signer.cert_pem().to_owned()),
         ("ca.key".to_owned(), signer.key_pem().expose().to_owned()),
     ]);
-    texts.extend(rotation.answered.map(|asked| (ANSWERED.to_owned(), asked.to_string())));
+    if let Some(asked) = rotation.answered {
+        texts.insert(ANSWERED.to_owned(), asked.to_string());
+    }
+
     match &rotation.beside {
         Some(OtherCa::Next { ca, since }) => texts.extend([
             (NEXT.0.to_owned(), ca.cert_pem().to_owned()),
@@ -255,6 +274,7 @@ fn texts(rotation: &CaRotation) -> BTreeMap<String, String> {
         ]),
         None => {}
     }
+
     texts
 }
 
@@ -293,12 +313,14 @@ pub(crate) mod tests {
         let both = alone.clone().begun(new_ca("b"), since, Some(since));
         let switched = both.clone().switched(since);
         let finished = switched.clone().finished();
+
         let stages = [
             (alone, "alone"),
             (both, "next"),
             (switched, "former"),
             (finished, "alone"),
         ];
+
         for (rotation, expected) in stages {
             let written = texts(&rotation);
             assert_eq!(stage(&written), expected);
@@ -315,8 +337,10 @@ pub(crate) mod tests {
         data.insert("next.crt".into(), next["ca.crt"].clone());
         data.insert("next.key".into(), next["ca.key"].clone());
         assert_eq!(stage(&data), "next");
+
         data.extend(next);
         assert_eq!(stage(&data), "alone");
+
         data.insert("next.key".into(), "nothing".into());
         assert!(
             parse(&SecretData(data))

@@ -1,5 +1,5 @@
-//! Decides the next step of each CA. There is one change at a time, because the certificates in use were issued under the
-//! present trust.
+//! Decides the next step of each CA. There is one change at a time, because the certificates in use were issued under
+//! the present trust.
 
 use super::bundle::ClusterCertificates;
 use super::ca::{CaRole, NewCa, StoredCa, given_next};
@@ -49,12 +49,14 @@ impl ServedEverywhere {
         let Some(known) = known.filter(|known| known.missing == 0) else {
             return Self::default();
         };
+
         // A former certificate that the node may keep was issued while the same CAs were trusted.
         let has_newest = |node: &Node<'_>| {
             let pod = view.watched.pod(node).filter(|pod| pod.ready && !pod.terminating);
-            let runs = pod.and_then(|pod| pod.certificate.as_deref());
-            runs.is_some() && runs == known.running.wanted(node.id, runs, view.now)
+            let serial = pod.and_then(|pod| pod.certificate.as_deref());
+            serial.is_some() && serial == known.running.wanted(node.id, serial, view.now)
         };
+
         Self {
             between_nodes: view.cluster.nodes(view.state).iter().all(has_newest),
             to_clients: serve_clients(view, known, served),
@@ -64,21 +66,27 @@ impl ServedEverywhere {
 
 /// Whether every client listener of every broker served the right certificate at the last check.
 fn serve_clients(view: KubernetesView<'_>, certs: &ClusterCertificates, served: &ServedCertificates) -> bool {
-    let (cluster, nodes) = (view.cluster, view.cluster.nodes(view.state));
+    let cluster = view.cluster;
+    let nodes = cluster.nodes(view.state);
+
     nodes.iter().filter(|node| node.roles.broker).all(|node| {
         let pod = view.watched.pod(node);
         let serial = certs.servers.get(&node.id);
-        let shows = |pod: &KafkaPod, port: i32| {
+        let serves_newest = |pod: &KafkaPod, port: i32| {
             let seen = served.get(&(pod.uid.clone(), port));
             seen.is_some_and(|seen| seen.is_served && Some(&seen.serial) == serial)
         };
+
         // A user's own certificate doesn't show which of the cluster's CAs the broker uses. What such a listener trusts
         // is reloaded with the others.
-        let mut ours = cluster
+        let mut with_own_ca = cluster
             .listeners
             .iter()
             .filter(|listener| listener.certificate.is_none());
-        pod.is_some_and(|pod| ours.all(|listener| pod.port_of(&listener.name).is_none_or(|port| shows(pod, port))))
+
+        pod.is_some_and(|pod| {
+            with_own_ca.all(|listener| pod.port_of(&listener.name).is_none_or(|port| serves_newest(pod, port)))
+        })
     })
 }
 
@@ -89,8 +97,8 @@ struct Overlap {
 }
 
 impl Overlap {
-    /// Clients must have time to trust the next cluster CA before it signs, and to get certificates of the next clients CA
-    /// before the former one is no longer trusted.
+    /// Clients must have time to trust the next cluster CA before it signs, and to get certificates of the next clients
+    /// CA before the former one is no longer trusted.
     fn of(role: CaRole, cluster: &Cluster) -> Self {
         let overlap = cluster.security.trust_overlap;
         Self {
@@ -107,42 +115,51 @@ pub fn plan_rotation(
     served: ServedEverywhere,
     live: &ObjectReads,
 ) -> Result<RotationPlan, Undecided> {
-    let (now, external) = (view.now, role.external(view.cluster));
+    let now = view.now;
+    let external = role.external(view.cluster);
     let mut plan = RotationPlan {
         action: RotationAction::Keep { until: None },
         problem: None,
     };
+
     let Some(present) = certs.ca(role).rotation().cloned() else {
         return Ok(plan);
     };
+
     if let Some(secret) = external {
         let followed = external_ca::read(secret, now, live)?.and_then(|ca| {
             // A CA that is in use already may be renewed. The condition `Secure` reports it.
             let is_allowed = present.has_key_of(&ca) || is_independent(&ca, role, certs);
-            is_allowed
-                .then(|| present.followed(&ca, now))
-                .ok_or_else(|| external_ca::STACKED.to_owned())
+            if is_allowed {
+                Ok(present.followed(&ca, now))
+            } else {
+                Err(external_ca::STACKED.to_owned())
+            }
         });
         if let Ok(Some(next)) = followed {
             plan.action = RotationAction::Follow(next);
             return Ok(plan);
         }
+
         let namespace = &view.cluster.names.namespace;
         plan.problem = followed.err().map(|problem| {
             format!("Secret {namespace}/{secret} {problem}; the operator keeps using the CA that it read before")
         });
     }
-    let (requests, Overlap { before, after }) = (certs.made_for.requests, Overlap::of(role, view.cluster));
+
+    let requests = certs.made_for.requests;
+    let Overlap { before, after } = Overlap::of(role, view.cluster);
     let requested = role.choose(requests.cluster_ca, requests.clients_ca);
     // The operator doesn't renew a CA that somebody else has created, and doesn't replace an external one.
     let input = RotationInput {
         now,
-        asked: requested.filter(|_| external.is_none()),
+        asked: if external.is_none() { requested } else { None },
         before,
         after,
         shown: served.to_clients && (role == CaRole::Clients || served.between_nodes),
         own: external.is_none() && present.signer.facts().organisation.as_deref() == Some(ORGANISATION),
     };
+
     plan.action = match present.step(&input) {
         Step::Stay { until } => RotationAction::Keep { until },
         Step::Renew => RotationAction::Renew(present),
@@ -154,6 +171,7 @@ pub fn plan_rotation(
         Step::Switch => RotationAction::Advance(present.switched(now)),
         Step::Finish => RotationAction::Advance(present.finished()),
     };
+
     Ok(plan)
 }
 
@@ -171,7 +189,12 @@ fn next_ca(
     live: &ObjectReads,
 ) -> Result<NewCa, Undecided> {
     let name = role.secret_name(&view.cluster.names);
-    match live.secret(&name)?.as_ref().map_or(Ok(None), given_next) {
+    let given = match live.secret(&name)? {
+        Some(data) => given_next(&data),
+        None => Ok(None),
+    };
+
+    match given {
         Ok(Some(ca)) if is_independent(&ca, role, certs) => Ok(NewCa::Copy(Box::new(ca))),
         Ok(Some(_)) => Err(invalid_secret(&name, format!("next.crt {}", external_ca::STACKED))),
         // A name of its own, so that a search for an issuer by name finds only one CA.
@@ -186,22 +209,23 @@ fn next_ca(
 /// Adds what the status says of the CAs after their steps, and when external ones are read again.
 pub fn report_rotations(view: KubernetesView<'_>, certs: &mut ClusterCertificates) {
     for role in CaRole::BOTH {
-        certs
-            .replacing
-            .extend(waits_for(certs.ca(role), role, view.cluster, view.now));
-        certs.check_at(
-            role.external(view.cluster)
-                .and(view.now.checked_add(external_ca::READ_INTERVAL).ok()),
-        );
+        if let Some(sentence) = waits_for(certs.ca(role), role, view.cluster, view.now) {
+            certs.replacing.push(sentence);
+        }
+        if role.external(view.cluster).is_some() {
+            certs.check_at(view.now.checked_add(external_ca::READ_INTERVAL).ok());
+        }
     }
+
     let both = certs.cluster_ca.rotation().zip(certs.clients_ca.rotation());
-    certs.are_stacked = both.is_some_and(|(one, other)| are_stacked(one, other));
+    certs.are_stacked = both.is_some_and(|(cluster_ca, clients_ca)| are_stacked(cluster_ca, clients_ca));
 }
 
 /// Returns what a CA rotation waits for, as a sentence. `None` if there is no rotation.
 fn waits_for(ca: &StoredCa, role: CaRole, cluster: &Cluster, now: Timestamp) -> Option<String> {
-    let (what, overlap) = (role.name(), Overlap::of(role, cluster));
-    let waits = |since: Timestamp, time: Duration, then: &str, lacks: &str| {
+    let what = role.name();
+    let overlap = Overlap::of(role, cluster);
+    let describe_wait = |since: Timestamp, time: Duration, then: &str, lacks: &str| {
         let due = since.checked_add(time).unwrap_or(Timestamp::MAX);
         if now < due {
             format!("{then} at {} or later", due.strftime("%Y-%m-%dT%H:%M:%SZ"))
@@ -209,14 +233,15 @@ fn waits_for(ca: &StoredCa, role: CaRole, cluster: &Cluster, now: Timestamp) -> 
             format!("{then} once {lacks}")
         }
     };
+
     Some(match &ca.rotation()?.beside {
         Some(OtherCa::Next { since, .. }) => format!(
             "the {what} CA is being replaced, both are trusted; the new one signs {}",
-            waits(*since, overlap.before, "from then on,", "every node trusts both")
+            describe_wait(*since, overlap.before, "from then on,", "every node trusts both")
         ),
         Some(OtherCa::Former { since, .. }) => format!(
             "the {what} CA is being replaced, the new one signs; {}",
-            waits(
+            describe_wait(
                 *since,
                 overlap.after,
                 "the previous one is no longer trusted",

@@ -54,8 +54,8 @@ pub struct DesiredCertificate {
 }
 
 impl DesiredCertificate {
-    /// What `ca` is asked to sign. One name outside of its name constraints would make the whole certificate invalid, so
-    /// such a CA signs no aliases.
+    /// What `ca` is asked to sign. One name outside of its name constraints would make the whole certificate invalid,
+    /// so such a CA signs no aliases.
     pub fn request_to(&self, ca: &CertificateAuthority) -> LeafRequest {
         let mut request = self.request.clone();
         if !self.aliases.is_empty() && !ca.has_name_constraints() {
@@ -78,6 +78,7 @@ pub fn desired_certificates(
         aliases: Vec::new(),
         request: request(cluster, common_name, Usages::Client),
     };
+
     let mut wanted = vec![
         client(names.operator_tls(), "kafka-operator"),
         client(names.acl_sync_tls(), "kafka-acl-sync"),
@@ -88,6 +89,7 @@ pub fn desired_certificates(
             wanted.push(of_listeners(cluster, &node, addresses));
         }
     }
+
     wanted
 }
 
@@ -123,6 +125,7 @@ fn between_nodes(cluster: &Cluster, node: &Node<'_>) -> DesiredCertificate {
     if node.roles.controller {
         request.dns_names.extend(names.dns_names(&names.controllers_host()));
     }
+
     DesiredCertificate {
         secret: node.names.tls_secret.clone(),
         node: Some(node.id),
@@ -136,33 +139,35 @@ fn of_listeners(cluster: &Cluster, node: &Node<'_>, addresses: &ObservedListener
     let names = &cluster.names;
     let mut request = request(cluster, "kafka-server", Usages::Server);
     request.dns_names = node.names.dns_names();
+
     let reachable = |listener: &&ClientListener| addresses.is_reachable(listener, node.id);
     let mut services = vec![names.nodes_service()];
     for listener in cluster.listeners.iter().filter(reachable) {
-        services.extend(
-            listener
-                .is_exposed()
-                .then(|| names.broker_service(&listener.name, node.id)),
-        );
+        if listener.is_exposed() {
+            services.push(names.broker_service(&listener.name, node.id));
+        }
         let host = names.bootstrap_host(&listener.name);
         request.dns_names.extend(names.dns_names(&host));
     }
-    let others: Vec<String> = services
+
+    let service_names: Vec<String> = services
         .iter()
         .flat_map(|service| names.dns_names(&names.host_of(service)))
         .collect();
-    let short = request
+    let short_names = request
         .dns_names
         .iter()
-        .chain(&others)
+        .chain(&service_names)
         .flat_map(|host| names.short_names(host));
-    let aliases = short.chain(others.iter().cloned()).collect();
+    let aliases = short_names.chain(service_names.iter().cloned()).collect();
+
     for host in addresses.hosts(cluster, node.id) {
         match host.parse() {
             Ok(address) => request.ip_addresses.push(address),
             Err(_) => request.dns_names.push(host),
         }
     }
+
     DesiredCertificate {
         secret: node.names.server_tls_secret.clone(),
         node: Some(node.id),
@@ -179,9 +184,12 @@ mod tests {
     use rcgen::{BasicConstraints, CertificateParams, GeneralSubtree, IsCa, KeyPair, NameConstraints};
 
     fn names_under(name_constraints: Option<NameConstraints>) -> Vec<String> {
-        let (key, mut ca) = (KeyPair::generate().unwrap(), CertificateParams::default());
-        (ca.is_ca, ca.name_constraints) = (IsCa::Ca(BasicConstraints::Unconstrained), name_constraints);
+        let key = KeyPair::generate().unwrap();
+        let mut ca = CertificateParams::default();
+        ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        ca.name_constraints = name_constraints;
         let ca = CertificateAuthority::from_pem(&ca.self_signed(&key).unwrap().pem(), &key.serialize_pem()).unwrap();
+
         let world = demo();
         of_listeners(&world.cluster, &world.node(100), &world.addresses)
             .request_to(&ca)
@@ -196,10 +204,10 @@ mod tests {
             "orders-nodes",
             "orders-brokers-100-0.orders-nodes",
         ] {
-            for end in ["", ".kafka", ".kafka.svc", ".kafka.svc.cluster.local"] {
+            for suffix in ["", ".kafka", ".kafka.svc", ".kafka.svc.cluster.local"] {
                 assert!(
-                    names.contains(&format!("{service}{end}")),
-                    "{service}{end} in {names:?}"
+                    names.contains(&format!("{service}{suffix}")),
+                    "{service}{suffix} in {names:?}"
                 );
             }
         }
@@ -208,7 +216,7 @@ mod tests {
     #[test]
     fn a_ca_with_name_constraints_signs_no_short_names() {
         let permitted_subtrees = ["kafka.svc", "cluster.local"]
-            .map(|end| GeneralSubtree::DnsName(end.into()))
+            .map(|domain| GeneralSubtree::DnsName(domain.into()))
             .into();
         let names = names_under(Some(NameConstraints {
             permitted_subtrees,

@@ -10,8 +10,9 @@ use std::time::Duration;
 pub(crate) const READ_INTERVAL: Duration = Duration::from_mins(5);
 
 /// What is wrong with a CA that isn't independent of the cluster's other CA.
-pub(crate) const STACKED: &str = "has a CA that isn't independent of the cluster's other CA: they share a key, or one has signed the \
-    other, so a user's certificate could pass for a node's; use two CAs of which neither has signed the other";
+pub(crate) const STACKED: &str = "has a CA that isn't independent of the cluster's other CA: they share a key, or one \
+    has signed the other, so a user's certificate could pass for a node's; use two CAs of which neither has signed the \
+    other";
 
 /// Returns the CA in an external Secret, or a message about the Secret if it has no usable CA.
 pub fn read(
@@ -29,18 +30,21 @@ pub fn read(
 /// self-signed CA.
 fn parse(data: &SecretData, now: Timestamp) -> Result<CertificateAuthority, String> {
     let text = |key: &str| data.0.get(key).map(|text| text.trim()).unwrap_or_default();
-    let (chain, root) = (text("tls.crt"), text("ca.crt"));
-    let all = if chain.contains(root) {
+    let chain = text("tls.crt");
+    let root = text("ca.crt");
+    let full_chain = if chain.contains(root) {
         chain.to_owned()
     } else {
         format!("{chain}\n{root}")
     };
-    let ca = CertificateAuthority::from_pem(&all, text("tls.key"))
+    let ca = CertificateAuthority::from_pem(&full_chain, text("tls.key"))
         .map_err(|error| format!("has no usable CA in tls.crt and tls.key: {error}"))?;
+
     let end = ca.facts().not_after;
     if end <= now {
         return Err(format!("has a CA that expired at {end}: replace it"));
     }
+
     Ok(ca)
 }
 
@@ -61,7 +65,8 @@ mod tests {
 
     #[test]
     fn the_root_certificate_is_added_only_once() {
-        let (own, root) = (new_ca("own"), new_ca("root"));
+        let own = new_ca("own");
+        let root = new_ca("root");
         let count = |ca: &str| {
             let data = data(&[
                 ("tls.crt", own.cert_pem()),
@@ -74,19 +79,22 @@ mod tests {
                 .matches("BEGIN CERTIFICATE")
                 .count()
         };
+
         assert_eq!((count(root.cert_pem()), count(own.cert_pem()), count("")), (2, 1, 1));
     }
 
     #[test]
     fn an_unusable_ca_is_reported() {
-        let (own, other) = (new_ca("own"), new_ca("other"));
-        let say = |cert: &str, key: &str, hours: i64| {
+        let own = new_ca("own");
+        let other = new_ca("other");
+        let problem_of = |cert: &str, key: &str, hours: i64| {
             let data = data(&[("tls.crt", cert), ("tls.key", key)]);
             parse(&data, at(hours)).unwrap_err()
         };
+
         let key = own.key_pem().expose();
-        assert!(say("", "", 1).contains("tls.crt and tls.key"));
-        assert!(say(own.cert_pem(), other.key_pem().expose(), 1).contains("key"));
-        assert!(say(own.cert_pem(), key, 2_000).contains("expired at"));
+        assert!(problem_of("", "", 1).contains("tls.crt and tls.key"));
+        assert!(problem_of(own.cert_pem(), other.key_pem().expose(), 1).contains("key"));
+        assert!(problem_of(own.cert_pem(), key, 2_000).contains("expired at"));
     }
 }

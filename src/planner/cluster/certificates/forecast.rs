@@ -12,12 +12,13 @@ use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Un
 use std::collections::BTreeMap;
 
 /// Placeholder for the serial number of a certificate that isn't issued yet.
-const TO_COME: &str = "to be issued";
+const PLACEHOLDER_SERIAL: &str = "to be issued";
 
 /// The stored certificates, and what would change.
 #[derive(Default)]
 pub struct CertificateForecast {
-    /// `None`: the CAs would have to be created first. A node certificate that would be reissued has a placeholder as its serial number.
+    /// `None`: the CAs would have to be created first. A node certificate that would be reissued has a placeholder as
+    /// its serial number.
     pub certs: Option<ClusterCertificates>,
     /// The replacement of the cluster CA would begin.
     pub replaces_cluster_ca: bool,
@@ -36,7 +37,9 @@ pub fn forecast_certificates(
     leaves: &BTreeMap<String, StoredLeaf>,
     live: &ObjectReads,
 ) -> Result<CertificateForecast, Undecided> {
-    let (names, mut forecast) = (&view.cluster.names, CertificateForecast::default());
+    let names = &view.cluster.names;
+    let mut forecast = CertificateForecast::default();
+
     let mut ca = |role| forecast.unless_blocked(names, plan_ca(view, role, None, leaves, live));
     let (Some(CaAction::Use(cluster_ca)), Some(CaAction::Use(clients_ca))) =
         (ca(CaRole::Cluster)?, ca(CaRole::Clients)?)
@@ -46,6 +49,7 @@ pub fn forecast_certificates(
         forecast.due = all.map(|secret| (secret, IssueReason::Missing)).collect();
         return Ok(forecast);
     };
+
     let mut certs = ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for.clone());
     for role in CaRole::BOTH {
         let plan = plan_rotation(view, role, &certs, ServedEverywhere::default(), live);
@@ -53,24 +57,30 @@ pub fn forecast_certificates(
             forecast.add_rotation(role, plan, &certs);
         }
     }
+
     for wanted in wanted {
         let stored = leaves.get(&wanted.secret);
         let action = plan_leaf(&certs, wanted, stored, view.now);
+
         // No node can run with a certificate that can't be parsed.
         let stored = stored.filter(|stored| !stored.serial.is_empty());
         if let Some(stored) = stored {
             certs.insert(wanted, stored.clone());
         }
+
         if let LeafAction::Issue(issuance) = action {
             forecast.due.push((wanted.secret.clone(), issuance.reason));
-            if let Some(id) = wanted.node.filter(|_| wanted.layout == Layout::Node) {
+            if wanted.layout == Layout::Node
+                && let Some(id) = wanted.node
+            {
                 let by_time = issuance.reason == IssueReason::Expiring;
                 certs
                     .running
-                    .replaced(id, TO_COME, by_time, stored.map(|leaf| leaf.not_after));
+                    .replaced(id, PLACEHOLDER_SERIAL, by_time, stored.map(|leaf| leaf.not_after));
             }
         }
     }
+
     forecast.certs = Some(certs);
     Ok(forecast)
 }
@@ -94,6 +104,7 @@ impl CertificateForecast {
             "every node restarts three times, and applications have to read ca.crt again meanwhile",
             "nothing restarts, and every mTLS user gets another certificate",
         );
+
         let overlap = certs.made_for.cluster.security.trust_overlap.as_secs();
         let (begins, change) = match plan.action {
             RotationAction::Follow(next) if next.beside.is_some() => {
@@ -111,6 +122,7 @@ impl CertificateForecast {
             RotationAction::Keep { .. } if !certs.ca(role).is_changing() => return,
             RotationAction::Keep { .. } | RotationAction::Advance(_) => (false, format!("is being replaced: {costs}")),
         };
+
         self.replaces_cluster_ca |= begins && role == CaRole::Cluster;
         self.notes.push(format!("the {} CA {change}", role.name()));
     }

@@ -23,7 +23,8 @@ pub struct Issuance {
     pub ca: CertificateAuthority,
     pub request: LeafRequest,
     pub reason: IssueReason,
-    /// The present certificate can be used meanwhile. Not during a CA rotation: a node with it may not trust the next CA yet.
+    /// The present certificate can be used meanwhile. Not during a CA rotation: a node with it may not trust the next
+    /// CA yet.
     pub can_wait: bool,
 }
 
@@ -34,6 +35,7 @@ pub fn plan_leaf(
     now: Timestamp,
 ) -> LeafAction {
     use IssueReason::{AlgorithmChanged, Expiring, Requested};
+
     match (certs.renewal(wanted, stored, now), certs.cluster_ca.signer()) {
         (Some(LeafDecision::Keep { until }), _) => LeafAction::Keep { until },
         (Some(LeafDecision::Issue { reason }), Some(ca)) => LeafAction::Issue(Box::new(Issuance {
@@ -67,21 +69,26 @@ pub fn issued_leaf(
 ) -> Result<StoredLeaf, PkiError> {
     let facts = inspect(&made.cert_pem)?;
     let trusted = certs.trusted(wanted.layout).unwrap_or_default().to_owned();
-    let beside = (wanted.layout.trusted().0.to_owned(), trusted);
+    let trust_entry = (wanted.layout.trusted().0.to_owned(), trusted);
+
     let mut data = match wanted.layout {
         Layout::Node | Layout::Server => {
             let key = wanted.layout.keys().0;
-            BTreeMap::from([(key.to_owned(), made.keystore_pem().expose().to_owned()), beside])
+            BTreeMap::from([(key.to_owned(), made.keystore_pem().expose().to_owned()), trust_entry])
         }
         Layout::Client => BTreeMap::from([
             ("tls.crt".to_owned(), made.cert_pem),
             ("tls.key".to_owned(), made.key_pem.expose().to_owned()),
-            beside,
+            trust_entry,
         ]),
     };
-    if let Some(stored) = stored.filter(|_| wanted.layout == Layout::Node) {
+
+    if wanted.layout == Layout::Node
+        && let Some(stored) = stored
+    {
         data.extend(former(stored, reason));
     }
+
     Ok(StoredLeaf {
         data: SecretData(data),
         serial: facts.serial_hex,
@@ -94,12 +101,14 @@ fn former(stored: &StoredLeaf, reason: IssueReason) -> Option<(String, String)> 
     if stored.serial.is_empty() {
         return None;
     }
+
     let before = node_certificates::read(stored.data.0.get(node_certificates::FORMER));
     let last = PreviousCertificate {
         serial: stored.serial.clone(),
         not_after: stored.not_after,
         tolerated: reason == IssueReason::Expiring,
     };
+
     Some((
         node_certificates::FORMER.to_owned(),
         node_certificates::write(&node_certificates::succeeded(&before, last)),
