@@ -48,18 +48,18 @@ fn with_services(cluster: &Cluster) -> impl Iterator<Item = &ClientListener> {
 
 /// Names of the Services that addresses come from.
 pub fn services_to_read(cluster: &Cluster, brokers: &[&Node<'_>]) -> Vec<String> {
-    let mut all = Vec::new();
+    let mut services = Vec::new();
     for listener in with_services(cluster) {
         if listener.exposure.kind != ExposureType::NodePort {
-            all.push(cluster.names.bootstrap_service(&listener.name));
+            services.push(cluster.names.bootstrap_service(&listener.name));
         }
-        all.extend(
+        services.extend(
             brokers
                 .iter()
                 .map(|node| cluster.names.broker_service(&listener.name, node.id)),
         );
     }
-    all
+    services
 }
 
 /// `before`: the last result.
@@ -77,51 +77,58 @@ pub fn plan_addresses(
         snapshot.accepted_routes.clone(),
     );
     let advertised = advertised::keep(view, &mut addresses, before, &snapshot.advertised, live)?;
+
     // Without the permission to read Secrets, `productionkafka plan` assumes that they stay as the pods have them.
     let of_pods = |hash: fn(&KafkaPod) -> Option<String>| view.watched.pods.iter().find_map(hash);
     addresses.delegation_key = match &snapshot.delegation_key {
         Some(key) => delegation_key::hash(key),
-        None => view
-            .cluster
-            .security
-            .delegation_tokens
-            .and_then(|_| of_pods(|pod| pod.delegation_key.clone())),
+        None if view.cluster.security.delegation_tokens.is_some() => of_pods(|pod| pod.delegation_key.clone()),
+        None => None,
     };
+
     if let Some(data) = &snapshot.files {
         files::describe(data, &mut addresses);
     } else if files::any(view.cluster) {
         addresses.listener_files = of_pods(|pod| pod.listener_files.clone());
     }
+
     Ok(AddressPlan { addresses, advertised })
 }
 
 fn by_services(view: KubernetesView<'_>, snapshot: &ListenerSnapshot) -> ObservedListeners {
-    let (names, nodes) = (&view.cluster.names, view.cluster.nodes(view.state));
+    let names = &view.cluster.names;
+    let nodes = view.cluster.nodes(view.state);
     let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
     let mut addresses = ObservedListeners {
         node_addresses: snapshot.node_addresses.clone(),
         ..ObservedListeners::default()
     };
+
     for listener in with_services(view.cluster) {
-        let of = |service: String, worker_node| address(listener, &snapshot.services.get(&service)?.body, worker_node);
-        let bootstrap = of(names.bootstrap_service(&listener.name), None);
+        let address_of =
+            |service: String, worker_node| address(listener, &snapshot.services.get(&service)?.body, worker_node);
+        let bootstrap = address_of(names.bootstrap_service(&listener.name), None);
         to_bootstrap(&mut addresses, listener, named(listener, None, bootstrap));
+
         for node in &brokers {
             let worker_node = worker_node(listener, node, &view.watched.pods, &addresses);
-            let address = of(names.broker_service(&listener.name, node.id), worker_node);
+            let address = address_of(names.broker_service(&listener.name, node.id), worker_node);
             if let Some(address) = named(listener, Some(node.id), address) {
                 addresses.brokers.insert((listener.name.clone(), node.id), address);
             }
         }
+
         if listener.exposure.kind == ExposureType::NodePort {
             by_kubernetes_nodes(&mut addresses, listener);
         }
     }
+
     for listener in &view.cluster.listeners {
         if matches!(listener.authentication, ClientAuth::Kerberos(_)) {
             by_own_names(&mut addresses, listener, &brokers);
         }
     }
+
     addresses
 }
 
@@ -134,26 +141,24 @@ pub fn by_routes(
 ) {
     addresses.no_routes = accepted.is_none();
     let accepted = accepted.unwrap_or_default();
+
     for listener in &cluster.listeners {
         let Some(gateway) = &listener.exposure.gateway else {
             continue;
         };
+
         if accepted.contains(&cluster.names.bootstrap_service(&listener.name)) {
-            let host = Some(gateway.bootstrap_host());
-            to_bootstrap(
-                addresses,
-                listener,
-                Some(ListenerAddress {
-                    host,
-                    port: gateway.port,
-                }),
-            );
+            let address = ListenerAddress {
+                host: Some(gateway.bootstrap_host()),
+                port: gateway.port,
+            };
+            to_bootstrap(addresses, listener, Some(address));
         }
+
         for node in cluster.nodes(state) {
             if accepted.contains(&cluster.names.broker_service(&listener.name, node.id)) {
-                let host = Some(gateway.broker_host(node.id));
                 let address = ListenerAddress {
-                    host,
+                    host: Some(gateway.broker_host(node.id)),
                     port: gateway.port,
                 };
                 addresses.brokers.insert((listener.name.clone(), node.id), address);
@@ -162,8 +167,8 @@ pub fn by_routes(
     }
 }
 
-/// Sets the bootstrap address to the host names of the first brokers. A Kerberos ticket is valid for one host name, and a
-/// broker would reject one for the name of a Service.
+/// Sets the bootstrap address to the host names of the first brokers. A Kerberos ticket is valid for one host name, and
+/// a broker would reject one for the name of a Service.
 fn by_own_names(addresses: &mut ObservedListeners, listener: &ClientListener, brokers: &[&Node<'_>]) {
     let first = brokers.iter().take(FIRST_BROKERS);
     let servers: Vec<String> = first
@@ -175,19 +180,20 @@ fn by_own_names(addresses: &mut ObservedListeners, listener: &ClientListener, br
 /// Returns the address that the Service provides, or `None` if it has none yet.
 fn address(listener: &ClientListener, service: &Value, worker_node: Option<String>) -> Option<ListenerAddress> {
     let text = |path: &str| service.pointer(path).and_then(Value::as_str).map(str::to_owned);
-    let of = |host: Option<String>, port| Some(ListenerAddress { host, port });
+    let address_at = |host: Option<String>, port| Some(ListenerAddress { host, port });
+
     match listener.exposure.kind {
-        ExposureType::ClusterIP => of(Some(text("/spec/clusterIP")?), listener.port),
+        ExposureType::ClusterIP => address_at(Some(text("/spec/clusterIP")?), listener.port),
         ExposureType::NodePort => {
             let mut ports = service.pointer("/spec/ports")?.as_array()?.iter();
             let own = ports.find(|port| port.get("port").is_none_or(|number| *number == listener.port))?;
             let port = own.get("nodePort")?.as_i64()?;
-            of(worker_node, i32::try_from(port).ok()?)
+            address_at(worker_node, i32::try_from(port).ok()?)
         }
         ExposureType::LoadBalancer => {
             let host =
                 text("/status/loadBalancer/ingress/0/ip").or_else(|| text("/status/loadBalancer/ingress/0/hostname"));
-            of(Some(host?), listener.port)
+            address_at(Some(host?), listener.port)
         }
         ExposureType::Internal | ExposureType::Gateway => None,
     }
@@ -199,6 +205,7 @@ fn named(listener: &ClientListener, broker: Option<i32>, address: Option<Listene
     let port = listener.exposure.node_port.as_ref();
     let host = balancer.and_then(|balancer| balancer.host(broker));
     let host = host.or_else(|| port?.host(broker?));
+
     address.map(|address| ListenerAddress {
         host: host.or(address.host),
         port: address.port,
@@ -210,13 +217,14 @@ fn to_bootstrap(addresses: &mut ObservedListeners, listener: &ClientListener, ad
     let Some(ListenerAddress { host: Some(host), port }) = address else {
         return;
     };
+
     let name = &listener.name;
     addresses.bootstrap.insert(name.clone(), with_port(&host, port));
     addresses.bootstrap_hosts.insert(name.clone(), vec![host]);
 }
 
-/// Sets the bootstrap address to each broker's own node port on its own Kubernetes node. A port shared by all brokers could
-/// lead to a broker whose certificate doesn't have the address of that Kubernetes node.
+/// Sets the bootstrap address to each broker's own node port on its own Kubernetes node. A port shared by all brokers
+/// could lead to a broker whose certificate doesn't have the address of that Kubernetes node.
 fn by_kubernetes_nodes(addresses: &mut ObservedListeners, listener: &ClientListener) {
     let own = addresses.brokers.iter().filter(|((name, _), _)| *name == listener.name);
     let servers: Vec<String> = own
@@ -263,9 +271,11 @@ mod tests {
             assert_eq!(address.port, 31_100);
             address.host
         };
+
         let exposure = json!({"type": "NodePort"});
         cluster.listeners[0].exposure = serde_json::from_value(exposure).unwrap();
         assert_eq!(host(&cluster, Some("192.0.2.1")).as_deref(), Some("192.0.2.1"));
+
         let exposure = json!({"type": "NodePort", "nodePort": {"domain": "example.com"}});
         cluster.listeners[0].exposure = serde_json::from_value(exposure).unwrap();
         for worker_node in [None, Some("192.0.2.1")] {

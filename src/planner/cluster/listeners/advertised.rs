@@ -1,6 +1,6 @@
-//! Keeps the addresses that brokers advertise while Kubernetes reports none, for example because a Gateway hasn't accepted
-//! a new host name yet or a load balancer is being replaced. Without an address, the listener would be removed from the
-//! broker's configuration.
+//! Keeps the addresses that brokers advertise while Kubernetes reports none, for example because a Gateway hasn't
+//! accepted a new host name yet or a load balancer is being replaced. Without an address, the listener would be removed
+//! from the broker's configuration.
 
 use crate::api::ExposureType;
 use crate::model::{ClientListener, ListenerAddress, Node, ObservedListeners};
@@ -21,13 +21,16 @@ pub fn keep(
     known: &AdvertisedListeners,
     live: &ObjectReads,
 ) -> Result<AdvertisedListeners, Undecided> {
+    let cluster = view.cluster;
+    let state = view.state;
+
     let mut used = AdvertisedListeners::new();
-    let (cluster, state) = (view.cluster, view.state);
     for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
         for listener in &cluster.listeners {
             if found.is_reachable(listener, node.id) {
                 continue;
             }
+
             let former = match before.of(&listener.name, node.id) {
                 Some(address) => Some(address.clone()),
                 None => of_pod(node, view.watched, known, live)?
@@ -38,6 +41,7 @@ pub fn keep(
             }
         }
     }
+
     for (listener, servers) in &before.bootstrap {
         let is_waiting = found.former.iter().any(|(name, _)| name == listener);
         if is_waiting && !found.bootstrap.contains_key(listener) {
@@ -48,12 +52,13 @@ pub fn keep(
                 .insert(listener.clone(), hosts.unwrap_or_default());
         }
     }
+
     Ok(used)
 }
 
-/// Whether a listener of this exposure can keep the address. A node port exists as soon as its Service does, and its host
-/// is the pod's Kubernetes node, so a previous address is never right for it. An address without a host comes from a node
-/// port and is wrong for every other exposure.
+/// Whether a listener of this exposure can keep the address. A node port exists as soon as its Service does, and its
+/// host is the pod's Kubernetes node, so a previous address is never right for it. An address without a host comes from
+/// a node port and is wrong for every other exposure.
 fn can_stay(exposure: ExposureType, address: &ListenerAddress) -> bool {
     exposure != ExposureType::NodePort && address.host.is_some()
 }
@@ -65,14 +70,16 @@ fn of_pod(
     known: &AdvertisedListeners,
     live: &ObjectReads,
 ) -> Result<Option<(String, String)>, Undecided> {
-    let start = node.names.config_map("");
+    let prefix = node.names.config_map("");
     let mut maps = watched.pod(node).into_iter().flat_map(|pod| &pod.config_maps);
-    let Some(name) = maps.find(|name| name.starts_with(&start)) else {
+    let Some(name) = maps.find(|name| name.starts_with(&prefix)) else {
         return Ok(None);
     };
+
     if let Some(advertised) = known.get(name) {
         return Ok(Some((name.clone(), advertised.clone())));
     }
+
     let map = live.get(ObjectKind::ConfigMap, name)?;
     let text = map.and_then(|map| map.data.get("data")?.get("server.properties")?.as_str());
     let mut lines = text.unwrap_or_default().lines();
@@ -81,8 +88,8 @@ fn of_pod(
 }
 
 fn address(advertised: &str, listener: &ClientListener) -> Option<ListenerAddress> {
-    let start = format!("{}://", listener.kafka_name());
-    let socket = advertised.split(',').find_map(|socket| socket.strip_prefix(&start))?;
+    let prefix = format!("{}://", listener.kafka_name());
+    let socket = advertised.split(',').find_map(|socket| socket.strip_prefix(&prefix))?;
     let (host, port) = socket.rsplit_once(':')?;
     let host = host.trim_start_matches('[').trim_end_matches(']');
     Some(ListenerAddress {

@@ -26,6 +26,7 @@ pub fn plan_delegation_key(
     if let Some(known) = known {
         return Ok(SecretAction::Write(known.clone()));
     }
+
     let stored = live.secret(&view.cluster.names.delegation_key())?;
     let setting = match stored.and_then(|SecretData(mut data)| data.remove(DELEGATION_FILE)) {
         Some(setting) if setting.starts_with(KEY) => setting,

@@ -1,7 +1,7 @@
 //! Provides the files that brokers need for client listeners, from Secrets that users create. Users of SASL/PLAIN and
-//! users' own certificates are copied into a Secret, in the format that brokers read. The CA of an OAuth listener and the
-//! Kerberos keys are mounted directly. A running broker can reload certificates (`reload`). It reads everything else when
-//! it starts, so a hash of that is part of what restarts the brokers one by one.
+//! users' own certificates are copied into a Secret, in the format that brokers read. The CA of an OAuth listener and
+//! the Kerberos keys are mounted directly. A running broker can reload certificates (`reload`). It reads everything
+//! else when it starts, so a hash of that is part of what restarts the brokers one by one.
 //!
 //! If a user's Secret is deleted, brokers keep what they have. This module must not put a password, or a hash of one
 //! without salt, anywhere but in a Secret.
@@ -22,8 +22,8 @@ use std::fmt::Write as _;
 /// How often a user's Secret is read.
 const READ_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
 const SALT: &str = "salt";
-/// Key with the hash of the files. It's stored with them, so that brokers don't restart if a user's Secret is missing and
-/// the operator restarts.
+/// Key with the hash of the files. It's stored with them, so that brokers don't restart if a user's Secret is missing
+/// and the operator restarts.
 const MARK: &str = "mark";
 /// Prefix of the keys with the CA of a listener's own certificate.
 const AUTHORITY: &str = "authority-";
@@ -95,7 +95,8 @@ pub fn if_unneeded(view: KubernetesView<'_>) -> Option<SecretAction> {
     (!any(view.cluster)).then(|| SecretAction::unneeded(view.watched, |pod| pod.listener_files.is_some()))
 }
 
-/// Decides the content of the brokers' Secret. `known` is the last one, from the users' Secrets as they were at `read_at`.
+/// Decides the content of the brokers' Secret. `known` is the last one, from the users' Secrets as they were at
+/// `read_at`.
 pub fn plan_files(
     view: KubernetesView<'_>,
     known: Option<&SecretData>,
@@ -108,9 +109,11 @@ pub fn plan_files(
         read_at: view.now,
         missing: None,
     };
+
     if let Some(action) = if_unneeded(view) {
         return Ok(plan(action));
     }
+
     let before = match known.cloned() {
         Some(data) if is_recent(read_at, READ_INTERVAL, view.now) && fits(cluster, &data) => {
             return Ok(FilesPlan {
@@ -121,6 +124,7 @@ pub fn plan_files(
         None => live.secret(&cluster.names.listener_files())?,
         known => known,
     };
+
     let mut files = ListenerFiles::default();
     for (listener, source) in sources(cluster) {
         let Some(secret) = live.get(ObjectKind::Secret, source.secret())? else {
@@ -134,26 +138,34 @@ pub fn plan_files(
                 ..plan(SecretAction::Write(before))
             });
         };
+
         let SecretData(data) = match source {
             Source::Mounted(..) => SecretData::encoded(&secret.data),
             Source::PlainUsers(_) | Source::Certificate(_) => SecretData::decoded(&secret.data),
         };
         files.add(listener, &source, &data);
     }
+
     let mut before = before.map(|SecretData(data)| data).unwrap_or_default();
-    let salt = before.remove(SALT).filter(|salt| !salt.is_empty());
-    let SecretData(data) = files.finish(salt.map_or_else(|| live.random_text(), Ok)?);
+    let salt = match before.remove(SALT) {
+        Some(salt) if !salt.is_empty() => salt,
+        _ => live.random_text()?,
+    };
+    let SecretData(data) = files.finish(salt);
+
     // A pod doesn't start without a file that it mounts.
     before.retain(|key, _| view.watched.may_need(|pod| pod.listener_keys.contains(key)));
     before.extend(data);
     Ok(plan(SecretAction::Write(SecretData(before))))
 }
 
-/// Whether the Secret has all files that the pods mount. If not, for example after a listener was added, it's updated at
-/// once.
+/// Whether the Secret has all files that the pods mount. If not, for example after a listener was added, it's updated
+/// at once.
 fn fits(cluster: &Cluster, SecretData(data): &SecretData) -> bool {
     sources(cluster).iter().all(|(listener, source)| match source {
-        Source::PlainUsers(_) => data.get(JAAS).is_some_and(|text| text.contains(&opening(listener))),
+        Source::PlainUsers(_) => data
+            .get(JAAS)
+            .is_some_and(|text| text.contains(&section_header(listener))),
         Source::Certificate(_) => data.contains_key(&certificate_file(listener)),
         Source::Mounted(..) => true,
     })
@@ -169,6 +181,7 @@ pub fn describe(SecretData(data): &SecretData, addresses: &mut ObservedListeners
         let listener = file.strip_suffix(CERTIFICATE_SUFFIX)?;
         Some((listener.to_owned(), inspect(text).ok()?.serial_hex))
     });
+
     addresses.listener_files = data.get(MARK).cloned();
     addresses.own_serials = serials.collect();
     addresses.authorities = authorities.collect();
@@ -207,21 +220,24 @@ impl ListenerFiles {
     }
 
     fn finish(mut self, salt: String) -> SecretData {
+        // Brokers reload certificates while they run, so those stay out of the hash that restarts them.
         let is_certificate = |key: &str| key.starts_with(AUTHORITY) || key.ends_with(CERTIFICATE_SUFFIX);
-        let brokers = self.files.iter().filter(|(key, _)| !is_certificate(key));
-        let texts: String = brokers.map(|(key, text)| format!("{key} {text}")).collect();
+        let read_at_start = self.files.iter().filter(|(key, _)| !is_certificate(key));
+        let texts: String = read_at_start.map(|(key, text)| format!("{key} {text}")).collect();
         let mark = render::hash_of(format!("{salt}{texts}{}", self.mounted).as_bytes());
+
         self.files.insert(SALT.to_owned(), salt);
         self.files.insert(MARK.to_owned(), mark);
         SecretData(self.files)
     }
 }
 
-fn opening(listener: &str) -> String {
+fn section_header(listener: &str) -> String {
     format!("{listener}.KafkaServer {{\n")
 }
 
-/// Quotes a text for a JAAS file as Java's parser (`StreamTokenizer`) reads it. An unescaped line break would end the text.
+/// Quotes a text for a JAAS file as Java's parser (`StreamTokenizer`) reads it. An unescaped line break would end the
+/// text.
 fn quoted(text: &str) -> String {
     let mut quoted = String::with_capacity(text.len());
     for character in text.chars() {
@@ -239,7 +255,7 @@ fn quoted(text: &str) -> String {
 /// Returns a section of a JAAS file (`<listener>.KafkaServer`).
 fn section(listener: &str, users: &BTreeMap<String, String>) -> String {
     let module = "org.apache.kafka.common.security.plain.PlainLoginModule";
-    let mut text = format!("{}  {module} required", opening(listener));
+    let mut text = format!("{}  {module} required", section_header(listener));
     for (user, password) in users {
         let password = password.trim_end_matches(['\n', '\r']);
         let _ = write!(text, "\n  user_{user}=\"{}\"", quoted(password));
@@ -262,21 +278,22 @@ mod tests {
         let text = section("plain", &users);
         assert_eq!(
             text,
-            "plain.KafkaServer {\n  org.apache.kafka.common.security.plain.PlainLoginModule required\n  user_a=\"x\\\"y\\\\z\"\n  user_b.c=\"1; }\"\n  user_d=\"a\\015\\012 user_e=b\";\n};\n"
+            "plain.KafkaServer {\n  org.apache.kafka.common.security.plain.PlainLoginModule required\n  \
+             user_a=\"x\\\"y\\\\z\"\n  user_b.c=\"1; }\"\n  user_d=\"a\\015\\012 user_e=b\";\n};\n"
         );
     }
 
     fn gathered(salt: &str, keytab: &str, chain: &str) -> BTreeMap<String, String> {
-        let mut all = ListenerFiles::default();
+        let mut files = ListenerFiles::default();
         let texts = |pairs: &[(&str, &str)]| -> BTreeMap<String, String> {
             let owned = |(key, text): &(&str, &str)| ((*key).to_owned(), (*text).to_owned());
             pairs.iter().map(owned).collect()
         };
         let own = texts(&[("tls.crt", chain), ("tls.key", "KEY\n"), ("ca.crt", "CA")]);
-        all.add("lb", &Source::Certificate("own"), &own);
+        files.add("lb", &Source::Certificate("own"), &own);
         let realm = texts(&[("kafka.keytab", keytab), ("krb5.conf", "x"), ("other", "y")]);
-        all.add("krb", &Source::Mounted("realm", KERBEROS_KEYS), &realm);
-        all.finish(salt.to_owned()).0
+        files.add("krb", &Source::Mounted("realm", KERBEROS_KEYS), &realm);
+        files.finish(salt.to_owned()).0
     }
 
     #[test]

@@ -31,12 +31,13 @@ pub fn plan_routes(
             plan.apply.push(route);
         }
     }
+
     live.retain(|route| route.owner_references().iter().any(|owner| owner.uid == cluster.uid));
     RoutePlan { delete: live, ..plan }
 }
 
-/// Whether a Gateway accepts the current generation of the route. A condition of an older generation is about another host
-/// name.
+/// Whether a Gateway accepts the current generation of the route. A condition of an older generation is about another
+/// host name.
 fn is_accepted(route: &DynamicObject) -> bool {
     let parents = route.data.pointer("/status/parents").and_then(Value::as_array);
     let conditions = parents
@@ -44,6 +45,7 @@ fn is_accepted(route: &DynamicObject) -> bool {
         .flatten()
         .filter_map(|parent| parent.get("conditions"));
     let mut all = conditions.filter_map(Value::as_array).flatten();
+
     all.any(|condition| {
         let seen = condition.get("observedGeneration").and_then(Value::as_i64);
         let is_current = seen.is_none() || seen == route.metadata.generation;
