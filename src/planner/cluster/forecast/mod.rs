@@ -1,5 +1,5 @@
-//! What the operator will do if nothing else changes the cluster: asks the planner again and again, and applies each plan to a model.
-//! It must not decide anything itself.
+//! What the operator will do if nothing else changes the cluster: asks the planner again and again, and applies each
+//! plan to a model. It must not decide anything itself.
 
 mod model;
 pub mod objects;
@@ -27,7 +27,8 @@ use std::sync::Arc;
 /// With more moves left than this, they are made at once instead of in batches: each batch needs another plan.
 const MOVES_IN_BATCHES: usize = 200;
 
-/// A rotation of the cluster CA changes the Secret of each node: to trust the new CA, to use it, and to drop the former one.
+/// A rotation of the cluster CA changes the Secret of each node: to trust the new CA, to use it, and to drop the former
+/// one.
 const ROTATION_ROUNDS: usize = 3;
 
 /// Each list is in the order in which it happens.
@@ -74,6 +75,7 @@ pub fn forecast(input: &mut ClusterInput, scenario: &Scenario<'_>) -> Forecast {
     if !input.state.bootstrapped && input.snapshot.pods.is_empty() {
         return forecast;
     }
+
     let missing = input.snapshot.addresses.missing(&input.cluster, &input.state);
     match missing.into_values().next() {
         // Kubernetes was asked for the address already, and may never assign one.
@@ -84,21 +86,27 @@ pub fn forecast(input: &mut ClusterInput, scenario: &Scenario<'_>) -> Forecast {
         _ => forecast.assumes_addresses = model::assign_addresses(input),
     }
     input.revisions = (scenario.revisions)(input);
+
     let is_assumed = input.kafka().is_none();
     let moving = input
         .live
         .kafka
         .iter()
         .flat_map(|kafka| &kafka.partitions)
-        .filter(|one| one.reassigning);
-    let moving: BTreeSet<i32> = moving.flat_map(|one| one.replicas.clone()).collect();
+        .filter(|partition| partition.reassigning);
+    let moving: BTreeSet<i32> = moving.flat_map(|partition| partition.replicas.clone()).collect();
+
     // The wait after an unanswered change of voters ends, but its time stays in the cluster state.
     let attempt = input.state.voting.take();
     model::complete(input, &scenario.existing_nodes);
     forecast.volumes = volumes::candidates(input).iter().map(|node| node.id).collect();
-    let rotates = scenario.certificates.is_some_and(|one| one.replaces_cluster_ca);
+
+    let rotates = scenario
+        .certificates
+        .is_some_and(|certificates| certificates.replaces_cluster_ca);
     let mut certificate_rounds = 0..if rotates { ROTATION_ROUNDS } else { 0 };
     model::issue_certificates(input, certificate_rounds.next());
+
     for rounds_left in (0..5 * MOVES_IN_BATCHES + 10 * input.nodes().len()).rev() {
         if rounds_left == 0 {
             forecast.block(None, "the change has too many steps to list them all".to_owned());
@@ -116,15 +124,18 @@ pub fn forecast(input: &mut ClusterInput, scenario: &Scenario<'_>) -> Forecast {
             input.revisions = (scenario.revisions)(input);
         }
     }
+
     let waits = |restart: &Restart| restart.pods.iter().any(|pod| moving.contains(&pod.node));
     if let Some(index) = forecast.restarts.iter().position(waits) {
         let notice = Cause::RolloutWaiting.with("replicas of this broker are being moved");
         forecast.block(Some(index), notice.to_string());
     }
-    if let Some(notice) = input.report.recovery.as_mut().filter(|_| is_assumed) {
+
+    if is_assumed && let Some(notice) = &mut input.report.recovery {
         *notice = Cause::QuorumRecovering
             .with("a recovery of the quorum is requested; check it with `productionkafka quorum`");
     }
+
     input.report.restarts = None;
     let mut notices = causes::of_changes(input);
     notices.sort_by_key(|notice| notice.cause);
@@ -132,8 +143,11 @@ pub fn forecast(input: &mut ClusterInput, scenario: &Scenario<'_>) -> Forecast {
     for notice in notices {
         forecast.block(None, notice.to_string());
     }
+
     forecast.levels = levels(input, &forecast);
-    // What a blocked change will delete must be no surprise later. The first plan may only save names of StorageClasses.
+
+    // What a blocked change will delete must be no surprise later. The first plan may only save names of
+    // StorageClasses.
     for _ in 0..2 {
         forecast.apply(volumes::remaining(input), input);
     }
@@ -149,11 +163,13 @@ pub fn blocks_in(status: ProductionKafkaStatus) -> Vec<String> {
     let is_waiting = |rollout: &RolloutStatus| {
         rollout.phase != RolloutPhase::Paused && cause != Some(Cause::MaintenanceWindowClosed)
     };
+
     let restarts = status.rollout.filter(is_waiting).unwrap_or_default().blocked_by;
     let mut blocks = [restarts, status.rebalance.unwrap_or_default().blocked_by].concat();
     if blocks.is_empty() && cause.is_some_and(|cause| cause.is_wait() && cause.properties().effect != Effect::Rests) {
         blocks.extend(status.next_action);
     }
+
     blocks
 }
 
@@ -161,14 +177,18 @@ impl Forecast {
     /// Applies everything but restarts. Returns whether that has changed the model.
     fn apply(&mut self, plan: Plan, input: &mut ClusterInput) -> bool {
         self.reads.extend(plan.reads);
+
         let status = input.resource.status.get_or_insert_default();
         let mut has_changed = plan.report.rebalance.is_some() && status.rebalance != plan.report.rebalance;
-        has_changed |= status.observed_generation.replace(input.cluster.generation) < status.observed_generation;
+        let former_generation = status.observed_generation.replace(input.cluster.generation);
+        has_changed |= former_generation < status.observed_generation;
         status.rebalance.clone_from(&plan.report.rebalance);
         input.report = plan.report;
+
         for action in plan.actions {
             has_changed |= self.apply_action(action, input);
         }
+
         match plan.disruption {
             Some(Disruption::ChangeVoters(step)) => {
                 model::change_voters(input, &step);
@@ -182,7 +202,9 @@ impl Forecast {
     }
 
     fn apply_action(&mut self, action: Action, input: &mut ClusterInput) -> bool {
-        let (state, cluster) = (&mut input.state, &input.cluster);
+        let state = &mut input.state;
+        let cluster = &input.cluster;
+
         match action {
             Action::SaveState(change) => {
                 if let StateChange::StorageClassNamed(node, _) = change {
@@ -193,7 +215,10 @@ impl Forecast {
             Action::ReleaseBrokers(ids) => StateChange::BrokersDrained(ids).apply(state, cluster),
             Action::UnregisterControllers(ids) => StateChange::ControllersUnregistered(ids).apply(state, cluster),
             Action::RemoveNodes(ids) => model::remove_nodes(input, ids),
-            Action::AlterBrokerConfig(edits) => (self.settings, input.live.broker_settings) = (edits, None),
+            Action::AlterBrokerConfig(edits) => {
+                self.settings = edits;
+                input.live.broker_settings = None;
+            }
             Action::MakeQuorumDynamic => {
                 self.dynamic_quorum = true;
                 model::make_quorum_dynamic(input);
@@ -211,6 +236,7 @@ impl Forecast {
             | Action::RaiseFeatureLevel { .. }
             | Action::DeleteVolume { .. } => return false,
         }
+
         true
     }
 
@@ -219,22 +245,28 @@ impl Forecast {
         if input.snapshot.hibernation.is_resting() || input.state.recovery.is_some() {
             return false;
         }
+
         let mut plan = Plan::after(input);
         let mut nodes = restart_input::nodes(input, &mut plan);
         for node in &mut nodes {
             // Other differences end with the new settings.
             let settings = input.report.broker_config.as_ref();
-            node.other_settings = settings.and_then(|all| all.rejected_by(node.id)).map(str::to_owned);
+            node.other_settings = settings
+                .and_then(|settings| settings.rejected_by(node.id))
+                .map(str::to_owned);
         }
+
         let update = restarts::ask(input, &nodes, rolling_update::simulate);
         self.reads.extend(plan.reads);
         self.reads
             .extend(input.snapshot.volumes.deleted.iter().cloned().map(Read::Claim));
+
         for hold in &update.holds {
             if let Some(notice) = restarts::notice(&hold.decision, RolloutPhase::Waiting) {
                 self.block(Some(self.restarts.len() + hold.after), notice.to_string());
             }
         }
+
         model::restart_pods(input, &update);
         self.blocked_pods = update.left;
         self.restarts.extend_from_slice(&update.steps);
@@ -251,13 +283,18 @@ impl Forecast {
 
 /// The feature levels that rise after the soak. What a new image supports isn't known before it runs.
 fn levels(input: &ClusterInput, forecast: &Forecast) -> Vec<Raise> {
-    let Some(features) = input.features().filter(|_| input.level(METADATA).is_some()) else {
+    if input.level(METADATA).is_none() {
+        return Vec::new();
+    }
+    let Some(features) = input.features() else {
         return Vec::new();
     };
+
     let pods = forecast.restarts.iter().flat_map(|restart| &restart.pods);
     let is_upgrade = pods
         .chain(&forecast.blocked_pods)
         .any(|pod| pod.why.contains(&RestartReason::ImageChanged));
+
     let is_supported =
         |raise: &Raise| matches!(features.supported.get(raise.feature), Some(levels) if levels.max >= raise.to);
     let behind = feature_levels::behind(input.cluster.version, &features.finalized);

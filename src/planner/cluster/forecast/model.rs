@@ -23,8 +23,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Starts the new nodes, and lets what Kafka is doing come to its end. If Kafka can't be reached, it is assumed to be healthy, and to
-/// have no partitions.
+/// Starts the new nodes, and lets what Kafka is doing come to its end. If Kafka can't be reached, it is assumed to be
+/// healthy, and to have no partitions.
 pub fn complete(input: &mut ClusterInput, existing_nodes: &BTreeSet<i32>) {
     let is_stopped = input.snapshot.pods.is_empty();
     let is_assumed = input.kafka().is_none();
@@ -33,6 +33,7 @@ pub fn complete(input: &mut ClusterInput, existing_nodes: &BTreeSet<i32>) {
         input.live.kafka = Some(rolling_update::unseen(&[], None, input.now));
         input.live.replicas = Some(Ok(ReplicaSnapshot::default()));
     }
+
     for node in input.cluster.nodes(&input.state) {
         // A PVC that is going to be replaced isn't written any more.
         for disk in node.disks.iter().filter(|disk| disk.size.is_some()) {
@@ -41,6 +42,7 @@ pub fn complete(input: &mut ClusterInput, existing_nodes: &BTreeSet<i32>) {
             }
         }
     }
+
     for node in restart_input::nodes(input, &mut Plan::default()) {
         let is_new = is_stopped || !existing_nodes.contains(&node.id);
         if is_new {
@@ -48,28 +50,29 @@ pub fn complete(input: &mut ClusterInput, existing_nodes: &BTreeSet<i32>) {
                 since: Timestamp::UNIX_EPOCH,
                 restarts: 0,
             };
-            run(
-                input,
-                node.id,
-                rolling_update::Pod {
-                    uid: "new".to_owned(),
-                    created: input.now,
-                    runs: node.wants.clone(),
-                    phase,
-                },
-            );
+            let pod = rolling_update::Pod {
+                uid: "new".to_owned(),
+                created: input.now,
+                runs: node.wants.clone(),
+                phase,
+            };
+            run(input, node.id, pod);
         }
+
         if is_assumed || is_new {
             register(input, &node);
         }
     }
+
     edit_quorum(input, |_| {});
     if let Some(Ok(ReplicaSnapshot { input: placement, .. })) = &mut input.live.replicas {
         let ongoing = placement
             .partitions
             .iter()
-            .filter(|one| placement.ongoing.contains_key(&one.id));
-        let targets = ongoing.map(|one| (one.id.clone(), placement.target(one))).collect();
+            .filter(|partition| placement.ongoing.contains_key(&partition.id));
+        let targets = ongoing
+            .map(|partition| (partition.id.clone(), placement.target(partition)))
+            .collect();
         placement.ongoing.clear();
         place(input, &targets);
     }
@@ -77,23 +80,29 @@ pub fn complete(input: &mut ClusterInput, existing_nodes: &BTreeSet<i32>) {
 
 /// Gives brokers the addresses that they wait for. Returns whether some of them are placeholders.
 pub fn assign_addresses(input: &mut ClusterInput) -> bool {
-    let (cluster, addresses) = (&input.cluster, &mut input.snapshot.addresses);
+    let cluster = &input.cluster;
+    let addresses = &mut input.snapshot.addresses;
+
     let former = std::mem::take(&mut addresses.former);
     addresses.brokers.retain(|key, _| !former.contains(key));
+
     let routes = render::routes(cluster, &input.state)
         .into_iter()
         .map(|route| route.name);
     by_routes(addresses, cluster, &input.state, Some(routes.collect()));
+
     let known = addresses.brokers.len();
     for node in cluster.nodes(&input.state).iter().filter(|node| node.roles.broker) {
         for listener in cluster.listeners.iter().filter(|listener| listener.is_exposed()) {
-            let (key, host) = ((listener.name.clone(), node.id), Some("unknown".to_owned()));
+            let key = (listener.name.clone(), node.id);
+            let host = Some("unknown".to_owned());
             addresses
                 .brokers
                 .entry(key)
                 .or_insert(ListenerAddress { host, port: 0 });
         }
     }
+
     addresses.brokers.len() > known
 }
 
@@ -102,11 +111,22 @@ fn from_status(input: &ClusterInput) -> KafkaSnapshot {
     let quorum = status.quorum.unwrap_or_default();
     let mut voters: BTreeSet<i32> = quorum.voters.iter().map(|voter| voter.id).collect();
     if voters.is_empty() {
-        voters.extend(status.nodes.iter().filter(|one| one.is_controller()).map(|one| one.id));
+        voters.extend(
+            status
+                .nodes
+                .iter()
+                .filter(|node| node.is_controller())
+                .map(|node| node.id),
+        );
     }
+
     let mut finalized = BTreeMap::from([(KRAFT.to_owned(), i16::from(input.state.static_voters.is_empty()))]);
-    let levels = status.finalized_features.iter().filter_map(|one| one.split_once('='));
+    let levels = status
+        .finalized_features
+        .iter()
+        .filter_map(|feature| feature.split_once('='));
     finalized.extend(levels.filter_map(|(name, level)| Some((name.to_owned(), level.parse().ok()?))));
+
     KafkaSnapshot {
         at: input.now,
         quorum: Some(QuorumView {
@@ -142,18 +162,22 @@ fn kafka(input: &mut ClusterInput) -> &mut KafkaSnapshot {
 /// Changes the quorum, and commits the change.
 fn edit_quorum(input: &mut ClusterInput, edit: impl FnOnce(&mut QuorumView)) {
     let Some(quorum) = &mut kafka(input).quorum else { return };
+
     edit(quorum);
     quorum.high_watermark = Some(i64::MAX);
+
     let caught_up = quorum.caught_up(FETCH_TIMEOUT_MS);
-    let voter = |one: &ReplicaState| Voter {
-        id: one.id,
-        caught_up: caught_up.contains(&one.id),
+    let voter = |replica: &ReplicaState| Voter {
+        id: replica.id,
+        caught_up: caught_up.contains(&replica.id),
     };
-    let (leader, voters) = (quorum.leader_id, quorum.voters.iter().map(voter).collect());
+    let leader = quorum.leader_id;
+    let voters = quorum.voters.iter().map(voter).collect();
     if let Some(live) = &mut input.live.kafka {
         live.quorum.leader = leader;
         live.quorum.voters = voters;
     }
+
     let mut before = kafka(input).without_partitions();
     before.at = Timestamp::MIN;
     input.snapshot.kafka_before = Some(Arc::new(before));
@@ -167,10 +191,16 @@ fn register(input: &mut ClusterInput, node: &rolling_update::Node) {
             None => quorum.observers.push(replica(node.id, now)),
         }
     });
-    if let (true, Some(live)) = (node.roles.broker, &mut input.live.kafka) {
+
+    if node.roles.broker
+        && let Some(live) = &mut input.live.kafka
+    {
         live.brokers.insert(node.id, rolling_update::Broker { fenced: false });
     }
-    if let (true, Some(Ok(replicas))) = (node.roles.broker, &mut input.live.replicas) {
+
+    if node.roles.broker
+        && let Some(Ok(replicas)) = &mut input.live.replicas
+    {
         replicas.up.insert(node.id);
         replicas.input.brokers.retain(|broker| broker.id != node.id);
         replicas.input.brokers.push(reassignment::Broker {
@@ -197,7 +227,12 @@ fn run(input: &mut ClusterInput, id: i32, pod: rolling_update::Pod) {
         certificate: pod.runs.certificate.clone(),
         ..KafkaPod::default()
     };
-    input.snapshot.certificates.served.retain(|_, one| one.node != id);
+
+    input
+        .snapshot
+        .certificates
+        .served
+        .retain(|_, listener| listener.node != id);
     input.snapshot.pods.retain(|old| old.name != summary.name);
     input.snapshot.pods.push(summary.clone());
     let pods = input.live.pods.get_or_insert_default();
@@ -207,10 +242,13 @@ fn run(input: &mut ClusterInput, id: i32, pod: rolling_update::Pod) {
 pub fn restart_pods(input: &mut ClusterInput, update: &SimulatedUpdate) {
     for node in &update.nodes {
         let mut restarted = update.steps.iter().flat_map(|step| &step.pods);
-        if let Some(pod) = node.pod.clone().filter(|_| restarted.any(|pod| pod.node == node.id)) {
-            run(input, node.id, pod);
+        if restarted.any(|pod| pod.node == node.id)
+            && let Some(pod) = &node.pod
+        {
+            run(input, node.id, pod.clone());
         }
     }
+
     edit_quorum(input, |quorum| quorum.leader_id = update.leader.or(quorum.leader_id));
     input.resource.status.get_or_insert_default().rollout = update.state.status();
     input.state.observed.halt = None;
@@ -221,13 +259,19 @@ pub fn change_voters(input: &mut ClusterInput, step: &Step) {
         let (Step::Add(voter) | Step::Remove { voter, .. } | Step::Resign(voter)) = step else {
             return;
         };
-        let is_voter = |one: &mut ReplicaState| one.id == voter.id && one.directory_id == voter.directory;
+
+        let is_voter = |replica: &mut ReplicaState| replica.id == voter.id && replica.directory_id == voter.directory;
         quorum.voters.extend(quorum.observers.extract_if(.., is_voter));
         if matches!(step, Step::Remove { .. }) {
-            quorum.voters.retain(|one| one.id != voter.id);
+            quorum.voters.retain(|replica| replica.id != voter.id);
         }
+
         if quorum.leader_id == Some(voter.id) {
-            quorum.leader_id = quorum.voters.iter().map(|one| one.id).find(|id| *id != voter.id);
+            quorum.leader_id = quorum
+                .voters
+                .iter()
+                .map(|replica| replica.id)
+                .find(|id| *id != voter.id);
         }
     });
 }
@@ -236,51 +280,82 @@ pub fn make_quorum_dynamic(input: &mut ClusterInput) {
     let features = kafka(input).features.get_or_insert_default();
     features.finalized.insert(KRAFT.to_owned(), 1);
     edit_quorum(input, |quorum| {
-        quorum.voters.iter_mut().for_each(|voter| voter.directory_id.clear());
+        for voter in &mut quorum.voters {
+            voter.directory_id.clear();
+        }
     });
 }
 
 pub fn move_replicas(input: &mut ClusterInput, moves: &ReplicaMoves) {
-    let cordons = input.level(METADATA) >= Some(reassignment::config_changes::CORDON_SINCE);
+    let can_cordon = input.level(METADATA) >= Some(reassignment::config_changes::CORDON_SINCE);
     if let Some(Ok(replicas)) = &mut input.live.replicas {
         replicas.throttle = reassignment::Throttle::default();
         replicas.cordoned = &replicas.cordoned - &moves.progress.leaving;
-        replicas.cordoned.extend(moves.goal.leaving.iter().filter(|_| cordons));
+        if can_cordon {
+            replicas.cordoned.extend(&moves.goal.leaving);
+        }
         for broker in &mut replicas.input.brokers {
             if broker.state == BrokerState::Cordoned && !replicas.cordoned.contains(&broker.id) {
                 broker.state = BrokerState::Serving;
             }
         }
     }
-    let targets = moves.batch.iter().map(|one| (one.id.clone(), one.to.clone()));
+
+    let targets = moves
+        .batch
+        .iter()
+        .map(|movement| (movement.id.clone(), movement.to.clone()));
     place(input, &targets.collect());
 }
 
 /// Gives partitions other replicas, which are all in sync.
 fn place(input: &mut ClusterInput, targets: &BTreeMap<PartitionId, Vec<i32>>) {
-    let set = |topic: &str, partition, replicas: &mut Vec<i32>, isr: &mut Vec<i32>| {
+    let assign_target = |topic: &str, partition, replicas: &mut Vec<i32>, isr: &mut Vec<i32>| {
         let topic = topic.to_owned();
-        let target = targets.get(&PartitionId { topic, partition });
-        target.inspect(|&target| (*replicas, *isr) = (target.clone(), target.clone()))
+        let target = targets.get(&PartitionId { topic, partition })?;
+        replicas.clone_from(target);
+        isr.clone_from(target);
+        Some(target)
     };
-    for one in kafka(input).partitions.iter_mut().flat_map(|view| &mut view.partitions) {
-        set(&one.topic, one.partition, &mut one.replicas, &mut one.isr);
+
+    for partition in kafka(input).partitions.iter_mut().flat_map(|view| &mut view.partitions) {
+        assign_target(
+            &partition.topic,
+            partition.partition,
+            &mut partition.replicas,
+            &mut partition.isr,
+        );
     }
-    for one in input.live.kafka.iter_mut().flat_map(|view| &mut view.partitions) {
-        if let Some(target) = set(&one.topic, one.partition, &mut one.replicas, &mut one.isr) {
-            (one.leader, one.reassigning) = (target.first().copied(), false);
-            one.adding.clear();
+    for partition in input.live.kafka.iter_mut().flat_map(|view| &mut view.partitions) {
+        if let Some(target) = assign_target(
+            &partition.topic,
+            partition.partition,
+            &mut partition.replicas,
+            &mut partition.isr,
+        ) {
+            partition.leader = target.first().copied();
+            partition.reassigning = false;
+            partition.adding.clear();
         }
     }
+
     if let Some(Ok(replicas)) = &mut input.live.replicas {
         let factors = std::mem::take(&mut input.snapshot.replication_factors);
         replicas.left = 0;
-        for one in &mut replicas.input.partitions {
-            set(&one.id.topic, one.id.partition, &mut one.replicas, &mut one.isr);
-            if let Some(&factor) = factors.get(&one.id.topic)
-                && factor != one.replicas.len()
+        for partition in &mut replicas.input.partitions {
+            assign_target(
+                &partition.id.topic,
+                partition.id.partition,
+                &mut partition.replicas,
+                &mut partition.isr,
+            );
+            if let Some(&factor) = factors.get(&partition.id.topic)
+                && factor != partition.replicas.len()
             {
-                input.snapshot.replication_factors.insert(one.id.topic.clone(), factor);
+                input
+                    .snapshot
+                    .replication_factors
+                    .insert(partition.id.topic.clone(), factor);
             }
         }
     }
@@ -294,6 +369,7 @@ pub fn remove_nodes(input: &mut ClusterInput, ids: BTreeSet<i32>) {
         replicas.input.brokers.retain(|broker| !ids.contains(&broker.id));
         replicas.up = &replicas.up - &ids;
     }
+
     StateChange::NodesRemoved(ids).apply(&mut input.state, &input.cluster);
 }
 
@@ -309,6 +385,7 @@ pub fn end_listener_overlap(input: &mut ClusterInput, spec: &Cluster) -> bool {
 /// Gives every node another certificate, if there is such a round.
 pub fn issue_certificates(input: &mut ClusterInput, round: Option<usize>) -> bool {
     let Some(round) = round else { return false };
+
     let certificates = &mut input.snapshot.certificates.nodes;
     certificates.formers.clear();
     for serial in certificates.serials.values_mut() {
@@ -323,6 +400,7 @@ pub fn pass_blocks(input: &mut ClusterInput, spec: &Arc<Cluster>) {
     StateChange::ControllersRetired(state.retiring.clone()).apply(state, spec);
     StateChange::BrokersDrained(state.leaving.clone()).apply(state, spec);
     StateChange::NodesRemoved(state.drained.clone()).apply(state, spec);
+
     input.cluster = as_served(Arc::clone(spec), state, &input.snapshot.pods);
     let nodes: BTreeSet<i32> = input.nodes().iter().map(|node| node.id).collect();
     input

@@ -1,4 +1,5 @@
-//! What becomes of the Kubernetes objects: asks the planners of pruning, removals, Secrets and ACLs about the end of a forecast.
+//! What becomes of the Kubernetes objects: asks the planners of pruning, removals, Secrets and ACLs about the end of a
+//! forecast.
 
 use crate::kafka::AclBinding;
 use crate::model::ClusterState;
@@ -51,8 +52,11 @@ pub struct ObjectScenario<'a> {
 }
 
 pub fn forecast_objects(scenario: &ObjectScenario<'_>) -> ObjectOutcomes {
-    let (start, end, mut outcomes) = (scenario.start, scenario.end, ObjectOutcomes::new());
-    let (mut first, last) = (desired(scenario, start), desired(scenario, end));
+    let start = scenario.start;
+    let end = scenario.end;
+    let mut first = desired(scenario, start);
+    let last = desired(scenario, end);
+
     let watched = only_pods_mount(scenario, end);
     let input = PruneInput {
         cluster: &end.cluster,
@@ -64,18 +68,15 @@ pub fn forecast_objects(scenario: &ObjectScenario<'_>) -> ObjectOutcomes {
         ..ObjectReads::default()
     };
     let pruning = plan_pruning(&input, &live).unwrap_or_default();
-    outcomes.extend(
-        pruning
-            .annotate
-            .iter()
-            .map(|claim| ((claim.kind, claim.name.clone()), ObjectOutcome::Annotate)),
-    );
-    outcomes.extend(
-        pruning
-            .delete
-            .iter()
-            .map(|object| ((object.kind, object.name.clone()), ObjectOutcome::Delete)),
-    );
+
+    let mut outcomes = ObjectOutcomes::new();
+    for claim in &pruning.annotate {
+        outcomes.insert((claim.kind, claim.name.clone()), ObjectOutcome::Annotate);
+    }
+    for object in &pruning.delete {
+        outcomes.insert((object.kind, object.name.clone()), ObjectOutcome::Delete);
+    }
+
     // Objects that only exist in the meantime aren't listed.
     first.retain(|object| scenario.watched.has(object.kind, &object.name));
     for object in first.into_iter().chain(last) {
@@ -86,10 +87,12 @@ pub fn forecast_objects(scenario: &ObjectScenario<'_>) -> ObjectOutcomes {
             versions.push(object);
         }
     }
+
     let routes = render::routes(&end.cluster, &end.state);
     for route in plan_routes(&end.cluster, routes, scenario.routes.to_vec(), |_, _| true).delete {
         outcomes.insert((TLSRoute, route.name_any()), ObjectOutcome::Delete);
     }
+
     certificates(scenario, &mut outcomes);
     listener_secrets(
         start.view(&only_pods_mount(scenario, start)),
@@ -98,6 +101,7 @@ pub fn forecast_objects(scenario: &ObjectScenario<'_>) -> ObjectOutcomes {
     );
     first_acls(scenario, &mut outcomes);
     removals(scenario, &mut outcomes);
+
     outcomes
 }
 
@@ -115,12 +119,18 @@ fn only_pods_mount(scenario: &ObjectScenario<'_>, input: &ClusterInput) -> Watch
 }
 
 fn desired(scenario: &ObjectScenario<'_>, input: &ClusterInput) -> Vec<DesiredObject> {
-    let (cluster, state, mut objects) = (&input.cluster, &input.state, (scenario.render)(input));
+    let cluster = &input.cluster;
+    let state = &input.state;
+
+    let mut objects = (scenario.render)(input);
     objects
         .retain(|object| object.kind != PersistentVolumeClaim || !input.snapshot.volumes.lost.contains(&object.name));
+
     objects.extend(status::budgets(input, input.status()));
     objects.extend(render::routes(cluster, state));
-    objects.extend((scenario.stored_state != Some(state)).then(|| render::identity_config_map(&cluster.names, state)));
+    if scenario.stored_state != Some(state) {
+        objects.push(render::identity_config_map(&cluster.names, state));
+    }
     objects
 }
 
@@ -134,7 +144,10 @@ fn create_secret(name: String, outcomes: &mut ObjectOutcomes) {
 
 fn certificates(scenario: &ObjectScenario<'_>, outcomes: &mut ObjectOutcomes) {
     let Some(forecast) = scenario.certificates else { return };
-    let (start, end, mut due) = (scenario.start, scenario.end, Vec::new());
+    let start = scenario.start;
+    let end = scenario.end;
+
+    let mut due = Vec::new();
     if let Some(certs) = &forecast.certs {
         for secret in secrets_of(&start.cluster, &start.state, certs) {
             outcomes.insert((secret.kind, secret.name.clone()), ObjectOutcome::Apply(vec![secret]));
@@ -145,6 +158,7 @@ fn certificates(scenario: &ObjectScenario<'_>, outcomes: &mut ObjectOutcomes) {
             }
         }
     }
+
     for (secret, reason) in due.into_iter().chain(forecast.due.clone()).collect::<BTreeMap<_, _>>() {
         if reason == IssueReason::Missing {
             create_secret(secret, outcomes);
@@ -180,57 +194,69 @@ fn first_acls(scenario: &ObjectScenario<'_>, outcomes: &mut ObjectOutcomes) {
     if scenario.stored_state.is_some() {
         return;
     }
-    let (names, acls, mut kafka) = (&scenario.end.cluster.names, (scenario.acls)(), AclState::default());
+
+    let names = &scenario.end.cluster.names;
+    let acls = (scenario.acls)();
+    let mut kafka = AclState::default();
     kafka.seen(&[]);
     let wanted: Vec<_> = acls
         .iter()
         .map(|(principal, acls)| PrincipalAcls::of(principal, acls))
         .collect();
+
     loop {
         let (batch, _) = kafka.next(wanted.iter(), scenario.end.now);
         let batch: Vec<_> = batch.into_iter().cloned().collect();
         if batch.is_empty() {
             return;
         }
-        let documents = AclDocument::split(&batch, |one| acls.get(&one.principal).cloned().unwrap_or_default());
-        let (count, hash) = (documents.len(), AclDocument::hash_of_all(documents));
+
+        let documents = AclDocument::split(&batch, |entry| acls.get(&entry.principal).cloned().unwrap_or_default());
+        let count = documents.len();
+        let hash = AclDocument::hash_of_all(documents);
         let maps = (0..count).map(|index| (ConfigMap, names.acl_document(&hash, index)));
         outcomes.extend(
             maps.chain([(Job, names.acl_job(&hash))])
                 .map(|key| (key, ObjectOutcome::Create)),
         );
-        for one in &batch {
-            kafka.note_applied(one);
+
+        for entry in &batch {
+            kafka.note_applied(entry);
         }
     }
 }
 
 fn removals(scenario: &ObjectScenario<'_>, outcomes: &mut ObjectOutcomes) {
-    let (start, end, staying) = (scenario.start, scenario.end, scenario.end.nodes());
+    let start = scenario.start;
+    let end = scenario.end;
+    let staying = end.nodes();
+
     let mut claims: Vec<_> = staying
         .iter()
         .flat_map(|node| volume_reclaim::of_replaced(end, node))
         .collect();
-    let all = start
+
+    let former_ids = start
         .nodes()
         .into_iter()
         .map(|node| node.id)
         .chain(start.state.drained.clone());
-    for id in all.filter(|id| staying.iter().all(|node| node.id != *id)) {
+    for id in former_ids.filter(|id| staying.iter().all(|node| node.id != *id)) {
         let Some(pool) = start.state.pool_of(id) else { continue };
         let names = end.cluster.names.node(pool, id);
         claims.extend(volume_reclaim::of_removed(end, id, &names));
         for (kind, name) in decommission::objects_of(&names) {
             if exists(scenario.watched, kind, name) {
                 outcomes.insert((kind, name.to_owned()), ObjectOutcome::Delete);
-                outcomes.extend((kind == Secret).then(|| (marker(name), ObjectOutcome::Delete)));
+                if kind == Secret {
+                    outcomes.insert(marker(name), ObjectOutcome::Delete);
+                }
             }
         }
     }
+
     claims.retain(|claim| volume_reclaim::is_deletable(end, claim));
-    outcomes.extend(
-        claims
-            .into_iter()
-            .map(|claim| ((PersistentVolumeClaim, claim), ObjectOutcome::Delete)),
-    );
+    for claim in claims {
+        outcomes.insert((PersistentVolumeClaim, claim), ObjectOutcome::Delete);
+    }
 }
