@@ -40,9 +40,12 @@ impl KafkaSnapshot {
     /// Memory of the partitions, in bytes.
     pub fn partitions_bytes(&self) -> usize {
         let partitions = self.partitions.iter().flat_map(|view| &view.partitions);
-        let bytes = |one: &PartitionState| {
-            let ids = one.replicas.len() + one.isr.len() + one.elr.as_ref().map_or(0, Vec::len) + one.offline.len();
-            size_of::<PartitionState>() + one.topic.len() + ids * size_of::<i32>()
+        let bytes = |partition: &PartitionState| {
+            let ids = partition.replicas.len()
+                + partition.isr.len()
+                + partition.elr.as_ref().map_or(0, Vec::len)
+                + partition.offline.len();
+            size_of::<PartitionState>() + partition.topic.len() + ids * size_of::<i32>()
         };
         partitions.map(bytes).sum()
     }

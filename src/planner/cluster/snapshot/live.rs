@@ -1,4 +1,5 @@
-//! What is only read when a decision depends on it. A field that isn't read, or can't be, is `None`, and the decision waits.
+//! What is only read when a decision depends on it. A field that isn't read, or can't be, is `None`, and the decision
+//! waits.
 
 use super::pod::KafkaPod;
 use crate::kafka::configs::ConfigEntry;
@@ -10,8 +11,8 @@ use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A request for a field of [`LiveState`]. Requests are answered in this order: all pods of a former template exist before the
-/// pods are listed, and every ready pod was ready before Kafka reports which replicas are in sync.
+/// A request for a field of [`LiveState`]. Requests are answered in this order: all pods of a former template exist
+/// before the pods are listed, and every ready pod was ready before Kafka reports which replicas are in sync.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Read {
     LogLevels(Vec<i32>),

@@ -46,7 +46,8 @@ impl WatchedObjects {
         self.of_kind(kind).any(|object| object.name == name)
     }
 
-    /// Whether a pod may need something: one that exists does, or one is about to be created, perhaps from a former template.
+    /// Whether a pod may need something: one that exists does, or one is about to be created, perhaps from a former
+    /// template.
     pub fn may_need(&self, needs: impl Fn(&KafkaPod) -> bool) -> bool {
         let has_pod = |set: &WatchedObject| {
             self.pods

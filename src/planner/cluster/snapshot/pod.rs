@@ -80,6 +80,7 @@ impl KafkaPod {
         };
         let status = pod.status.as_ref();
         let spec = pod.spec.as_ref();
+
         Self {
             namespace: pod.namespace().unwrap_or_default(),
             name: pod.name_any(),
@@ -115,7 +116,7 @@ impl KafkaPod {
                 .flatten()
                 .filter_map(|volume| Some(volume.config_map.as_ref()?.name.clone()))
                 .collect(),
-            waiting: status.and_then(unscheduled).filter(|why| is_on_its_way(why)),
+            waiting: status.and_then(unscheduled).filter(|why| is_waiting_for_volume(why)),
             trouble: status.and_then(trouble),
             unstartable: status.is_some_and(container_status::unstartable),
             failed_init_container: status.and_then(container_status::failed_init_container),
@@ -168,8 +169,8 @@ pub fn process(pod: &Pod) -> Option<String> {
 fn kafka_version(status: &PodStatus) -> Option<String> {
     let mut containers = status.init_container_statuses.iter().flatten();
     let format = containers.find(|container| container.name == "format")?;
-    let last_words = format.state.as_ref()?.terminated.as_ref()?.message.as_ref()?;
-    last_words.strip_prefix(KAFKA_VERSION).map(str::to_owned)
+    let termination_message = format.state.as_ref()?.terminated.as_ref()?.message.as_ref()?;
+    termination_message.strip_prefix(KAFKA_VERSION).map(str::to_owned)
 }
 
 fn ports(spec: &PodSpec) -> Vec<(String, i32)> {
@@ -212,11 +213,13 @@ fn unready_since(status: &PodStatus) -> Option<jiff::Timestamp> {
         .flatten()
         .find(|container| container.name == "kafka" && container.started == Some(true))?;
     let started = kafka.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0;
+
     let unready = status
         .conditions
         .iter()
         .flatten()
         .find(|condition| condition.type_ == "Ready" && condition.status != "True")?;
+
     // A quick restart can be noticed after the next process has started. Three failed probes take longer.
     let since = unready.last_transition_time.as_ref()?.0;
     (since.duration_since(started).as_secs() > 10).then_some(since)
@@ -239,13 +242,16 @@ fn unscheduled(status: &PodStatus) -> Option<String> {
         .flatten()
         .find(|condition| condition.type_ == "PodScheduled" && condition.status == "False")?;
     let why = condition.message.as_deref().or(condition.reason.as_deref())?;
+
     // After this the scheduler describes what preemption would do, which doesn't help anybody.
     let cause = [" no new claims to deallocate", " preemption: "]
         .iter()
         .fold(why, |cause, end| cause.split(end).next().unwrap_or(cause));
+
     // Kubernetes 1.34 appends these words to a complete sentence.
     let sentence = cause.strip_suffix(" not found").filter(|rest| rest.ends_with('.'));
     let cause = sentence.unwrap_or(cause);
+
     let cause = cause
         .split_once(" nodes are available: ")
         .map_or(cause, |(_, cause)| cause);
@@ -254,15 +260,15 @@ fn unscheduled(status: &PodStatus) -> Option<String> {
 }
 
 /// Whether the scheduler waits for a volume that is still being provisioned.
-fn is_on_its_way(why: &str) -> bool {
-    let claim = why.contains("persistentvolumeclaim \"") && why.contains("not found");
-    claim || why.contains("unbound immediate PersistentVolumeClaims")
+fn is_waiting_for_volume(why: &str) -> bool {
+    let is_claim_missing = why.contains("persistentvolumeclaim \"") && why.contains("not found");
+    is_claim_missing || why.contains("unbound immediate PersistentVolumeClaims")
 }
 
 /// The first reason why the pod doesn't run: it can't be scheduled, or a container is waiting or has failed.
 fn trouble(status: &PodStatus) -> Option<String> {
     if let Some(why) = unscheduled(status) {
-        return Some(why).filter(|why| !is_on_its_way(why));
+        return (!is_waiting_for_volume(&why)).then_some(why);
     }
     container_status::last_failure(status)
 }
@@ -294,19 +300,21 @@ mod tests {
     #[test]
     fn the_scheduler_message_is_reported_without_its_preemption_part() {
         let pod = unscheduled_because(
-            "0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match PersistentVolume's node affinity. \
-             preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.",
+            "0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match PersistentVolume's node \
+             affinity. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.",
         );
         let expected = "no Kubernetes node can take the pod: 1 node(s) were cordoned, \
                         2 node(s) didn't match PersistentVolume's node affinity.";
         assert_eq!((pod.trouble.as_deref(), pod.waiting), (Some(expected), None));
+
         let pod =
             unscheduled_because("0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims. not found");
         let expected = "no Kubernetes node can take the pod: pod has unbound immediate PersistentVolumeClaims.";
         assert_eq!(pod.waiting.as_deref(), Some(expected));
+
         let pod = unscheduled_because(
-            "0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 nodes are available: \
-             1 Preemption is not helpful for scheduling.",
+            "0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 nodes are \
+             available: 1 Preemption is not helpful for scheduling.",
         );
         let expected = "no Kubernetes node can take the pod: 1 Insufficient cpu.";
         assert_eq!(pod.trouble.as_deref(), Some(expected));

@@ -7,8 +7,8 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Pod, PodStatus};
 use kube::ResourceExt;
 
-/// Annotation that requests a restart. On the resource it's an RFC 3339 time: pods created before it are restarted. On a
-/// pod any value counts.
+/// Annotation that requests a restart. On the resource it's an RFC 3339 time: pods created before it are restarted. On
+/// a pod any value counts.
 pub const RESTART: &str = "productionkafka.dev/restart";
 /// With this value on a pod, partitions don't block its restart.
 pub const FORCE: &str = "force";
@@ -40,6 +40,7 @@ fn software(pod: &Pod) -> Software {
             .filter(|container| container.name == KAFKA)
             .find_map(|container| container.image.clone())
     });
+
     Software {
         revision: annotation(labels::REVISION).unwrap_or_default(),
         image: image.unwrap_or_default(),
@@ -57,12 +58,14 @@ fn phase(pod: &Pod, lost: Option<String>, recovery: Recovery, created: Timestamp
     let Some(status) = &pod.status else {
         return pending(created, "its status isn't known yet");
     };
+
     let kafka = status
         .container_statuses
         .iter()
         .flatten()
         .find(|status| status.name == KAFKA);
     let running = kafka.and_then(|status| Some((status, status.state.as_ref()?.running.as_ref()?)));
+
     if !matches!(recovery, Recovery::Progressing { .. }) && container_status::start_blocked(status).is_some() {
         // The revision isn't the cause, so this pod neither halts a rolling update nor is replaced by one.
         return Phase::Starting { since: now, recovery };
@@ -96,8 +99,11 @@ fn ready_since(status: &PodStatus) -> Option<Timestamp> {
         .iter()
         .flatten()
         .find(|condition| condition.type_ == "Ready")?;
-    let since = ready.last_transition_time.as_ref().map(|time| time.0);
-    (ready.status == "True").then_some(since).flatten()
+    if ready.status != "True" {
+        return None;
+    }
+
+    ready.last_transition_time.as_ref().map(|time| time.0)
 }
 
 /// A pod whose container has failed or is blocked by Kubernetes is failing. Any other pod is still starting.
@@ -105,6 +111,7 @@ fn not_running(status: &PodStatus, created: Timestamp) -> Phase {
     if let Some(why) = container_status::not_running_reason(status) {
         return Phase::Failing { why };
     }
+
     let scheduled = status
         .conditions
         .iter()
@@ -113,6 +120,7 @@ fn not_running(status: &PodStatus, created: Timestamp) -> Phase {
     let why = scheduled
         .filter(|condition| condition.status == "False")
         .and_then(|condition| condition.message.clone());
+
     pending(created, why.as_deref().unwrap_or("the pod is being started"))
 }
 

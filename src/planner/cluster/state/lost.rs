@@ -40,6 +40,7 @@ pub fn reconstruct(
         claims: claims.iter().filter_map(claim).collect(),
         status: resource.status.as_ref(),
     };
+
     let id = remains.cluster_id().unwrap_or("(unknown id)");
     remains.identity().map_err(|why| {
         format!(
@@ -55,14 +56,17 @@ pub fn reconstruct(
 fn node(set: &StatefulSet, topology: Option<&str>) -> Option<RemainingNode> {
     let template = &set.spec.as_ref()?.template;
     let pod = template.spec.as_ref()?;
+
     let annotations = template
         .metadata
         .as_ref()
         .and_then(|metadata| metadata.annotations.as_ref());
     let principals = annotations.and_then(|annotations| annotations.get(labels::PRINCIPALS));
+
     let variable = |name: &str| variable(pod, name);
     let volumes = pod.volumes.iter().flatten();
     let claims = volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.clone()));
+
     Some(RemainingNode {
         id: set.labels().get(labels::NODE_ID)?.parse().ok()?,
         pool: set.labels().get(labels::POOL)?.clone(),
@@ -91,7 +95,11 @@ fn rack(pod: &PodSpec, topology: &str) -> Option<String> {
         .match_expressions
         .as_ref()?
         .last()?;
-    last.values.as_ref()?.first().filter(|_| last.key == topology).cloned()
+    if last.key != topology {
+        return None;
+    }
+
+    last.values.as_ref()?.first().cloned()
 }
 
 fn claim(claim: &PersistentVolumeClaim) -> Option<RemainingClaim> {

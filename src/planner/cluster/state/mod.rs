@@ -1,4 +1,5 @@
-//! Decides the cluster state that the objects are rendered from: node ids, zones, volumes, and the listeners that stay open.
+//! Decides the cluster state that the objects are rendered from: node ids, zones, volumes, and the listeners that stay
+//! open.
 
 pub mod lost;
 mod served_claims;
@@ -22,8 +23,10 @@ pub struct StatePlan {
 
 /// Assigns zones to new nodes, follows the listeners of the spec, and marks the nodes that the spec no longer has.
 pub fn with_nodes(view: KubernetesView<'_>, zones: &Zones) -> ClusterState {
-    let (cluster, mut state) = (view.cluster, view.state.clone());
+    let cluster = view.cluster;
+    let mut state = view.state.clone();
     zones.assign(&mut state, &cluster.pools);
+
     // A StatefulSet that the watch doesn't have yet triggers another reconciliation.
     let sets = view.watched.of_kind(ObjectKind::StatefulSet);
     let own = sets.filter(|set| set.owner_uid.as_ref() == Some(&cluster.uid));
@@ -34,6 +37,7 @@ pub fn with_nodes(view: KubernetesView<'_>, zones: &Zones) -> ClusterState {
         // No broker runs that clients could be connected to.
         state.observed.listeners = ListenerRecords::default();
     }
+
     let mut state = with_listeners(state, cluster, view.now);
     state.part(&cluster.pools, existing);
     state
@@ -60,7 +64,9 @@ pub fn plan_volumes(view: KubernetesView<'_>, claims: &[Claim], live: &ObjectRea
 
 /// Removes former listeners whose Secrets were deleted, because no broker could start with them.
 pub fn plan_former_listeners(view: KubernetesView<'_>, live: &ObjectReads) -> Result<StatePlan, Undecided> {
-    let (mut state, mut notes) = (view.state.clone(), Vec::new());
+    let mut state = view.state.clone();
+    let mut notes = Vec::new();
+
     for former in view.state.observed.listeners.kept() {
         if !files::exist(&former, live)? {
             notes.push(format!(
@@ -71,5 +77,6 @@ pub fn plan_former_listeners(view: KubernetesView<'_>, live: &ObjectReads) -> Re
             state = with_listeners(state, view.cluster, view.now);
         }
     }
+
     Ok(StatePlan { state, notes })
 }

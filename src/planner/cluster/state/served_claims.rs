@@ -41,6 +41,7 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
     if recreated.len() == served.len() {
         served = std::mem::take(&mut recreated);
     }
+
     state.observed.served_claims = served;
     state.observed.recreated_claims = recreated.into_keys().collect();
     state.observed.loss_accepted = loss_accepted;

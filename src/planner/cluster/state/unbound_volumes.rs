@@ -1,8 +1,8 @@
-//! Replaces PVCs that are known to be empty, because Kubernetes doesn't allow a change of an unbound PVC's StorageClass or
-//! size. The old PVC is left for a person to delete.
+//! Replaces PVCs that are known to be empty, because Kubernetes doesn't allow a change of an unbound PVC's StorageClass
+//! or size. The old PVC is left for a person to delete.
 //!
-//! An unbound PVC isn't always empty: one that is restored from a snapshot gets its volume only when a pod uses it. This module
-//! must replace only PVCs that the operator has created itself.
+//! An unbound PVC isn't always empty: one that is restored from a snapshot gets its volume only when a pod uses it.
+//! This module must replace only PVCs that the operator has created itself.
 
 use crate::model::validate::facts::Claim;
 use crate::model::{Cluster, ClusterState};
@@ -23,7 +23,8 @@ struct OutdatedClaim {
     claim: String,
 }
 
-/// Gives such nodes new PVCs, and returns what to log. `claims` are the PVCs as observed for this version of the resource.
+/// Gives such nodes new PVCs, and returns what to log. `claims` are the PVCs as observed for this version of the
+/// resource.
 pub fn replace(
     cluster: &Cluster,
     state: &mut ClusterState,
@@ -31,16 +32,18 @@ pub fn replace(
     live: &ObjectReads,
 ) -> Result<Vec<String>, Undecided> {
     let mut notes = Vec::new();
-    for one in outdated(cluster, state, claims) {
-        if !live
-            .get(ObjectKind::PersistentVolumeClaim, &one.claim)?
-            .is_some_and(may_have_data)
-            && let Some(disks) = state.disks.get_mut(&one.node)
-        {
-            notes.push(format!("PVC {} was never bound; creating another one", one.claim));
-            disks.renew(one.index, one.class);
+    for volume in outdated(cluster, state, claims) {
+        let claim = live.get(ObjectKind::PersistentVolumeClaim, &volume.claim)?;
+        if claim.is_some_and(may_have_data) {
+            continue;
+        }
+
+        if let Some(disks) = state.disks.get_mut(&volume.node) {
+            notes.push(format!("PVC {} was never bound; creating another one", volume.claim));
+            disks.renew(volume.index, volume.class);
         }
     }
+
     Ok(notes)
 }
 
@@ -57,6 +60,7 @@ fn is_foreign(claim: &DynamicObject) -> bool {
         .iter()
         .filter(|entry| entry.manager.as_deref() != Some(MANAGER));
     let mut fields = others.filter_map(|entry| entry.fields_v1.as_ref());
+
     !claim.annotations().contains_key(labels::SIZE)
         || fields.any(|fields| fields.0.pointer("/f:spec/f:accessModes").is_some())
 }
@@ -102,6 +106,7 @@ mod tests {
             let metadata = json!({"annotations": {labels::SIZE: "2Gi"}, "managedFields": managed});
             serde_json::from_value(json!({"metadata": metadata, "spec": {}})).unwrap()
         };
+
         assert!(may_have_data(&claim("kubectl-create", "f:accessModes")));
         assert!(!may_have_data(&claim("kubectl-patch", "f:resources")));
     }

@@ -1,13 +1,13 @@
-//! Follows which volumes have a node's data. The cluster state assigns new volumes to a broker before it restarts. Until a pod
-//! has run with them, its records are on the previous ones.
+//! Follows which volumes have a node's data. The cluster state assigns new volumes to a broker before it restarts.
+//! Until a pod has run with them, its records are on the previous ones.
 
 use crate::model::{Cluster, ClusterState, Node, NodeVolume};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, WatchedObjects};
 use crate::render::ObjectKind;
 use std::collections::BTreeSet;
 
-/// Records the volumes that pods run with. A broker whose StatefulSet is gone gets these volumes back: a new StatefulSet
-/// would start it on empty ones, without the checks of a rolling update. Returns what to log.
+/// Records the volumes that pods run with. A broker whose StatefulSet is gone gets these volumes back: a new
+/// StatefulSet would start it on empty ones, without the checks of a rolling update. Returns what to log.
 pub fn follow(
     cluster: &Cluster,
     state: &mut ClusterState,
@@ -18,7 +18,9 @@ pub fn follow(
     if !state.bootstrapped {
         return Ok(notes);
     }
-    let (mut running, mut taken_back) = (Vec::new(), Vec::new());
+
+    let mut running = Vec::new();
+    let mut taken_back = Vec::new();
     for node in cluster.nodes(state) {
         let assigned = || node.disks.iter().map(|disk| &disk.claim);
         if watched
@@ -34,12 +36,14 @@ pub fn follow(
             taken_back.push((node.id, in_use.clone()));
         }
     }
+
     for (id, in_use) in taken_back {
         notes.push(format!(
             "the StatefulSet of node {id} is gone; it keeps its previous volumes for now"
         ));
         state.disks.entry(id).or_default().disks = in_use;
     }
+
     let current = running
         .into_iter()
         .filter_map(|id| Some((id, state.disks.get(&id)?.disks.clone())));
@@ -48,6 +52,7 @@ pub fn follow(
         .observed
         .volumes_in_use
         .retain(|id, _| !state.drained.contains(id));
+
     Ok(notes)
 }
 
@@ -68,11 +73,13 @@ fn is_to_be_created(
     if exists(ObjectKind::StatefulSet, &node.names.stateful_set, watched, live)? {
         return Ok(false);
     }
+
     for claim in claims(node, volumes) {
         if !exists(ObjectKind::PersistentVolumeClaim, &claim, watched, live)? {
             return Ok(false);
         }
     }
+
     Ok(true)
 }
 
@@ -83,7 +90,10 @@ fn exists(kind: ObjectKind, name: &str, watched: &WatchedObjects, live: &ObjectR
 
 /// PVCs that nodes have run with and that don't exist any more.
 pub fn lost(view: KubernetesView<'_>, live: &ObjectReads) -> Result<BTreeSet<String>, Undecided> {
-    let (cluster, state, watched) = (view.cluster, view.state, view.watched);
+    let cluster = view.cluster;
+    let state = view.state;
+    let watched = view.watched;
+
     let mut lost = BTreeSet::new();
     for node in cluster.nodes(state) {
         let used: Vec<String> = match state.observed.volumes_in_use.get(&node.id) {
@@ -97,11 +107,13 @@ pub fn lost(view: KubernetesView<'_>, live: &ObjectReads) -> Result<BTreeSet<Str
             }
             None => Vec::new(),
         };
+
         for claim in used {
             if !exists(ObjectKind::PersistentVolumeClaim, &claim, watched, live)? {
                 lost.insert(claim);
             }
         }
     }
+
     Ok(lost)
 }
