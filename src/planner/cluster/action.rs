@@ -51,8 +51,8 @@ pub enum Disruption {
     /// Delete controllers to recover a lost quorum. They can't be evicted, because no broker is known to be in sync.
     DeletePods(Vec<KafkaPod>),
     ChangeVoters(Step),
-    /// The first pod is evicted if it's ready and in sync, which respects PodDisruptionBudgets and other tools' drains. That uses
-    /// up the budget, so all other pods are deleted.
+    /// The first pod is evicted if it's ready and in sync, which respects PodDisruptionBudgets and other tools' drains.
+    /// That uses up the budget, so all other pods are deleted.
     RestartPods {
         restart: Restart,
         evict_first: bool,

@@ -1,5 +1,5 @@
-//! Adopts brokers that are registered in Kafka and unknown to the resource. They belong to an earlier resource of this name
-//! that had more brokers. They may have the only copy of their data, so they get their StatefulSets back and are
+//! Adopts brokers that are registered in Kafka and unknown to the resource. They belong to an earlier resource of this
+//! name that had more brokers. They may have the only copy of their data, so they get their StatefulSets back and are
 //! decommissioned like any other broker.
 
 use super::action::Plan;
@@ -16,7 +16,9 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) -> bool {
     let Some(registered) = input.kafka().and_then(|kafka| kafka.brokers.as_ref()) else {
         return false;
     };
-    let (state, nodes) = (&input.state, input.nodes());
+
+    let state = &input.state;
+    let nodes = input.nodes();
     let mut unknown: BTreeSet<i32> = registered.brokers.iter().map(|broker| broker.id).collect();
     unknown.retain(|id| !state.drained.contains(id) && nodes.iter().all(|node| node.id != *id));
     if !unknown.is_empty() {
@@ -28,6 +30,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) -> bool {
         };
         unknown.retain(|id| kafka.brokers.contains_key(id));
     }
+
     let volumes = |id: &i32| {
         let mut pools = input.cluster.pools.iter();
         let pool = pools.find(|pool| pool.roles.broker && state.pool_of(*id) == Some(&pool.name))?;
@@ -38,12 +41,17 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) -> bool {
         Some((*id, volumes))
     };
     let adopted: BTreeMap<i32, NodeVolumes> = unknown.iter().filter_map(volumes).collect();
+
     unknown.retain(|id| !adopted.contains_key(id));
     plan.report.adoption = unknown.first().map(|id| {
-        let (brokers, pool) = (node_list(&unknown), state.pool_of(*id).unwrap_or("of its own"));
-        Cause::BrokersUnknown.with(format!("brokers {brokers} are registered in Kafka and belong to no pool of the resource: add pool {pool} with the role Broker \
-             and replicas: 0, so that the operator decommissions them"))
+        let brokers = node_list(&unknown);
+        let pool = state.pool_of(*id).unwrap_or("of its own");
+        Cause::BrokersUnknown.with(format!(
+            "brokers {brokers} are registered in Kafka and belong to no pool of the resource: add pool {pool} with the \
+             role Broker and replicas: 0, so that the operator decommissions them"
+        ))
     });
+
     let adopts = !adopted.is_empty();
     if adopts {
         plan.save(StateChange::BrokersAdopted(adopted));

@@ -16,10 +16,10 @@ use jiff::SignedDuration;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Interval of the checks while all brokers run with the wanted settings.
-const CHECK: SignedDuration = SignedDuration::from_mins(5);
+const CHECK_INTERVAL: SignedDuration = SignedDuration::from_mins(5);
 
 /// Interval of the checks while a broker runs with other settings.
-const AGAIN: SignedDuration = SignedDuration::from_secs(10);
+const RETRY_INTERVAL: SignedDuration = SignedDuration::from_secs(10);
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let brokers = serving_brokers(input);
@@ -27,13 +27,19 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if brokers.is_empty() || last.is_some_and(|last| is_valid(last, input, &brokers)) {
         return;
     }
+
     let read = Read::BrokerSettings(brokers.into_keys().collect());
     let Some(settings) = plan.read(read, input.live.broker_settings.as_ref()) else {
         return;
     };
-    let defaults = settings.defaults.as_ref().filter(|_| !settings.brokers.is_empty());
-    let edits = defaults.map(|defaults| broker_config::edits(&input.cluster, defaults, &settings.brokers));
-    let edits = edits.unwrap_or_default();
+
+    let edits = match &settings.defaults {
+        Some(defaults) if !settings.brokers.is_empty() => {
+            broker_config::edits(&input.cluster, defaults, &settings.brokers)
+        }
+        _ => Vec::new(),
+    };
+
     plan.report.broker_config = Some(result(input, settings, &edits, BTreeMap::new()));
     if !edits.is_empty() {
         plan.actions.push(Action::AlterBrokerConfig(edits));
@@ -44,8 +50,16 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
 fn is_valid(last: &BrokerConfigState, input: &ClusterInput, brokers: &BTreeMap<i32, String>) -> bool {
     let is_checked = |(id, process): (&i32, &String)| {
         let check = last.brokers.get(id).filter(|check| check.process == *process);
-        check.is_some_and(|check| is_recent(last.at, if check.differs.is_none() { CHECK } else { AGAIN }, input.now))
+        check.is_some_and(|check| {
+            let interval = if check.differs.is_none() {
+                CHECK_INTERVAL
+            } else {
+                RETRY_INTERVAL
+            };
+            is_recent(last.at, interval, input.now)
+        })
     };
+
     last.generation == input.cluster.generation && !last.on_the_way && brokers.iter().all(is_checked)
 }
 
@@ -68,14 +82,18 @@ pub fn result(
     let mut wanted = input.cluster.dynamic_config();
     wanted.retain(|key, _| !refused.contains_key(key));
     let defaults = settings.defaults.as_deref().unwrap_or_default();
+
     let check = |(id, process)| {
         let entries = settings.brokers.get(&id);
-        let found = entries.map(|entries| broker_config_difference::differences(&wanted, entries));
-        let differs = match (&found, settings.errors.get(&id)) {
-            (Some(found), _) => broker_config_difference::sentence(found),
+        let differences = entries.map(|entries| broker_config_difference::differences(&wanted, entries));
+        let differs = match (&differences, settings.errors.get(&id)) {
+            (Some(differences), _) => broker_config_difference::sentence(differences),
             (None, error) => error.map(|why| format!("doesn't report its settings: {why}")),
         };
-        let has_rejected = found.iter().flatten().any(|one| one.is_rejected(defaults));
+        let has_rejected = differences
+            .iter()
+            .flatten()
+            .any(|difference| difference.is_rejected(defaults));
         (
             id,
             BrokerCheck {
@@ -85,6 +103,7 @@ pub fn result(
             },
         )
     };
+
     BrokerConfigState {
         at: input.now,
         generation: input.cluster.generation,

@@ -1,5 +1,5 @@
-//! The answer to "what happens next?". `nextAction`, the conditions `Ready`, `Reconciling` and `Stalled`, their events and the metric
-//! `productionkafka_cluster_cause` come from it, and so does the table in docs/status.md.
+//! The answer to "what happens next?". `nextAction`, the conditions `Ready`, `Reconciling` and `Stalled`, their events
+//! and the metric `productionkafka_cluster_cause` come from it, and so does the table in docs/status.md.
 
 use crate::api::ProductionKafkaStatus;
 use strum::{EnumIter, EnumMessage, EnumString, IntoStaticStr};
@@ -192,6 +192,7 @@ impl Cause {
             effect,
             allows_ready,
         };
+
         match self {
             Self::InvalidSpec => row(CORRECT, Effect::Stalls, UNREADY),
             Self::Waiting => row(CORRECT, Effect::Progresses, UNREADY),

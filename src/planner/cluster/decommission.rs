@@ -1,5 +1,5 @@
-//! Decides whether the nodes that the cluster state lists in `drained` are removed. That can't be undone, so Kafka is asked again:
-//! a broker that was empty earlier may have a replica by now.
+//! Decides whether the nodes that the cluster state lists in `drained` are removed. That can't be undone, so Kafka is
+//! asked again: a broker that was empty earlier may have a replica by now.
 //!
 //! Kafka only changes the configuration of a broker that is registered, and a running broker registers again. So the
 //! pod is deleted first, then the broker's configuration, then its registration. Its volumes are deleted last, if the
@@ -23,11 +23,14 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if drained.is_empty() || input.partitions().is_none() {
         return;
     }
+
     let Some(kafka) = plan.read_kafka(input) else {
         plan.report.decommission = Some(Cause::NodesLeaving.with(input.live.kafka_problem()));
         return plan.again_in(BUSY_INTERVAL);
     };
-    let has_replicas = |id: &i32| kafka.partitions.iter().any(|one| one.replicas.contains(id));
+
+    // A removal can't be undone, and a broker that was empty earlier may have a replica by now.
+    let has_replicas = |id: &i32| kafka.partitions.iter().any(|partition| partition.replicas.contains(id));
     let refilled: BTreeSet<i32> = drained.iter().copied().filter(has_replicas).collect();
     if refilled.is_empty() {
         plan.push(Action::RemoveNodes(drained.clone()));
@@ -70,16 +73,24 @@ pub fn plan_removal(
     let (Some(pool), Some(kafka)) = (input.state.pool_of(id), &input.live.kafka) else {
         return Ok(RemovalAction::Wait);
     };
+
     let names = input.cluster.names.node(pool, id);
     let [set, secrets @ ..] = objects_of(&names);
-    let is_owned = |live: &DynamicObject| live.owner_references().iter().any(|one| one.uid == input.cluster.uid);
+    let is_owned = |live: &DynamicObject| {
+        live.owner_references()
+            .iter()
+            .any(|owner| owner.uid == input.cluster.uid)
+    };
     let action = delete([set], is_owned, live)?;
     if action != RemovalAction::Finish {
         return Ok(action);
     }
+
+    // A running broker would register again, so its pod must be gone first.
     if input.snapshot.pods.iter().any(|pod| pod.name == names.pod) || live.has_pod(&names.pod)? {
         return Ok(RemovalAction::Wait);
     }
+
     let action = match kafka.brokers.get(&id) {
         Some(broker) if broker.fenced => RemovalAction::UnregisterBroker,
         Some(_) => RemovalAction::Wait,
@@ -88,13 +99,13 @@ pub fn plan_removal(
     if action != RemovalAction::Finish {
         return Ok(action);
     }
-    Ok(
-        match plan_volume_deletion(input, id, &volume_reclaim::of_removed(input, id, &names), live)? {
-            // The node would count as an existing one, and be decommissioned again.
-            RemovalAction::Finish if watched.has(ObjectKind::StatefulSet, &names.stateful_set) => RemovalAction::Wait,
-            action => action,
-        },
-    )
+
+    let claims = volume_reclaim::of_removed(input, id, &names);
+    match plan_volume_deletion(input, id, &claims, live)? {
+        // The node would count as an existing one, and be decommissioned again.
+        RemovalAction::Finish if watched.has(ObjectKind::StatefulSet, &names.stateful_set) => Ok(RemovalAction::Wait),
+        action => Ok(action),
+    }
 }
 
 /// Checks the live PVCs, because somebody may have just changed their annotation.
@@ -107,6 +118,7 @@ pub fn plan_volume_deletion(
     if !input.snapshot.volumes.may_delete {
         return Ok(RemovalAction::Finish);
     }
+
     let claims = claims
         .iter()
         .map(|name| (ObjectKind::PersistentVolumeClaim, name.as_str()));
@@ -119,7 +131,8 @@ fn delete<'a>(
     may_delete: impl Fn(&DynamicObject) -> bool,
     live: &ObjectReads,
 ) -> Result<RemovalAction, Undecided> {
-    let (mut deletions, mut otherwise) = (Vec::new(), RemovalAction::Finish);
+    let mut deletions = Vec::new();
+    let mut otherwise = RemovalAction::Finish;
     for (kind, name) in objects {
         match live.get(kind, name)?.filter(|object| may_delete(object)) {
             Some(object) if object.metadata.deletion_timestamp.is_some() => otherwise = RemovalAction::Wait,
@@ -131,6 +144,7 @@ fn delete<'a>(
             None => {}
         }
     }
+
     Ok(if deletions.is_empty() {
         otherwise
     } else {
@@ -150,18 +164,22 @@ mod tests {
 
     /// The next step for broker 102, of which only these things are left.
     fn next(left: &[&str]) -> String {
-        let (mut cluster, now) = (valid_cluster(), jiff::Timestamp::UNIX_EPOCH);
+        let mut cluster = valid_cluster();
+        let now = jiff::Timestamp::UNIX_EPOCH;
         cluster.pools[1].reclaim = crate::api::Reclaim::Delete;
         let resource = json!({"metadata": {}, "spec": {"version": "4.3.1", "nodePools": [], "listeners": []}});
-        let (resource, state) = (serde_json::from_value(resource).unwrap(), identity_of(&cluster));
+        let resource = serde_json::from_value(resource).unwrap();
+        let state = identity_of(&cluster);
         let mut input = ClusterInput::new(resource, cluster.into(), state, Snapshot::default(), now);
-        let (mut kafka, mut live) = (unseen(&[], None, now), ObjectReads::default());
-        let fenced = !left.contains(&"unfenced");
-        kafka
-            .brokers
-            .extend(left.contains(&"registration").then_some((102, Broker { fenced })));
+
+        let mut kafka = unseen(&[], None, now);
+        if left.contains(&"registration") {
+            let fenced = !left.contains(&"unfenced");
+            kafka.brokers.insert(102, Broker { fenced });
+        }
         input.live.kafka = (!left.contains(&"no answer")).then_some(kafka);
         input.snapshot.volumes.may_delete = !left.contains(&"no permission");
+
         let uid = if left.contains(&"foreign") {
             "other"
         } else {
@@ -172,6 +190,8 @@ mod tests {
                 "labels": {labels::MANAGED_BY: labels::OPERATOR, labels::NODE_ID: "102"},
                 "annotations": {labels::RECLAIM: if left.contains(&"Retain") { "Retain" } else { "Delete" }},
         }});
+
+        let mut live = ObjectReads::default();
         loop {
             match plan_removal(&input, 102, &WatchedObjects::default(), &live) {
                 Err(Undecided::NeedsPod(name)) => drop(live.pods.insert(name, left.contains(&"Pod"))),

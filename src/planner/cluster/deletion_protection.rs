@@ -6,8 +6,8 @@
 use crate::api::{DELETION_PROTECTION as FINALIZER, ProductionKafka};
 use kube::ResourceExt;
 
-/// Set by `kubectl delete --cascade=foreground`. While it's there, the garbage collector deletes what the resource owns,
-/// even if other finalizers block the resource itself.
+/// Set by `kubectl delete --cascade=foreground`. While it's there, the garbage collector deletes what the resource
+/// owns, even if other finalizers block the resource itself.
 const FOREGROUND: &str = "foregroundDeletion";
 
 /// The next change of the resource's finalizers.
@@ -77,7 +77,9 @@ mod tests {
     fn finalizers_are_added_and_removed_as_the_resource_and_its_namespace_require() {
         const BOTH: &[&str] = &[FOREGROUND, FINALIZER];
         const OTHERS: &[&str] = &["example.com/backup"];
-        let (own, foreign) = (FinalizerAction::Remove(FINALIZER), FinalizerAction::Remove(FOREGROUND));
+        let own = FinalizerAction::Remove(FINALIZER);
+        let foreign = FinalizerAction::Remove(FOREGROUND);
+
         for (deleted, finalizers, protected, ends, expected, served) in [
             (false, &[][..], false, false, FinalizerAction::Nothing, true),
             (false, OTHERS, true, false, FinalizerAction::Add, true),

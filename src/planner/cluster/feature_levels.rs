@@ -2,9 +2,9 @@
 //! reconciliation, validated by Kafka first. If Kafka rejects a level, its error message is reported and the level is
 //! tried again later.
 //!
-//! Before `metadata.version` 33, Kafka keeps the registrations of removed controllers, and raises no level that one of them didn't
-//! support. The operator then registers them again with the levels of the running controllers, as if they had been upgraded. It must
-//! not change the registration of a controller that runs or votes.
+//! Before `metadata.version` 33, Kafka keeps the registrations of removed controllers, and raises no level that one of
+//! them didn't support. The operator then registers them again with the levels of the running controllers, as if they
+//! had been upgraded. It must not change the registration of a controller that runs or votes.
 
 use super::action::{Action, BUSY_INTERVAL, Plan};
 use super::hibernation;
@@ -21,10 +21,12 @@ use std::collections::BTreeMap;
 
 /// Minimum time between two registrations of removed controllers for the same level. They don't help if Kafka rejects
 /// the level for another reason.
-const RENEW_AGAIN: SignedDuration = SignedDuration::from_mins(10);
+const REGISTRATION_INTERVAL: SignedDuration = SignedDuration::from_mins(10);
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
-    let (cluster, version) = (&input.cluster, input.cluster.version.to_string());
+    let cluster = &input.cluster;
+    let version = cluster.version.to_string();
+
     let mut last = input.status().and_then(|status| status.upgrade.clone());
     if let (Some(upgrade), Some(stopped)) = (&mut last, input.status().and_then(hibernation::stopped_since)) {
         // The time without pods doesn't count as soak.
@@ -32,10 +34,12 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         let since = since.and_then(|since| since.checked_add(input.now.duration_since(stopped)).ok());
         upgrade.since = rfc3339(since.map_or(input.now, |since| since.min(input.now)));
     }
+
     if input.partitions().is_none() {
         plan.report.upgrade = last;
         return;
     }
+
     let last = last.filter(|status| status.version == version);
     let supported = input.features().into_iter().flat_map(|features| &features.supported);
     let decision = decide(&FeatureLevelInput {
@@ -48,6 +52,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         soak: SignedDuration::try_from(cluster.upgrade.soak).unwrap_or(SignedDuration::MAX),
         since: last.as_ref().and_then(|status| status.since.parse().ok()),
     });
+
     let since = last.clone().map_or_else(|| rfc3339(input.now), |last| last.since);
     let status = |next: Option<Raise>, message: &str| {
         Some(UpgradeStatus {
@@ -57,6 +62,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             message: Some(message.to_owned()),
         })
     };
+
     plan.report.upgrade = match decision {
         Decision::Current => None,
         Decision::NotYet => last,
@@ -79,15 +85,17 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             let last = input.report.refused_level.as_ref();
             plan.actions.push(Action::RaiseFeatureLevel {
                 raise: raise.clone(),
-                may_register: last
-                    .is_none_or(|last| last.request != raise || !is_recent(last.asked, RENEW_AGAIN, input.now)),
+                may_register: last.is_none_or(|last| {
+                    last.request != raise || !is_recent(last.asked, REGISTRATION_INTERVAL, input.now)
+                }),
             });
             status(Some(raise), "being raised")
         }
     };
 }
 
-/// The new registrations of those `registered` controllers that were removed. `features`: what the running ones support.
+/// The new registrations of those `registered` controllers that were removed. `features`: what the running ones
+/// support.
 pub fn plan_registrations(
     input: &ClusterInput,
     mut registered: Vec<BrokerState>,
@@ -96,19 +104,23 @@ pub fn plan_registrations(
     let Some(quorum) = input.quorum() else {
         return Vec::new();
     };
-    registered.retain(|one| {
-        !input.state.controllers.contains(&one.id) && quorum.voters.iter().all(|voter| voter.id != one.id)
+
+    registered.retain(|controller| {
+        !input.state.controllers.contains(&controller.id) && quorum.voters.iter().all(|voter| voter.id != controller.id)
     });
-    registered.iter().map(|one| registration(one, features)).collect()
+    registered
+        .iter()
+        .map(|controller| registration(controller, features))
+        .collect()
 }
 
-fn registration(one: &BrokerState, features: &BTreeMap<String, FeatureLevels>) -> ControllerRegistration {
+fn registration(controller: &BrokerState, features: &BTreeMap<String, FeatureLevels>) -> ControllerRegistration {
     ControllerRegistration {
-        id: one.id,
+        id: controller.id,
         listeners: vec![VoterEndpoint {
             name: CONTROLLER_LISTENER.to_owned(),
-            host: one.host.clone(),
-            port: u16::try_from(one.port).unwrap_or_default(),
+            host: controller.host.clone(),
+            port: u16::try_from(controller.port).unwrap_or_default(),
         }],
         features: features.clone(),
     }

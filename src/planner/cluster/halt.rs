@@ -1,5 +1,5 @@
-//! Keeps a halted rolling update in the cluster state. The planner's other state is in `status.rollout`, and losing it only
-//! costs time. Losing the halt would give the revision that fails to the next node.
+//! Keeps a halted rolling update in the cluster state. The planner's other state is in `status.rollout`, and losing it
+//! only costs time. Losing the halt would give the revision that fails to the next node.
 
 use crate::api::{ProductionKafkaStatus, RolloutPhase, RolloutPod, RolloutStatus};
 use crate::model::observed_state::Halt;
@@ -22,6 +22,7 @@ pub fn last_rollout(
     let Some(node) = halted_node(cluster, state) else {
         return last;
     };
+
     let mut rollout = last.unwrap_or_default();
     if rollout.current.iter().all(|pod| pod.node != node) {
         rollout.current.push(RolloutPod {
@@ -31,6 +32,7 @@ pub fn last_rollout(
         rollout.phase = RolloutPhase::Halted;
         rollout.canary = true;
     }
+
     Some(rollout)
 }
 
@@ -40,6 +42,7 @@ pub fn after(cluster: &Cluster, state: &ClusterState, decision: &Decision, curre
         Decision::Halted { node, .. } => *node,
         _ => halted_node(cluster, state).filter(|node| current.contains(node))?,
     };
+
     Some(Halt {
         resource: cluster.uid.clone(),
         node,

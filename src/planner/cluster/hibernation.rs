@@ -1,6 +1,6 @@
-//! Stops all Kafka pods of a cluster that should hibernate, and starts them again. A stopped node has a StatefulSet without
-//! replicas, and keeps its volumes, Secrets and Services. While pods are stopped or stopping, the operator sends Kafka no
-//! requests.
+//! Stops all Kafka pods of a cluster that should hibernate, and starts them again. A stopped node has a StatefulSet
+//! without replicas, and keeps its volumes, Secrets and Services. While pods are stopped or stopping, the operator
+//! sends Kafka no requests.
 
 use super::cause::Cause;
 use super::input::ClusterInput;
@@ -29,13 +29,14 @@ pub(super) fn stage_of(
         let node = nodes.iter().find(|node| node.names.pod == pod.name);
         node.is_some_and(|node| !node.roles.controller)
     };
-    let all = pods.iter().filter(|pod| pod.node_id.is_some());
-    let brokers = all.clone().filter(is_broker).count();
+    let node_pods = pods.iter().filter(|pod| pod.node_id.is_some());
+    let brokers = node_pods.clone().filter(is_broker).count();
     let voting = state.voting.as_ref().and_then(|at| at.parse::<Timestamp>().ok());
+
     stage(&PlannerInput {
         asked: cluster.maintenance.hibernated,
         brokers,
-        controllers: all.count() - brokers,
+        controllers: node_pods.count() - brokers,
         leaving,
         voting: voting.is_some_and(|at| is_recent(at, SETTLES_AFTER, now)),
         recovering: state.recovery.is_some(),
@@ -48,6 +49,7 @@ pub(super) fn rendered_as(cluster: Arc<Cluster>, stage: &Stage) -> Arc<Cluster> 
     if !matches!(stage, Stage::Blocked(_)) {
         return cluster;
     }
+
     let mut running = Cluster::clone(&cluster);
     running.maintenance.hibernated = false;
     Arc::new(running)
@@ -58,9 +60,13 @@ pub fn stopped_since(status: &ProductionKafkaStatus) -> Option<jiff::Timestamp> 
     let quorum = status
         .conditions
         .iter()
-        .find(|one| one.is(ConditionType::QuorumHealthy))?;
+        .find(|condition| condition.is(ConditionType::QuorumHealthy))?;
     let is_resting = [Cause::Hibernating.reason(), Cause::Hibernated.reason()].contains(&quorum.reason.as_str());
-    quorum.last_transition_time.parse().ok().filter(|_| is_resting)
+    if !is_resting {
+        return None;
+    }
+
+    quorum.last_transition_time.parse().ok()
 }
 
 /// While no pod needs them, deleted PVCs aren't created again, so that a person can restore them under their names.

@@ -86,8 +86,8 @@ impl ClusterInput {
         self.nodes().iter().all(|node| self.is_current(node))
     }
 
-    /// Whether the Services for a new listener were only just created. Most get their address at once, and a broker that restarted
-    /// now would have to restart again for it.
+    /// Whether the Services for a new listener were only just created. Most get their address at once, and a broker
+    /// that restarted now would have to restart again for it.
     pub fn expects_addresses(&self) -> bool {
         let observed = self.status().and_then(|status| status.observed_generation);
         observed < Some(self.cluster.generation)

@@ -24,13 +24,23 @@ pub(crate) const KRAFT: &str = "kraft.version";
 const ANNOTATION: &str = "productionkafka.dev/dynamic-quorum";
 
 /// Directory id that Kafka reports for a voter whose volume it doesn't know: 16 zero bytes as base64url.
-const UNKNOWN: &str = "AAAAAAAAAAAAAAAAAAAAAA";
+const UNKNOWN_DIRECTORY_ID: &str = "AAAAAAAAAAAAAAAAAAAAAA";
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let is_requested = input.annotation(ANNOTATION).is_some();
-    let message = match input.quorum().filter(|_| input.features().is_some()) {
+    let quorum = if input.features().is_some() {
+        input.quorum()
+    } else {
+        None
+    };
+
+    let message = match quorum {
         Some(quorum) if input.level(KRAFT) >= Some(1) => {
-            if let Some(voter) = quorum.voters.iter().find(|voter| voter.directory_id == UNKNOWN) {
+            if let Some(voter) = quorum
+                .voters
+                .iter()
+                .find(|voter| voter.directory_id == UNKNOWN_DIRECTORY_ID)
+            {
                 format!("Kafka doesn't know the disk of controller {} yet", voter.id)
             } else {
                 plan.save(StateChange::VoterListRemoved);
@@ -41,6 +51,8 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         None => "no controller answers".to_owned(),
         Some(quorum) => {
             let caught_up = quorum.caught_up(FETCH_TIMEOUT_MS);
+
+            // The change can't be undone, so every node must be up to date and every voter caught up.
             if let Some(node) = input.nodes().iter().find(|node| !input.is_current(node)) {
                 format!(
                     "the quorum becomes dynamic once node {} runs as the resource asks",
@@ -54,5 +66,6 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             }
         }
     };
+
     plan.report_quorum(Cause::QuorumChanging, message);
 }

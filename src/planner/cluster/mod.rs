@@ -1,5 +1,5 @@
-//! Decides what happens to a Kafka cluster. [`plan::plan`] turns one [`input::ClusterInput`] into actions and a report. The
-//! operator executes them, and [`forecast`] applies them to a model of the cluster.
+//! Decides what happens to a Kafka cluster. [`plan::plan`] turns one [`input::ClusterInput`] into actions and a report.
+//! The operator executes them, and [`forecast`] applies them to a model of the cluster.
 
 pub mod action;
 pub mod adoption;

@@ -1,6 +1,6 @@
-//! Decides which certificate each node should run with, and whether it may keep a former one. Kafka reads the certificates
-//! between nodes only when it starts. A certificate that was merely renewed by time is applied by the next restart that
-//! happens anyway. Pure.
+//! Decides which certificate each node should run with, and whether it may keep a former one. Kafka reads the
+//! certificates between nodes only when it starts. A certificate that was merely renewed by time is applied by the next
+//! restart that happens anyway. Pure.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -10,10 +10,10 @@ use std::time::Duration;
 /// Key in a node's Secret. Only the operator reads it.
 pub const FORMER: &str = "former.json";
 /// Maximum number of former certificates that are listed one by one.
-const KEPT: usize = 4;
-/// In place of a serial number: all certificates that are older than the listed ones, with the latest of their ends. A node
-/// still runs with one if its restart was blocked during several renewals.
-const OLDER: &str = "older";
+const MAX_LISTED: usize = 4;
+/// In place of a serial number: all certificates that are older than the listed ones, with the latest of their ends. A
+/// node still runs with one if its restart was blocked during several renewals.
+const OLDER_SERIAL: &str = "older";
 
 /// A certificate that was replaced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,25 +21,29 @@ const OLDER: &str = "older";
 pub struct PreviousCertificate {
     pub serial: String,
     pub not_after: Timestamp,
-    /// A node may keep running with this certificate until `renewBefore` before its end: the next one differs only in its
-    /// validity.
+    /// A node may keep running with this certificate until `renewBefore` before its end: the next one differs only in
+    /// its validity.
     pub tolerated: bool,
 }
 
 /// Adds `last` to the former certificates, the newest last.
 pub fn succeeded(before: &[PreviousCertificate], last: PreviousCertificate) -> Vec<PreviousCertificate> {
     let tolerated = last.tolerated;
-    let (dropped, kept) = before.split_at(before.len().saturating_sub(KEPT - 1));
+    let (dropped, kept) = before.split_at(before.len().saturating_sub(MAX_LISTED - 1));
+
     let end = dropped.iter().map(|former| former.not_after).max();
     let older = end.map(|not_after| PreviousCertificate {
-        serial: OLDER.to_owned(),
+        serial: OLDER_SERIAL.to_owned(),
         not_after,
         tolerated: false,
     });
+
+    // If the last certificate must not stay in use, no earlier one may either.
     let kept = kept.iter().map(|former| PreviousCertificate {
         tolerated: former.tolerated && tolerated,
         ..former.clone()
     });
+
     let mut all: Vec<PreviousCertificate> = older.into_iter().chain(kept).collect();
     all.push(last);
     all
@@ -83,18 +87,18 @@ impl NodeCertificates {
     /// Serial number of the certificate that the node should run with. `runs` is the one that it runs with.
     pub fn wanted<'a>(&'a self, id: i32, runs: Option<&'a str>, now: Timestamp) -> Option<&'a str> {
         let newest = self.serials.get(&id)?.as_str();
-        let may_go_on = |serial: &str| {
+        let may_keep = |serial: &str| {
             let former = self.former(id, serial);
-            former.is_some_and(|former| former.tolerated && now < early(former.not_after, self.renew_before))
+            former.is_some_and(|former| former.tolerated && now < time_before(former.not_after, self.renew_before))
         };
-        Some(runs.filter(|serial| may_go_on(serial)).unwrap_or(newest))
+        Some(runs.filter(|serial| may_keep(serial)).unwrap_or(newest))
     }
 
-    /// Whether the node runs with a former certificate that has less than half of `renewBefore` left, so that the restart
-    /// can't wait for a maintenance window.
+    /// Whether the node runs with a former certificate that has less than half of `renewBefore` left, so that the
+    /// restart can't wait for a maintenance window.
     pub fn is_pressing(&self, id: i32, runs: Option<&str>, now: Timestamp) -> bool {
         let former = runs.and_then(|serial| self.former(id, serial));
-        former.is_some_and(|former| now >= early(former.not_after, self.renew_before / 2))
+        former.is_some_and(|former| now >= time_before(former.not_after, self.renew_before / 2))
     }
 
     /// When the former certificate expires that the node runs with.
@@ -111,11 +115,16 @@ impl NodeCertificates {
         let formers = self.formers.get(&id)?;
         let find = |serial: &str| formers.iter().find(|former| former.serial == serial);
         let is_former = self.serials.get(&id).is_some_and(|newest| newest != serial);
-        find(serial).or_else(|| find(OLDER).filter(|_| is_former))
+
+        if is_former {
+            find(serial).or_else(|| find(OLDER_SERIAL))
+        } else {
+            find(serial)
+        }
     }
 }
 
-fn early(end: Timestamp, by: Duration) -> Timestamp {
+fn time_before(end: Timestamp, by: Duration) -> Timestamp {
     end.checked_sub(by).unwrap_or(Timestamp::MIN)
 }
 
@@ -152,8 +161,10 @@ mod tests {
         assert_eq!(by_time.wanted(0, Some("unknown"), at(0)), Some("new"));
         assert_eq!(by_time.wanted(0, None, at(0)), Some("new"));
         assert_eq!(by_time.wanted(1, Some("old"), at(0)), None);
+
         let asked = running(vec![former("old", 100, false)]);
         assert_eq!(asked.wanted(0, Some("old"), at(0)), Some("new"));
+
         let pressing = |hour| by_time.is_pressing(0, Some("old"), at(hour));
         assert_eq!((pressing(94), pressing(95)), (false, true));
         assert!(!by_time.is_pressing(0, Some("new"), at(95)));
@@ -178,7 +189,7 @@ mod tests {
         let third = succeeded(&second, former("c", 3, false));
         assert!(third.iter().all(|former| !former.tolerated));
         let many = (0..9).fold(third, |all, end| succeeded(&all, former("x", end, true)));
-        assert_eq!((many.len(), many[KEPT].not_after), (KEPT + 1, at(8)));
+        assert_eq!((many.len(), many[MAX_LISTED].not_after), (MAX_LISTED + 1, at(8)));
         assert_eq!(read(Some(&write(&many))), many);
         assert_eq!(read(Some(&"[{".to_owned())), []);
     }

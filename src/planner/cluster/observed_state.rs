@@ -17,16 +17,19 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if !input.state.bootstrapped {
         return;
     }
+
     let level = input.level(METADATA).map(i32::from);
     let metadata_version = match input.cluster.upgrade.finalize {
         Finalize::Automatic => level.max(before.metadata_version),
         // People who raise levels themselves can also lower some of them.
         Finalize::Manual => level.or(before.metadata_version),
     };
+
     let listeners = listeners(input);
     if listeners != before.listeners && listeners.is_changing() {
         plan.again_in(BUSY_INTERVAL);
     }
+
     if listeners != before.listeners || metadata_version != before.metadata_version {
         plan.actions.push(Action::SaveState(StateChange::Observed {
             metadata_version,
@@ -36,7 +39,9 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
 }
 
 fn listeners(input: &ClusterInput) -> ListenerRecords {
-    let (cluster, addresses) = (&input.cluster, &input.snapshot.addresses);
+    let cluster = &input.cluster;
+    let addresses = &input.snapshot.addresses;
+
     let mut records = input.state.observed.listeners.clone();
     for listener in &cluster.listeners {
         if let Some(record) = records.of_mut(listener) {
@@ -46,6 +51,7 @@ fn listeners(input: &ClusterInput) -> ListenerRecords {
             record.hosts = hosts.filter(|(_, hosts)| !hosts.is_empty()).collect();
         }
     }
+
     if records.is_changing() && are_served(input) {
         records.note_served(&cluster.listeners);
         let bootstrap = render::client_addresses(cluster, &records, addresses);
@@ -53,6 +59,7 @@ fn listeners(input: &ClusterInput) -> ListenerRecords {
         let are_written = secrets.is_some_and(|secrets| secrets.addresses == bootstrap && secrets.outdated.is_none());
         records.begin_overlap(are_written, input.now);
     }
+
     records
 }
 
@@ -76,6 +83,7 @@ pub fn as_served(cluster: Arc<Cluster>, state: &ClusterState, pods: &[KafkaPod])
     if listeners == cluster.listeners {
         return cluster;
     }
+
     Arc::new(Cluster {
         listeners,
         ..Cluster::clone(&cluster)

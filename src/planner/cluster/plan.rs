@@ -29,8 +29,10 @@ pub fn first_input(
         .of_kind(ObjectKind::PersistentVolumeClaim)
         .filter(|claim| claim.is_terminating);
     let deleted = deleted.map(|claim| claim.name.clone()).collect();
+
     let hibernation = hibernation::stage_of(&spec, &state, &watched.pods, &deleted, now);
     let cluster = observed_state::as_served(hibernation::rendered_as(spec, &hibernation), &state, &watched.pods);
+
     let snapshot = Snapshot {
         pods: watched.pods.clone(),
         hibernation,
@@ -46,28 +48,34 @@ pub fn plan(input: &ClusterInput) -> Plan {
         plan.report = input.report.without_pods();
         return plan;
     }
+
     observed_state::plan(input, &mut plan);
     quorum_bootstrap::plan(input, &mut plan);
+
     // What deletes data comes first, so that it follows its checks closely.
     volume_reclaim::plan(input, &mut plan);
     decommission::plan(input, &mut plan);
+
     if !unsafe_recovery::plan(input, &mut plan) {
         voters::plan(input, &mut plan);
     }
     if !adoption::plan(input, &mut plan) {
         reassignment::plan(input, &mut plan);
     }
+
     volumes::plan(input, &mut plan);
     certificate_reload::plan(input, &mut plan);
     log_levels::plan(input, &mut plan);
     broker_config::plan(input, &mut plan);
     feature_levels::plan(input, &mut plan);
+
     if input.annotation(RESERVE_PRINCIPALS) == Some("true")
         && let Some(next) = input.state.principals.next()
         && input.is_settled()
     {
         plan.save(StateChange::PrincipalsReserved(next));
     }
+
     restarts::plan(input, &mut plan);
     plan
 }
@@ -88,6 +96,7 @@ pub fn next_interval(input: &ClusterInput, plan: &Plan, status: &ProductionKafka
         || is_healthy
             && is_true(ConditionType::FullyReplicated)
             && input.kafka().is_none_or(|kafka| kafka.stale_brokers().is_empty());
+
     let again = plan
         .again
         .unwrap_or(if is_idle { IDLE_INTERVAL } else { BUSY_INTERVAL });

@@ -1,19 +1,19 @@
-//! Decides when a node's StatefulSet gets a new pod template. With `OnDelete`, a new template doesn't restart the running
-//! pod, but Kubernetes creates every later pod from it, for example after a crash, a drain or the loss of a Kubernetes
-//! node. So a StatefulSet keeps the template that its pod runs until the node's turn to restart. Then the operator writes the
-//! template and evicts the pod. All other fields are applied immediately.
+//! Decides when a node's StatefulSet gets a new pod template. With `OnDelete`, a new template doesn't restart the
+//! running pod, but Kubernetes creates every later pod from it, for example after a crash, a drain or the loss of a
+//! Kubernetes node. So a StatefulSet keeps the template that its pod runs until the node's turn to restart. Then the
+//! operator writes the template and evicts the pod. All other fields are applied immediately.
 //!
-//! | Node                                                                 | Gets the newest template                       |
-//! |----------------------------------------------------------------------|------------------------------------------------|
-//! | any, before the quorum has formed for the first time                 | immediately                                    |
-//! | has never run, while another node is the first to try the revision   | once that node runs it                         |
-//! | has no StatefulSet, while another node can't start with the revision | once the resource is corrected                 |
-//! | has no StatefulSet otherwise                                         | immediately                                    |
-//! | its pod and its StatefulSet have different revisions                 | immediately: neither is known to work          |
-//! | has no pod, because Kubernetes can't create one                      | immediately, unless another node fails with it |
-//! | is hibernated                                                        | the same, and unless another node is trying it |
-//! | a controller whose volume was abandoned to recover the quorum        | immediately                                    |
-//! | any other, and any whose next pod would be missing a volume          | when the rolling update restarts it            |
+//! | Node                                                          | Gets the newest template                       |
+//! |---------------------------------------------------------------|------------------------------------------------|
+//! | any, before the quorum has formed for the first time          | immediately                                    |
+//! | has never run, while another node tries the revision first    | once that node runs it                         |
+//! | has no StatefulSet, while the revision fails on another node  | once the resource is corrected                 |
+//! | has no StatefulSet otherwise                                  | immediately                                    |
+//! | its pod and its StatefulSet have different revisions          | immediately: neither is known to work          |
+//! | has no pod, because Kubernetes can't create one               | immediately, unless another node fails with it |
+//! | is hibernated                                                 | the same, and unless another node is trying it |
+//! | a controller whose volume was abandoned to recover the quorum | immediately                                    |
+//! | any other, and any whose next pod would be missing a volume   | when the rolling update restarts it            |
 
 use super::halt;
 use super::input::ClusterInput;
@@ -45,10 +45,11 @@ pub enum TemplateUpdate {
 
 pub fn update_of(input: &ClusterInput, node: &Node<'_>) -> TemplateUpdate {
     let recovery = input.state.recovery.as_ref();
-    let is_given_up = recovery.is_some_and(|recovery| node.roles.controller && recovery.survivor != node.id);
-    if !input.state.bootstrapped || is_given_up {
+    let is_abandoned = recovery.is_some_and(|recovery| node.roles.controller && recovery.survivor != node.id);
+    if !input.state.bootstrapped || is_abandoned {
         return TemplateUpdate::AtOnce;
     }
+
     let runs = input.snapshot.pods.iter().find(|pod| pod.name == node.names.pod);
     match runs.map(|pod| pod.revision.clone().unwrap_or_default()) {
         Some(runs) if Some(&runs) == input.revisions.get(&node.names.stateful_set) => TemplateUpdate::AtOnce,
@@ -66,6 +67,7 @@ fn begins_after(input: &ClusterInput, id: i32) -> Option<i32> {
     if !input.state.bootstrapped {
         return None;
     }
+
     let has_run = input
         .status()
         .is_some_and(|status| has_run(status, input.cluster.generation, id));
@@ -76,11 +78,14 @@ fn begins_after(input: &ClusterInput, id: i32) -> Option<i32> {
 }
 
 /// Another node that the rolling update is replacing, if the rolling update meets the condition.
-fn on_trial(input: &ClusterInput, id: i32, is_meant: impl Fn(&RolloutStatus) -> bool) -> Option<i32> {
-    let rollout = halt::last_rollout(&input.cluster, &input.state, input.status()).filter(is_meant)?;
+fn on_trial(input: &ClusterInput, id: i32, condition: impl Fn(&RolloutStatus) -> bool) -> Option<i32> {
+    let rollout = halt::last_rollout(&input.cluster, &input.state, input.status()).filter(condition)?;
     let current: Vec<i32> = rollout.current.iter().map(|pod| pod.node).collect();
-    let first = current.first().copied();
-    first.filter(|_| !current.contains(&id))
+    if current.contains(&id) {
+        return None;
+    }
+
+    current.first().copied()
 }
 
 /// Another node whose pod can't start with the newest revision, while others still run an older one or the rolling
@@ -92,6 +97,7 @@ fn unstartable(input: &ClusterInput, id: i32) -> Option<i32> {
     };
     let mut others = input.snapshot.pods.iter().filter(|pod| pod.node_id != Some(id));
     let failing = others.clone().filter(is_newest).find(|pod| pod.unstartable)?;
+
     let is_older = others.any(|pod| pod.running && !is_newest(&pod));
     let halted = halt::halted_node(&input.cluster, &input.state);
     failing.node_id.filter(|failing| is_older || halted == Some(*failing))
@@ -119,12 +125,13 @@ impl TemplateUpdate {
 /// Which of the two writes of a restart comes first.
 pub enum RestartOrder {
     TemplateFirst,
-    /// The template gets an empty volume only once the pod is stopping, which takes seconds. If the operator fails in between, the
-    /// next pod has the previous volume and restarts again.
+    /// The template gets an empty volume only once the pod is stopping, which takes seconds. If the operator fails in
+    /// between, the next pod has the previous volume and restarts again.
     PodFirst,
 }
 
-/// `None` if the StatefulSet has the template already. In a repair, Kafka doesn't run, so Kubernetes replaces the pod at once.
+/// `None` if the StatefulSet has the template already. In a repair, Kafka doesn't run, so Kubernetes replaces the pod
+/// at once.
 pub fn restart_order(live: &DynamicObject, wanted: &DesiredObject, is_repair: bool) -> Option<RestartOrder> {
     if revision(&live.data) == revision(&wanted.body) {
         None
@@ -161,12 +168,13 @@ pub fn revision(set: &Value) -> Option<&str> {
     annotations.get(labels::REVISION)?.as_str()
 }
 
-/// Whether the node had a pod at the time of this status. A full list leaves out running brokers first, and a status of an
-/// older generation doesn't know the nodes that the edit has added.
+/// Whether the node had a pod at the time of this status. A full list leaves out running brokers first, and a status of
+/// an older generation doesn't know the nodes that the edit has added.
 fn has_run(status: &ProductionKafkaStatus, generation: i64, id: i32) -> bool {
     if let Some(node) = status.nodes.iter().find(|node| node.id == id) {
         return node.phase != NodePhase::Missing;
     }
+
     let mut brokers = status.nodes.iter().filter(|node| !node.is_controller());
     status.omits_nodes()
         && status.observed_generation == Some(generation)
@@ -179,8 +187,9 @@ fn is_stopped(set: &DynamicObject) -> bool {
     number("/spec/replicas") == Some(0) || number("/status/observedGeneration") < set.metadata.generation
 }
 
-/// StatefulSets that aren't applied yet, and why. A new one waits for its address, or for another node that tries a new revision;
-/// a node that runs goes on without the listener until the address is there. `exists`: whether there is such a StatefulSet.
+/// StatefulSets that aren't applied yet, and why. A new one waits for its address, or for another node that tries a new
+/// revision; a node that runs goes on without the listener until the address is there. `exists`: whether there is such
+/// a StatefulSet.
 pub fn postponed(input: &ClusterInput, exists: impl Fn(&str) -> bool) -> BTreeMap<String, String> {
     let missing = input.snapshot.addresses.missing(&input.cluster, &input.state);
     let why = |node: &Node<'_>| {
@@ -190,10 +199,12 @@ pub fn postponed(input: &ClusterInput, exists: impl Fn(&str) -> bool) -> BTreeMa
         if exists(&node.names.stateful_set) {
             return None;
         }
+
         let trial =
             begins_after(input, node.id).map(|first| format!("it starts once node {first} runs the new revision"));
         missing.get(&node.id).cloned().or(trial)
     };
+
     let entry = |node: &Node<'_>| Some((node.names.stateful_set.clone(), why(node)?));
     input.nodes().iter().filter_map(entry).collect()
 }
@@ -225,6 +236,7 @@ mod tests {
                 ..ProductionKafkaStatus::default()
             }
         };
+
         assert!(has_run(&status(100, NodePhase::Running), 1, 100));
         assert!(
             !has_run(&status(100, NodePhase::Running), 2, 100),

@@ -1,5 +1,5 @@
-//! Decides what becomes of the objects that the resource doesn't need. Only those are deleted that have the cluster's label and
-//! are owned by exactly this resource, and never StatefulSets, Secrets or volumes.
+//! Decides what becomes of the objects that the resource doesn't need. Only those are deleted that have the cluster's
+//! label and are owned by exactly this resource, and never StatefulSets, Secrets or volumes.
 
 use super::pod_templates::config_maps_of;
 use super::snapshot::objects::{ObjectReads, Undecided, WatchedObject, WatchedObjects};
@@ -17,17 +17,20 @@ pub struct PruneInput<'a> {
 #[derive(Default)]
 pub struct PrunePlan<'a> {
     pub delete: Vec<&'a WatchedObject>,
-    /// PVCs that no node uses, and that need the annotations which keep Argo CD from deleting them. All other objects without an
-    /// owner are rendered with these.
+    /// PVCs that no node uses, and that need the annotations which keep Argo CD from deleting them. All other objects
+    /// without an owner are rendered with these.
     pub annotate: Vec<&'a WatchedObject>,
 }
 
 pub fn plan_pruning<'a>(input: &PruneInput<'a>, live: &ObjectReads) -> Result<PrunePlan<'a>, Undecided> {
-    let (cluster, watched, mut plan) = (input.cluster, input.watched, PrunePlan::default());
+    let cluster = input.cluster;
+    let watched = input.watched;
     let in_templates: Option<BTreeSet<&str>> = live
         .stateful_sets
         .as_ref()
         .map(|sets| sets.iter().flat_map(|set| config_maps_of(&set.data)).collect());
+
+    let mut plan = PrunePlan::default();
     let objects = watched.objects.iter();
     for object in objects.filter(|object| !input.desired.contains(&(object.kind, &object.name))) {
         match object.kind {
@@ -50,6 +53,7 @@ pub fn plan_pruning<'a>(input: &PruneInput<'a>, live: &ObjectReads) -> Result<Pr
             _ => {}
         }
     }
+
     Ok(plan)
 }
 
@@ -84,6 +88,7 @@ mod tests {
             is_terminating: false,
             is_kept_by_argo_cd: false,
         });
+
         let pods = vec![KafkaPod {
             name: pod.into(),
             config_maps: vec!["mounted".into()],
@@ -97,6 +102,7 @@ mod tests {
             },
             desired: [(ConfigMap, "wanted")].into(),
         };
+
         let unread = plan_pruning(&input, &ObjectReads::default());
         assert!(
             unread
@@ -105,6 +111,7 @@ mod tests {
                 .all(|object| object.kind != ConfigMap),
             "no ConfigMap is deleted before the templates are read"
         );
+
         let volumes = serde_json::json!([{"configMap": {"name": in_template}}]);
         let set = serde_json::json!([{"metadata": {}, "spec": {"template": {"spec": {"volumes": volumes}}}}]);
         let live = ObjectReads {

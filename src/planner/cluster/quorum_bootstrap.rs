@@ -28,17 +28,22 @@ pub fn permitted(
         let Some(claim) = node.disks.first().and_then(|disk| claims.get(&disk.claim)) else {
             continue;
         };
+
+        // The volume of a scheduled pod can't be exchanged, so only such a pod formats the volume that is checked here.
         let pod = pods.iter().find(|pod| pod.name == node.names.pod);
         let pod = pod.filter(|pod| pod.worker_node.is_some() && !pod.terminating);
         if pod.is_some() {
             wanted.volumes.entry(node.id).or_insert_with(|| claim.clone());
         }
+
+        // A second volume with the same directory id would vote with an empty log, so it may only be an observer.
         let first = wanted.volumes.get(&node.id);
         let role = if first == Some(claim) {
             FirstFormat::Voter
         } else {
             FirstFormat::Observer
         };
+
         if first.is_some_and(|first| first != claim) {
             withheld.insert(node.id);
         }
@@ -46,6 +51,7 @@ pub fn permitted(
             wanted.formats.insert(node.id, role.permit(&pod.uid));
         }
     }
+
     (wanted, withheld)
 }
 
@@ -54,14 +60,15 @@ fn controllers<'a>(cluster: &'a Cluster, state: &'a ClusterState) -> impl Iterat
     nodes.filter(|node| node.roles.controller)
 }
 
-/// Ends the bootstrap once the quorum has a leader, and every initial voter runs. A leader only needs a majority, but the other
-/// voters must have formatted their volumes, too, before the initial voters are removed from the pod templates. Controllers
-/// that were added in the meantime get their vote afterwards, and removed ones lose theirs.
+/// Ends the bootstrap once the quorum has a leader, and every initial voter runs. A leader only needs a majority, but
+/// the other voters must have formatted their volumes, too, before the initial voters are removed from the pod
+/// templates. Controllers that were added in the meantime get their vote afterwards, and removed ones lose theirs.
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let state = &input.state;
     if state.bootstrapped || input.quorum().is_none_or(|quorum| quorum.leader_id.is_none()) {
         return;
     }
+
     let wanted = state.wanted_controllers(&input.cluster.pools);
     let is_awaited = |node: &Node<'_>| state.directory_ids.contains_key(&node.id) && wanted.contains(&node.id);
     let mut awaited = controllers(&input.cluster, state).filter(is_awaited);
@@ -107,26 +114,31 @@ mod tests {
     #[test]
     fn only_a_scheduled_pod_with_the_first_volume_may_format_a_voter() {
         let (cluster, state) = input();
+
         let (unscheduled, withheld) = permitted(&cluster, &state, &[pod("p1", false)], &claims("v1"));
         assert_eq!(
             (&unscheduled, withheld.len()),
             (&state, 0),
             "its volume may still change"
         );
+
         let (first, withheld) = permitted(&cluster, &state, &[pod("p1", true)], &claims("v1"));
         assert_eq!(
             (first.volumes[&0].as_str(), first.formats[&0].as_str()),
             ("v1", "p1 Voter")
         );
         assert!(withheld.is_empty());
+
         let (again, _) = permitted(&cluster, &first, &[pod("p2", true)], &claims("v1"));
         assert_eq!(again.formats[&0], "p2 Voter");
+
         let (other, withheld) = permitted(&cluster, &first, &[pod("p2", true)], &claims("v2"));
         assert_eq!(
             (other.volumes[&0].as_str(), other.formats[&0].as_str()),
             ("v1", "p2 Observer")
         );
         assert_eq!(withheld, BTreeSet::from([0]));
+
         let (gone, withheld) = permitted(&cluster, &first, &[], &claims("v2"));
         assert_eq!((&gone, withheld), (&first, BTreeSet::from([0])));
     }

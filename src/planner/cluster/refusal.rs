@@ -8,11 +8,11 @@ use jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 
 /// How long the operator retries quickly.
-const SOON_FOR: SignedDuration = SignedDuration::from_secs(10);
+const QUICK_RETRY_PERIOD: SignedDuration = SignedDuration::from_secs(10);
 /// Interval of the quick retries. The disruption controller takes about as long to count.
-const SOON: SignedDuration = SignedDuration::from_millis(500);
+const QUICK_RETRY_INTERVAL: SignedDuration = SignedDuration::from_millis(500);
 /// Interval of all later retries.
-const SELDOM: SignedDuration = SignedDuration::from_secs(10);
+const SLOW_RETRY_INTERVAL: SignedDuration = SignedDuration::from_secs(10);
 
 /// Why Kubernetes or Kafka has rejected a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,8 +41,14 @@ impl<T: PartialEq> Refusal<T> {
         if now < self.asked {
             return None;
         }
-        let is_new = self.asked.duration_since(self.since) < SOON_FOR;
-        let left = if is_new { SOON } else { SELDOM } - now.duration_since(self.asked);
+
+        let is_new = self.asked.duration_since(self.since) < QUICK_RETRY_PERIOD;
+        let interval = if is_new {
+            QUICK_RETRY_INTERVAL
+        } else {
+            SLOW_RETRY_INTERVAL
+        };
+        let left = interval - now.duration_since(self.asked);
         Duration::try_from(left).ok().filter(|left| !left.is_zero())
     }
 }
@@ -68,6 +74,7 @@ mod tests {
             assert_eq!(refusal.backoff(at(second)), None, "{second}");
             refusal = refused(Some(&refusal), at(second));
         }
+
         refusal = refused(Some(&refusal), at(110));
         let rest = |refusal: &Refusal<i32>, second| refusal.backoff(at(second)).map(|rest| rest.as_secs());
         assert_eq!(
@@ -75,8 +82,10 @@ mod tests {
             [Some(10), Some(5), Some(1)]
         );
         assert_eq!([120, 500, 50].map(|second| rest(&refusal, second)), [None, None, None]);
+
         refusal = refused(Some(&refusal), at(120));
         assert_eq!(rest(&refusal, 121), Some(9));
+
         let other = Refusal::new(Some(&refusal), 2, "frozen".to_owned(), at(121));
         assert_eq!(rest(&other, 122), None);
     }

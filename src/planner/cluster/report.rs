@@ -1,5 +1,5 @@
-//! How far each subject is, and what it waits for. The status is built from it, and the next plan starts with it. Losing it costs
-//! time, never data.
+//! How far each subject is, and what it waits for. The status is built from it, and the next plan starts with it.
+//! Losing it costs time, never data.
 
 use super::cause::Notice;
 use super::refusal::Refusal;
@@ -99,8 +99,8 @@ pub struct BrokerCheck {
 impl BrokerConfigState {
     /// If this broker has rejected the cluster-wide settings: what it runs with instead, as text for the user.
     pub fn rejected_by(&self, id: i32) -> Option<&str> {
-        let standing = self.brokers.get(&id).filter(|standing| standing.has_rejected)?;
-        standing.differs.as_deref()
+        let check = self.brokers.get(&id).filter(|check| check.has_rejected)?;
+        check.differs.as_deref()
     }
 }
 
@@ -110,8 +110,8 @@ pub struct LogLevels {
     pub at: Timestamp,
     pub generation: i64,
     pub nodes: BTreeMap<i32, LogLevelCheck>,
-    /// Names of loggers whose levels the operator has set. A name that was removed from the resource stays until all nodes
-    /// have their former levels back.
+    /// Names of loggers whose levels the operator has set. A name that was removed from the resource stays until all
+    /// nodes have their former levels back.
     pub set: Vec<String>,
     /// Names in the resource that stand for no logger of any node.
     pub unknown: Vec<String>,

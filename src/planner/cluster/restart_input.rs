@@ -13,19 +13,24 @@ use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
 
 /// A kubelet that can grow a file system in use does so within two minutes.
-const ONLINE_RESIZE: SignedDuration = SignedDuration::from_mins(5);
+const ONLINE_RESIZE_TIMEOUT: SignedDuration = SignedDuration::from_mins(5);
 
 /// Whether the pod may need a restart, according to the watch cache. The planner checks the live pod afterwards, so
 /// this may return true too often, but must not miss a pod that needs a restart.
 pub fn is_outdated(input: &ClusterInput, node: &Node<'_>, last: Option<&RolloutStatus>) -> bool {
     let Some(pod) = input.pod(node) else { return false };
-    let (certificates, runs) = (&input.snapshot.certificates.nodes, pod.certificate.as_deref());
-    let (revision, serial) = (input.revision(node), certificates.wanted(node.id, runs, input.now));
+
+    let certificates = &input.snapshot.certificates.nodes;
+    let runs = pod.certificate.as_deref();
+    let revision = input.revision(node);
+    let serial = certificates.wanted(node.id, runs, input.now);
+
     let mut answers = last.into_iter().flat_map(|last| &last.answered);
     let is_new = |asked: Timestamp| {
         pod.created.is_some_and(|created| asked > created)
             && !answers.any(|answer| answer.node == node.id && answer.asked.parse().ok() == Some(asked))
     };
+
     revision.is_some() && revision != pod.revision.as_ref()
         || serial.is_some() && serial != runs
         || certificates.has_ended(node.id, runs, input.now)
@@ -38,29 +43,44 @@ pub fn is_outdated(input: &ClusterInput, node: &Node<'_>, last: Option<&RolloutS
 pub fn extra_restart_reasons(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> Vec<RestartReason> {
     let resizes = &input.snapshot.volumes.resizes;
     let mut pending = node.disks.iter().filter_map(|disk| resizes.get(&disk.claim));
-    let grows = pending.any(|since| {
-        input.now.duration_since(*since) > ONLINE_RESIZE && pod.created.is_some_and(|created| created < *since)
+    let awaits_resize = pending.any(|since| {
+        input.now.duration_since(*since) > ONLINE_RESIZE_TIMEOUT && pod.created.is_some_and(|created| created < *since)
     });
-    let certificate = certificate_reload::needs_restart(input, pod).then_some(RestartReason::CertificateRenewed);
-    let resize = grows.then_some(RestartReason::FileSystemResizePending);
-    certificate.into_iter().chain(resize).collect()
+
+    let mut reasons = Vec::new();
+    if certificate_reload::needs_restart(input, pod) {
+        reasons.push(RestartReason::CertificateRenewed);
+    }
+    if awaits_resize {
+        reasons.push(RestartReason::FileSystemResizePending);
+    }
+    reasons
 }
 
 /// All nodes, each with its live pod.
 pub fn nodes(input: &ClusterInput, plan: &mut Plan) -> Vec<rolling_update::Node> {
-    input.nodes().iter().map(|one| node(input, one, plan)).collect()
+    input
+        .nodes()
+        .iter()
+        .map(|node| planner_node(input, node, plan))
+        .collect()
 }
 
-fn node(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> rolling_update::Node {
-    let (live, certificates) = (input.live.pod(&node.names.pod), &input.snapshot.certificates.nodes);
+fn planner_node(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> rolling_update::Node {
+    let live = input.live.pod(&node.names.pod);
+    let certificates = &input.snapshot.certificates.nodes;
     let pod = live.map(|live| &live.summary);
     let runs = pod.and_then(|pod| pod.certificate.as_deref());
-    // An annotation on the pod has no time. It counts as made just after the pod was created, so it always applies to that pod.
+
+    // An annotation on the pod has no time. It counts as made just after the pod was created, so it always applies to
+    // that pod.
     let annotated = pod.filter(|pod| pod.restart_asked).and_then(|pod| pod.created);
     let annotated = annotated.and_then(|created| created.checked_add(SignedDuration::from_millis(1)).ok());
+
     let is_deleted = |claim: &&String| matches!(input.live.claims.get(*claim), Some(Some(claim)) if claim.is_deleted);
     let deleted = kept_claims(input, node).find(is_deleted);
     let rejected = input.live.replacements.get(&node.id).cloned().flatten();
+
     rolling_update::Node {
         id: node.id,
         pool: node.pool.name.clone(),
@@ -93,10 +113,8 @@ fn node(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> rolling_updat
 
 /// The PVCs of the live pod that the next one uses, too.
 pub fn kept_claims<'a>(input: &'a ClusterInput, node: &'a Node<'_>) -> impl Iterator<Item = &'a String> {
-    let (pod, claims) = (
-        input.live.pod(&node.names.pod),
-        node.disks.iter().map(|disk| &disk.claim),
-    );
+    let pod = input.live.pod(&node.names.pod);
+    let claims = node.disks.iter().map(|disk| &disk.claim);
     claims.filter(move |claim| pod.is_some_and(|pod| pod.summary.claims.contains(claim)))
 }
 
@@ -115,16 +133,23 @@ fn disks(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod, plan: &mut Plan)
 
 /// The settings that the broker's current process runs with instead of the wanted ones, as text for the user.
 fn other_settings(node: &Node<'_>, pod: &KafkaPod, report: &Report) -> Option<String> {
-    let process = pod.process.as_ref().filter(|_| node.roles.broker)?;
-    let check = report.broker_config.as_ref().and_then(|all| all.brokers.get(&node.id));
+    if !node.roles.broker {
+        return None;
+    }
+
+    let process = pod.process.as_ref()?;
+    let check = report
+        .broker_config
+        .as_ref()
+        .and_then(|config| config.brokers.get(&node.id));
     match check.filter(|check| check.process == *process) {
         Some(check) => check.differs.clone(),
         None => Some("hasn't reported its settings yet".to_owned()),
     }
 }
 
-/// When a user last requested a restart of the whole cluster or of this node. A time in the future doesn't count yet, and
-/// must not hide an earlier request.
+/// When a user last requested a restart of the whole cluster or of this node. A time in the future doesn't count yet,
+/// and must not hide an earlier request.
 fn last_request(input: &ClusterInput, node: &Node<'_>) -> Option<Timestamp> {
     let of_all = input.annotation(RESTART).and_then(|time| time.parse().ok());
     let of_node = input.snapshot.restart_requests.get(&node.names.stateful_set).copied();
@@ -153,6 +178,7 @@ pub fn policy(input: &ClusterInput) -> Policy {
     } else {
         maintenance_windows::state(&schedules, input.now)
     };
+
     Policy {
         max_unavailable: maintenance.max_unavailable,
         // A pause takes effect even if another part of the resource is invalid.
@@ -168,6 +194,7 @@ pub fn policy(input: &ClusterInput) -> Policy {
 
 pub fn deleted_claim_message(claim: &str) -> String {
     format!(
-        "PVC {claim} is being deleted: its data is lost when the pod ends. To start this node with an empty disk, delete the pod"
+        "PVC {claim} is being deleted: its data is lost when the pod ends. To start this node with an empty disk, \
+         delete the pod"
     )
 }

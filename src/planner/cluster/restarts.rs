@@ -1,5 +1,5 @@
-//! Decides on the next step of a rolling update. A pod restarts only after the pods were listed live, Kafka was asked after that,
-//! and Kubernetes has accepted the next pod in a dry run. Nothing is read while all pods are up to date.
+//! Decides on the next step of a rolling update. A pod restarts only after the pods were listed live, Kafka was asked
+//! after that, and Kubernetes has accepted the next pod in a dry run. Nothing is read while all pods are up to date.
 
 use super::action::{Action, BUSY_INTERVAL, Disruption, Plan};
 use super::cause::{Cause, Notice};
@@ -12,37 +12,43 @@ use crate::planner::rolling_update::{self, BlockedReason, Decision, PlannerInput
 use std::time::Duration;
 
 /// Interval after a restart or an election.
-const AFTER_DISRUPTION: Duration = Duration::from_millis(500);
+const INTERVAL_AFTER_DISRUPTION: Duration = Duration::from_millis(500);
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let last = halt::last_rollout(&input.cluster, &input.state, input.status());
     let last = last.as_ref();
-    (plan.report.rollout, plan.report.restarts) = (None, None);
+    plan.report.rollout = None;
+    plan.report.restarts = None;
     plan.report.is_rollout_stale = false;
+
     let is_outdated = |node| restart_input::is_outdated(input, &node, last);
     if last.is_none_or(|last| last.phase == RolloutPhase::Settled && !last.restore_leaders)
         && !input.nodes().into_iter().any(is_outdated)
     {
         return;
     }
+
     // These stay unless there is a new decision.
     plan.report.rollout = input.status().and_then(|status| status.rollout.clone());
     let halt = last.filter(|last| last.phase == RolloutPhase::Halted);
     plan.report.restarts =
         halt.map(|last| halted(last.blocked_by.first().map_or("restarts are halted", String::as_str)));
     plan.report.is_rollout_stale = true;
+
     plan.reads.extend([Read::Pods, Read::Kafka]);
     if input.live.pods.is_none() {
         return;
     }
+
     let nodes = restart_input::nodes(input, plan);
     let (decision, state) = ask(input, &nodes, rolling_update::plan);
     let rollout = state.status();
     let current: Vec<i32> = rollout
         .iter()
-        .flat_map(|one| &one.current)
+        .flat_map(|rollout| &rollout.current)
         .map(|pod| pod.node)
         .collect();
+
     let (disruption, again) = match &decision {
         Decision::Restart(restart) if !is_checked(input, restart, plan) => return,
         Decision::Restart(restart) => {
@@ -53,29 +59,36 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
                     .filter(is_first)
                     .any(|node| is_in_sync(input, node) && !is_repair_request(input, &nodes, node));
             let restart = restart.clone();
-            (Some(Disruption::RestartPods { restart, evict_first }), AFTER_DISRUPTION)
+            (
+                Some(Disruption::RestartPods { restart, evict_first }),
+                INTERVAL_AFTER_DISRUPTION,
+            )
         }
         Decision::ElectPreferredLeaders { partitions } => (
             Some(Disruption::ElectPreferredLeaders(partitions.clone())),
-            AFTER_DISRUPTION,
+            INTERVAL_AFTER_DISRUPTION,
         ),
         Decision::Hold { again, .. } | Decision::Halted { again, .. } => (None, again.unsigned_abs()),
         Decision::Settled => (None, BUSY_INTERVAL),
     };
+
     plan.report.is_rollout_stale = false;
     let halt = halt::after(&input.cluster, &input.state, &decision, &current);
     if halt != input.state.observed.halt {
         plan.actions.push(Action::SaveState(StateChange::RolloutHalt(halt)));
     }
+
     if disruption.is_some() && (plan.blocks_restarts || input.expects_addresses()) {
         plan.again_in(BUSY_INTERVAL);
         return;
     }
+
     let refusal = plan.report.refused_restart.take().filter(|refusal| match &decision {
         Decision::Restart(restart) => restart.pods.iter().map(|pod| &pod.node).eq(&refusal.request),
         _ => disruption.is_some() && refusal.request.is_empty(),
     });
     plan.report.restarts = notice(&decision, state.phase);
+
     let backoff = refusal.as_ref().and_then(|refusal| refusal.backoff(input.now));
     plan.again_in(backoff.unwrap_or(again));
     if backoff.is_none() {
@@ -83,6 +96,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         plan.report.rollout = rollout;
         plan.disruption = plan.disruption.take().or(disruption);
     }
+
     if let Some(refusal) = refusal {
         let message = format!("{decision}: {}", refusal.message);
         plan.report.restarts = Some(Cause::EvictionBlocked.with(&message));
@@ -103,18 +117,21 @@ pub fn ask<T>(input: &ClusterInput, nodes: &[rolling_update::Node], planner: fn(
     })
 }
 
-/// Whether it's known that Kubernetes accepts the next pods, and that no volume is deleted when the present ones end. A node for
-/// which that fails isn't chosen again, but another one may be.
+/// Whether it's known that Kubernetes accepts the next pods, and that no volume is deleted when the present ones end. A
+/// node for which that fails isn't chosen again, but another one may be.
 fn is_checked(input: &ClusterInput, restart: &Restart, plan: &mut Plan) -> bool {
-    let (mut is_checked, as_before) = (true, restart.as_before);
+    let as_before = restart.as_before;
+    let mut is_checked = true;
     for node in restart.pods.iter().filter_map(|pod| input.node(pod.node)) {
         for claim in restart_input::kept_claims(input, &node) {
             is_checked &= plan.read_claim(input, claim).is_some();
         }
+
         let node = node.id;
         plan.reads.insert(Read::Replacement { node, as_before });
         is_checked &= input.live.replacements.contains_key(&node);
     }
+
     is_checked
 }
 
@@ -151,6 +168,7 @@ pub fn notice(decision: &Decision, phase: RolloutPhase) -> Option<Notice> {
         Decision::Halted { .. } => return Some(halted(&decision.to_string())),
         Decision::Hold { reasons, .. } => reasons,
     };
+
     let is_window = |reason: &BlockedReason| matches!(reason, BlockedReason::WindowClosed { .. });
     let cause = match phase {
         RolloutPhase::Paused => Cause::Paused,
@@ -159,5 +177,6 @@ pub fn notice(decision: &Decision, phase: RolloutPhase) -> Option<Notice> {
         RolloutPhase::RestoringLeaders => Cause::RestoringLeaders,
         RolloutPhase::Rolling | RolloutPhase::Halted | RolloutPhase::Settled => Cause::Rolling,
     };
+
     Some(cause.with(reasons.lines().join("; ")))
 }

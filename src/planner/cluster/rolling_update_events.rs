@@ -8,7 +8,7 @@ use crate::planner::rolling_update::{BlockedReason, Decision, State};
 use jiff::{SignedDuration, Timestamp};
 
 /// A rolling update that has waited this long needs a user's attention.
-const LONG: SignedDuration = SignedDuration::from_hours(7 * 24);
+const LONG_WAIT: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 /// Saved with the reasons when the warning about the long wait was published.
 const FOR_A_WEEK: &str = "ForAWeek";
@@ -21,26 +21,24 @@ pub fn events(decision: &Decision, state: &State, known: &mut Vec<&'static str>,
         reason,
         note,
     };
-    let (before, note) = (std::mem::take(known), decision.to_string());
+    let before = std::mem::take(known);
+    let note = decision.to_string();
+
     let next = match decision {
         Decision::Settled => return Vec::new(),
         Decision::Restart(restart) if restart.repair => return vec![event(false, "ReplacingPods", note)],
         Decision::Restart(restart) => {
-            let pauses = restart
-                .warnings
-                .iter()
-                .filter(|one| matches!(one, BlockedReason::CertificateFirst { .. }));
-            let pauses = pauses.map(|one| {
-                event(
-                    true,
-                    one.name(),
-                    format!("partitions on node {}: {one}", restart.nodes()),
-                )
-            });
-            return [event(false, "RestartingPods", note)]
-                .into_iter()
-                .chain(pauses)
-                .collect();
+            let mut events = vec![event(false, "RestartingPods", note)];
+            for one in &restart.warnings {
+                if matches!(one, BlockedReason::CertificateFirst { .. }) {
+                    events.push(event(
+                        true,
+                        one.name(),
+                        format!("partitions on node {}: {one}", restart.nodes()),
+                    ));
+                }
+            }
+            return events;
         }
         Decision::ElectPreferredLeaders { .. } => return vec![event(false, Cause::ElectingLeaders.reason(), note)],
         Decision::Halted { .. } => {
@@ -55,16 +53,22 @@ pub fn events(decision: &Decision, state: &State, known: &mut Vec<&'static str>,
             {
                 return Vec::new();
             }
+
             // Waiting for a maintenance window or during a pause is intended.
             let is_late = state.phase == RolloutPhase::Waiting
                 && !matches!(reasons.as_slice(), [BlockedReason::WindowClosed { .. }])
-                && state.since.is_some_and(|since| now.duration_since(since) > LONG);
-            known.extend(is_late.then_some(FOR_A_WEEK));
-            let late = is_late.then(|| format!("restarts have waited for more than a week: {note}"));
-            event(is_late, Cause::RolloutWaiting.reason(), late.unwrap_or(note))
+                && state.since.is_some_and(|since| now.duration_since(since) > LONG_WAIT);
+            let note = if is_late {
+                known.push(FOR_A_WEEK);
+                format!("restarts have waited for more than a week: {note}")
+            } else {
+                note
+            };
+            event(is_late, Cause::RolloutWaiting.reason(), note)
         }
     };
-    Vec::from_iter((*known != before).then_some(next))
+
+    if *known == before { Vec::new() } else { vec![next] }
 }
 
 /// Whether the reason occurs after every restart.
@@ -114,11 +118,14 @@ mod tests {
             let news = events(&blocked, &state, &mut known, at(hours));
             news.into_iter().map(|event| event.is_warning).collect::<Vec<_>>()
         };
+
         assert_eq!(event_types(0), [false]);
         assert_eq!(event_types(168), [false; 0]);
         assert_eq!(event_types(169), [true]);
         assert_eq!(event_types(400), [false; 0]);
-        let (opens, nodes) = (None, crate::planner::rolling_update::ShortList::default());
+
+        let opens = None;
+        let nodes = crate::planner::rolling_update::ShortList::default();
         let closed = waiting(BlockedReason::WindowClosed { nodes, opens });
         let news = events(&closed, &state, &mut Vec::new(), at(400));
         assert!(!news[0].is_warning, "a window is waited for on purpose");

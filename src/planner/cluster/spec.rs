@@ -1,5 +1,5 @@
-//! The spec that a cluster runs with: the resource's own if it's valid, otherwise the last valid one. An accepted spec isn't rejected
-//! later because its environment has changed, but it is if it would lose data.
+//! The spec that a cluster runs with: the resource's own if it's valid, otherwise the last valid one. An accepted spec
+//! isn't rejected later because its environment has changed, but it is if it would lose data.
 
 use super::cause::{Cause, Notice};
 use super::deletion_protection::is_deletion_blocked;
@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// How long to wait for objects that others may still create. An issuer may need minutes for a certificate.
-const PATIENCE: jiff::SignedDuration = jiff::SignedDuration::from_mins(5);
+const AWAIT_TIMEOUT: jiff::SignedDuration = jiff::SignedDuration::from_mins(5);
 
 /// The spec that a reconciliation works with.
 #[derive(Clone, Debug)]
@@ -36,13 +36,14 @@ pub struct RejectedSpec {
 impl RejectedSpec {
     /// Whether only objects are missing that others may still create, so that nobody has to correct the resource yet.
     fn is_waiting(&self, now: jiff::Timestamp) -> bool {
-        self.findings.are_awaited() && is_recent(self.since, PATIENCE, now)
+        self.findings.are_awaited() && is_recent(self.since, AWAIT_TIMEOUT, now)
     }
 }
 
 /// The causes that follow from the resource alone: a rejected spec and a blocked deletion.
 pub fn notices(resource: &ProductionKafka, rejected: Option<&RejectedSpec>, now: Timestamp) -> Vec<Notice> {
     let mut notices = Vec::new();
+
     if let Some(refused) = rejected
         && Some(refused.generation) == resource.metadata.generation
     {
@@ -55,25 +56,31 @@ pub fn notices(resource: &ProductionKafka, rejected: Option<&RejectedSpec>, now:
         };
         notices.push(cause.with(refused.findings.summary(1_000) + &running.unwrap_or_default()));
     }
+
     if let Some(since) = &resource.metadata.deletion_timestamp
         && is_deletion_blocked(resource)
     {
         notices.push(Cause::DeletionHeld.with(format!(
-            "the resource was deleted at {}, but spec.maintenance.deletionProtection keeps Kafka running, and the operator manages \
-             it as before. Kubernetes can't undo a deletion. To let it finish, set deletionProtection to false: Kafka stops; its \
-             volumes, CAs and cluster state stay. Then apply the resource again to start Kafka with them", since.0)));
+            "the resource was deleted at {}, but spec.maintenance.deletionProtection keeps Kafka running, and the \
+             operator manages it as before. Kubernetes can't undo a deletion. To let it finish, set deletionProtection \
+             to false: Kafka stops; its volumes, CAs and cluster state stay. Then apply the resource again to start \
+             Kafka with them",
+            since.0
+        )));
     }
+
     notices
 }
 
-/// Returns the resource and the facts with the environment that the spec was accepted in: missing StorageClasses, Secrets
-/// and zones don't make it invalid.
+/// Returns the resource and the facts with the environment that the spec was accepted in: missing StorageClasses,
+/// Secrets and zones don't make it invalid.
 pub fn as_accepted(accepted: &ProductionKafka, facts: ValidationFacts) -> (ProductionKafka, ValidationFacts) {
     let racks = facts.state.iter().flat_map(|state| state.racks.values().cloned());
     let rack = accepted.spec.high_availability.rack.as_ref();
     let named = rack.into_iter().flat_map(|rack| rack.zones.iter().cloned());
-    let there = facts.zones.iter().flatten().cloned();
-    let zones: BTreeSet<String> = racks.chain(named).chain(there).collect();
+    let existing = facts.zones.iter().flatten().cloned();
+    let zones: BTreeSet<String> = racks.chain(named).chain(existing).collect();
+
     let mut lenient = accepted.clone();
     lenient.spec.security.encryption_at_rest.requirement = EncryptionRequirement::Report;
     let facts = ValidationFacts {

@@ -51,12 +51,22 @@ impl StateChange {
             Self::Observed {
                 metadata_version,
                 listeners,
-            } => (state.observed.metadata_version, state.observed.listeners) = (metadata_version, listeners),
+            } => {
+                state.observed.metadata_version = metadata_version;
+                state.observed.listeners = listeners;
+            }
             Self::MetadataVersionRaised(level) => state.observed.metadata_version = Some(level.into()),
             Self::RolloutHalt(halt) => state.observed.halt = halt,
-            Self::QuorumFormed => (state.bootstrapped, state.formats) = (true, BTreeMap::new()),
+            Self::QuorumFormed => {
+                state.bootstrapped = true;
+                state.formats = BTreeMap::new();
+            }
             Self::VoterChangeAttempt(at) => state.voting = at.map(|at| at.to_string()),
-            Self::ControllersRetired(ids) => ids.into_iter().for_each(|id| state.retire(id, &cluster.pools)),
+            Self::ControllersRetired(ids) => {
+                for id in ids {
+                    state.retire(id, &cluster.pools);
+                }
+            }
             Self::ControllersUnregistered(ids) => state.departed = &state.departed - &ids,
             Self::VoterListRemoved => state.static_voters.clear(),
             Self::RecoveryBegun(recovery) => state.abandon_others(&recovery),
@@ -66,10 +76,12 @@ impl StateChange {
                 state.disks.extend(volumes);
             }
             Self::BrokersDrained(ids) => {
-                (state.leaving, state.drained) = (&state.leaving - &ids, &state.drained | &ids);
+                state.leaving = &state.leaving - &ids;
+                state.drained = &state.drained | &ids;
             }
             Self::BrokersRefilled(ids) => {
-                (state.leaving, state.drained) = (&state.leaving | &ids, &state.drained - &ids);
+                state.leaving = &state.leaving | &ids;
+                state.drained = &state.drained - &ids;
             }
             Self::NodesRemoved(ids) => state.drained = &state.drained - &ids,
             Self::VolumesReplaced(id, volumes) | Self::StorageClassNamed(id, volumes) => {

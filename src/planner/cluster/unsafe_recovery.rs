@@ -1,11 +1,11 @@
 //! Recovers a quorum that has lost its majority for good: it continues with the one controller that a user has chosen.
 //!
-//! | Step                                                                | If it's repeated                             |
-//! |---------------------------------------------------------------------|----------------------------------------------|
-//! | save the decision in the cluster state; the others get new volumes  | not done again                               |
-//! | delete the others' pods that have the previous volumes              | observed as done                             |
-//! | delete the survivor's pod; `node-init` then makes it the only voter | rejected by `node-init`, or observed as done |
-//! | once it is the leader and the only voter, remove the decision       | observed as done                             |
+//! | Step                                                                | If it's repeated                         |
+//! |---------------------------------------------------------------------|------------------------------------------|
+//! | save the decision in the cluster state; the others get new volumes  | not done again                           |
+//! | delete the others' pods that have the previous volumes              | observed as done                         |
+//! | delete the survivor's pod; `node-init` then makes it the only voter | rejected by `node-init`, or seen as done |
+//! | once it is the leader and the only voter, remove the decision       | observed as done                         |
 //!
 //! After that the other controllers get votes in the same way as new controllers. Nothing happens without the
 //! annotation, which is only valid for one controller with one epoch and offset. It must not restart the survivor while
@@ -35,6 +35,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) -> bool {
     plan.report.recovery = None;
     let mut controllers = input.nodes();
     controllers.retain(|node| node.roles.controller);
+
     match (&input.state.recovery, input.annotation(ANNOTATION)) {
         (Some(recovery), _) => proceed(input, &controllers, recovery, plan),
         (None, Some(asked)) if input.state.recovered.as_deref() != Some(asked) => {
@@ -46,6 +47,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) -> bool {
         }
         (None, _) => return false,
     }
+
     plan.blocks_restarts = true;
     true
 }
@@ -57,15 +59,17 @@ fn pod<'a>(input: &'a ClusterInput, node: &Node<'_>) -> Option<&'a KafkaPod> {
 fn begin(input: &ClusterInput, controllers: &[Node<'_>], asked: &str, plan: &mut Plan) -> Result<(), String> {
     let invalid = |_| format!("{asked:?} isn't like `controller=2 epoch=7 offset=4711`");
     let chosen: LogEnd = asked.parse().map_err(invalid)?;
+
     if plan.read(Read::Pods, input.live.pods.as_ref()).is_none() {
         return Ok(());
     }
+
     let brokers = controllers.iter().filter(|node| node.roles.broker);
     let may_run = |node: &&Node<'_>| pod(input, node).is_some_and(|pod| pod.worker_node.is_some());
-    let log_ends = input.snapshot.log_ends.iter().map(|one| LogEnd {
-        id: one.id,
-        epoch: one.epoch,
-        offset: one.log_end,
+    let log_ends = input.snapshot.log_ends.iter().map(|controller| LogEnd {
+        id: controller.id,
+        epoch: controller.epoch,
+        offset: controller.log_end,
     });
     let quorum = LostQuorum {
         leaderless: input.kafka().is_some_and(|kafka| kafka.leaderless),
@@ -74,10 +78,12 @@ fn begin(input: &ClusterInput, controllers: &[Node<'_>], asked: &str, plan: &mut
         running: &controllers.iter().filter(may_run).map(|node| node.id).collect(),
         standing: &log_ends.collect::<Vec<_>>(),
     };
-    let against: Vec<String> = objections(&quorum, &chosen).iter().map(ToString::to_string).collect();
-    if !against.is_empty() {
-        return Err(against.join("; "));
+
+    let problems: Vec<String> = objections(&quorum, &chosen).iter().map(ToString::to_string).collect();
+    if !problems.is_empty() {
+        return Err(problems.join("; "));
     }
+
     plan.save(StateChange::RecoveryBegun(RecoveryDecision {
         survivor: chosen.id,
         log_end: chosen.offset,
@@ -98,14 +104,19 @@ fn proceed(input: &ClusterInput, controllers: &[Node<'_>], recovery: &RecoveryDe
         plan.save(StateChange::RecoveryEnded);
         return plan.report_quorum(Cause::QuorumChanging, "the other controllers join again");
     }
+
     let sets = controllers.iter().map(|node| node.names.stateful_set.clone());
     plan.reads.extend(sets.map(Read::StatefulSet));
     if plan.read(Read::Pods, input.live.pods.as_ref()).is_none() {
         return;
     }
+
     let others = controllers.iter().filter(|node| node.id != survivor);
     let former = others.filter_map(|node| pod(input, node).filter(|pod| pod.revision.as_ref() != input.revision(node)));
     let mut pods: Vec<KafkaPod> = former.cloned().collect();
+
+    // The survivor restarts last. Other controllers that could still start with their previous volumes would form a
+    // second quorum.
     let message = if let Some(pod) = pods.first() {
         format!("pod {} with its previous volume is being deleted", pod.name)
     } else if let Some(node) = controllers.iter().find(|node| !has_template(input, node, survivor)) {
@@ -116,10 +127,15 @@ fn proceed(input: &ClusterInput, controllers: &[Node<'_>], recovery: &RecoveryDe
         pods.extend(pod.filter(|pod| pod.created < recovery.since.parse().ok()).cloned());
         format!("controller {survivor} becomes the only voter")
     };
+
     pods.retain(|pod| !pod.terminating);
     let refusal = input.report.refused_deletion.as_ref();
     let refusal = refusal.filter(|refusal| pods.iter().any(|pod| pod.uid == refusal.request));
-    plan.report_quorum(Cause::QuorumRecovering, refusal.map_or(&message, |one| &one.message));
+    plan.report_quorum(
+        Cause::QuorumRecovering,
+        refusal.map_or(&message, |refusal| &refusal.message),
+    );
+
     plan.disruption = (!pods.is_empty()).then_some(Disruption::DeletePods(pods));
 }
 
@@ -145,8 +161,8 @@ fn is_observed(set: &StatefulSet) -> bool {
 }
 
 fn is_sole_voter(set: &StatefulSet) -> bool {
-    let pod = set.spec.iter().filter_map(|spec| spec.template.spec.as_ref());
-    let containers = pod.flat_map(|pod| pod.init_containers.iter().flatten());
+    let pod_spec = set.spec.iter().filter_map(|spec| spec.template.spec.as_ref());
+    let containers = pod_spec.flat_map(|pod_spec| pod_spec.init_containers.iter().flatten());
     containers
         .flat_map(|container| container.env.iter().flatten())
         .any(|variable| variable.name == SOLE_VOTER)

@@ -27,14 +27,15 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             .filter(|claim| is_deletable(input, claim));
         replaced.extend(claims.map(|claim| Action::DeleteVolume { node: node.id, claim }));
     }
+
     let is_safe = |kafka: &KafkaView| kafka.partitions.iter().all(is_whole);
     if !replaced.is_empty() && input.is_settled() && plan.read_kafka(input).is_some_and(is_safe) {
         plan.actions.extend(replaced);
     }
 }
 
-/// The PVCs to delete with a node. Previous volumes of controllers are kept: a controller only gets a new volume when a lost
-/// quorum is recovered, and the previous one may have the only copy of the metadata that was abandoned.
+/// The PVCs to delete with a node. Previous volumes of controllers are kept: a controller only gets a new volume when a
+/// lost quorum is recovered, and the previous one may have the only copy of the metadata that was abandoned.
 pub(super) fn of_removed(input: &ClusterInput, id: i32, names: &NodeNames) -> Vec<String> {
     let pool = input
         .cluster
@@ -52,11 +53,12 @@ pub(super) fn of_removed(input: &ClusterInput, id: i32, names: &NodeNames) -> Ve
 
 /// The PVCs to delete once the new volumes of a broker have all its replicas.
 pub(super) fn of_replaced(input: &ClusterInput, node: &Node<'_>) -> Vec<String> {
-    let known = input
-        .state
-        .disks
-        .get(&node.id)
-        .filter(|_| !node.roles.controller && deletes_volumes(input, node.pool));
+    // A controller's previous volume may have the only copy of the metadata that a quorum recovery abandoned.
+    if node.roles.controller || !deletes_volumes(input, node.pool) {
+        return Vec::new();
+    }
+
+    let known = input.state.disks.get(&node.id);
     known.map(|known| former(&node.names, known)).unwrap_or_default()
 }
 
@@ -79,12 +81,12 @@ pub(super) fn is_deletable(input: &ClusterInput, claim: &str) -> bool {
 /// Names of the PVCs that a node used earlier and doesn't use any more.
 fn former(names: &NodeNames, known: &NodeVolumes) -> Vec<String> {
     let current = |index: usize| known.disks.get(index).map(|disk| disk.generation);
-    let at = |(index, used): (usize, &u32)| {
+    let former_at_index = |(index, used): (usize, &u32)| {
         let kept = current(index);
         let gone = (0..*used).filter(move |generation| Some(*generation) != kept);
         gone.map(move |generation| names.claim(index, generation))
     };
-    known.used.iter().enumerate().flat_map(at).collect()
+    known.used.iter().enumerate().flat_map(former_at_index).collect()
 }
 
 /// Names of the PVCs that a node uses.
@@ -119,7 +121,7 @@ pub(super) fn may_reclaim(live: &DynamicObject, id: i32) -> bool {
         && live
             .annotations()
             .get(labels::RECLAIM)
-            .is_some_and(|word| word == "Delete")
+            .is_some_and(|policy| policy == "Delete")
 }
 
 #[cfg(test)]
@@ -139,9 +141,11 @@ mod tests {
             disks: vec![disk(2)],
             used: vec![3, 1],
         };
+
         let pod = &names.pod;
         let first = [format!("data-0-{pod}"), format!("data-0-{pod}-1")];
         let second = format!("data-1-{pod}");
+
         assert_eq!(
             former(&names, &known),
             [first.as_slice(), std::slice::from_ref(&second)].concat()
@@ -174,13 +178,13 @@ mod tests {
 
     #[test]
     fn only_pvcs_of_the_node_with_the_delete_annotation_are_deleted() {
-        let claim = |manager: &str, id: &str, word: &str| -> DynamicObject {
+        let claim = |manager: &str, id: &str, policy: &str| -> DynamicObject {
             serde_json::from_value(serde_json::json!({
                 "apiVersion": "v1", "kind": "PersistentVolumeClaim",
                 "metadata": {
                     "name": "c",
                     "labels": {"app.kubernetes.io/managed-by": manager, "productionkafka.dev/node-id": id},
-                    "annotations": {"productionkafka.dev/reclaim": word},
+                    "annotations": {"productionkafka.dev/reclaim": policy},
                 },
             }))
             .unwrap()

@@ -20,6 +20,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if input.kafka().is_none() {
         return;
     }
+
     let next = next(input, plan).map(|why| format!("volumes are replaced, one node at a time: {why}"));
     plan.report.volumes = next.map(|message| Cause::DisksWaiting.with(message));
     if plan.report.volumes.is_some() {
@@ -27,9 +28,11 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     }
 }
 
-/// The replacements that follow once nothing blocks them, after the names of StorageClasses are saved. Only for the forecast.
+/// The replacements that follow once nothing blocks them, after the names of StorageClasses are saved. Only for the
+/// forecast.
 pub(super) fn remaining(input: &ClusterInput) -> Plan {
-    let (candidates, mut plan) = (candidates(input), Plan::default());
+    let candidates = candidates(input);
+    let mut plan = Plan::default();
     if classes_differ(input, &candidates, &mut plan) {
         for node in &candidates {
             replace(node, assigned(input, node).replaced(&node.pool.volumes), &mut plan);
@@ -51,7 +54,11 @@ fn assigned(input: &ClusterInput, node: &Node<'_>) -> NodeVolumes {
 
 /// Returns what is in progress or blocked.
 fn next(input: &ClusterInput, plan: &mut Plan) -> Option<String> {
-    let candidates = Some(candidates(input)).filter(|nodes| !nodes.is_empty())?;
+    let candidates = candidates(input);
+    if candidates.is_empty() {
+        return None;
+    }
+
     for node in &candidates {
         // A node that has lost volumes which would be replaced anyway can't start, and has no data to protect on them.
         let mut lost = assigned(input, node).differing(&node.pool.volumes);
@@ -69,28 +76,32 @@ fn next(input: &ClusterInput, plan: &mut Plan) -> Option<String> {
             ));
         }
     }
+
     let policy = restart_input::policy(input);
     let rollout = input.status().and_then(|status| status.rollout.as_ref());
     let is_due = |node: &Node<'_>| !node.leaving && restart_input::is_outdated(input, node, rollout);
+
     let why = if policy.paused {
         "maintenance is paused"
     } else if !policy.window.is_open() {
         "no maintenance window is open"
     } else if !input.is_settled() || input.nodes().iter().any(is_due) || input.expects_addresses() {
         "another node is being restarted, or isn't ready"
-    } else if plan.actions.iter().any(|one| matches!(one, Action::MoveReplicas(_))) {
+    } else if plan
+        .actions
+        .iter()
+        .any(|action| matches!(action, Action::MoveReplicas(_)))
+    {
         "partitions are being moved"
     } else if !classes_differ(input, &candidates, plan) {
         "the operator compares the StorageClasses of the PVCs"
     } else if let Some(kafka) = plan.read_kafka(input) {
-        return Some(
-            match by_replicas(&candidates, &kafka.partitions)
-                .and_then(|node| ensure_room(input, node, plan).map(|()| node))
-            {
-                Ok(node) => replace(node, assigned(input, node).replaced(&node.pool.volumes), plan),
-                Err(why) => why,
-            },
-        );
+        let chosen =
+            by_replicas(&candidates, &kafka.partitions).and_then(|node| ensure_room(input, node, plan).map(|()| node));
+        return Some(match chosen {
+            Ok(node) => replace(node, assigned(input, node).replaced(&node.pool.volumes), plan),
+            Err(why) => why,
+        });
     } else {
         &input.live.kafka_problem()
     };
@@ -103,8 +114,8 @@ fn replace(node: &Node<'_>, volumes: NodeVolumes, plan: &mut Plan) -> String {
     format!("node {} gets its new volumes", node.id)
 }
 
-/// Whether no volume has the StorageClass already that the resource names now: it may have been the default class, or the volume
-/// was restored into it. Only the name of the class is saved then.
+/// Whether no volume has the StorageClass already that the resource names now: it may have been the default class, or
+/// the volume was restored into it. Only the name of the class is saved then.
 fn classes_differ(input: &ClusterInput, candidates: &[Node<'_>], plan: &mut Plan) -> bool {
     let mut differ = true;
     for node in candidates {
@@ -119,11 +130,13 @@ fn classes_differ(input: &ClusterInput, candidates: &[Node<'_>], plan: &mut Plan
                 None => differ = false,
             }
         }
+
         if volumes != assigned(input, node) {
             plan.save(StateChange::StorageClassNamed(node.id, volumes));
             differ = false;
         }
     }
+
     differ
 }
 
@@ -144,6 +157,7 @@ fn ensure_room(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> Result
         .iter()
         .filter(|partition| partition.replicas.contains(&node.id));
     let needed = own.map(|partition| partition.bytes).fold(0, u64::saturating_add);
+
     let sizes = node
         .pool
         .volumes
@@ -151,6 +165,7 @@ fn ensure_room(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> Result
         .filter_map(|volume| quantities::parse_bytes(&volume.size));
     let size = sizes.fold(0, u64::saturating_add);
     let percent = input.cluster.max_fill_percent();
+
     if needed > size / 100 * percent {
         return Err(format!(
             "the replicas of broker {} take more than {percent} % of its new volumes ({}): raise their size",
@@ -163,21 +178,28 @@ fn ensure_room(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> Result
 
 /// Chooses a candidate whose data is in sync on other brokers.
 fn by_replicas<'a>(candidates: &'a [Node<'a>], partitions: &[Partition]) -> Result<&'a Node<'a>, String> {
-    let moving = partitions.iter().filter(|one| one.reassigning).count();
+    let moving = partitions.iter().filter(|partition| partition.reassigning).count();
     if moving > 0 {
         return Err(format!("{moving} partitions are being moved"));
     }
-    if let Some(one) = partitions.iter().find(|one| one.isr.len() < one.replicas.len()) {
-        return Err(format!("{} is under-replicated", one.name()));
+
+    // A broker that got new volumes before may still be copying, and two brokers together may have all replicas of a
+    // partition.
+    if let Some(partition) = partitions
+        .iter()
+        .find(|partition| partition.isr.len() < partition.replicas.len())
+    {
+        return Err(format!("{} is under-replicated", partition.name()));
     }
+
     let mut why = None;
     for node in candidates {
-        let Some(one) = partitions.iter().find(|one| one.replicas == [node.id]) else {
+        let Some(partition) = partitions.iter().find(|partition| partition.replicas == [node.id]) else {
             return Ok(node);
         };
         why.get_or_insert(format!(
             "{} has its only replica on broker {}, which would be lost: raise its replication factor",
-            one.name(),
+            partition.name(),
             node.id
         ));
     }
@@ -216,11 +238,13 @@ mod tests {
         for volume in &mut cluster.pools[1].volumes {
             volume.storage_class = Some("fast".into());
         }
+
         let nodes = cluster.nodes(&state);
         let brokers: Vec<Node<'_>> = nodes.into_iter().filter(|node| node.roles.broker).collect();
         let full = || partition("full", &[100, 101, 102], &[102, 100, 101]);
         let next = |other| by_replicas(&brokers, &[full(), other]).map(|node| node.id);
         assert_eq!(next(full()), Ok(100));
+
         assert_eq!(
             next(Partition {
                 reassigning: true,
@@ -229,10 +253,12 @@ mod tests {
             .unwrap_err(),
             "1 partitions are being moved"
         );
+
         assert_eq!(
             next(partition("late", &[101, 102], &[101])).unwrap_err(),
             "late-0 is under-replicated"
         );
+
         let single = partition("single", &[100], &[100]);
         assert_eq!(next(single.clone()), Ok(101));
         let why = by_replicas(&brokers[..1], &[single]).map(drop).unwrap_err();

@@ -3,12 +3,12 @@
 //! The status names a step before it is executed. A reconciliation that was interrupted
 //! is safe to repeat:
 //!
-//! | step | if it's repeated |
-//! |---|---|
-//! | write the time of the attempt to the cluster state | written again; the next change waits until this one must have ended |
-//! | send `AddRaftVoter` or `RemoveRaftVoter`, or evict the leader's pod | Kafka rejects it, or the planner sees that it's done |
-//! | remove the time once Kafka has answered | it has no effect once the wait is over |
-//! | remove a controller without a vote from the cluster state | there's nothing left to remove |
+//! | step                                                          | if it's repeated                                |
+//! |---------------------------------------------------------------|-------------------------------------------------|
+//! | save the time of the attempt in the cluster state             | saved again; the next change awaits its timeout |
+//! | send `AddRaftVoter` or `RemoveRaftVoter`, or evict the leader | Kafka rejects it, or it's observed as done      |
+//! | remove the time once Kafka has answered                       | it has no effect once the wait is over          |
+//! | remove a controller without a vote from the cluster state     | there's nothing left to remove                  |
 //!
 //! While the voters are the requested ones, this sends no request and writes nothing.
 
@@ -31,13 +31,18 @@ const UNREGISTER_SINCE: i16 = 33;
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let state = &input.state;
-    let Some(kafka) = input.kafka().filter(|_| state.bootstrapped) else {
+    if !state.bootstrapped {
+        return;
+    }
+    let Some(kafka) = input.kafka() else {
         return;
     };
+
     plan.report.quorum = None;
     if !state.static_voters.is_empty() {
         return kraft_version::plan(input, plan);
     }
+
     let attempted = state.voting.as_ref().and_then(|at| at.parse().ok());
     if attempted > Some(input.now) {
         // The clock was ahead. That time would block every change until then.
@@ -47,7 +52,12 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             "an earlier change of voters may still take effect",
         );
     }
-    let seen = quorum_of(kafka).filter(|_| kafka.problem.is_none());
+
+    let seen = if kafka.problem.is_none() {
+        quorum_of(kafka)
+    } else {
+        None
+    };
     let before = input.snapshot.kafka_before.as_deref().and_then(quorum_of);
     let attempt = attempted.map(|at| PendingChange { at });
     let quorum = PlannerInput {
@@ -57,6 +67,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         before: before.as_ref(),
         attempt: attempt.as_ref(),
     };
+
     let mut retired = state.retiring.clone();
     retired.retain(|id| quorum::may_go(&quorum, *id));
     if !retired.is_empty() {
@@ -64,11 +75,13 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         plan.blocks_restarts = true;
         return plan.report_quorum(Cause::QuorumChanging, "controllers without a vote are removed");
     }
+
     let step = quorum::plan(&quorum);
     if let Some(notice) = leader_to_restart(&quorum, &step).and_then(|leader| postponed(input, leader)) {
         plan.report.quorum = Some(notice);
         return;
     }
+
     match step {
         Step::Settled if state.retiring.is_empty() => unregister(input, plan),
         // The status says already that Kafka can't be reached.
@@ -89,7 +102,8 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     }
 }
 
-/// The active controller, if this step or the next restarts it. Waiting between the two would leave a quorum that needs both voters.
+/// The active controller, if this step or the next restarts it. Waiting between the two would leave a quorum that needs
+/// both voters.
 fn leader_to_restart(quorum: &PlannerInput<'_>, step: &Step) -> Option<i32> {
     let seen = quorum.seen?;
     let restarts = match step {
@@ -104,13 +118,13 @@ fn leader_to_restart(quorum: &PlannerInput<'_>, step: &Step) -> Option<i32> {
 
 /// Pauses and maintenance windows apply to the restart of the leader, as to any other.
 fn postponed(input: &ClusterInput, leader: i32) -> Option<Notice> {
-    let (policy, would) = (
-        restart_input::policy(input),
-        format!("restart the active controller {leader} to remove it"),
-    );
+    let policy = restart_input::policy(input);
+    let would = format!("restart the active controller {leader} to remove it");
+
     if policy.paused {
         return Some(Cause::Paused.with(BlockedReason::Paused { would }.to_string()));
     }
+
     let WindowState::Closed { opens } = policy.window else {
         return None;
     };
@@ -147,7 +161,9 @@ fn change(input: &ClusterInput, step: Step, plan: &mut Plan) {
         }
         None => plan.report_quorum(Cause::ChangingVoters, step.to_string()),
     }
-    (plan.disruption, plan.blocks_restarts) = (Some(Disruption::ChangeVoters(step)), true);
+
+    plan.disruption = Some(Disruption::ChangeVoters(step));
+    plan.blocks_restarts = true;
 }
 
 /// Unregisters removed controllers once each node has an up-to-date pod, and there are no other Kafka pods (KIP-1312).
@@ -156,6 +172,7 @@ fn unregister(input: &ClusterInput, plan: &mut Plan) {
     for voter in input.quorum().iter().flat_map(|quorum| &quorum.voters) {
         departed.remove(&voter.id);
     }
+
     let pods = input.snapshot.pods.iter().filter(|pod| pod.node_id.is_some());
     if !departed.is_empty()
         && input.level(METADATA) >= Some(UNREGISTER_SINCE)
@@ -171,6 +188,7 @@ fn quorum_of(kafka: &KafkaSnapshot) -> Option<QuorumSnapshot> {
     let leader = quorum.leader_id?;
     let features = kafka.features.as_ref()?;
     let log_end = quorum.voters.iter().find(|voter| voter.id == leader)?.log_end_offset;
+
     Some(QuorumSnapshot {
         at: kafka.at,
         leader,
@@ -185,13 +203,14 @@ fn quorum_of(kafka: &KafkaSnapshot) -> Option<QuorumSnapshot> {
 
 fn replicas(view: &QuorumView, replicas: &[ReplicaState], leader: i32, log_end: i64) -> Vec<Replica> {
     let voters: BTreeSet<i32> = view.voters.iter().map(|voter| voter.id).collect();
-    let replica = |one: &ReplicaState| Replica {
+    let to_replica = |replica: &ReplicaState| Replica {
         voter: VoterId {
-            id: one.id,
-            directory: one.directory_id.clone(),
+            id: replica.id,
+            directory: replica.directory_id.clone(),
         },
-        caught_up: view.is_caught_up(one, FETCH_TIMEOUT_MS) || (one.id == leader && voters.contains(&one.id)),
-        lag: log_end - one.log_end_offset,
+        caught_up: view.is_caught_up(replica, FETCH_TIMEOUT_MS)
+            || (replica.id == leader && voters.contains(&replica.id)),
+        lag: log_end - replica.log_end_offset,
     };
-    replicas.iter().map(replica).collect()
+    replicas.iter().map(to_replica).collect()
 }
