@@ -9,12 +9,13 @@ use crate::model::principals::{ACL_JOB, Principals};
 /// Gives exactly this one ACL to each name that ACL Jobs use in this cluster. All other ACLs of their names are
 /// deleted, whoever created them.
 pub async fn ensure(admin: &dyn KafkaAdmin, principals: Principals) -> Result<(), ReconcileError> {
-    let named = principals.of(ACL_JOB);
+    let names_in_use = principals.of(ACL_JOB);
     for name in [ACL_JOB.subject, ACL_JOB.reserved] {
         let principal = format!("User:{name}");
-        let wanted = named.contains(&principal).then(|| allowed(&principal));
+        let wanted = names_in_use.contains(&principal).then(|| allowed(&principal));
         internal_acls::only(admin, principal, wanted.into_iter().collect()).await?;
     }
+
     Ok(())
 }
 

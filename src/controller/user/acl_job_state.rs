@@ -1,5 +1,6 @@
-//! Follows the running ACL Jobs in Kubernetes: how each ended, what its pod reported, and why a pod doesn't start. What a
-//! Job has done is read from the Job, and everything else from Kafka, so a new operator process doesn't repeat anything.
+//! Follows the running ACL Jobs in Kubernetes: how each ended, what its pod reported, and why a pod doesn't start. What
+//! a Job has done is read from the Job, and everything else from Kafka, so a new operator process doesn't repeat
+//! anything.
 
 use super::cache::{RunningJob, StartProblem, UsersCache};
 use crate::controller::cluster::handle::ClusterHandle;
@@ -24,18 +25,18 @@ use serde_json::Value;
 use std::collections::HashMap;
 
 /// A younger Job isn't examined: its pod usually needs this time to start.
-const USUAL: SignedDuration = SignedDuration::from_secs(20);
+const USUAL_START_TIME: SignedDuration = SignedDuration::from_secs(20);
 /// How long the result of an examination is reused.
-const HOLDS: SignedDuration = SignedDuration::from_secs(20);
+const EXAMINATION_INTERVAL: SignedDuration = SignedDuration::from_secs(20);
 /// Extra time for clocks that differ. The process in the pod ends by itself at the Job's deadline.
-const MARGIN: SignedDuration = SignedDuration::from_mins(1);
+const CLOCK_SKEW_MARGIN: SignedDuration = SignedDuration::from_mins(1);
 
 /// Checks the running Jobs, and forgets those that have ended.
 pub async fn follow(context: &Context, handle: &ClusterHandle, cache: &mut UsersCache) -> Result<(), ReconcileError> {
     if !cache.is_alone {
         let jobs = list(context, &handle.key, ObjectKind::Job).await?;
-        let runs = jobs.iter().filter(|job| ended(&job.data, context.now()).is_none());
-        cache.jobs = runs
+        let unfinished = jobs.iter().filter(|job| ended(&job.data, context.now()).is_none());
+        cache.jobs = unfinished
             .map(|job| RunningJob {
                 name: job.name_any(),
                 grants: None,
@@ -45,18 +46,21 @@ pub async fn follow(context: &Context, handle: &ClusterHandle, cache: &mut Users
             .collect();
         cache.is_alone = true;
     }
-    let (mut open, mut problem) = (Vec::new(), None);
+
+    let mut still_running = Vec::new();
+    let mut problem = None;
     for mut running in std::mem::take(&mut cache.jobs) {
         match has_ended(context, handle, cache, &mut running).await {
             Ok(true) => {}
-            Ok(false) => open.push(running),
+            Ok(false) => still_running.push(running),
             Err(error) => {
-                open.push(running);
+                still_running.push(running);
                 problem = Some(error);
             }
         }
     }
-    cache.jobs = open;
+
+    cache.jobs = still_running;
     problem.map_or(Ok(()), Err)
 }
 
@@ -75,6 +79,7 @@ async fn has_ended(
         }
         return Ok(true);
     };
+
     match ended(&job.data, context.now()) {
         None if running.is_done() => Ok(false),
         None if has_succeeded(context, &job).await? => {
@@ -110,6 +115,7 @@ fn note_applied(cache: &mut UsersCache, running: &mut RunningJob) {
         cache.snapshot = None;
         return;
     };
+
     for grant in grants.values() {
         cache.known.note_applied(grant);
         if let Some(snapshot) = &mut cache.snapshot {
@@ -127,18 +133,21 @@ fn note_failure(
     why: &str,
     report: Option<&SyncReport>,
 ) {
-    let own = |principal: &str| report.and_then(|report| report.per_principal.get(principal)?.error.as_deref());
-    let anyone = report.is_some_and(|report| report.per_principal.values().any(|one| one.error.is_some()));
-    let general = report.and_then(|report| report.error.as_deref());
+    let error_of = |principal: &str| report.and_then(|report| report.per_principal.get(principal)?.error.as_deref());
+    let names_principals =
+        report.is_some_and(|report| report.per_principal.values().any(|outcome| outcome.error.is_some()));
+    let job_error = report.and_then(|report| report.error.as_deref());
+
     for grant in running.grants.iter().flat_map(HashMap::values) {
-        let text = match own(&grant.principal) {
+        let text = match error_of(&grant.principal) {
             Some(text) => text.to_owned(),
-            None if anyone => continue,
-            None => format!("Job {} failed: {}", running.name, general.unwrap_or(why)),
+            None if names_principals => continue,
+            None => format!("Job {} failed: {}", running.name, job_error.unwrap_or(why)),
         };
         cache.known.failed(grant, &text, context.now());
     }
-    tracing::warn!(job = running.name, why, error = general, "ACLs aren't in place");
+
+    tracing::warn!(job = running.name, why, error = job_error, "ACLs aren't in place");
 }
 
 /// All Jobs or ConfigMaps for the ACLs of this cluster.
@@ -166,12 +175,14 @@ pub fn ended(job: &Value, now: Timestamp) -> Option<End> {
             .unwrap_or_default()
             .to_owned()
     };
+
     let deadline = job.pointer("/spec/activeDeadlineSeconds").and_then(Value::as_i64);
     let is_over = |condition: &Value| {
         let since = text(condition, "lastTransitionTime").parse::<Timestamp>().ok();
-        let ends = SignedDuration::from_secs(deadline.unwrap_or_default()) + MARGIN;
-        deadline.is_some() && since.is_some_and(|since| now.duration_since(since) > ends)
+        let max_run_time = SignedDuration::from_secs(deadline.unwrap_or_default()) + CLOCK_SKEW_MARGIN;
+        deadline.is_some() && since.is_some_and(|since| now.duration_since(since) > max_run_time)
     };
+
     conditions
         .iter()
         .filter(|condition| text(condition, "status") == "True")
@@ -190,6 +201,7 @@ async fn pods(context: &Context, namespace: &str, job: &str) -> Result<Vec<Pod>,
     let api: Api<Pod> = Api::namespaced(context.client.clone(), namespace);
     let parameters = ListParams::default().labels(&format!("batch.kubernetes.io/job-name={job}"));
     let list = request::bounded("list", "Pod", namespace, "", api.list(&parameters)).await?;
+
     let mut pods = list.items;
     pods.sort_by_key(ResourceExt::creation_timestamp);
     Ok(pods)
@@ -203,13 +215,16 @@ async fn report(context: &Context, namespace: &str, job: &str) -> Result<Option<
         let ended = containers.first()?.state.as_ref()?.terminated.as_ref()?;
         serde_json::from_str(ended.message.as_deref()?).ok()
     };
+
     Ok(pods.iter().rev().find_map(message))
 }
 
 /// Whether a pod of the Job has ended with success. Kubernetes marks the Job as complete only a second or more later.
 async fn has_succeeded(context: &Context, job: &DynamicObject) -> Result<bool, ReconcileError> {
-    let (namespace, uid) = (job.namespace().unwrap_or_default(), job.uid());
+    let namespace = job.namespace().unwrap_or_default();
+    let uid = job.uid();
     let pods = pods(context, &namespace, &job.name_any()).await?;
+
     Ok(pods.iter().any(|pod| {
         let phase = pod.status.as_ref().and_then(|status| status.phase.as_deref());
         let is_own = pod
@@ -224,13 +239,14 @@ async fn has_succeeded(context: &Context, job: &DynamicObject) -> Result<bool, R
 async fn start_problem(context: &Context, job: &DynamicObject, known: Option<StartProblem>) -> Option<StartProblem> {
     let now = context.now();
     let age = now.duration_since(job.creation_timestamp()?.0);
-    if age < USUAL {
+    if age < USUAL_START_TIME {
         return None;
     }
-    if let Some(known) = known.filter(|known| is_recent(known.at, HOLDS, now)) {
+    if let Some(known) = known.filter(|known| is_recent(known.at, EXAMINATION_INTERVAL, now)) {
         return Some(known);
     }
-    let why = match why(context, job).await {
+
+    let why = match diagnose_start(context, job).await {
         Ok(why) => why,
         Err(error) => {
             tracing::debug!(job = job.name_any(), error = %error.chain(), "can't find out why a Job takes long");
@@ -240,16 +256,20 @@ async fn start_problem(context: &Context, job: &DynamicObject, known: Option<Sta
     Some(StartProblem { at: now, why })
 }
 
-async fn why(context: &Context, job: &DynamicObject) -> Result<Option<String>, ReconcileError> {
-    let (namespace, name) = (job.namespace().unwrap_or_default(), job.name_any());
+/// Why the pod of the Job doesn't start. If the Job has no pod, a dry run shows whether Kubernetes rejects it.
+async fn diagnose_start(context: &Context, job: &DynamicObject) -> Result<Option<String>, ReconcileError> {
+    let namespace = job.namespace().unwrap_or_default();
+    let name = job.name_any();
     if let Some(pod) = pods(context, &namespace, &name).await?.last() {
-        let fact = KafkaPod::of(pod);
-        return Ok(fact.trouble.or(fact.waiting));
+        let observed = KafkaPod::of(pod);
+        return Ok(observed.trouble.or(observed.waiting));
     }
+
     let template = job.data.pointer("/spec/template").cloned().unwrap_or_default();
     let Ok(template) = serde_json::from_value::<PodTemplateSpec>(template) else {
         return Ok(None);
     };
+
     let creator = Creator {
         namespace: &namespace,
         owner: OwnerReference {
@@ -281,7 +301,9 @@ mod tests {
             })
         };
         let at = |text: &str| text.parse::<Timestamp>().unwrap();
-        let (soon, late) = (at("2026-01-01T00:02:59Z"), at("2026-01-01T00:03:01Z"));
+        let soon = at("2026-01-01T00:02:59Z");
+        let late = at("2026-01-01T00:03:01Z");
+
         assert!(matches!(ended(&job("Complete"), soon), Some(End::Complete)));
         assert!(matches!(ended(&job("Failed"), soon), Some(End::Failed(why)) if why == "too long"));
         assert!(ended(&job("FailureTarget"), soon).is_none());

@@ -1,9 +1,9 @@
-//! Gives users their ACLs. Those that aren't known to be in Kafka are written to documents, which are named after the hash
-//! of their content, and an ACL Job applies them.
+//! Gives users their ACLs. Those that aren't known to be in Kafka are written to documents, which are named after the
+//! hash of their content, and an ACL Job applies them.
 //!
-//! A few Jobs may run at the same time, so that no user waits for another one's Job. This module must not start a Job for
-//! a principal while another Job may still change that principal, whichever process started it: the older document could
-//! be applied last.
+//! A few Jobs may run at the same time, so that no user waits for another one's Job. This module must not start a Job
+//! for a principal while another Job may still change that principal, whichever process started it: the older document
+//! could be applied last.
 
 use super::cache::{RunningJob, UserCache, UsersCache};
 use super::foreign_access::Others;
@@ -31,13 +31,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Wait before the next check of a running Job. Normally an event reports its end; this is for a missed event.
-const RUNNING: Duration = Duration::from_secs(2);
+const JOB_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Jobs that run at the same time. Each changes the ACLs of other principals.
-const AT_ONCE: usize = 4;
+const MAX_CONCURRENT_JOBS: usize = 4;
 
-/// Reconciliations in a row that start no Job, because more new users follow. Otherwise each of them would start a pod.
-const MOST_DELAYS: u8 = 3;
+/// Reconciliations in a row that start no Job, because more new users follow. Otherwise each of them would start a
+/// pod.
+const MAX_JOB_DELAYS: u8 = 3;
 
 type AclsByPrincipal = HashMap<String, BTreeSet<AclBinding>>;
 
@@ -90,6 +91,7 @@ pub(super) fn compute_grants(reconciliation: &mut Reconciliation<'_>, refused: &
         if cached.settled || refused.contains_key(&name) {
             continue;
         }
+
         cached.grants = grants(user, cached, &reconciliation.cache.closed);
     }
 }
@@ -104,34 +106,37 @@ pub(super) async fn write_acls(
     let Some(snapshot) = &reconciliation.cache.snapshot else {
         return Ok(());
     };
+
     let mut missing = missing_acls(reconciliation, refused, is_full);
     missing
         .principals
         .extend(orphaned_acls(reconciliation, handle, snapshot, &missing.kept));
-    if reconciliation.cache.job_delays < MOST_DELAYS && can_wait_for_more_users(reconciliation, &missing, snapshot) {
+
+    if reconciliation.cache.job_delays < MAX_JOB_DELAYS && can_wait_for_more_users(reconciliation, &missing, snapshot) {
         reconciliation.cache.job_delays += 1;
         reconciliation.requeue.wait(Duration::ZERO);
         return Ok(());
     }
     reconciliation.cache.job_delays = 0;
+
     if let Some(again) = run_acl_jobs(reconciliation.context, handle, reconciliation.cache, &missing).await? {
         reconciliation.requeue.wait(again);
     }
+
     let now = reconciliation.context.now();
-    if let Some(snapshot) = reconciliation
-        .cache
-        .snapshot
-        .as_ref()
-        .filter(|_| reconciliation.cache.expects_acls(now))
+    if let Some(snapshot) = &reconciliation.cache.snapshot
+        && reconciliation.cache.expects_acls(now)
     {
         reconciliation.requeue.sooner(snapshot.pause());
     }
-    let trouble = missing
+
+    let first_failure = missing
         .principals
         .iter()
         .find_map(|grant| reconciliation.cache.known.failure(grant));
-    let trouble = trouble.map(|failure| format!("{} (next try in {} s)", failure.why, failure.wait(now).as_secs()));
-    reconciliation.cache.report.trouble = trouble;
+    let problem =
+        first_failure.map(|failure| format!("{} (next try in {} s)", failure.why, failure.wait(now).as_secs()));
+    reconciliation.cache.report.trouble = problem;
     Ok(())
 }
 
@@ -142,13 +147,14 @@ fn can_wait_for_more_users(
     snapshot: &UsersSnapshot,
 ) -> bool {
     let is_new = |grant: &PrincipalAcls| !snapshot.principals.contains(&grant.principal);
-    let follows = |user: &Arc<KafkaUser>| {
+    let gets_finalizer = |user: &Arc<KafkaUser>| {
         let cached = reconciliation.cache.users.get(&user.full_name());
         !has_finalizer(user) && cached.is_some_and(|cached| cached.finalizer_failed_at.is_none())
     };
+
     !missing.principals.is_empty()
         && missing.principals.iter().all(is_new)
-        && reconciliation.staying.iter().any(follows)
+        && reconciliation.staying.iter().any(gets_finalizer)
 }
 
 /// The ACLs of users that Kafka isn't known to have.
@@ -163,6 +169,7 @@ fn missing_acls(
         kept: kept_acls(reconciliation),
         closed: reconciliation.cache.closed.clone(),
     };
+
     for user in &reconciliation.staying {
         let name = user.full_name();
         let Some(cached) = reconciliation
@@ -176,6 +183,7 @@ fn missing_acls(
         if refused.contains_key(&name) || (cached.settled && !is_full) {
             continue;
         }
+
         for grant in cached
             .grants
             .iter()
@@ -189,6 +197,7 @@ fn missing_acls(
             missing.principals.push(grant.clone());
         }
     }
+
     missing
 }
 
@@ -212,24 +221,26 @@ fn orphaned_acls(
             && owners.all(|team| reconciliation.context.stores.knows_all_users(&team.namespace))
     };
     let orphaned = validation::orphaned_acls(users, snapshot, prunes, handle.state.principals);
+
     let nothing = BTreeSet::new();
-    let left = |principal: &String| PrincipalAcls::of(principal, kept.get(principal).unwrap_or(&nothing));
+    let remaining = |principal: &String| PrincipalAcls::of(principal, kept.get(principal).unwrap_or(&nothing));
     orphaned
         .iter()
-        .map(left)
+        .map(remaining)
         .filter(|grant| !reconciliation.cache.known.has(grant))
         .collect()
 }
 
 /// ACLs that stay in Kafka when their resource is deleted, by principal.
 fn kept_acls(reconciliation: &Reconciliation<'_>) -> AclsByPrincipal {
-    let others = |user: &Arc<KafkaUser>| {
+    let kept_of_user = |user: &Arc<KafkaUser>| {
         let others = reconciliation.cache.users.get(&user.full_name())?.others.as_ref()?;
         let name = name_of(user);
         let kept = deletion::kept(user, others, &name);
         (!kept.is_empty()).then(|| (format!("User:{name}"), kept))
     };
-    reconciliation.leaving.iter().filter_map(others).collect()
+
+    reconciliation.leaving.iter().filter_map(kept_of_user).collect()
 }
 
 /// All ACLs that Kafka should have under this name: those that the resource lists, and those that were there before it.
@@ -241,24 +252,27 @@ pub fn wanted(user: &KafkaUser, others: Option<&Others>, closed: &[Pattern], nam
         principal: format!("User:{name}"),
         ..acl.clone()
     }));
+
     all.extend(fence::denials(&format!("User:{name}"), &all, closed));
     all
 }
 
 /// The user's ACLs under each of its names. A user with certificates has two names during a rotation.
 fn grants(user: &KafkaUser, cached: &UserCache, closed: &[Pattern]) -> Vec<PrincipalAcls> {
-    let (with, without) = match &cached.own {
+    let (with_acls, without_acls) = match &cached.own {
         Some(own) if user.spec.authentication.kind == UserAuthenticationType::Mtls => own.rotation.generations(),
         _ => (vec![1], Vec::new()),
     };
-    let full = with.into_iter().map(|generation| {
+
+    let full = with_acls.into_iter().map(|generation| {
         let name = principal(user, generation);
         let wanted = wanted(user, cached.others.as_ref(), closed, &name);
         PrincipalAcls::of(&format!("User:{name}"), &wanted)
     });
-    let empty = without
+    let empty = without_acls
         .into_iter()
         .map(|generation| PrincipalAcls::none(&format!("User:{}", principal(user, generation))));
+
     full.chain(empty).collect()
 }
 
@@ -269,15 +283,17 @@ async fn run_acl_jobs(
     cache: &mut UsersCache,
     missing: &OutdatedPrincipals,
 ) -> Result<Option<Duration>, ReconcileError> {
-    if cache.jobs.len() >= AT_ONCE {
-        return Ok(Some(RUNNING));
+    if cache.jobs.len() >= MAX_CONCURRENT_JOBS {
+        return Ok(Some(JOB_POLL_INTERVAL));
     }
-    let is_free = |grant: &&PrincipalAcls| !cache.jobs.iter().any(|job| job.changes(&grant.principal));
-    let free = missing.principals.iter().filter(is_free);
-    let (next, wait) = cache.known.next(free, context.now());
+
+    let has_no_job = |grant: &&PrincipalAcls| !cache.jobs.iter().any(|job| job.changes(&grant.principal));
+    let without_job = missing.principals.iter().filter(has_no_job);
+    let (next, wait) = cache.known.next(without_job, context.now());
     if next.is_empty() && !cache.jobs.is_empty() {
-        return Ok(Some(wait.map_or(RUNNING, |wait| wait.min(RUNNING))));
+        return Ok(Some(wait.map_or(JOB_POLL_INTERVAL, |wait| wait.min(JOB_POLL_INTERVAL))));
     }
+
     if next.is_empty() {
         if missing.principals.is_empty() && !cache.is_clean {
             // The next reconciliation checks that the deletions took effect.
@@ -285,19 +301,22 @@ async fn run_acl_jobs(
         }
         return Ok(wait);
     }
+
     cache.is_clean = false;
     let grants: Vec<PrincipalAcls> = next.into_iter().cloned().collect();
     let documents = AclDocument::split(&grants, |grant| missing.bindings(grant));
     let texts: Vec<String> = documents.iter().map(AclDocument::to_json).collect();
     let hash = AclDocument::hash_of_all(documents);
     let name = handle.cluster.names.acl_job(&hash);
+
     let running: Vec<&str> = cache.jobs.iter().map(|job| job.name.as_str()).collect();
-    if !clear(context, &handle.key, &name, &running).await? {
+    if !delete_finished_jobs(context, &handle.key, &name, &running).await? {
         cache.is_alone = false;
-        return Ok(Some(RUNNING));
+        return Ok(Some(JOB_POLL_INTERVAL));
     }
+
     acl_job_permissions::ensure(handle.admin.as_ref(), handle.state.principals).await?;
-    for child in children(context, handle, &hash, &texts) {
+    for child in job_objects(context, handle, &hash, &texts) {
         if let Err(error) = apply::child(context, &handle.key.namespace, &child).await {
             // The API server may have created the object all the same, and the Job may end before the next
             // reconciliation.
@@ -306,6 +325,7 @@ async fn run_acl_jobs(
             return Err(error);
         }
     }
+
     for grant in &grants {
         cache.known.changing(grant);
     }
@@ -316,22 +336,29 @@ async fn run_acl_jobs(
         start_problem: None,
         since: context.now(),
     });
-    Ok(Some(RUNNING))
+    Ok(Some(JOB_POLL_INTERVAL))
 }
 
-fn children(context: &Context, handle: &ClusterHandle, hash: &str, texts: &[String]) -> Vec<render::DesiredObject> {
+fn job_objects(context: &Context, handle: &ClusterHandle, hash: &str, texts: &[String]) -> Vec<render::DesiredObject> {
     let nodes = handle.cluster.nodes(&handle.state);
     let brokers = nodes.iter().filter(|node| node.roles.broker).take(5);
     let bootstrap: Vec<String> = brokers
         .map(|node| format!("{}:{}", node.names.host, ports::REPLICATION))
         .collect();
+
     let image = &context.settings.operator_image;
     render::acl_job(&handle.cluster, image, &bootstrap.join(","), hash, texts)
 }
 
-/// Deletes finished Jobs and their documents, but none of the Jobs that are known to run. Returns `false` if another Job
-/// is running, or if a deleted Job still has the name of the next one. Reads from the API server, not from the cache.
-async fn clear(context: &Context, key: &ClusterKey, next: &str, running: &[&str]) -> Result<bool, ReconcileError> {
+/// Deletes finished Jobs and their documents, but none of the Jobs that are known to run. Returns `false` if another
+/// Job is running, or if a deleted Job still has the name of the next one. Reads from the API server, not from the
+/// cache.
+async fn delete_finished_jobs(
+    context: &Context,
+    key: &ClusterKey,
+    next: &str,
+    running: &[&str],
+) -> Result<bool, ReconcileError> {
     let mut jobs = acl_job_state::list(context, key, ObjectKind::Job).await?;
     jobs.retain(|job| !running.contains(&job.name_any().as_str()));
     if jobs
@@ -340,26 +367,29 @@ async fn clear(context: &Context, key: &ClusterKey, next: &str, running: &[&str]
     {
         return Ok(false);
     }
-    let is_free = jobs.iter().all(|job| job.name_any() != next);
+
+    let is_name_free = jobs.iter().all(|job| job.name_any() != next);
     for job in jobs {
-        let gone = ObjectKey::new(ObjectKind::Job, &key.namespace, &job.name_any());
-        apply::delete(context, &gone, &job.uid().unwrap_or_default()).await?;
+        let job_key = ObjectKey::new(ObjectKind::Job, &key.namespace, &job.name_any());
+        apply::delete(context, &job_key, &job.uid().unwrap_or_default()).await?;
     }
+
     remove_documents(context, key, &[running, &[next]].concat()).await?;
-    Ok(is_free)
+    Ok(is_name_free)
 }
 
 /// Deletes the documents of finished Jobs, but not those of the Jobs to `keep`. Returns how many it found.
 async fn remove_documents(context: &Context, key: &ClusterKey, keep: &[&str]) -> Result<usize, ReconcileError> {
     let is_kept = |name: &str| name.rsplit_once('-').is_some_and(|(job, _)| keep.contains(&job));
     let mut count = 0;
-    for map in acl_job_state::list(context, key, ObjectKind::ConfigMap).await? {
-        if is_kept(&map.name_any()) {
+    for config_map in acl_job_state::list(context, key, ObjectKind::ConfigMap).await? {
+        if is_kept(&config_map.name_any()) {
             continue;
         }
-        let gone = ObjectKey::new(ObjectKind::ConfigMap, &key.namespace, &map.name_any());
-        apply::delete(context, &gone, &map.uid().unwrap_or_default()).await?;
+        let document_key = ObjectKey::new(ObjectKind::ConfigMap, &key.namespace, &config_map.name_any());
+        apply::delete(context, &document_key, &config_map.uid().unwrap_or_default()).await?;
         count += 1;
     }
+
     Ok(count)
 }

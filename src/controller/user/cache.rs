@@ -175,14 +175,16 @@ pub struct StartProblem {
 }
 
 impl UsersCache {
-    /// Whether a Job may write its ACLs at any moment. Kafka has them seconds before Kubernetes reports the end of the pod,
-    /// so it's worth asking Kafka. After 10 s something is in the way, and only Kubernetes is asked.
+    /// Whether a Job may write its ACLs at any moment. Kafka has them seconds before Kubernetes reports the end of the
+    /// pod, so it's worth asking Kafka. After 10 s something is in the way, and only Kubernetes is asked.
     pub fn expects_acls(&self, now: jiff::Timestamp) -> bool {
-        let young = self
+        let recent_jobs = self
             .jobs
             .iter()
             .filter(|job| is_recent(job.since, jiff::SignedDuration::from_secs(10), now));
-        let mut grants = young.filter_map(|job| job.grants.as_ref()).flat_map(HashMap::values);
+        let mut grants = recent_jobs
+            .filter_map(|job| job.grants.as_ref())
+            .flat_map(HashMap::values);
         grants.any(|grant| !self.known.has(grant))
     }
 }
@@ -213,11 +215,10 @@ impl Record {
     /// What the ConfigMap has, or had before it was deleted.
     pub(crate) fn known(&self) -> Former {
         if self.version.is_some() {
-            &self.stored
+            self.stored.clone()
         } else {
-            &self.wanted
+            self.wanted.clone()
         }
-        .clone()
     }
 }
 

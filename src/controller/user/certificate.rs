@@ -33,6 +33,7 @@ pub async fn user_leaf(
             until: now,
         }));
     };
+
     let request = LeafRequest {
         common_name: name.to_owned(),
         organisation: None,
@@ -50,6 +51,7 @@ pub async fn user_leaf(
         let key_pem = &SecretPem::new(key);
         decide(ca, Some(ExistingLeaf { cert_pem, key_pem }), &request, renewal, now)
     };
+
     if let Some((certificate, key)) = stored
         && let LeafDecision::Keep { until } = judge(&certificate, &key)
     {
@@ -59,15 +61,18 @@ pub async fn user_leaf(
             until,
         }));
     }
-    let (authority, wanted) = (ca.clone(), request.clone());
-    let made = off_thread(name, move || issue(&authority, &wanted, now)).await?;
-    let key = made.key_pem.expose().to_owned();
-    let until = match judge(&made.cert_pem, &key) {
+
+    let authority = ca.clone();
+    let wanted = request.clone();
+    let issued = off_thread(name, move || issue(&authority, &wanted, now)).await?;
+    let key = issued.key_pem.expose().to_owned();
+    let until = match judge(&issued.cert_pem, &key) {
         LeafDecision::Keep { until } => until,
         LeafDecision::Issue { .. } => now,
     };
+
     Ok(Some(UserLeaf {
-        certificate: made.cert_pem,
+        certificate: issued.cert_pem,
         key,
         until,
     }))

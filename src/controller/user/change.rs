@@ -33,6 +33,7 @@ pub(super) async fn change_kafka(
     let Some(mut snapshot) = reconciliation.cache.snapshot.take() else {
         return Ok(());
     };
+
     let mut change = changes_of_users(reconciliation, &snapshot, refused, is_full);
     if let Some(wanted) = &handle.cluster.default_user_quotas {
         let entity = quota::default_entity();
@@ -41,22 +42,26 @@ pub(super) async fn change_kafka(
             .quotas
             .extend(quota::change(entity.clone(), Some(wanted), actual, &BTreeSet::new()));
     }
+
     let admin = handle.admin.as_ref();
-    let scram = scram::carry_out(admin, &reconciliation.context.environment, change.scram, &mut snapshot).await;
-    let limits = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
+    let scram_result = scram::carry_out(admin, &reconciliation.context.environment, change.scram, &mut snapshot).await;
+    let quota_result = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
+
     // After a failure it's unknown what was written, so Kafka is observed again.
-    reconciliation.cache.snapshot = (scram.is_ok() && limits.is_ok()).then_some(snapshot);
-    let resources = reconciliation
+    reconciliation.cache.snapshot = (scram_result.is_ok() && quota_result.is_ok()).then_some(snapshot);
+
+    let resources: HashMap<String, String> = reconciliation
         .staying
         .iter()
-        .map(|user| (name_of(user), user.full_name()));
-    let resources: HashMap<String, String> = resources.collect();
-    for (name, problem) in scram?.into_iter().chain(limits?) {
+        .map(|user| (name_of(user), user.full_name()))
+        .collect();
+    for (name, problem) in scram_result?.into_iter().chain(quota_result?) {
         let base = name.split('~').next().unwrap_or(&name);
         if let Some(resource) = resources.get(&name).or_else(|| resources.get(base)) {
             ready_states.insert(resource.clone(), ReadyState::waiting("KafkaRefused", &problem));
         }
     }
+
     Ok(())
 }
 
@@ -71,23 +76,25 @@ fn changes_of_users(
     let mut change = Change::default();
     for user in &reconciliation.staying {
         let name = user.full_name();
-        let cached = reconciliation
-            .cache
-            .users
-            .get(&name)
-            .filter(|cached| cached.mark.is_some());
-        let Some(cached) = cached.filter(|cached| (is_full || !cached.settled) && !refused.contains_key(&name)) else {
+        let Some(cached) = reconciliation.cache.users.get(&name) else {
             continue;
         };
-        let more = scram::change(user, cached, snapshot);
-        change.scram.writes.extend(more.writes);
-        change.scram.deletions.extend(more.deletions);
+        let needs_comparison = cached.mark.is_some() && (is_full || !cached.settled);
+        if !needs_comparison || refused.contains_key(&name) {
+            continue;
+        }
+
+        let of_user = scram::change(user, cached, snapshot);
+        change.scram.writes.extend(of_user.writes);
+        change.scram.deletions.extend(of_user.deletions);
         change.quotas.extend(quota_changes(user, cached, snapshot));
+
         if change.scram.writes.len() >= scram::BATCH {
             reconciliation.requeue.sooner(Duration::ZERO);
             break;
         }
     }
+
     change
 }
 
@@ -100,5 +107,6 @@ fn quota_changes(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot)
         let others = cached.others.as_ref().map_or(&none, |others| &others.quotas);
         quota::change(entity.clone(), user.spec.quotas.as_ref(), actual, others)
     };
+
     cached.grants.iter().filter_map(change).collect()
 }

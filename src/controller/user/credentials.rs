@@ -38,17 +38,17 @@ const ROTATION: &str = "rotation.json";
 pub const CERTIFICATE: &str = "user.crt";
 const KEY: &str = "user.key";
 /// Keys with values that can't be created again from other objects.
-const OWN: [&str; 4] = [PASSWORD, NEXT, CERTIFICATE, KEY];
+const STORED_KEYS: [&str; 4] = [PASSWORD, NEXT, CERTIFICATE, KEY];
 
 /// A longer password, certificate or key is unusable, in bytes. The operator keeps them in memory for every user.
-const LONGEST_TEXT: usize = 16 << 10;
+const MAX_TEXT_LENGTH: usize = 16 << 10;
 
 /// How long old credentials stay valid during a rotation; a day unless the spec says otherwise.
 pub fn overlap(user: &KafkaUser) -> Duration {
     let given = user.spec.authentication.rotation.as_ref();
     let day = Duration::from_hours(24);
     given
-        .map_or(Some(day), |rotation| quantities::duration(&rotation.overlap))
+        .and_then(|rotation| quantities::duration(&rotation.overlap))
         .unwrap_or(day)
 }
 
@@ -81,6 +81,7 @@ pub async fn gather(
         cached.is_absent = stored.is_none();
         stored.flatten()
     };
+
     cached.own.clone_from(&own);
     Ok(ExistingCredentials { own, source })
 }
@@ -113,7 +114,7 @@ impl ObservedUser {
     fn iterations(&self) -> Vec<u32> {
         self.credentials
             .iter()
-            .filter_map(|one| u32::try_from(one.iterations).ok())
+            .filter_map(|credential| u32::try_from(credential.iterations).ok())
             .collect()
     }
 }
@@ -130,6 +131,7 @@ pub async fn decide(
     let Some(wanted) = method(user) else {
         return Ok(Ok(None));
     };
+
     let named = user.spec.listener.as_deref();
     if !handle.has_listener(&wanted, named) {
         return Ok(Err(without_listener(user)));
@@ -141,6 +143,7 @@ pub async fn decide(
         );
         return Ok(Err(ReadyState::waiting("ListenerNotReady", &message)));
     };
+
     let is_in_use = seen.has_password(user);
     let source = match gathered.source {
         Source::Generated => None,
@@ -155,9 +158,10 @@ pub async fn decide(
         }
         Source::Missing(problem) => return Ok(Err(ReadyState::refused("PasswordUnusable", &problem))),
     };
-    if is_in_use && gathered.own.is_none() && source.is_none() && !asks_anew(user) {
+    if is_in_use && gathered.own.is_none() && source.is_none() && !requests_new_password(user) {
         return Ok(Err(unknown_password(user)));
     }
+
     let own = match wanted {
         ClientAuth::Mtls => {
             certificate(
@@ -175,16 +179,19 @@ pub async fn decide(
         let ready_state = ReadyState::waiting("AuthorityLost", &handle.certs.ca_problems().join("; "));
         return Ok(Err(ready_state));
     };
+
     let texts = texts(handle, user, &own, bootstrap, &authority);
     cached.own = Some(own);
     Ok(Ok(Some(texts)))
 }
 
 fn without_listener(user: &KafkaUser) -> ReadyState {
-    let (cluster, kind) = (&user.spec.cluster, user.spec.authentication.kind);
+    let cluster = &user.spec.cluster;
+    let kind = user.spec.authentication.kind;
     let message = match &user.spec.listener {
         Some(name) => format!(
-            "spec.listener: cluster {cluster} has no listener {name} with authentication {kind:?}: name another one, or remove the field"
+            "spec.listener: cluster {cluster} has no listener {name} with authentication {kind:?}: name another one, \
+             or remove the field"
         ),
         None => format!(
             "cluster {cluster} has no listener with authentication {kind:?}: add one or choose another authentication"
@@ -197,15 +204,16 @@ fn without_listener(user: &KafkaUser) -> ReadyState {
 /// asks for it.
 fn unknown_password(user: &KafkaUser) -> ReadyState {
     let message = format!(
-        "Kafka has a password for user {}, and this resource doesn't know it: restore its Secret if that is lost, name the Secret that holds it in \
-         spec.authentication.passwordFrom, or ask for a new password with a new text in spec.authentication.rotation.request",
+        "Kafka has a password for user {}, and this resource doesn't know it: restore its Secret if that is lost, name \
+         the Secret that holds it in spec.authentication.passwordFrom, or ask for a new password with a new text in \
+         spec.authentication.rotation.request",
         name_of(user)
     );
     ReadyState::refused(PASSWORD_UNKNOWN, &message)
 }
 
 /// Whether somebody has asked for a new password after the status reported that the old one is unknown.
-fn asks_anew(user: &KafkaUser) -> bool {
+fn requests_new_password(user: &KafkaUser) -> bool {
     let known = user.status.as_ref().and_then(|status| status.known_request.as_deref());
     known.is_some_and(|known| request(user).is_some_and(|request| request != known))
 }
@@ -218,24 +226,26 @@ pub async fn keep(
     cached: &mut UserCache,
     texts: &BTreeMap<String, String>,
 ) -> Result<(), ReconcileError> {
-    let (name, uid) = (user.name_any(), user.uid().unwrap_or_default());
-    let place = ClusterNames {
+    let name = user.name_any();
+    let uid = user.uid().unwrap_or_default();
+    let names = ClusterNames {
         namespace: user.namespace().unwrap_or_default(),
         ..handle.cluster.names.clone()
     };
     let owner = UserOwner {
-        namespace: &place.namespace,
+        namespace: &names.namespace,
         name: &name,
         uid: &uid,
         cluster: &handle.key.name,
         template: &user.spec.secret,
     };
     let secret = render::credentials_secret(&owner, texts).into();
+
     // Used for one attempt only: after that the Secret may exist, even if the attempt failed.
     if std::mem::take(&mut cached.is_absent) {
-        return secrets::make(context, &place, &secret).await;
+        return secrets::make(context, &names, &secret).await;
     }
-    secrets::keep(context, &place, &secret).await
+    secrets::keep(context, &names, &secret).await
 }
 
 /// Reads the credentials in the user's Secret. The outer `None` means that the Secret doesn't exist, the inner one that
@@ -244,6 +254,7 @@ pub async fn stored(context: &Context, user: &KafkaUser) -> Result<Option<Option
     let Some(SecretData(mut data)) = secrets::of_user(context, user).await? else {
         return Ok(None);
     };
+
     let mut state: Option<Rotation> = data.get(ROTATION).and_then(|text| serde_json::from_str(text).ok());
     // Others can edit the Secret. A count that Kafka doesn't take would fail the request for all users.
     for count in state
@@ -252,10 +263,11 @@ pub async fn stored(context: &Context, user: &KafkaUser) -> Result<Option<Option
     {
         count.take_if(|count| !crate::kafka::scram::ITERATIONS.contains(count));
     }
-    data.retain(|_, text| (1..=LONGEST_TEXT).contains(&text.len()));
+
+    data.retain(|_, text| (1..=MAX_TEXT_LENGTH).contains(&text.len()));
     let is_usable = data.contains_key(PASSWORD) || (data.contains_key(CERTIFICATE) && data.contains_key(KEY));
     Ok(Some(is_usable.then(|| StoredCredentials {
-        texts: SecretTexts::of(OWN.into_iter().filter_map(|key| Some((key, data.remove(key)?)))),
+        texts: SecretTexts::of(STORED_KEYS.into_iter().filter_map(|key| Some((key, data.remove(key)?)))),
         rotation: state.unwrap_or_else(|| Rotation::first(None, context.now())),
         until: None,
     })))
@@ -286,17 +298,23 @@ fn with_password(
     let is_generated = source.is_none();
     let settings = user.spec.authentication.rotation.as_ref();
     let keeps_mechanism = settings.is_some_and(|rotation| rotation.keep_mechanism);
+
     let Some(mut own) = own.filter(|own| own.text(PASSWORD).is_some()) else {
         let mut rotation = Rotation::first(request(user), context.now());
         if seen.has_password(user) {
-            let has = |mechanism| seen.credentials.iter().any(|one| one.mechanism == mechanism);
+            let has = |mechanism| {
+                seen.credentials
+                    .iter()
+                    .any(|credential| credential.mechanism == mechanism)
+            };
             rotation = rotation.over(
                 source.is_some(),
                 has(ScramMechanism::Sha512) && !keeps_mechanism,
                 has(ScramMechanism::Sha256),
             );
         }
-        rotation.iterations = Some(draw(context, is_generated, &seen.iterations())?);
+
+        rotation.iterations = Some(draw_iterations(context, is_generated, &seen.iterations())?);
         let text = source.map_or_else(|| context.random_text(), Ok)?;
         return Ok(StoredCredentials {
             texts: SecretTexts::of([(PASSWORD, text)]),
@@ -304,6 +322,7 @@ fn with_password(
             until: None,
         });
     };
+
     let facts = Facts {
         other_password: source.is_some() && source.as_deref() != own.text(PASSWORD),
         ..facts(context, user, seen.in_place_since)
@@ -311,6 +330,7 @@ fn with_password(
     let Some(mut next) = own.rotation.next_for_password(&facts, is_generated && keeps_mechanism) else {
         return Ok(own);
     };
+
     let mut taken = seen.iterations();
     taken.extend(own.iterations(PASSWORD, user.spec.authentication.password_from.is_none()));
     if own.rotation.phase == Phase::Preparing {
@@ -319,32 +339,39 @@ fn with_password(
         }
         next.iterations = next.next_iterations.take();
     }
+
     match next.phase {
         Phase::Preparing => {
             // The second mechanism gets the present password, for applications to use while the first one changes.
             let is_moved = (keeps_mechanism || !is_generated) && !next.uses_second_mechanism();
-            let present = own.text(PASSWORD).filter(|_| is_moved).map(str::to_owned);
-            own.texts
-                .insert(NEXT, present.or(source).map_or_else(|| context.random_text(), Ok)?);
-            next.next_iterations = Some(draw(context, is_generated, &taken)?);
+            let present = if is_moved {
+                own.text(PASSWORD).map(str::to_owned)
+            } else {
+                None
+            };
+            let password = present.or(source).map_or_else(|| context.random_text(), Ok)?;
+            own.texts.insert(NEXT, password);
+            next.next_iterations = Some(draw_iterations(context, is_generated, &taken)?);
         }
         // Version 0.1.0 began this rotation, and derived iteration counts from passwords. The old password may have the
         // same count as the new one. It would then stay in Kafka.
         Phase::Ending if next.iterations.is_none() => {
-            next.iterations = Some(draw(context, is_generated, &taken)?);
+            next.iterations = Some(draw_iterations(context, is_generated, &taken)?);
         }
         Phase::Steady | Phase::Overlapping | Phase::Ending => {}
     }
+
     tracing::info!(user = user.name_any(), phase = ?next.phase, "continuing to rotate credentials");
     own.rotation = next;
     Ok(own)
 }
 
-fn draw(context: &Context, is_generated: bool, taken: &[u32]) -> Result<u32, ReconcileError> {
+fn draw_iterations(context: &Context, is_generated: bool, taken: &[u32]) -> Result<u32, ReconcileError> {
     let mut bytes = [0_u8; 32];
     if !(context.environment.random)(&mut bytes) {
         return Err(ReconcileError::Randomness);
     }
+
     let [first, second, ..] = bytes;
     Ok(scram_password::iterations(
         u16::from_be_bytes([first, second]),
@@ -370,9 +397,10 @@ async fn certificate(
             ..Rotation::first(request(user), context.now())
         },
     };
+
     // A deleted user of this name may have had certificates that are still valid. The new user doesn't get their names,
     // even if its Secret is that of the deleted user: others may have the key in it.
-    if let Some(later) = deleted.and_then(|last| rotation.after(last, context.now())) {
+    if let Some(later) = deleted_generation.and_then(|last| rotation.after(last, context.now())) {
         rotation = later;
     } else if own.is_some()
         && let Some(next) = rotation.next(&facts(context, user, in_place_since))
@@ -380,6 +408,7 @@ async fn certificate(
         tracing::info!(user = user.name_any(), phase = ?next.phase, "continuing to rotate credentials");
         rotation = next;
     }
+
     let name = principal_name(&user.name_any(), rotation.generation);
     let kept = own.and_then(|mut own| own.texts.remove(CERTIFICATE).zip(own.texts.remove(KEY)));
     let leaf = user_leaf(context, &handle.cluster, &handle.certs, &name, kept).await?;
@@ -411,19 +440,20 @@ fn texts(
             password: text(PASSWORD),
         },
     };
-    let mut all = render::client_files(&bootstrap, authority, credentials, handle.cluster.profile);
-    all.extend(own.texts.iter().map(|(key, text)| (key.to_owned(), text.to_owned())));
+
+    let mut files = render::client_files(&bootstrap, authority, credentials, handle.cluster.profile);
+    files.extend(own.texts.iter().map(|(key, text)| (key.to_owned(), text.to_owned())));
     if user.spec.authentication.kind == UserAuthenticationType::Mtls {
-        all.insert("user.pem".into(), format!("{}{}", text(KEY), text(CERTIFICATE)));
+        files.insert("user.pem".into(), format!("{}{}", text(KEY), text(CERTIFICATE)));
     }
-    all.insert("ca.crt".into(), authority.to_owned());
-    all.insert("username".into(), name);
-    all.insert("bootstrap.servers".into(), bootstrap);
-    all.insert(
+    files.insert("ca.crt".into(), authority.to_owned());
+    files.insert("username".into(), name);
+    files.insert("bootstrap.servers".into(), bootstrap);
+    files.insert(
         ROTATION.into(),
         serde_json::to_string(&own.rotation).unwrap_or_default(),
     );
-    all
+    files
 }
 
 /// Reason of a user that has a password in Kafka which the resource doesn't know.

@@ -30,18 +30,19 @@ pub async fn release_without_cluster(
     leaving: &[Arc<KafkaUser>],
 ) -> Result<(), ReconcileError> {
     let waiting = leaving.iter().filter(|user| has_finalizer(user));
-    let all: Vec<_> = waiting.map(|user| (Arc::clone(user), Finalizer::Remove)).collect();
-    if all.is_empty() || deletion_protection::cluster_exists(context, key).await? {
+    let removals: Vec<_> = waiting.map(|user| (Arc::clone(user), Finalizer::Remove)).collect();
+    if removals.is_empty() || deletion_protection::cluster_exists(context, key).await? {
         return Ok(());
     }
-    let users: Vec<&KafkaUser> = all.iter().map(|(user, _)| user.as_ref()).collect();
+
+    let users: Vec<&KafkaUser> = removals.iter().map(|(user, _)| user.as_ref()).collect();
     revoked_certificates::record_without_cluster(context, key, &users).await?;
-    first_problem(finalizers::of_each(context, FINALIZER, all).await?)
+    first_problem(finalizers::of_each(context, FINALIZER, removals).await?)
 }
 
 /// The first error. The finalizers of the other users were tried, too.
-fn first_problem(ended: Vec<(Arc<KafkaUser>, Result<(), ReconcileError>)>) -> Result<(), ReconcileError> {
-    ended.into_iter().try_for_each(|(_, ended)| ended)
+fn first_problem(results: Vec<(Arc<KafkaUser>, Result<(), ReconcileError>)>) -> Result<(), ReconcileError> {
+    results.into_iter().try_for_each(|(_, result)| result)
 }
 
 /// Names under which a user may have credentials, quotas or ACLs in Kafka.
@@ -50,12 +51,16 @@ pub fn names(user: &KafkaUser, snapshot: &UsersSnapshot) -> Vec<String> {
     if user.spec.authentication.kind != UserAuthenticationType::Mtls {
         return vec![own];
     }
-    let first = format!("User:{own}~");
-    let similar = snapshot.principals.range(first.clone()..);
-    let similar = similar.take_while(|principal| principal.starts_with(&first));
-    let others = similar.filter_map(|principal| principal.strip_prefix("User:"));
-    let others = others.filter(|name| mtls_names(name, &own)).map(str::to_owned);
-    std::iter::once(own.clone()).chain(others).collect()
+
+    let prefix = format!("User:{own}~");
+    let later_names = snapshot
+        .principals
+        .range(prefix.clone()..)
+        .take_while(|principal| principal.starts_with(&prefix))
+        .filter_map(|principal| principal.strip_prefix("User:"))
+        .filter(|name| mtls_names(name, &own))
+        .map(str::to_owned);
+    std::iter::once(own.clone()).chain(later_names).collect()
 }
 
 /// ACLs under this name that stay when the resource is deleted.
@@ -76,11 +81,13 @@ pub fn change(user: &KafkaUser, others: &Others, snapshot: &UsersSnapshot) -> Ch
         change
             .quotas
             .extend(quotas::change(entity, None, actual, &others.quotas));
+
         // The operator creates passwords for SCRAM users only. Any other password belongs to somebody else.
         if user.spec.authentication.kind == UserAuthenticationType::ScramSha512 {
             change.scram.deletions.extend(scram::removal(&name, snapshot));
         }
     }
+
     change
 }
 
@@ -91,15 +98,18 @@ pub fn is_gone(user: &KafkaUser, cache: &UsersCache) -> bool {
         return true;
     };
     let Some(snapshot) = &cache.snapshot else { return false };
+
+    // An ACL Job that is running, or that an earlier process may have started, could still write ACLs of the user.
     if !cache.is_alone || cache.jobs.iter().any(|job| may_change(job, user)) {
         return false;
     }
-    let is_open = |name: &String| {
+
+    let has_own_acls = |name: &String| {
         let left = PrincipalAcls::of(&format!("User:{name}"), &kept(user, others, name));
         !cache.known.has(&left)
     };
     let change = change(user, others, snapshot);
-    change.scram.is_empty() && change.quotas.is_empty() && !names(user, snapshot).iter().any(is_open)
+    change.scram.is_empty() && change.quotas.is_empty() && !names(user, snapshot).iter().any(has_own_acls)
 }
 
 /// Whether the Job may still write ACLs for a name of the user, also one that Kafka doesn't know yet.
@@ -123,16 +133,20 @@ pub async fn remove_finalizers(
     others: &HashSet<String>,
 ) -> Result<bool, ReconcileError> {
     let waiting = leaving.iter().filter(|user| has_finalizer(user));
-    let (free, kept): (Vec<_>, Vec<_>) =
+    let (releasable, blocked): (Vec<_>, Vec<_>) =
         waiting.partition(|user| is_recorded(user, cache) && (others.contains(&name_of(user)) || is_gone(user, cache)));
-    let free = free
+
+    let removals = releasable
         .into_iter()
         .map(|user| (Arc::clone(user), Finalizer::Remove))
         .collect();
-    let ended = finalizers::of_each(context, FINALIZER, free).await?;
-    for (user, _) in ended.iter().filter(|(_, ended)| ended.is_ok()) {
-        cache.revoked.extend(user.team().and(user.uid()));
+    let results = finalizers::of_each(context, FINALIZER, removals).await?;
+    for (user, _) in results.iter().filter(|(_, result)| result.is_ok()) {
+        if user.team().is_some() {
+            cache.revoked.extend(user.uid());
+        }
         cache.users.remove(&user.full_name());
     }
-    first_problem(ended).map(|()| kept.is_empty())
+
+    first_problem(results).map(|()| blocked.is_empty())
 }

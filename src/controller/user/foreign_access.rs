@@ -24,7 +24,11 @@ impl Others {
     /// Reads them from the status; `None` if the resource was never applied. Version 0.1.0 recorded none, because its
     /// users had only what their resources list.
     pub fn recorded(user: &KafkaUser) -> Option<Self> {
-        let status = user.status.as_ref().filter(|_| was_applied(user))?;
+        if !was_applied(user) {
+            return None;
+        }
+
+        let status = user.status.as_ref()?;
         let principal = principal(user);
         let acls = status.other_acls.iter().filter_map(|text| line::read(text, &principal));
         Some(Self {
@@ -35,9 +39,12 @@ impl Others {
 
     /// The same, but from the API server instead of the cache.
     pub async fn recorded_live(context: &Context, user: &KafkaUser) -> Result<Option<Self>, ReconcileError> {
-        let (namespace, name) = (user.namespace().unwrap_or_default(), user.name_any());
+        let namespace = user.namespace().unwrap_or_default();
+        let name = user.name_any();
         let api: Api<KafkaUser> = Api::namespaced(context.client.clone(), &namespace);
         let live = bounded("get", "KafkaUser", &namespace, &name, api.get_opt(&name)).await?;
+
+        // A resource with another uid has only the same name, and its status isn't about this user.
         let live = live.filter(|live| live.uid() == user.uid());
         Ok(live.as_ref().and_then(Self::recorded))
     }

@@ -40,11 +40,13 @@ impl Before {
             acls,
             quotas: quotas.collect(),
         };
+
         if let Some((former, kept)) = predecessor {
             others = others.without_own(former);
             others.acls.extend(kept.acls.iter().cloned());
             others.quotas.retain(|key| kept.quotas.contains(key));
         }
+
         Self {
             others: others.without_own(user),
         }
@@ -60,8 +62,10 @@ pub(crate) fn note_applied(reconciliation: &mut Reconciliation<'_>) {
         if cached.others.is_some() {
             continue;
         }
+
         cached.others = Others::recorded(user);
         cached.unnamed = password_from::unnamed(user);
+
         let generation = user.metadata.generation;
         if cached.seen.is_none_or(|(known, at)| known != generation || at > now) {
             cached.seen = Some((generation, now));
@@ -71,10 +75,14 @@ pub(crate) fn note_applied(reconciliation: &mut Reconciliation<'_>) {
 
 /// When the newest resource that was never applied was first seen. Kafka must be observed after that.
 pub(crate) fn newest(reconciliation: &Reconciliation<'_>) -> Option<Timestamp> {
-    let ours = reconciliation.staying.iter().filter(|user| has_finalizer(user));
-    let new = ours.filter_map(|user| reconciliation.cache.users.get(&user.full_name()));
-    let new = new.filter(|cached| cached.others.is_none());
-    new.filter_map(|cached| cached.seen.map(|(_, at)| at)).max()
+    reconciliation
+        .staying
+        .iter()
+        .filter(|user| has_finalizer(user))
+        .filter_map(|user| reconciliation.cache.users.get(&user.full_name()))
+        .filter(|cached| cached.others.is_none())
+        .filter_map(|cached| cached.seen.map(|(_, at)| at))
+        .max()
 }
 
 /// Principals whose individual ACLs are needed, because some belong to others, or may do so.
@@ -88,6 +96,7 @@ pub(crate) fn endangered(reconciliation: &Reconciliation<'_>) -> BTreeSet<String
                 || cached.others.as_ref().is_none_or(|others| !others.acls.is_empty())
         })
     };
+
     all.filter(|user| is_endangered(user))
         .map(|user| principal(user))
         .collect()
@@ -96,26 +105,31 @@ pub(crate) fn endangered(reconciliation: &Reconciliation<'_>) -> BTreeSet<String
 /// Updates which ACLs and quotas belong to others: not those that the resource lists, nor ACLs that somebody has
 /// deleted from Kafka. With `prunes`, none do.
 pub(crate) fn note_foreign_access(reconciliation: &mut Reconciliation<'_>, is_full: bool, prunes: bool) {
-    let snapshot = reconciliation.cache.snapshot.as_ref().filter(|_| is_full);
     for user in reconciliation.staying.iter().chain(&reconciliation.leaving) {
-        let cached = reconciliation.cache.users.get_mut(&user.full_name());
-        let Some((cached, others)) = cached.and_then(|cached| {
-            let others = cached.others.clone().filter(|others| !others.is_empty())?;
-            Some((cached, others))
-        }) else {
+        let Some(cached) = reconciliation.cache.users.get_mut(&user.full_name()) else {
             continue;
         };
-        let mut now = if prunes {
+        let Some(others) = cached.others.clone().filter(|others| !others.is_empty()) else {
+            continue;
+        };
+
+        let mut remaining = if prunes {
             Others::default()
         } else {
             others.clone().without_own(user)
         };
-        if let Some(snapshot) = snapshot.filter(|_| !is_renamed(user)) {
+        if is_full
+            && !is_renamed(user)
+            && let Some(snapshot) = &reconciliation.cache.snapshot
+        {
             let actual = snapshot.acls.get(&principal(user));
-            now.acls.retain(|acl| actual.is_some_and(|actual| actual.contains(acl)));
+            remaining
+                .acls
+                .retain(|acl| actual.is_some_and(|actual| actual.contains(acl)));
         }
-        if now != others {
-            cached.others = Some(now);
+
+        if remaining != others {
+            cached.others = Some(remaining);
             cached.settled = false;
         }
     }
@@ -124,14 +138,13 @@ pub(crate) fn note_foreign_access(reconciliation: &mut Reconciliation<'_>, is_fu
 /// While a resource of the namespace can't be read, no new one gets a user that exists in Kafka: it may belong to that
 /// resource.
 pub(crate) fn postpone_adoptions(reconciliation: &Reconciliation<'_>, refused: &mut HashMap<String, ReadyState>) {
-    let Some(snapshot) = reconciliation
-        .cache
-        .snapshot
-        .as_ref()
-        .filter(|_| reconciliation.completeness == Completeness::Unknown)
-    else {
+    if reconciliation.completeness != Completeness::Unknown {
+        return;
+    }
+    let Some(snapshot) = &reconciliation.cache.snapshot else {
         return;
     };
+
     for user in &reconciliation.staying {
         let is_new = reconciliation
             .cache
@@ -147,7 +160,7 @@ pub(crate) fn postpone_adoptions(reconciliation: &Reconciliation<'_>, refused: &
 /// Whether Kafka was observed after the resource was created. Otherwise the operator could overwrite what was there
 /// before.
 pub(crate) fn is_seen(cache: &UsersCache, cached: &UserCache) -> bool {
-    let snapshot = cache.snapshot.as_ref().map(|snapshot| snapshot.at);
+    let observed_at = cache.snapshot.as_ref().map(|snapshot| snapshot.at);
     let since = cached.seen.map(|(_, at)| at);
-    cached.others.is_some() || snapshot.is_some_and(|at| since.is_none_or(|since| since <= at))
+    cached.others.is_some() || observed_at.is_some_and(|at| since.is_none_or(|since| since <= at))
 }

@@ -17,7 +17,7 @@ use kube::core::DynamicObject;
 use serde_json::Value;
 
 /// Types of Secrets that people fill with passwords.
-const TYPES: [&str; 2] = ["Opaque", "kubernetes.io/basic-auth"];
+const PASSWORD_SECRET_TYPES: [&str; 2] = ["Opaque", "kubernetes.io/basic-auth"];
 
 pub enum Source {
     Generated,
@@ -37,29 +37,33 @@ pub async fn read(context: &Context, user: &KafkaUser, cached: &mut UserCache) -
     let Some(from) = given else {
         return Ok(Source::Generated);
     };
+
     let key = secret_key(&user.namespace().unwrap_or_default(), &from.secret_name);
     // The name becomes a part of the request's path.
-    let is_name = !from.secret_name.starts_with('.')
+    let is_valid_name = !from.secret_name.starts_with('.')
         && from
             .secret_name
             .bytes()
-            .all(|sign| sign.is_ascii_alphanumeric() || b"-.".contains(&sign));
-    let secret = if is_name {
+            .all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
+    let secret = if is_valid_name {
         request::get(context, &key).await?
     } else {
         None
     };
+
     let name = user.name_any();
     if secret.as_ref().is_some_and(|secret| is_for(secret, &name)) {
         cached.unnamed = None;
     }
-    let Some(secret) = secret.filter(|secret| cached.unnamed.is_some() || is_for(secret, &name)) else {
+    let is_tolerated = cached.unnamed.is_some();
+    let Some(secret) = secret.filter(|secret| is_tolerated || is_for(secret, &name)) else {
         return Ok(Source::Missing(format!(
             "spec.authentication.passwordFrom: no Secret {} with annotation {PASSWORD_OF}: {name} and type Opaque or \
              kubernetes.io/basic-auth found; create it, or have its owner annotate it",
             from.secret_name
         )));
     };
+
     let of = format!(
         "spec.authentication.passwordFrom: key {} of Secret {}",
         from.key, from.secret_name
@@ -86,7 +90,8 @@ fn is_for(secret: &DynamicObject, user: &str) -> bool {
         .get(PASSWORD_OF)
         .map(String::as_str)
         .unwrap_or_default();
-    kind.is_none_or(|kind| TYPES.contains(&kind))
+
+    kind.is_none_or(|kind| PASSWORD_SECRET_TYPES.contains(&kind))
         && secret
             .labels()
             .get(MANAGED_BY)
@@ -102,16 +107,21 @@ pub fn unnamed(user: &KafkaUser) -> Option<PasswordFrom> {
         && status.secret.is_some()
         && status.observed_generation == user.metadata.generation
         && !is_true(&status.conditions, ConditionType::Stalled);
-    let own = user.spec.authentication.password_from.as_ref().filter(|_| is_of_0_1_0);
-    status.password_from.as_ref().or(own).cloned()
+
+    let from_spec = if is_of_0_1_0 {
+        user.spec.authentication.password_from.as_ref()
+    } else {
+        None
+    };
+    status.password_from.as_ref().or(from_spec).cloned()
 }
 
 /// The warning in the status about such a reference.
 pub fn warning(user: &KafkaUser, cached: &UserCache) -> Option<String> {
     let from = cached.unnamed.as_ref()?;
     Some(format!(
-        "Secret {} doesn't say that its password is for this user: before spec.authentication.passwordFrom changes, it needs type Opaque \
-         and annotation {PASSWORD_OF}: {}",
+        "Secret {} doesn't say that its password is for this user: before spec.authentication.passwordFrom changes, it \
+         needs type Opaque and annotation {PASSWORD_OF}: {}",
         from.secret_name,
         user.name_any()
     ))

@@ -44,6 +44,6 @@ pub fn reported_generation(user: &KafkaUser) -> u32 {
     let name = status.and_then(|status| status.principal.as_ref());
     let number = name.and_then(|name| name.rsplit_once('~')?.1.parse::<u32>().ok());
     let rotation = status.and_then(|status| status.rotation.as_ref());
-    let is_near = rotation.is_some_and(|rotation| rotation.phase == RotationPhase::Preparing);
-    number.unwrap_or(1).saturating_add(u32::from(is_near))
+    let is_preparing = rotation.is_some_and(|rotation| rotation.phase == RotationPhase::Preparing);
+    number.unwrap_or(1).saturating_add(u32::from(is_preparing))
 }

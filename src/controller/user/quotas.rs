@@ -28,6 +28,7 @@ pub async fn carry_out(
             }
         }
     }
+
     Ok(refused)
 }
 
@@ -47,6 +48,7 @@ fn note(snapshot: &mut UsersSnapshot, change: &QuotaChange) {
             None => values.remove(key),
         };
     }
+
     if values.is_empty() {
         snapshot.quotas.remove(&change.entity);
     }

@@ -41,15 +41,17 @@ pub async fn reconcile(
         || context.stores.requested_teams(key),
         |handle| handle.cluster.teams.clone(),
     );
+
     let Selection {
         objects: users,
         completeness,
     } = context.stores.users.naming(key);
-    let is_there = context.stores.clusters.get(&key.namespace, &key.name).is_some();
-    if users.is_empty() && !is_there {
+    let cluster_exists = context.stores.clusters.get(&key.namespace, &key.name).is_some();
+    if users.is_empty() && !cluster_exists {
         cache.report.trouble = None;
         return None;
     }
+
     let teams::SortedUsers {
         staying,
         leaving,
@@ -64,6 +66,7 @@ pub async fn reconcile(
         completeness,
         requeue: Requeue::after(IDLE_INTERVAL),
     };
+
     let result = run(&mut reconciliation, key).await;
     not_allowed::report(context, unreported, &mut reconciliation.requeue).await;
     Some(result.map(|()| reconciliation.requeue))
@@ -71,13 +74,16 @@ pub async fn reconcile(
 
 async fn run(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) -> Result<(), ReconcileError> {
     forget(reconciliation);
+
     // Users whose finalizer is added here are processed by the next reconciliation.
-    let (context, work) = (reconciliation.context, missing_finalizers(reconciliation));
-    let (ended, result) = futures::join!(
+    let context = reconciliation.context;
+    let work = missing_finalizers(reconciliation);
+    let (finalizer_results, result) = futures::join!(
         finalizers::of_each(context, FINALIZER, work),
         run_steps(reconciliation, key)
     );
-    let failed = note_finalizers(reconciliation, &ended?);
+
+    let failed = note_finalizers(reconciliation, &finalizer_results?);
     let (mut ready_states, is_full) = result?;
     ready_states.extend(failed);
     status::write_statuses(reconciliation, ready_states, is_full).await
@@ -95,10 +101,13 @@ async fn run_steps(
         deletion::release_without_cluster(reconciliation.context, key, &reconciliation.leaving).await?;
         return Ok((report_missing_cluster(reconciliation, key), false));
     };
+
     reconciliation.cache.cluster_missing.ended();
     acls::close_topics(reconciliation, key);
     acl_job_state::follow(reconciliation.context, handle, reconciliation.cache).await?;
-    let (newest, endangered) = (ownership::newest(reconciliation), ownership::endangered(reconciliation));
+
+    let newest = ownership::newest(reconciliation);
+    let endangered = ownership::endangered(reconciliation);
     let admin = handle.admin.as_ref();
     let is_full = refresh::refresh(
         admin,
@@ -111,9 +120,11 @@ async fn run_steps(
     if let Some(snapshot) = &reconciliation.cache.snapshot {
         reconciliation.cache.report.impostors = Some(validation::impostors(snapshot));
     }
+
     ownership::note_foreign_access(reconciliation, is_full, reconciliation.prunes(handle));
     revoked_certificates::follow_certificates(reconciliation, handle).await?;
     succession::note_predecessors(reconciliation);
+
     let validation::UserFindings {
         mut refused,
         mut tolerated,
@@ -123,13 +134,16 @@ async fn run_steps(
     for (name, cached) in &mut reconciliation.cache.users {
         cached.tolerated = tolerated.remove(name);
     }
+
     revocation::revoke(reconciliation, handle).await?;
     let mut ready_states = secret_updates::prepare(reconciliation, handle, &refused, is_full).await?;
     succession::note_rejections(reconciliation.cache, &ready_states);
     reconciliation.cache.report.secrets = secret_updates::secrets_report(reconciliation, handle);
+
     acls::compute_grants(reconciliation, &refused);
     change::change_kafka(reconciliation, handle, &refused, is_full, &mut ready_states).await?;
     acls::write_acls(reconciliation, handle, &refused, is_full).await?;
+
     let mirrored: Vec<_> = reconciliation
         .context
         .stores
@@ -146,33 +160,36 @@ async fn run_steps(
     )
     .carry_out(handle, reconciliation.cache)
     .await?;
+
     let in_use = succession::names_in_use(reconciliation);
-    if !deletion::remove_finalizers(
+    let are_all_released = deletion::remove_finalizers(
         reconciliation.context,
         reconciliation.cache,
         &reconciliation.leaving,
         &in_use,
     )
-    .await?
-    {
+    .await?;
+    if !are_all_released {
         reconciliation.requeue.sooner(SOON);
     }
+
     Ok((ready_states, is_full))
 }
 
 /// Forgets users that don't exist any more, or that were deleted and created again.
 fn forget(reconciliation: &mut Reconciliation<'_>) {
-    let all: HashMap<String, String> = reconciliation
+    let uids: HashMap<String, String> = reconciliation
         .staying
         .iter()
         .chain(&reconciliation.leaving)
         .map(|user| (user.full_name(), user.uid().unwrap_or_default()))
         .collect();
+
     reconciliation
         .cache
         .users
-        .retain(|name, cached| all.get(name) == Some(&cached.uid));
-    for (name, uid) in all {
+        .retain(|name, cached| uids.get(name) == Some(&cached.uid));
+    for (name, uid) in uids {
         let cached = reconciliation.cache.users.entry(name).or_default();
         cached.uid = uid;
     }
@@ -181,10 +198,11 @@ fn forget(reconciliation: &mut Reconciliation<'_>) {
 /// Users without a finalizer, a limited number of them. Nothing is created for such a user: it could be deleted at
 /// any time, and what was created for it would stay in Kafka.
 fn missing_finalizers(reconciliation: &Reconciliation<'_>) -> Vec<(Arc<KafkaUser>, Finalizer)> {
-    let loose = reconciliation.staying.iter().filter(|user| !has_finalizer(user));
-    let failed = |user: &KafkaUser| reconciliation.cache.users.get(&user.full_name())?.finalizer_failed_at;
-    let some = finalizers::next(loose.map(|user| (failed(user), user)), CHUNK);
-    some.into_iter()
+    let without_finalizer = reconciliation.staying.iter().filter(|user| !has_finalizer(user));
+    let failed_at = |user: &KafkaUser| reconciliation.cache.users.get(&user.full_name())?.finalizer_failed_at;
+    let batch = finalizers::next(without_finalizer.map(|user| (failed_at(user), user)), CHUNK);
+    batch
+        .into_iter()
         .map(|user| (Arc::clone(user), Finalizer::Add))
         .collect()
 }
@@ -193,19 +211,17 @@ fn missing_finalizers(reconciliation: &Reconciliation<'_>) -> Vec<(Arc<KafkaUser
 /// the others go on.
 fn note_finalizers(
     reconciliation: &mut Reconciliation<'_>,
-    ended: &[(Arc<KafkaUser>, Result<(), ReconcileError>)],
+    results: &[(Arc<KafkaUser>, Result<(), ReconcileError>)],
 ) -> BTreeMap<String, ReadyState> {
     let now = reconciliation.context.now();
     let mut ready_states = BTreeMap::new();
-    for (user, result) in ended {
+    for (user, result) in results {
         let name = user.full_name();
-        reconciliation
-            .cache
-            .users
-            .entry(name.clone())
-            .or_default()
-            .finalizer_failed_at = result.is_err().then_some(now);
-        ready_states.extend(resource::after_finalizer(result, &mut reconciliation.requeue).map(|state| (name, state)));
+        let cached = reconciliation.cache.users.entry(name.clone()).or_default();
+        cached.finalizer_failed_at = result.is_err().then_some(now);
+        if let Some(state) = resource::after_finalizer(result, &mut reconciliation.requeue) {
+            ready_states.insert(name, state);
+        }
     }
     ready_states
 }
@@ -216,6 +232,7 @@ fn report_missing_cluster(reconciliation: &mut Reconciliation<'_>, key: &Cluster
     if reconciliation.staying.is_empty() && reconciliation.leaving.is_empty() {
         return BTreeMap::new();
     }
+
     let Some(absence) =
         reconciliation
             .cache
@@ -224,15 +241,17 @@ fn report_missing_cluster(reconciliation: &mut Reconciliation<'_>, key: &Cluster
     else {
         return BTreeMap::new();
     };
+
     let users = reconciliation.staying.iter();
-    let all = users
+    let ready_states = users
         .filter_map(|user| Some((user.full_name(), absence.stored(key, is_ready(user))?)))
         .collect();
+
     for cached in reconciliation.cache.users.values_mut() {
         cached.settled = false;
         cached.mark = None;
     }
-    all
+    ready_states
 }
 
 fn is_ready(user: &KafkaUser) -> bool {

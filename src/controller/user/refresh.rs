@@ -25,12 +25,17 @@ pub async fn refresh(
     if !is_full && !last.is_some_and(|snapshot| snapshot.is_outdated(newest, now)) {
         return Ok(false);
     }
-    let compared = last.filter(|_| !is_full).map_or(now, |snapshot| snapshot.compared);
+    let compared = match last {
+        Some(snapshot) if !is_full => snapshot.compared,
+        _ => now,
+    };
+
     let filter = QuotaFilter {
         user: Some(QuotaMatch::Any),
         client_id: None,
         strict: true,
     };
+
     // One request after the other, because each response may list tens of thousands of entries. The memory needed to
     // read one is then free for the next.
     let scram = admin.describe_user_scram(Vec::new()).await;
@@ -39,18 +44,23 @@ pub async fn refresh(
     let quotas = quotas.map_err(in_kafka("read quotas"))?;
     let acls = admin.describe_acls(AclFilter::any()).await;
     let acls = acls.map_err(in_kafka("read ACLs"))?;
-    let mut single = BTreeMap::<String, BTreeSet<AclBinding>>::new();
+
+    let mut individual_acls = BTreeMap::<String, BTreeSet<AclBinding>>::new();
     let is_endangered = |name: &str| {
-        endangered.contains(name)
-            || name
-                .split_once('~')
-                .is_some_and(|(first, _)| endangered.contains(first))
+        endangered.contains(name) || name.split_once('~').is_some_and(|(base, _)| endangered.contains(base))
     };
     for acl in acls.iter().filter(|acl| is_endangered(&acl.principal)) {
-        single.entry(acl.principal.clone()).or_default().insert(acl.clone());
+        individual_acls
+            .entry(acl.principal.clone())
+            .or_default()
+            .insert(acl.clone());
     }
+
     let entries = scram.len() + quotas.len() + acls.len();
     let actual = batches::by_principal(acls);
+
+    // A Job of an earlier process may be changing any principal, so the ACLs that were read prove nothing while it
+    // runs.
     if cache.jobs.iter().all(|job| job.grants.is_some()) {
         cache.known.seen(&actual);
         for grant in cache
@@ -65,13 +75,14 @@ pub async fn refresh(
             }
         }
     }
+
     cache.snapshot = Some(UsersSnapshot {
         at: now,
         compared,
         scram,
         quotas,
         principals: actual.into_iter().map(|(principal, _)| principal).collect(),
-        acls: single,
+        acls: individual_acls,
         entries,
     });
     Ok(is_full)

@@ -26,7 +26,7 @@ use serde_json::Value;
 use std::time::Duration;
 
 /// Added to the lifetime of certificates: one may have been issued while its user was being deleted, and clocks differ.
-const LATE: Duration = Duration::from_hours(1);
+const EXPIRY_MARGIN: Duration = Duration::from_hours(1);
 
 /// How long a certificate counts as valid if neither it nor the cluster's spec can be read.
 const UNKNOWN_LIFETIME: Duration = Duration::from_hours(366 * 24);
@@ -37,8 +37,10 @@ pub(crate) async fn follow_certificates(
     reconciliation: &mut Reconciliation<'_>,
     handle: &ClusterHandle,
 ) -> Result<(), ReconcileError> {
-    let (context, now) = (reconciliation.context, reconciliation.context.now());
+    let context = reconciliation.context;
+    let now = context.now();
     load(context, &handle.cluster.names, &mut reconciliation.cache.former).await?;
+
     let mut wanted = reconciliation.cache.former.known();
     for user in &reconciliation.leaving {
         let cached = reconciliation.cache.users.get(&user.full_name());
@@ -47,23 +49,29 @@ pub(crate) async fn follow_certificates(
         }
     }
     wanted.expire(now);
+
     for user in &reconciliation.staying {
         let Some(cached) = reconciliation.cache.users.get_mut(&user.full_name()) else {
             continue;
         };
-        let is_mtls = user.spec.authentication.kind == UserAuthenticationType::Mtls;
-        let own = wanted.of(&user.name_any()).filter(|_| is_mtls);
-        cached.former = own.map(|certificates| certificates.generation);
-        cached.barred = wanted
-            .holder(&name_of(user))
-            .filter(|_| !is_mtls)
-            .map(|(_, one)| one.until);
+        if user.spec.authentication.kind == UserAuthenticationType::Mtls {
+            cached.former = wanted.of(&user.name_any()).map(|certificates| certificates.generation);
+            cached.barred = None;
+        } else {
+            cached.former = None;
+            cached.barred = wanted
+                .holder(&name_of(user))
+                .map(|(_, certificates)| certificates.until);
+        }
     }
+
     reconciliation.cache.former.wanted = wanted;
     // A failure blocks only the deletion of the users that the record is about.
     if let Err(error) = write(context, &handle.cluster.names, &mut reconciliation.cache.former).await {
-        tracing::warn!(error = %error.chain(), "can't record the certificates of deleted users; these users stay until it \
-         works");
+        tracing::warn!(
+            error = %error.chain(),
+            "can't record the certificates of deleted users; these users stay until it works"
+        );
     }
     Ok(())
 }
@@ -76,15 +84,19 @@ fn certificates(
     now: jiff::Timestamp,
 ) -> Option<Certificates> {
     let is_holder = user.spec.authentication.kind == UserAuthenticationType::Mtls && cached.others.is_some();
+    if !is_holder {
+        return None;
+    }
+
     // The user of a removed team has no time of deletion. The nearest hour keeps the record the same meanwhile.
     let deleted = user
         .metadata
         .deletion_timestamp
         .as_ref()
         .map(|time| time.0)
-        .or(now.round(jiff::Unit::Hour).ok())
-        .filter(|_| is_holder)?;
-    let lifetime = handle.cluster.security.leaf_lifetime.saturating_add(LATE);
+        .or(now.round(jiff::Unit::Hour).ok())?;
+
+    let lifetime = handle.cluster.security.leaf_lifetime.saturating_add(EXPIRY_MARGIN);
     let own = cached.own.as_ref().map(|own| own.rotation.generation);
     Some(Certificates {
         generation: own.unwrap_or_else(|| reported_generation(user)),
@@ -110,6 +122,7 @@ pub async fn record_without_cluster(
         namespace: key.namespace.clone(),
         domain: context.settings.cluster_domain.clone(),
     };
+
     let is_holder =
         |user: &&&KafkaUser| user.spec.authentication.kind == UserAuthenticationType::Mtls && was_applied(user);
     let mut holders = users.iter().filter(is_holder).peekable();
@@ -117,17 +130,21 @@ pub async fn record_without_cluster(
     if holders.peek().is_none() || request::get(context, &state).await?.is_none() {
         return Ok(());
     }
+
     let mut record = Record::default();
     load(context, &names, &mut record).await?;
     record.wanted = record.stored.clone();
+
     for user in holders {
         let own = credentials::stored(context, user).await?.flatten();
         let facts = own
             .as_ref()
             .and_then(|own| pki::inspect(own.text(credentials::CERTIFICATE)?).ok());
-        let until = facts.map_or(context.now().checked_add(UNKNOWN_LIFETIME), |facts| {
-            facts.not_after.checked_add(LATE)
-        });
+        let now = context.now();
+        let until = match facts {
+            Some(facts) => facts.not_after.checked_add(EXPIRY_MARGIN),
+            None => now.checked_add(UNKNOWN_LIFETIME),
+        };
         let generation = own
             .map_or(0, |own| own.rotation.generation)
             .max(reported_generation(user));
@@ -139,6 +156,7 @@ pub async fn record_without_cluster(
             },
         );
     }
+
     write(context, &names, &mut record).await
 }
 
@@ -146,10 +164,11 @@ pub async fn record_without_cluster(
 /// that user's key. If the whole ConfigMap is deleted, it is written again.
 async fn load(context: &Context, names: &ClusterNames, record: &mut Record) -> Result<(), ReconcileError> {
     let key = ObjectKey::new(ObjectKind::ConfigMap, &names.namespace, &names.former_users());
-    let seen = context.objects.child(&key).map(|meta| meta.resource_version);
-    if record.is_read && record.version == seen {
+    let watched_version = context.objects.child(&key).map(|meta| meta.resource_version);
+    if record.is_read && record.version == watched_version {
         return Ok(());
     }
+
     let is_ours = |live: &DynamicObject| live.labels().get(MANAGED_BY).is_some_and(|manager| manager == OPERATOR);
     let live = request::get(context, &key).await?.filter(is_ours);
     record.stored = live.as_ref().map(read).unwrap_or_default();
@@ -169,6 +188,7 @@ async fn write(context: &Context, names: &ClusterNames, record: &mut Record) -> 
     if record.wanted == record.stored {
         return Ok(());
     }
+
     let child = render::former_users_config_map(names, record.wanted.texts());
     let namespace = &names.namespace;
     record.is_read = false;
@@ -176,6 +196,7 @@ async fn write(context: &Context, names: &ClusterNames, record: &mut Record) -> 
         Some(version) => Some(apply::replace(context, namespace, &child, version).await?),
         None => apply::create(context, namespace, &child).await?,
     };
+
     let Some(written) = written else {
         return Err(ReconcileError::Foreign {
             kind: "ConfigMap",
@@ -184,6 +205,7 @@ async fn write(context: &Context, names: &ClusterNames, record: &mut Record) -> 
             owner: "nobody".into(),
         });
     };
+
     record.version = written.resource_version();
     record.stored = record.wanted.clone();
     record.is_read = true;

@@ -53,7 +53,7 @@ impl Change {
     }
 }
 
-/// What has to change in Kafka for the user's credentials, compared with the observation `look`.
+/// What has to change in Kafka for the user's credentials, compared with `snapshot`.
 pub fn change(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot) -> Change {
     let Some(own) = &cached.own else {
         return Change::default();
@@ -62,6 +62,7 @@ pub fn change(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot) ->
     if own.text(PASSWORD).is_none() {
         return Change::default();
     }
+
     let is_generated = user.spec.authentication.password_from.is_none();
     let actual = snapshot.scram.get(&name).map(Vec::as_slice).unwrap_or_default();
     let mut change = Change::default();
@@ -69,8 +70,9 @@ pub fn change(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot) ->
         let Some((password, iterations)) = own.text(key).zip(own.iterations(key, is_generated)) else {
             return;
         };
-        let is_there =
-            |one: &ScramCredential| one.mechanism == mechanism && u32::try_from(one.iterations) == Ok(iterations);
+        let is_there = |credential: &ScramCredential| {
+            credential.mechanism == mechanism && u32::try_from(credential.iterations) == Ok(iterations)
+        };
         if !actual.iter().any(is_there) {
             change.writes.push(DesiredCredential {
                 user: name.clone(),
@@ -80,6 +82,7 @@ pub fn change(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot) ->
             });
         }
     };
+
     let (named, other) = mechanisms(own.rotation.uses_second_mechanism());
     want(named, PASSWORD);
     match own.rotation.phase {
@@ -89,13 +92,14 @@ pub fn change(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot) ->
         Phase::Ending => want(other, PASSWORD),
         Phase::Steady if own.rotation.generation > 1 => want(other, PASSWORD),
         Phase::Steady => {
-            let left = actual.iter().filter(|one| one.mechanism == other);
-            change.deletions.extend(left.map(|one| ScramDeletion {
+            let left = actual.iter().filter(|credential| credential.mechanism == other);
+            change.deletions.extend(left.map(|credential| ScramDeletion {
                 user: name.clone(),
-                mechanism: one.mechanism,
+                mechanism: credential.mechanism,
             }));
         }
     }
+
     change
 }
 
@@ -111,14 +115,14 @@ const fn mechanisms(second: bool) -> (ScramMechanism, ScramMechanism) {
 /// The deletions that remove all credentials of a user.
 pub fn removal(user: &str, snapshot: &UsersSnapshot) -> Vec<ScramDeletion> {
     let known = snapshot.scram.get(user).map(Vec::as_slice).unwrap_or_default();
-    let deletion = |one: &ScramCredential| ScramDeletion {
+    let deletion = |credential: &ScramCredential| ScramDeletion {
         user: user.to_owned(),
-        mechanism: one.mechanism,
+        mechanism: credential.mechanism,
     };
     known.iter().map(deletion).collect()
 }
 
-/// Applies the changes, and records them in `look`. Returns what Kafka rejected, by user.
+/// Applies the changes, and records them in `snapshot`. Returns what Kafka rejected, by user.
 pub async fn carry_out(
     admin: &dyn KafkaAdmin,
     environment: &Environment,
@@ -128,54 +132,65 @@ pub async fn carry_out(
     if change.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let touched = change.writes.iter().map(|one| one.mechanism);
-    let touched: BTreeSet<ScramMechanism> = touched
-        .chain(change.deletions.iter().map(|one| one.mechanism))
-        .collect();
+
+    let written = change.writes.iter().map(|write| write.mechanism);
+    let deleted = change.deletions.iter().map(|deletion| deletion.mechanism);
+    let touched: BTreeSet<ScramMechanism> = written.chain(deleted).collect();
     for mechanism in touched {
         guard(admin, environment, mechanism, snapshot).await?;
     }
+
     let mut refusals = BTreeMap::new();
     for round in rounds(change) {
-        let upserts = made(round.writes).await?;
-        let said: Vec<(String, ScramCredential)> = upserts.iter().map(shown).collect();
-        let gone = round.deletions.clone();
+        let upserts = hash_passwords(round.writes).await?;
+        let credentials: Vec<(String, ScramCredential)> = upserts.iter().map(described).collect();
+        let deletions = round.deletions.clone();
         let outcomes = send(admin, upserts, round.deletions).await?;
+
         let refused = |user: &String| outcomes.get(user).is_some_and(Result::is_err);
-        for (user, credential) in said.into_iter().filter(|(user, _)| !refused(user)) {
+        for (user, credential) in credentials.into_iter().filter(|(user, _)| !refused(user)) {
             note(snapshot, user, credential);
         }
-        for deletion in gone.into_iter().filter(|one| !refused(&one.user)) {
+        for deletion in deletions.into_iter().filter(|deletion| !refused(&deletion.user)) {
             forget(snapshot, &deletion);
         }
+
         for (user, outcome) in outcomes {
             let Err(error) = outcome else { continue };
             tracing::warn!(user, %error, "Kafka rejects a change of credentials");
             refusals.insert(user, error.to_string());
         }
     }
+
     Ok(refusals)
 }
 
 /// Splits the changes into requests with at most one change per user. Kafka rejects several changes of a user in one
 /// request, even for different mechanisms (`ScramControlManager`).
 fn rounds(change: Change) -> Vec<Change> {
-    let (mut seen, mut rounds) = (BTreeMap::<String, usize>::new(), BTreeMap::<usize, Change>::new());
-    let mut turn = |user: &str| {
+    let mut seen = BTreeMap::<String, usize>::new();
+    let mut rounds = BTreeMap::<usize, Change>::new();
+    let mut next_round = |user: &str| {
         let count = seen.entry(user.to_owned()).or_default();
         *count += 1;
         *count
     };
+
     for write in change.writes {
-        rounds.entry(turn(&write.user)).or_default().writes.push(write);
+        rounds.entry(next_round(&write.user)).or_default().writes.push(write);
     }
     for deletion in change.deletions {
-        rounds.entry(turn(&deletion.user)).or_default().deletions.push(deletion);
+        rounds
+            .entry(next_round(&deletion.user))
+            .or_default()
+            .deletions
+            .push(deletion);
     }
+
     rounds.into_values().collect()
 }
 
-fn shown(upsert: &ScramUpsert) -> (String, ScramCredential) {
+fn described(upsert: &ScramUpsert) -> (String, ScramCredential) {
     let credential = ScramCredential {
         mechanism: upsert.mechanism,
         iterations: upsert.iterations,
@@ -185,13 +200,13 @@ fn shown(upsert: &ScramUpsert) -> (String, ScramCredential) {
 
 fn note(snapshot: &mut UsersSnapshot, user: String, credential: ScramCredential) {
     let known = snapshot.scram.entry(user).or_default();
-    known.retain(|one| one.mechanism != credential.mechanism);
+    known.retain(|existing| existing.mechanism != credential.mechanism);
     known.push(credential);
 }
 
 fn forget(snapshot: &mut UsersSnapshot, deletion: &ScramDeletion) {
     if let Some(known) = snapshot.scram.get_mut(&deletion.user) {
-        known.retain(|one| one.mechanism != deletion.mechanism);
+        known.retain(|credential| credential.mechanism != deletion.mechanism);
         if known.is_empty() {
             snapshot.scram.remove(&deletion.user);
         }
@@ -207,13 +222,15 @@ async fn guard(
     snapshot: &mut UsersSnapshot,
 ) -> Result<(), ReconcileError> {
     let known = snapshot.scram.get(GUARD).map(Vec::as_slice).unwrap_or_default();
-    if known.iter().any(|one| one.mechanism == mechanism) {
+    if known.iter().any(|credential| credential.mechanism == mechanism) {
         return Ok(());
     }
+
     let mut password = [0_u8; 32];
     if !(environment.random)(&mut password) {
         return Err(ReconcileError::Randomness);
     }
+
     tracing::info!(
         user = GUARD,
         ?mechanism,
@@ -225,8 +242,9 @@ async fn guard(
         password: Secret::new(password.to_vec()),
         iterations: *ITERATIONS.start(),
     };
-    let upserts = made(vec![desired]).await?;
-    let said: Vec<(String, ScramCredential)> = upserts.iter().map(shown).collect();
+
+    let upserts = hash_passwords(vec![desired]).await?;
+    let credentials: Vec<(String, ScramCredential)> = upserts.iter().map(described).collect();
     let outcomes = send(admin, upserts, Vec::new()).await?;
     if let Some(error) = outcomes.into_values().find_map(Result::err) {
         return Err(ReconcileError::Content {
@@ -236,24 +254,24 @@ async fn guard(
             problem: error.to_string(),
         });
     }
-    for (user, credential) in said {
+
+    for (user, credential) in credentials {
         note(snapshot, user, credential);
     }
     Ok(())
 }
 
 /// Salts and hashes passwords, outside the threads of the async runtime.
-async fn made(credentials: Vec<DesiredCredential>) -> Result<Vec<ScramUpsert>, ReconcileError> {
-    let halves = split(credentials);
-    let make = |credentials: Vec<DesiredCredential>| {
+async fn hash_passwords(credentials: Vec<DesiredCredential>) -> Result<Vec<ScramUpsert>, ReconcileError> {
+    let (first_half, second_half) = split(credentials);
+    let spawn = |credentials: Vec<DesiredCredential>| {
         tokio::task::spawn_blocking(move || credentials.iter().map(credential).collect::<Result<Vec<_>, _>>())
     };
-    let (one, other) = tokio::join!(make(halves.0), make(halves.1));
-    let (one, other) = (
-        one.map_err(|_| ReconcileError::Randomness)??,
-        other.map_err(|_| ReconcileError::Randomness)??,
-    );
-    Ok(one.into_iter().chain(other).collect())
+
+    let (first, second) = tokio::join!(spawn(first_half), spawn(second_half));
+    let first = first.map_err(|_| ReconcileError::Randomness)??;
+    let second = second.map_err(|_| ReconcileError::Randomness)??;
+    Ok(first.into_iter().chain(second).collect())
 }
 
 /// Splits the work in half, for two cores.

@@ -37,7 +37,7 @@ impl UsersSnapshot {
     /// Least time until the next observation for new resources. The more Kafka has to list, the longer it is.
     pub(crate) fn pause(&self) -> Duration {
         let entries = u32::try_from(self.entries).unwrap_or(u32::MAX);
-        PER_ENTRY.saturating_mul(entries).clamp(SHORTEST, LONGEST)
+        PAUSE_PER_ENTRY.saturating_mul(entries).clamp(MIN_PAUSE, MAX_PAUSE)
     }
 
     /// Notes that a principal has ACLs, or has none any more.
@@ -54,6 +54,6 @@ impl UsersSnapshot {
 pub const GOOD: Duration = Duration::from_mins(1);
 
 /// Limits of [`UsersSnapshot::pause`], and its part for each entry: 3 s for 30 000 entries.
-const SHORTEST: Duration = Duration::from_millis(100);
-const LONGEST: Duration = Duration::from_secs(3);
-const PER_ENTRY: Duration = Duration::from_micros(100);
+const MIN_PAUSE: Duration = Duration::from_millis(100);
+const MAX_PAUSE: Duration = Duration::from_secs(3);
+const PAUSE_PER_ENTRY: Duration = Duration::from_micros(100);

@@ -26,12 +26,12 @@ use std::time::Duration;
 /// Reason of a user whose ACLs aren't in Kafka yet.
 const PENDING: &str = "AccessRightsPending";
 /// Most ACLs that the status lists.
-const LISTED: usize = 50;
+const MAX_LISTED_ACLS: usize = 50;
 
 /// State of a user whose credentials and quotas are in place. It's ready once its ACLs are, too.
 pub fn grants(cache: &UsersCache, user: &KafkaUser, cached: &UserCache) -> ReadyState {
-    let open = cached.grants.iter().find(|grant| !cache.known.has(grant));
-    let Some(open) = open else {
+    let missing = cached.grants.iter().find(|grant| !cache.known.has(grant));
+    let Some(missing) = missing else {
         let warnings = password_from::warning(user, cached)
             .into_iter()
             .chain(cached.tolerated.clone())
@@ -39,9 +39,10 @@ pub fn grants(cache: &UsersCache, user: &KafkaUser, cached: &UserCache) -> Ready
         let warnings: String = warnings.map(|text| format!("; warning: {text}")).collect();
         return ReadyState::ready(&format!("credentials and ACLs are in place{warnings}"));
     };
-    match cache.known.failure(open) {
+
+    match cache.known.failure(missing) {
         Some(failure) => ReadyState::waiting("AccessRightsFailed", &format!("{}; it's tried again", failure.why)),
-        None => awaited(cache, open),
+        None => awaited(cache, missing),
     }
 }
 
@@ -51,12 +52,13 @@ pub fn pending() -> ReadyState {
 }
 
 /// The same, with the reason if the pod of the ACL Job doesn't start.
-fn awaited(cache: &UsersCache, open: &PrincipalAcls) -> ReadyState {
-    let mut jobs = cache.jobs.iter().filter(|job| job.changes(&open.principal));
+fn awaited(cache: &UsersCache, missing: &PrincipalAcls) -> ReadyState {
+    let mut jobs = cache.jobs.iter().filter(|job| job.changes(&missing.principal));
     let cause = jobs.find_map(|job| Some((job, job.start_problem.as_ref()?.why.as_ref()?)));
     let Some((job, why)) = cause else {
         return pending();
     };
+
     ReadyState::waiting(
         PENDING,
         &format!(
@@ -83,26 +85,32 @@ pub async fn write_statuses(
             Some((reconciliation.cache.users.remove(&user.full_name())?, user, ready_state))
         })
         .collect();
+
     let tasks = taken.into_iter().map(|(mut cached, user, ready_state)| async move {
-        let said = report(context, &user, &mut cached, &ready_state).await;
-        (user, cached, ready_state, said)
+        let written = report(context, &user, &mut cached, &ready_state).await;
+        (user, cached, ready_state, written)
     });
-    let ended: Vec<_> = bulk::send(tasks.collect()).await;
+    let results: Vec<_> = bulk::send(tasks.collect()).await;
+
     let mut problem = None;
-    for (user, mut cached, ready_state, said) in ended {
-        cached.settled = ready_state.is_ready() && said.is_ok() && !changes(&cached);
+    for (user, mut cached, ready_state, written) in results {
+        cached.settled = ready_state.is_ready() && written.is_ok() && !changes(&cached);
         if !ready_state.is_ready() && !ready_state.is_refused() {
             reconciliation.requeue.wait(SOON);
         }
-        if let Some(own) = cached.own.as_ref().filter(|_| changes(&cached)) {
-            let waits = own
+        if changes(&cached)
+            && let Some(own) = &cached.own
+        {
+            let wait = own
                 .rotation
                 .wait(credentials::overlap(&user), cached.in_place_since, context.now());
-            reconciliation.requeue.sooner(waits.max(Duration::from_secs(1)));
+            reconciliation.requeue.sooner(wait.max(Duration::from_secs(1)));
         }
+
         reconciliation.cache.users.insert(user.full_name(), cached);
-        problem = problem.or(said.err());
+        problem = problem.or(written.err());
     }
+
     problem.map_or(Ok(()), Err)
 }
 
@@ -118,33 +126,40 @@ fn changed_statuses(
         let Some(cached) = reconciliation.cache.users.get(&name) else {
             continue;
         };
+
         let given = ready_states.remove(&name);
         // The status of a settled user is up to date. A user that wasn't processed yet is reported by the next
         // reconciliation.
         if given.is_none() && ((cached.settled && !is_full) || cached.mark.is_none()) {
             continue;
         }
+
         let ready_state = given.unwrap_or_else(|| grants(reconciliation.cache, user, cached));
         // The status of a new user already reports that its ACLs aren't in Kafka yet.
         if reconciliation.requeue.again.is_zero() && ready_state.reason() == PENDING && !was_ready(user) {
             reconciliation.requeue.wait(Duration::ZERO);
             continue;
         }
+
         // Rejections can stay for ever, and must not use up the limit.
-        if ready_state.is_refused()
+        let is_reported_rejection = ready_state.is_refused()
             && user.status.as_ref().is_some_and(|old| {
-                cached.said.is_none_or(|said| said == resource_status::hash_of(old))
+                cached
+                    .said
+                    .is_none_or(|written| written == resource_status::hash_of(old))
                     && *old == status(reconciliation.context, user, cached, old, &ready_state)
-            })
-        {
+            });
+        if is_reported_rejection {
             continue;
         }
+
         if work.len() == CHUNK * 2 {
             reconciliation.requeue.sooner(Duration::ZERO);
             break;
         }
         work.push((Arc::clone(user), ready_state));
     }
+
     work
 }
 
@@ -162,11 +177,13 @@ pub async fn report(
     let old = user.status.clone().unwrap_or_default();
     let over_limit = ready_state::of_stub(user);
     let wanted = status(context, user, cached, &old, over_limit.as_ref().unwrap_or(ready_state));
+
     let hash = resource_status::hash_of(&wanted);
     if wanted == old || cached.said == Some(hash) {
         cached.said = Some(hash);
         return Ok(false);
     }
+
     resource_status::write_status(context, user, &wanted).await?;
     cached.said = Some(hash);
     Ok(true)
@@ -187,18 +204,24 @@ fn status(
             ..old.clone()
         };
     }
+
     // Without the Secret, the status is all that knows the name of the user's last certificate.
     let reported = || old.principal.as_deref()?.strip_prefix("User:").map(str::to_owned);
     let name = cached.own.as_ref().map(|own| principal(user, own.rotation.generation));
     let name = name.or_else(reported).unwrap_or_else(|| name_of(user));
+
     let others = cached.others.as_ref();
     let (acls, acl_count) = if was_applied(user) && (cached.mark.is_none() || ready_state.is_refused()) {
         // The spec wasn't applied, so the user still has its previous ACLs.
         (old.acls.clone(), old.acl_count)
     } else {
         let bindings = bindings_of(user, &name);
-        (bindings::lines(&bindings, LISTED), i32::try_from(bindings.len()).ok())
+        (
+            bindings::lines(&bindings, MAX_LISTED_ACLS),
+            i32::try_from(bindings.len()).ok(),
+        )
     };
+
     let has_secret = user.spec.authentication.kind != UserAuthenticationType::External;
     KafkaUserStatus {
         observed_generation: user.metadata.generation,
@@ -231,10 +254,15 @@ fn status(
 /// The rotation request that the user had when its password turned out to be unknown. A different request asks for a
 /// new password.
 fn known_request(user: &KafkaUser, has_password: bool, ready_state: &ReadyState) -> Option<String> {
+    if has_password {
+        return None;
+    }
+
     let known = user.status.as_ref().and_then(|status| status.known_request.clone());
-    let present = || credentials::request(user).unwrap_or_default().to_owned();
-    let is_unknown = ready_state.reason() == PASSWORD_UNKNOWN;
-    known.or_else(|| is_unknown.then(present)).filter(|_| !has_password)
+    if known.is_none() && ready_state.reason() == PASSWORD_UNKNOWN {
+        return Some(credentials::request(user).unwrap_or_default().to_owned());
+    }
+    known
 }
 
 fn rotation(user: &KafkaUser, cached: &UserCache) -> Option<RotationStatus> {
@@ -245,8 +273,12 @@ fn rotation(user: &KafkaUser, cached: &UserCache) -> Option<RotationStatus> {
         Phase::Overlapping => RotationPhase::Overlapping,
         Phase::Ending => RotationPhase::Ending,
     };
-    let until = rotation.since.checked_add(credentials::overlap(user)).ok();
-    let until = until.filter(|_| rotation.phase == Phase::Overlapping);
+
+    let until = if rotation.phase == Phase::Overlapping {
+        rotation.since.checked_add(credentials::overlap(user)).ok()
+    } else {
+        None
+    };
     Some(RotationStatus {
         phase,
         until: until.map(Time),

@@ -1,8 +1,8 @@
 //! Decides who gets a name in Kafka when its user is deleted and another resource asks for the same name. Pure.
 //!
-//! Applications keep their access only if that resource can take over: it is valid, has the same authentication, and brings
-//! a password that replaces the old one. Otherwise the access is revoked first, because the user may have been deleted for a
-//! leaked password.
+//! Applications keep their access only if that resource can take over: it is valid, has the same authentication, and
+//! brings a password that replaces the old one. Otherwise the access is revoked first, because the user may have been
+//! deleted for a leaked password.
 
 use super::cache::{UserCache, UsersCache};
 use super::principals::{has_finalizer, name_of};
@@ -13,7 +13,7 @@ use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// Failures in a row after which a revocation doesn't wait for a successor any longer.
-const ATTEMPTS: u32 = 3;
+const MAX_ATTEMPTS: u32 = 3;
 
 /// Reasons of `Ready` with which a user may wait for any time.
 const LONG_WAITS: [&str; 3] = ["OwnerUnknown", "ListenerNotReady", "AuthorityLost"];
@@ -25,24 +25,34 @@ pub(super) fn note_predecessors(reconciliation: &mut Reconciliation<'_>) {
         .iter()
         .filter(|user| has_finalizer(user) && is_applied(reconciliation.cache, user));
     let deleted: HashMap<String, &KafkaUser> = deleted.map(|user| (name_of(user), user.as_ref())).collect();
-    let mut heirs: Vec<_> = reconciliation.staying.iter().collect();
-    heirs.retain(|user| deleted.contains_key(&name_of(user)) && !is_applied(reconciliation.cache, user));
-    heirs.sort_by_cached_key(|user| (user.creation_timestamp(), user.full_name()));
+
+    let mut successors: Vec<_> = reconciliation.staying.iter().collect();
+    successors.retain(|user| deleted.contains_key(&name_of(user)) && !is_applied(reconciliation.cache, user));
+    successors.sort_by_cached_key(|user| (user.creation_timestamp(), user.full_name()));
+
     // The oldest resource gets a name, so it decides for all that ask for that name.
     let mut must_wait = HashMap::new();
-    for user in heirs {
-        let (name, cached) = (name_of(user), reconciliation.cache.users.get(&user.full_name()));
-        if let (Some(former), Some(cached)) = (deleted.get(&name), cached.filter(|cached| cached.barred.is_none())) {
+    for user in successors {
+        let name = name_of(user);
+        if let Some(former) = deleted.get(&name)
+            && let Some(cached) = reconciliation.cache.users.get(&user.full_name())
+            && cached.barred.is_none()
+        {
             must_wait
                 .entry(name)
                 .or_insert_with(|| cached.waits_for.is_some() || !can_take_over(user, cached, former));
         }
     }
+
     for user in &reconciliation.staying {
         if let Some(cached) = reconciliation.cache.users.get_mut(&user.full_name()) {
             let name = name_of(user);
             let waits = cached.others.is_none() && must_wait.get(&name) == Some(&true);
-            cached.waits_for = deleted.get(&name).filter(|_| waits).map(|former| former.full_name());
+            cached.waits_for = if waits {
+                deleted.get(&name).map(|former| former.full_name())
+            } else {
+                None
+            };
         }
     }
 }
@@ -52,7 +62,9 @@ pub(super) fn note_rejections(cache: &mut UsersCache, ready_states: &BTreeMap<St
     for (name, cached) in &mut cache.users {
         let is_blocked = |state: &&ReadyState| state.is_refused() || LONG_WAITS.contains(&state.reason());
         cached.rejection = ready_states.get(name).filter(is_blocked).map(ReadyState::reason);
-        cached.settled &= cached.rejection.is_none();
+        if cached.rejection.is_some() {
+            cached.settled = false;
+        }
     }
 }
 
@@ -77,9 +89,10 @@ fn can_take_over(user: &KafkaUser, cached: &UserCache, former: &KafkaUser) -> bo
     let has_password = authentication.password_from.is_some() || cached.own.is_some();
     // One that has only waited for its name is checked once it gets that.
     let is_valid = cached.rejection.is_none_or(|reason| reason == "NameTaken");
+
     authentication.kind == former.spec.authentication.kind
         && (has_password || authentication.kind != UserAuthenticationType::ScramSha512)
         && is_valid
-        && cached.failures < ATTEMPTS
+        && cached.failures < MAX_ATTEMPTS
         && cached.finalizer_failed_at.is_none()
 }

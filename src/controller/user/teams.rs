@@ -21,7 +21,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 /// ACLs in one request.
-const AT_ONCE: usize = 1_000;
+const MAX_ACLS_PER_REQUEST: usize = 1_000;
 
 #[derive(Default)]
 pub struct SortedUsers {
@@ -41,19 +41,24 @@ pub fn sort(
     now: Timestamp,
 ) -> SortedUsers {
     let mut sorted = SortedUsers::default();
-    let revoked = std::mem::take(&mut cache.revoked);
+    let previously_revoked = std::mem::take(&mut cache.revoked);
+
     for mut user in users {
         let rejection = teams::user_rejection(&user, all);
         if rejection.is_some() && was_applied(&user) {
-            if let Some(uid) = user.uid().filter(|uid| revoked.contains(uid)) {
+            if let Some(uid) = user.uid().filter(|uid| previously_revoked.contains(uid)) {
                 cache.revoked.insert(uid);
             } else if are_in_force && !has_finalizer(&user) {
                 // Its access is revoked even if the team has removed the finalizer.
                 Arc::make_mut(&mut user).finalizers_mut().push(FINALIZER.into());
             }
         }
-        if let Some(state) = rejection.as_ref().filter(|_| !has_finalizer(&user)) {
-            let (old, generation) = (user.status.clone().unwrap_or_default(), user.metadata.generation);
+
+        if let Some(state) = &rejection
+            && !has_finalizer(&user)
+        {
+            let old = user.status.clone().unwrap_or_default();
+            let generation = user.metadata.generation;
             let kept = if are_in_force {
                 KafkaUserStatus::default()
             } else {
@@ -64,21 +69,27 @@ pub fn sort(
                 conditions: state.conditions(&old.conditions, generation, now),
                 ..kept
             };
-            sorted.unreported.extend((status != old).then_some((user, status)));
+            if status != old {
+                sorted.unreported.push((user, status));
+            }
         } else if user.metadata.deletion_timestamp.is_some() || (rejection.is_some() && are_in_force) {
             sorted.leaving.push(user);
         } else {
             sorted.staying.push(user);
         }
     }
+
     sorted
 }
 
 /// The ACLs that Kafka has for each name of the user.
 fn observed<'a>(user: &KafkaUser, cache: &'a UsersCache) -> Vec<(&'a String, &'a BTreeSet<AclBinding>)> {
-    let (own, Some(snapshot)) = (principal(user), &cache.snapshot) else {
+    let own = principal(user);
+    let Some(snapshot) = &cache.snapshot else {
         return Vec::new();
     };
+
+    // Later certificates of the user have names that end in `~` and a number. In ASCII, `:` follows the digits.
     snapshot
         .acls
         .get_key_value(&own)
@@ -98,26 +109,32 @@ pub fn reject(
         let Some(team) = teams::team_of(&**user, &handle.cluster.teams) else {
             continue;
         };
+
         let has_excess = observed(user, cache)
             .into_iter()
             .flat_map(|(_, acls)| acls)
             .any(|acl| !teams::allows(team, acl));
+
         let cached = cache.users.entry(user.full_name()).or_default();
         if let Some(others) = &mut cached.others {
             others.acls.retain(|acl| teams::allows(team, acl));
         }
+
         let is_checked = cached.settled && cached.mark == Some(super::secret_updates::mark(user, handle));
         if is_checked || refused.contains_key(&user.full_name()) {
             continue;
         }
+
         let adoption = (has_excess && cached.others.is_none()).then(|| teams::adoption_rejection(user));
         let rejection = teams::grant_rejection(user, team, handle.cluster.default_user_quotas.as_ref()).or(adoption);
-        refused.extend(rejection.map(|state| (user.full_name(), state)));
+        if let Some(state) = rejection {
+            refused.insert(user.full_name(), state);
+        }
     }
 }
 
-/// Changes of ACLs that the owner's decisions need, even if the spec of a team's user isn't applied. Such a user otherwise keeps
-/// all that it had.
+/// Changes of ACLs that the owner's decisions need, even if the spec of a team's user isn't applied. Such a user
+/// otherwise keeps all that it had.
 #[derive(Default)]
 pub struct Corrections {
     deleted: Vec<AclBinding>,
@@ -133,41 +150,48 @@ impl Corrections {
         mirrored: &[Pattern],
         prunes: bool,
     ) -> Self {
-        let mut all = Self::default();
-        let of_owner = LazyCell::new(|| {
+        let mut corrections = Self::default();
+        let owner_principals = LazyCell::new(|| {
             users
                 .iter()
                 .filter(|user| user.team().is_none())
                 .map(|user| principal(user))
                 .collect::<BTreeSet<_>>()
         });
+
         for (user, team) in users
             .iter()
             .filter_map(|user| Some((user, teams::team_of(&**user, teams)?)))
         {
-            let cached = cache.users.get(&user.full_name());
-            let Some(cached) =
-                cached.filter(|cached| cached.others.is_some() || (prunes && !of_owner.contains(&principal(user))))
-            else {
+            let Some(cached) = cache.users.get(&user.full_name()) else {
                 continue;
             };
+            let is_managed = cached.others.is_some() || (prunes && !owner_principals.contains(&principal(user)));
+            if !is_managed {
+                continue;
+            }
+
             for (name, acls) in observed(user, cache) {
-                all.deleted
+                corrections
+                    .deleted
                     .extend(acls.iter().filter(|acl| !teams::allows(team, acl)).cloned());
+
                 if cached.rejection.is_some() || cached.stuck_at.is_some() {
                     let own = bindings::bindings(&user.spec, name);
                     let lifted = acls
                         .difference(&own)
                         .filter(|acl| fence::is_denial(acl, mirrored) && !fence::is_denial(acl, &cache.closed));
-                    all.deleted.extend(lifted.cloned());
-                    all.created
+                    corrections.deleted.extend(lifted.cloned());
+                    corrections
+                        .created
                         .extend(fence::denials(name, acls, &cache.closed).difference(acls).cloned());
                 }
             }
         }
-        all.deleted.truncate(AT_ONCE);
-        all.created.truncate(AT_ONCE);
-        all
+
+        corrections.deleted.truncate(MAX_ACLS_PER_REQUEST);
+        corrections.created.truncate(MAX_ACLS_PER_REQUEST);
+        corrections
     }
 
     pub async fn carry_out(self, handle: &ClusterHandle, cache: &mut UsersCache) -> Result<(), ReconcileError> {
@@ -176,8 +200,10 @@ impl Corrections {
             (0, _) => handle.admin.create_acls(self.created),
             _ => handle.admin.delete_acls(self.deleted),
         };
+
         // The next reconciliation observes Kafka again, and does the rest.
         cache.snapshot = None;
+
         for (acl, outcome) in request.await.map_err(in_kafka("correct ACLs of teams"))? {
             outcome.map_err(|error| ReconcileError::Content {
                 kind: "ACL",
@@ -186,6 +212,7 @@ impl Corrections {
                 problem: error.to_string(),
             })?;
         }
+
         Ok(())
     }
 }

@@ -26,7 +26,7 @@ pub struct Users<'a> {
 }
 
 /// Maximum length of a message about the metadata of a Secret, in bytes.
-const LONGEST: usize = 400;
+const MAX_MESSAGE_LENGTH: usize = 400;
 /// Part of the subject of every certificate that the operator creates for itself and for nodes.
 const ORGANISATION: &str = "O=productionkafka";
 
@@ -65,10 +65,10 @@ fn predecessor<'a>(user: &KafkaUser, users: &'a HashMap<String, UserCache>) -> O
 
 /// Names in Kafka of all users that may have them.
 pub fn names(staying: &[Arc<KafkaUser>], users: &HashMap<String, UserCache>) -> HashSet<String> {
-    let free = staying
+    let unblocked = staying
         .iter()
         .filter(|user| blocked_until(user, users).is_none() && predecessor(user, users).is_none());
-    free.map(|user| name_of(user)).collect()
+    unblocked.map(|user| name_of(user)).collect()
 }
 
 /// Checks all users of a cluster.
@@ -82,13 +82,15 @@ pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<St
                 .is_none_or(|cached| cached.others.is_none())
     };
     let age = |user: &KafkaUser| (is_newcomer(user), user.creation_timestamp(), user.full_name());
+
     for user in staying.iter().filter(|user| blocked_until(user, users).is_none()) {
         let first = oldest.entry(name_of(user)).or_insert(user);
         if age(user) < age(first) {
             *first = user;
         }
     }
-    let mut judged = UserFindings::default();
+
+    let mut findings = UserFindings::default();
     for user in staying {
         let name = user.full_name();
         let other = oldest.get(&name_of(user)).filter(|first| first.full_name() != name);
@@ -97,13 +99,19 @@ pub fn of(staying: &[Arc<KafkaUser>], handle: &ClusterHandle, users: &HashMap<St
             (None, Some(other)) => Some(Finding::Refused(taken(user, other))),
             (None, None) => judge(user, staying, handle, users),
         };
+
         match finding {
-            Some(Finding::Refused(ready_state)) => drop(judged.refused.insert(name, ready_state)),
-            Some(Finding::Tolerated(what)) => drop(judged.tolerated.insert(name, what)),
+            Some(Finding::Refused(ready_state)) => {
+                findings.refused.insert(name, ready_state);
+            }
+            Some(Finding::Tolerated(problem)) => {
+                findings.tolerated.insert(name, problem);
+            }
             None => {}
         }
     }
-    judged
+
+    findings
 }
 
 /// Checks one user on its own.
@@ -116,6 +124,7 @@ fn judge(
     if let Some(ready_state) = ready_state::of_stub(user) {
         return Some(Finding::Refused(ready_state));
     }
+
     if let Some(deleted) = predecessor(user, users) {
         let message = format!(
             "the access of the deleted KafkaUser {deleted} is being revoked; then this resource manages {}",
@@ -123,10 +132,12 @@ fn judge(
         );
         return Some(Finding::Refused(ReadyState::waiting("NameTaken", &message)));
     }
-    let newer = newer(user, staying, users);
+
+    let newer = check_newer_rules(user, staying, users);
     if matches!(newer, Some(Finding::Refused(_))) {
         return newer;
     }
+
     let finding = crate::planner::acl::bindings::finding(&user.spec, handle.metadata_version);
     let finding = finding.or_else(|| invalid_overlap(user));
     finding.map(|problem| invalid(&problem)).or(newer)
@@ -151,8 +162,8 @@ fn taken(user: &KafkaUser, other: &KafkaUser) -> ReadyState {
 fn of_certificate(user: &KafkaUser, until: Timestamp, handle: &ClusterHandle) -> ReadyState {
     let name = name_of(user);
     let message = format!(
-        "a certificate of a deleted KafkaUser has the name {name} and may be valid until {}: choose another name, or wait until then; if \
-         nobody can have its key, remove {} from ConfigMap {}",
+        "a certificate of a deleted KafkaUser has the name {name} and may be valid until {}: choose another name, or \
+         wait until then; if nobody can have its key, remove {} from ConfigMap {}",
         until.strftime("%Y-%m-%d %H:%M UTC"),
         name.split('~').next().unwrap_or(&name),
         handle.cluster.names.former_users()
@@ -162,11 +173,16 @@ fn of_certificate(user: &KafkaUser, until: Timestamp, handle: &ClusterHandle) ->
 
 /// Checks the rules that version 0.1.0 didn't have. An edit can't change a user's name, so a user that was applied had
 /// its name before.
-fn newer(user: &KafkaUser, staying: &[Arc<KafkaUser>], users: &HashMap<String, UserCache>) -> Option<Finding> {
+fn check_newer_rules(
+    user: &KafkaUser,
+    staying: &[Arc<KafkaUser>],
+    users: &HashMap<String, UserCache>,
+) -> Option<Finding> {
     let is_applied = users
         .get(&user.full_name())
         .is_some_and(|cached| cached.others.is_some());
     let name = name_of(user);
+
     if let Some(problem) = reserved(&name, staying) {
         let is_tolerated = is_applied && !principals::all().any(|own| own == name) && !is_certificate(&name, staying);
         return Some(if is_tolerated {
@@ -175,9 +191,11 @@ fn newer(user: &KafkaUser, staying: &[Arc<KafkaUser>], users: &HashMap<String, U
             invalid(&problem)
         });
     }
+
     let Some((count, problem)) = crate::planner::acl::bindings::excess(&user.spec) else {
         return of_secret(user, is_applied);
     };
+
     // The status counts the ACLs of the spec that was applied last.
     let known = user.status.as_ref().and_then(|status| status.acl_count);
     let has_as_many = known
@@ -194,7 +212,8 @@ fn newer(user: &KafkaUser, staying: &[Arc<KafkaUser>], users: &HashMap<String, U
 fn of_secret(user: &KafkaUser, is_applied: bool) -> Option<Finding> {
     let mut findings = Findings::default();
     metadata::of_object(&user.spec.secret, "spec.secret", &mut findings);
-    let problem = findings.summary(LONGEST);
+
+    let problem = findings.summary(MAX_MESSAGE_LENGTH);
     match (problem.is_empty(), is_applied) {
         (true, _) => None,
         (false, true) => Some(Finding::Tolerated(problem)),
@@ -244,13 +263,15 @@ pub fn orphaned_acls(
     prunes: impl Fn(&str) -> bool,
     own: Principals,
 ) -> Vec<String> {
-    let jobs = own.of(ACL_JOB);
-    let cached = users
+    let job_principals = own.of(ACL_JOB);
+
+    let wanted: HashSet<&str> = users
         .values()
         .flat_map(|cached| &cached.grants)
-        .map(|grant| grant.principal.as_str());
-    let wanted: HashSet<&str> = cached.collect();
-    let stays = names(staying, users);
+        .map(|grant| grant.principal.as_str())
+        .collect();
+    let staying_names = names(staying, users);
+
     // Only its Secret says which of its names a user has now.
     let is_read = |user: &KafkaUser| {
         users
@@ -261,7 +282,8 @@ pub fn orphaned_acls(
         .iter()
         .filter(|user| user.spec.authentication.kind == UserAuthenticationType::Mtls && !is_read(user));
     let unread: HashSet<String> = unread.map(|user| name_of(user)).collect();
-    let leaves: HashSet<String> = leaving
+
+    let leaving_names: HashSet<String> = leaving
         .iter()
         .filter(|user| {
             has_finalizer(user)
@@ -271,6 +293,7 @@ pub fn orphaned_acls(
         })
         .map(|user| name_of(user))
         .collect();
+
     let is_orphaned = |principal: &&String| {
         let Some(name) = principal.strip_prefix("User:") else {
             return prunes(principal);
@@ -280,32 +303,36 @@ pub fn orphaned_acls(
             .filter(|(base, _)| mtls_names(name, base))
             .map(|(base, _)| base);
         let is_known = |names: &HashSet<String>| names.contains(name) || base.is_some_and(|base| names.contains(base));
+
         if [ACL_JOB.subject, ACL_JOB.reserved].contains(&name) {
-            return !jobs.contains(*principal);
+            return !job_principals.contains(*principal);
         }
-        if [MIRROR, principals::BACKUP, principals::RESTORE]
+        let is_internal = [MIRROR, principals::BACKUP, principals::RESTORE]
             .iter()
-            .any(|own| [own.subject, own.reserved].contains(&name))
-        {
+            .any(|internal| [internal.subject, internal.reserved].contains(&name));
+        if is_internal {
             return false;
         }
-        if stays.contains(name) {
+
+        if staying_names.contains(name) {
             // The ACLs are its own, or its spec was rejected and it keeps what it has.
             return false;
         }
-        if let Some(base) = base.filter(|base| stays.contains(*base)) {
+        if let Some(base) = base.filter(|base| staying_names.contains(*base)) {
             return !unread.contains(base) && !wanted.contains(principal.as_str());
         }
-        is_known(&leaves) || prunes(principal)
+
+        is_known(&leaving_names) || prunes(principal)
     };
+
     snapshot.principals.iter().filter(is_orphaned).cloned().collect()
 }
 
 /// Reports an invalid `spec.authentication.rotation.overlap`.
 fn invalid_overlap(user: &KafkaUser) -> Option<String> {
     let DurationText(text) = &user.spec.authentication.rotation.as_ref()?.overlap;
-    let is_good = quantities::duration(&DurationText(text.clone())).is_some();
-    (!is_good).then(|| format!("spec.authentication.rotation.overlap: {text:?} isn't a duration, such as 24h"))
+    let is_valid = quantities::duration(&DurationText(text.clone())).is_some();
+    (!is_valid).then(|| format!("spec.authentication.rotation.overlap: {text:?} isn't a duration, such as 24h"))
 }
 
 #[cfg(test)]
@@ -319,6 +346,7 @@ mod tests {
             json!({"metadata": {"name": "app"}, "spec": {"cluster": "orders", "authentication": {"type": "Mtls"}}});
         let staying = [Arc::new(serde_json::from_value(user).unwrap())];
         let is_refused = |name: &str| reserved(name, &staying).is_some();
+
         for name in [
             "CN=kafka-acl-sync,O=productionkafka",
             scram::GUARD,
