@@ -29,10 +29,12 @@ impl AppliedConfig {
         let Some(status) = &topic.status else {
             return Self::default();
         };
+
         let recorded = Self {
             topic: status.topic_id.as_deref().and_then(TopicId::parse),
             config: status.applied_config.iter().cloned().collect(),
         };
+
         let Some(found) = found else { return recorded };
         match recorded.topic {
             Some(id) if id != found.id => Self::default(),
@@ -45,8 +47,12 @@ impl AppliedConfig {
     pub fn note(&mut self, edits: &[ConfigOp]) {
         for edit in edits {
             match edit {
-                ConfigOp::Set { name, .. } => drop(self.config.insert(name.clone())),
-                ConfigOp::Delete { name } => drop(self.config.remove(name)),
+                ConfigOp::Set { name, .. } => {
+                    self.config.insert(name.clone());
+                }
+                ConfigOp::Delete { name } => {
+                    self.config.remove(name);
+                }
             }
         }
     }
@@ -57,9 +63,10 @@ impl AppliedConfig {
     fn before_records(topic: &KafkaTopic, found: &ExistingTopic) -> Self {
         let all = Self::all(topic, found);
         let observed = topic.status.as_ref().and_then(|status| status.observed_generation);
-        let is_same = observed == topic.metadata.generation;
+        let is_spec_unchanged = observed == topic.metadata.generation;
+
         match &found.config {
-            Some(config) if !is_same => Self {
+            Some(config) if !is_spec_unchanged => Self {
                 config: config.keys().cloned().collect(),
                 ..all
             },

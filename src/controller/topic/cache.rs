@@ -28,10 +28,12 @@ impl TopicsCache {
     /// What the resource has applied to the existing topic.
     pub(crate) fn applied(&self, topic: &KafkaTopic) -> AppliedConfig {
         let found = self.snapshot.topics.get(&name_of(topic));
-        let is_other = |applied: &AppliedConfig| applied.topic.zip(found).is_some_and(|(id, found)| id != found.id);
-        let known = self.resources.get(&topic.full_name());
-        match known.and_then(|known| known.applied.clone()) {
-            Some(applied) if is_other(&applied) => AppliedConfig::default(),
+        let is_of_other_topic =
+            |applied: &AppliedConfig| applied.topic.zip(found).is_some_and(|(id, found)| id != found.id);
+
+        let cached = self.resources.get(&topic.full_name());
+        match cached.and_then(|cached| cached.applied.clone()) {
+            Some(applied) if is_of_other_topic(&applied) => AppliedConfig::default(),
             Some(applied) => applied,
             None => AppliedConfig::recorded(topic, found),
         }

@@ -28,7 +28,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Resources in one response of the API server.
-const PAGE: u32 = 500;
+const PAGE_SIZE: u32 = 500;
 
 /// What happens to the topic of a deleted resource.
 enum End {
@@ -45,22 +45,23 @@ pub(crate) async fn release_without_cluster(reconciliation: &mut Reconciliation<
     if with_finalizer.is_empty() {
         return Ok(());
     }
-    let is_there = deletion_protection::cluster_exists(reconciliation.context, reconciliation.key).await?;
-    with_finalizer.retain(|topic| !is_there || !topic::is_deleted_with_resource(topic));
+
+    if deletion_protection::cluster_exists(reconciliation.context, reconciliation.key).await? {
+        with_finalizer.retain(|topic| !topic::is_deleted_with_resource(topic));
+    }
     remove_finalizers(reconciliation.context, with_finalizer).await
 }
 
 /// Resources that are being deleted and still have the finalizer.
 fn with_finalizer(leaving: &[Arc<KafkaTopic>]) -> Vec<Arc<KafkaTopic>> {
-    let with_finalizer = leaving.iter().filter(|topic| has_finalizer(topic));
-    with_finalizer.cloned().collect()
+    leaving.iter().filter(|topic| has_finalizer(topic)).cloned().collect()
 }
 
 /// Removes the finalizers. Each is tried, even if others fail.
 async fn remove_finalizers(context: &Context, topics: Vec<Arc<KafkaTopic>>) -> Result<(), ReconcileError> {
-    let all = topics.into_iter().map(|topic| (topic, Finalizer::Remove)).collect();
-    let ended = finalizers::of_each(context, FINALIZER, all).await?;
-    ended.into_iter().try_for_each(|(_, ended)| ended)
+    let removals = topics.into_iter().map(|topic| (topic, Finalizer::Remove)).collect();
+    let results = finalizers::of_each(context, FINALIZER, removals).await?;
+    results.into_iter().try_for_each(|(_, result)| result)
 }
 
 /// Deletes topics, and releases the resources that have nothing left to delete.
@@ -69,23 +70,30 @@ pub(crate) async fn delete_topics(
     handle: &ClusterHandle,
 ) -> Result<(), ReconcileError> {
     forget_deleted(reconciliation.cache);
+
     let claimed: HashSet<String> = reconciliation.staying.iter().map(|topic| name_of(topic)).collect();
-    let (mut asked, mut free) = (BTreeMap::new(), Vec::new());
+    let mut to_delete = BTreeMap::new();
+    let mut releasable = Vec::new();
     for topic in with_finalizer(&reconciliation.leaving) {
         match end_of(reconciliation, &topic, &claimed) {
-            End::Stays => free.push(topic),
+            End::Stays => releasable.push(topic),
             End::Wait => reconciliation.requeue.wait(PENDING),
-            End::Delete(_) if asked.len() == AT_MOST => {
+            End::Delete(_) if to_delete.len() == AT_MOST => {
                 reconciliation.cache.pending = true;
                 reconciliation.requeue.sooner(Duration::ZERO);
             }
-            End::Delete(id) => drop(asked.insert(id, topic)),
+            End::Delete(id) => {
+                to_delete.insert(id, topic);
+            }
         }
     }
-    remove_finalizers(reconciliation.context, free).await?;
-    if asked.is_empty() {
+
+    remove_finalizers(reconciliation.context, releasable).await?;
+    if to_delete.is_empty() {
         return Ok(());
     }
+
+    // A deletion can't be undone, and the cache may be behind, so the API server has to confirm it.
     let mut live = Live::default();
     live.read(
         reconciliation.context,
@@ -93,37 +101,40 @@ pub(crate) async fn delete_topics(
         &reconciliation.key.namespace,
     )
     .await?;
+
     let is_owner = |team: &&Team| {
-        asked
+        to_delete
             .values()
             .any(|topic| teams::is_within(&name_of(topic), &team.topic_prefixes))
     };
     for team in handle.cluster.teams.iter().filter(is_owner).collect::<Vec<_>>() {
-        let mut own = Live::default();
+        let mut of_team = Live::default();
         allowed(
-            own.read(reconciliation.context, reconciliation.key, &team.namespace)
+            of_team
+                .read(reconciliation.context, reconciliation.key, &team.namespace)
                 .await,
         )?;
         live.claimed.extend(
-            own.claimed
+            of_team
+                .claimed
                 .into_iter()
                 .filter(|name| teams::is_within(name, &team.topic_prefixes)),
         );
-        live.doomed.extend(own.doomed);
+        live.doomed.extend(of_team.doomed);
     }
+
     // One commit may remove a team together with its namespace.
-    if asked.values().any(|topic| topic.team().is_some()) {
-        let (key, api) = (
-            reconciliation.key,
-            Api::<ProductionKafka>::namespaced(reconciliation.context.client.clone(), &reconciliation.key.namespace),
-        );
+    if to_delete.values().any(|topic| topic.team().is_some()) {
+        let key = reconciliation.key;
+        let api = Api::<ProductionKafka>::namespaced(reconciliation.context.client.clone(), &key.namespace);
         let cluster = bounded("get", "ProductionKafka", &key.namespace, &key.name, api.get(&key.name)).await?;
-        asked.retain(|_, topic| teams::topic_rejection(topic, &cluster.spec.teams).is_none());
+        to_delete.retain(|_, topic| teams::topic_rejection(topic, &cluster.spec.teams).is_none());
     }
-    asked.retain(|_, topic| live.allows(topic));
+
+    to_delete.retain(|_, topic| live.allows(topic));
     reconciliation.cache.pending = true;
     reconciliation.requeue.wait(PENDING);
-    delete(reconciliation, handle, asked).await
+    delete(reconciliation, handle, to_delete).await
 }
 
 fn end_of(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic, claimed: &HashSet<String>) -> End {
@@ -131,8 +142,9 @@ fn end_of(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic, claimed: &Has
     if !topic::is_deleted_with_resource(topic) || claimed.contains(&name) || is_internal(&name) {
         return End::Stays;
     }
-    let created = reconciliation.cache.resources.get(&topic.full_name());
-    let created = created.and_then(|known| known.created);
+
+    let cached = reconciliation.cache.resources.get(&topic.full_name());
+    let created = cached.and_then(|cached| cached.created);
     match reconciliation.cache.snapshot.topics.get(&name) {
         // Kafka has just created the topic, and brokers may not know it yet.
         None if created.is_some_and(|at| !resource::is_older(Some(at), HELD, reconciliation.context.now())) => {
@@ -151,8 +163,9 @@ fn forget_deleted(cache: &mut TopicsCache) {
     if cache.deleted.is_empty() {
         return;
     }
-    let there: HashSet<TopicId> = cache.snapshot.topics.values().map(|found| found.id).collect();
-    cache.deleted.retain(|id| there.contains(id));
+
+    let listed: HashSet<TopicId> = cache.snapshot.topics.values().map(|found| found.id).collect();
+    cache.deleted.retain(|id| listed.contains(id));
 }
 
 async fn delete(
@@ -163,17 +176,22 @@ async fn delete(
     if doomed.is_empty() {
         return Ok(());
     }
+
     let names: Vec<String> = doomed.values().map(|topic| name_of(topic)).collect();
     tracing::info!(topics = ?names, "deleting topics whose KafkaTopics are deleted");
+
     let outcomes = handle.admin.delete_topics(doomed.keys().copied().collect()).await;
     for (id, outcome) in outcomes.map_err(in_kafka("delete topics"))? {
         match outcome {
-            Ok(()) => drop(reconciliation.cache.deleted.insert(id)),
+            Ok(()) => {
+                reconciliation.cache.deleted.insert(id);
+            }
             Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_ID => {}
             Err(error) => {
                 let Some(topic) = doomed.get(&id) else { continue };
                 let message = format!(
-                    "Kafka doesn't delete topic {}: {error}; to delete this resource and keep the topic, set spec.deletionPolicy to Orphan",
+                    "Kafka doesn't delete topic {}: {error}; to delete this resource and keep the topic, set \
+                     spec.deletionPolicy to Orphan",
                     name_of(topic)
                 );
                 let ready_state = ReadyState::refused("KafkaRefused", &message);
@@ -188,6 +206,7 @@ async fn delete(
             }
         }
     }
+
     Ok(())
 }
 
@@ -205,10 +224,14 @@ impl Live {
     async fn read(&mut self, context: &Context, cluster: &ClusterKey, namespace: &str) -> Result<(), ReconcileError> {
         let resource = ApiResource::erase::<KafkaTopic>(&());
         let api: Api<DynamicObject> = Api::namespaced_with(context.client.clone(), namespace, &resource);
-        let mut page = ListParams::default().limit(PAGE);
+        let mut page = ListParams::default().limit(PAGE_SIZE);
+
         loop {
             let listed = bounded("list", "KafkaTopic", namespace, "", api.list(&page)).await?;
-            listed.items.iter().for_each(|topic| self.note(topic, cluster));
+            for topic in &listed.items {
+                self.note(topic, cluster);
+            }
+
             match listed.metadata.continue_.filter(|next| !next.is_empty()) {
                 Some(next) => page.continue_token = Some(next),
                 None => return Ok(()),
@@ -222,6 +245,7 @@ impl Live {
         if text("/spec/cluster") != Some(cluster.name.as_str()) || namespace != Some(&cluster.namespace) {
             return;
         }
+
         if topic.metadata.deletion_timestamp.is_none() {
             let name = text("/spec/topicName").map_or_else(|| topic.name_any(), str::to_owned);
             self.claimed.insert(name);

@@ -79,13 +79,18 @@ impl Steps {
     async fn send(self, admin: &dyn KafkaAdmin, outcomes: &mut Vec<Outcome>) -> Result<(), ReconcileError> {
         if !self.create.is_empty() {
             let mut edits: HashMap<String, Vec<ConfigOp>> = self.create.iter().map(settings).collect();
-            let made = admin.create_topics(self.create, false).await;
-            for (name, result) in made.map_err(in_kafka("create topics"))? {
+            let created = admin.create_topics(self.create, false).await;
+            for (name, result) in created.map_err(in_kafka("create topics"))? {
                 let is_new = result.is_ok();
-                let edits = edits.remove(&name).filter(|_| is_new).unwrap_or_default();
+                let edits = if is_new {
+                    edits.remove(&name).unwrap_or_default()
+                } else {
+                    Vec::new()
+                };
+
                 // The broker that reports partitions may not know a topic yet that the controller has created. Creating
                 // the topic again then fails, because it exists.
-                let result = result.or_else(is_there);
+                let result = result.or_else(accept_existing);
                 let outcome = Outcome::new(name, result, "create topic", "Creating");
                 outcomes.push(Outcome {
                     edits,
@@ -94,12 +99,14 @@ impl Steps {
                 });
             }
         }
+
         if !self.partitions.is_empty() {
-            let made = admin.create_partitions(self.partitions, false).await;
-            for (name, result) in made.map_err(in_kafka("add partitions"))? {
+            let added = admin.create_partitions(self.partitions, false).await;
+            for (name, result) in added.map_err(in_kafka("add partitions"))? {
                 outcomes.push(Outcome::new(name, result, "add partitions to", "AddingPartitions"));
             }
         }
+
         if !self.configure.is_empty() {
             let changed = admin.incremental_alter_configs(self.configure.clone(), false).await;
             let mut changed = changed.map_err(in_kafka("configure topics"))?;
@@ -111,6 +118,7 @@ impl Steps {
                 }
             }
         }
+
         Ok(())
     }
 }
@@ -121,7 +129,8 @@ fn may_belong_to_another(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic
         .cache
         .resources
         .get(&topic.full_name())
-        .is_some_and(|known| known.created.is_some() || known.applied.is_some());
+        .is_some_and(|cached| cached.created.is_some() || cached.applied.is_some());
+
     reconciliation.completeness == Completeness::Unknown
         && !topic::was_applied(topic)
         && !has_created
@@ -132,7 +141,7 @@ fn may_belong_to_another(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic
             .contains_key(&topic::name_of(topic))
 }
 
-/// Collects the next step of each topic. The states of topics that need nothing are added to `verdicts`. Returns an
+/// Collects the next step of each topic. The states of topics that need nothing are added to `ready_states`. Returns an
 /// error if this process isn't the leader any more.
 pub(crate) fn steps(
     reconciliation: &mut Reconciliation<'_>,
@@ -147,6 +156,7 @@ pub(crate) fn steps(
             ready_states.insert(topic.full_name(), resource::owner_unknown());
             continue;
         }
+
         match next_step(reconciliation, &topic, handle, owners, learnt) {
             None => continue,
             // Before the finalizer is in place, nothing is reported except why it can't be written.
@@ -154,8 +164,9 @@ pub(crate) fn steps(
             Some(Step::InPlace(ready_state)) => {
                 let found = reconciliation.cache.snapshot.topics.get(&topic::name_of(&topic));
                 let applied = found.map(|found| AppliedConfig::all(&topic, found));
-                let known = reconciliation.cache.of(&topic);
-                (known.applied, known.created) = (applied, None);
+                let cached = reconciliation.cache.of(&topic);
+                cached.applied = applied;
+                cached.created = None;
                 ready_states.insert(topic.full_name(), ready_state);
                 continue;
             }
@@ -175,9 +186,11 @@ pub(crate) fn steps(
         }
         steps.of.insert(topic::name_of(&topic), topic);
     }
+
     if steps.of.is_empty() {
         return Ok(steps);
     }
+
     reconciliation.context.ensure_leader()?;
     reconciliation.cache.pending = true;
     reconciliation.requeue.wait(PENDING);
@@ -193,25 +206,29 @@ fn next_step(
     learnt: bool,
 ) -> Option<Step> {
     let generation = topic.metadata.generation;
-    let known = reconciliation.cache.of(topic);
-    if !learnt && known.settled.is_some() && known.settled == generation {
+    let cached = reconciliation.cache.of(topic);
+    if !learnt && cached.settled.is_some() && cached.settled == generation {
         return None;
     }
+
     if let Some(refusal) = topic::rejection(topic, &handle.cluster, owners) {
         return Some(Step::Report(refusal));
     }
+
     let now = reconciliation.context.now();
-    let refused = known.refused.as_ref();
+    let refused = cached.refused.as_ref();
     let refused =
         refused.filter(|refused| refused.generation == generation && is_waiting(refused.retry, LONGEST_RETRY, now));
     if let Some(refused) = refused {
         return Some(Step::Report(ReadyState::refused("KafkaRefused", &refused.problem)));
     }
-    if !learnt && known.asked {
+
+    if !learnt && cached.asked {
         reconciliation.cache.pending = true;
         reconciliation.requeue.wait(PENDING);
         return None;
     }
+
     let found = reconciliation.cache.snapshot.topics.get(&topic::name_of(topic));
     if found.is_some_and(|found| reconciliation.cache.deleted.contains(&found.id)) {
         let message = format!(
@@ -220,6 +237,7 @@ fn next_step(
         );
         return Some(Step::Report(ReadyState::waiting("Deleting", &message)));
     }
+
     let applied = reconciliation.cache.applied(topic).config;
     Some(topic::next_step(topic, &handle.cluster, found, &applied))
 }
@@ -237,6 +255,7 @@ pub(crate) fn note_changes(
             ready_states.insert(topic.full_name(), ready_state);
         }
     }
+
     taken.problem.map_or(Ok(ready_states), Err)
 }
 
@@ -247,33 +266,42 @@ fn note_outcome(reconciliation: &mut Reconciliation<'_>, topic: &KafkaTopic, out
     let Err(error) = outcome.result else {
         let mut applied = reconciliation.cache.applied(topic);
         applied.note(&outcome.edits);
+
         let found = reconciliation.cache.snapshot.topics.get_mut(&name);
         if let Some(config) = found.and_then(|found| found.config.as_mut()) {
             edit(config, &outcome.edits);
         }
+
         let now = reconciliation.context.now();
-        let known = reconciliation.cache.of(topic);
-        known.applied = Some(applied);
+        let cached = reconciliation.cache.of(topic);
+        cached.applied = Some(applied);
         if outcome.is_new {
-            known.created = Some(now);
+            cached.created = Some(now);
         }
-        known.refused = None;
-        let again = std::mem::replace(&mut known.asked, true);
-        return again.then(|| ReadyState::waiting(doing, "Kafka has accepted it; waiting until brokers report it"));
+        cached.refused = None;
+
+        let was_sent_before = std::mem::replace(&mut cached.asked, true);
+        return was_sent_before
+            .then(|| ReadyState::waiting(doing, "Kafka has accepted it; waiting until brokers report it"));
     };
+
     let problem = format!("{what} {name}: {error}");
-    let (now, generation) = (reconciliation.context.now(), topic.metadata.generation);
-    let known = reconciliation.cache.of(topic);
-    let before = known.refused.as_ref();
-    let before = before.filter(|refused| refused.generation == generation);
-    let count = before.map_or(0, |refused| refused.count);
+    let now = reconciliation.context.now();
+    let generation = topic.metadata.generation;
+    let cached = reconciliation.cache.of(topic);
+    let count = cached
+        .refused
+        .as_ref()
+        .filter(|refused| refused.generation == generation)
+        .map_or(0, |refused| refused.count);
     let wait = backoff(FIRST_RETRY, count, LONGEST_RETRY);
-    known.refused = Some(RejectedChange {
+    cached.refused = Some(RejectedChange {
         generation,
         problem: problem.clone(),
         count: count.saturating_add(1),
         retry: now.checked_add(wait).unwrap_or(now),
     });
+
     Some(ReadyState::refused("KafkaRefused", &problem))
 }
 
@@ -287,7 +315,7 @@ fn settings(new: &NewTopic) -> (String, Vec<ConfigOp>) {
 }
 
 /// Treats a topic that exists already as created.
-fn is_there(error: BrokerError) -> Result<(), BrokerError> {
+fn accept_existing(error: BrokerError) -> Result<(), BrokerError> {
     if error.code == ErrorCode::TOPIC_ALREADY_EXISTS {
         Ok(())
     } else {
@@ -298,8 +326,12 @@ fn is_there(error: BrokerError) -> Result<(), BrokerError> {
 fn edit(config: &mut BTreeMap<String, String>, ops: &[ConfigOp]) {
     for op in ops {
         match op {
-            ConfigOp::Set { name, value } => drop(config.insert(name.clone(), value.clone())),
-            ConfigOp::Delete { name } => drop(config.remove(name)),
+            ConfigOp::Set { name, value } => {
+                config.insert(name.clone(), value.clone());
+            }
+            ConfigOp::Delete { name } => {
+                config.remove(name);
+            }
         }
     }
 }

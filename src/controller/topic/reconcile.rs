@@ -45,6 +45,7 @@ pub async fn reconcile(
     if topics.is_empty() {
         return None;
     }
+
     let rejected = super::teams::RejectedTopics::extract(&mut topics, &teams, context.now());
     let (leaving, staying): (Vec<_>, Vec<_>) = topics.into_iter().partition(|topic| is_deleted(topic));
     let mut reconciliation = Reconciliation {
@@ -57,6 +58,7 @@ pub async fn reconcile(
         completeness,
         requeue: Requeue::after(IDLE_INTERVAL),
     };
+
     let result = run(&mut reconciliation).await;
     let reported = rejected.report(context, &mut reconciliation.requeue).await;
     Some(result.and(reported).map(|()| reconciliation.requeue))
@@ -64,13 +66,14 @@ pub async fn reconcile(
 
 async fn run(reconciliation: &mut Reconciliation<'_>) -> Result<(), ReconcileError> {
     forget(reconciliation);
+
     // Resources whose finalizer changes here are reported by the next reconciliation.
-    let (context, work) = (reconciliation.context, missing_finalizers(reconciliation));
-    let (ended, result) = futures::join!(
-        finalizers::of_each(context, FINALIZER, work),
-        run_steps(reconciliation,)
-    );
-    let failed = note_finalizers(reconciliation, &ended?);
+    let context = reconciliation.context;
+    let work = missing_finalizers(reconciliation);
+    let (finalizer_results, result) =
+        futures::join!(finalizers::of_each(context, FINALIZER, work), run_steps(reconciliation));
+
+    let failed = note_finalizers(reconciliation, &finalizer_results?);
     status::write_statuses(reconciliation, failed).await.and(result)
 }
 
@@ -80,6 +83,7 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>) -> Result<(), Reconc
         deletion::release_without_cluster(reconciliation).await?;
         return report_missing_cluster(reconciliation).await;
     };
+
     reconciliation.cache.cluster_missing.ended();
     let managed: Vec<String> = reconciliation.staying.iter().map(|topic| name_of(topic)).collect();
     let is_deleting = reconciliation.leaving.iter().any(|topic| has_finalizer(topic));
@@ -87,45 +91,55 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>) -> Result<(), Reconc
         managed: &managed[..],
         pending: reconciliation.cache.pending || is_deleting,
     };
-    let facts = Some(handle.kafka.as_ref());
+    let kafka = Some(handle.kafka.as_ref());
     let learnt = reconciliation
         .cache
         .snapshot
-        .refresh(handle.admin.as_ref(), facts, interest, reconciliation.context.now())
+        .refresh(handle.admin.as_ref(), kafka, interest, reconciliation.context.now())
         .await?;
+
     let owners = topic::owners(&reconciliation.staying);
     reconciliation.cache.pending = false;
     deletion::delete_topics(reconciliation, handle).await?;
+
     let mut ready_states: BTreeMap<String, ReadyState> = BTreeMap::new();
     let steps = execute::steps(reconciliation, handle, &owners, learnt, &mut ready_states)?;
     let statuses = status::changed_statuses(reconciliation, ready_states);
+
     // The API server and Kafka don't wait for each other.
-    let (said, taken) = futures::join!(
+    let (status_results, change_results) = futures::join!(
         status::write_all(reconciliation.context, statuses),
         steps.carry_out(handle.admin.as_ref()),
     );
-    let unsaid = status::note_statuses(reconciliation.cache, said);
-    let ready_states = execute::note_changes(reconciliation, taken)?;
-    status::write_statuses(reconciliation, ready_states).await.and(unsaid)
+
+    let written = status::note_statuses(reconciliation.cache, status_results);
+    let ready_states = execute::note_changes(reconciliation, change_results)?;
+    status::write_statuses(reconciliation, ready_states).await.and(written)
 }
 
 /// Forgets resources that don't exist any more, or that were deleted and created again. Also forgets finalizer
 /// changes that the watch has delivered.
 fn forget(reconciliation: &mut Reconciliation<'_>) {
-    let all = reconciliation.staying.iter().chain(&reconciliation.leaving);
-    let uids = all.map(|topic| (topic.full_name(), topic.uid()));
-    let uids: HashMap<String, String> = uids.map(|(name, uid)| (name, uid.unwrap_or_default())).collect();
-    let known = &mut reconciliation.cache.resources;
-    known.retain(|name, known| uids.get(name) == Some(&known.uid));
+    let uids: HashMap<String, String> = reconciliation
+        .staying
+        .iter()
+        .chain(&reconciliation.leaving)
+        .map(|topic| (topic.full_name(), topic.uid().unwrap_or_default()))
+        .collect();
+    let resources = &mut reconciliation.cache.resources;
+    resources.retain(|name, cached| uids.get(name) == Some(&cached.uid));
     for (name, uid) in uids {
-        known.entry(name).or_default().uid = uid;
+        resources.entry(name).or_default().uid = uid;
     }
+
     let now = reconciliation.context.now();
     for topic in &reconciliation.staying {
-        let (wanted, has) = (is_deleted_with_resource(topic), has_finalizer(topic));
+        let is_wanted = is_deleted_with_resource(topic);
+        let is_delivered = has_finalizer(topic) == is_wanted;
         let finalizer = &mut reconciliation.cache.of(topic).finalizer;
-        *finalizer =
-            finalizer.filter(|(is, at)| *is == wanted && has != wanted && !resource::is_older(Some(*at), HELD, now));
+        *finalizer = finalizer.filter(|(was_added, at)| {
+            *was_added == is_wanted && !is_delivered && !resource::is_older(Some(*at), HELD, now)
+        });
     }
 }
 
@@ -136,15 +150,16 @@ fn missing_finalizers(reconciliation: &Reconciliation<'_>) -> Vec<(Arc<KafkaTopi
         .staying
         .iter()
         .filter(|topic| !reconciliation.is_held(topic));
-    let failed = |topic: &KafkaTopic| {
+    let failed_at = |topic: &KafkaTopic| {
         reconciliation
             .cache
             .resources
             .get(&topic.full_name())?
             .finalizer_failed_at
     };
-    let some = finalizers::next(wrong.map(|topic| (failed(topic), Arc::clone(topic))), CHUNK);
-    let with = |topic: Arc<KafkaTopic>| {
+    let batch = finalizers::next(wrong.map(|topic| (failed_at(topic), Arc::clone(topic))), CHUNK);
+
+    let with_change = |topic: Arc<KafkaTopic>| {
         let change = if is_deleted_with_resource(&topic) {
             Finalizer::Add
         } else {
@@ -152,25 +167,26 @@ fn missing_finalizers(reconciliation: &Reconciliation<'_>) -> Vec<(Arc<KafkaTopi
         };
         (topic, change)
     };
-    some.into_iter().map(with).collect()
+    batch.into_iter().map(with_change).collect()
 }
 
 /// Notes which finalizers were written. Returns the states of resources for which that failed.
 fn note_finalizers(
     reconciliation: &mut Reconciliation<'_>,
-    ended: &[(Arc<KafkaTopic>, Result<(), ReconcileError>)],
+    results: &[(Arc<KafkaTopic>, Result<(), ReconcileError>)],
 ) -> BTreeMap<String, ReadyState> {
     let now = reconciliation.context.now();
     let mut ready_states = BTreeMap::new();
-    for (topic, result) in ended {
+    for (topic, result) in results {
         reconciliation.cache.of(topic).finalizer_failed_at = result.is_err().then_some(now);
         if result.is_ok() {
             reconciliation.cache.of(topic).finalizer = Some((is_deleted_with_resource(topic), now));
         }
-        ready_states.extend(
-            resource::after_finalizer(result, &mut reconciliation.requeue).map(|state| (topic.full_name(), state)),
-        );
+        if let Some(state) = resource::after_finalizer(result, &mut reconciliation.requeue) {
+            ready_states.insert(topic.full_name(), state);
+        }
     }
+
     ready_states
 }
 
@@ -184,11 +200,12 @@ async fn report_missing_cluster(reconciliation: &mut Reconciliation<'_>) -> Resu
     ) else {
         return Ok(());
     };
+
     let topics = reconciliation
         .staying
         .iter()
         .filter(|topic| reconciliation.is_held(topic));
-    let all = topics
+    let ready_states = topics
         .filter_map(|topic| {
             Some((
                 topic.full_name(),
@@ -196,9 +213,10 @@ async fn report_missing_cluster(reconciliation: &mut Reconciliation<'_>) -> Resu
             ))
         })
         .collect();
-    let written = status::write_statuses(reconciliation, all).await;
-    for known in reconciliation.cache.resources.values_mut() {
-        known.settled = None;
+    let written = status::write_statuses(reconciliation, ready_states).await;
+
+    for cached in reconciliation.cache.resources.values_mut() {
+        cached.settled = None;
     }
     written
 }

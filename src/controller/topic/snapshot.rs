@@ -28,9 +28,9 @@ pub struct Interest<'a> {
 }
 
 /// How long an observation is valid if no change is pending.
-const GOOD: Duration = Duration::from_mins(1);
+const MAX_AGE: Duration = Duration::from_mins(1);
 /// How long it's valid while a change is pending.
-const PENDING: Duration = Duration::from_secs(1);
+const MAX_AGE_WHILE_PENDING: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, Default)]
 pub struct TopicsSnapshot {
@@ -52,12 +52,17 @@ impl TopicsSnapshot {
         now: Timestamp,
     ) -> Result<bool, ReconcileError> {
         let mut learnt = false;
+
         let newer = known.filter(|known| self.at.is_none_or(|at| at < known.at) && known.problem.is_none());
-        if let Some((kafka, view)) = newer.and_then(|kafka| Some((kafka, kafka.partitions.as_ref()?))) {
+        if let Some(kafka) = newer
+            && let Some(view) = kafka.partitions.as_ref()
+        {
             self.take_in(&view.partitions, kafka.at);
             learnt = true;
         }
-        if is_older(self.at, if pending { PENDING } else { GOOD }, now) {
+
+        let max_age = if pending { MAX_AGE_WHILE_PENDING } else { MAX_AGE };
+        if is_older(self.at, max_age, now) {
             let view = admin
                 .partitions_without_copies()
                 .await
@@ -65,30 +70,32 @@ impl TopicsSnapshot {
             self.take_in(&view.partitions, now);
             learnt = true;
         }
-        let all = is_older(self.configs_at, GOOD, now);
-        let unknown = |name: &&String| {
+
+        let reads_all = is_older(self.configs_at, MAX_AGE, now);
+        let needs_config = |name: &&String| {
             self.topics
                 .get(*name)
-                .is_some_and(|found| all || found.config.is_none())
+                .is_some_and(|found| reads_all || found.config.is_none())
         };
-        let asked: Vec<ConfigResource> = managed
+        let resources: Vec<ConfigResource> = managed
             .iter()
-            .filter(unknown)
+            .filter(needs_config)
             .map(|name| ConfigResource::Topic(name.clone()))
             .collect();
-        if !asked.is_empty() {
-            let described = admin.describe_configs(asked).await;
+        if !resources.is_empty() {
+            let described = admin.describe_configs(resources).await;
             let described = described.map_err(in_kafka("read the topics' configuration"))?;
             for (resource, entries) in described {
                 if let (ConfigResource::Topic(name), Ok(entries)) = (resource, entries)
                     && let Some(found) = self.topics.get_mut(&name)
                 {
-                    found.config = Some(own(entries));
+                    found.config = Some(topic_settings(entries));
                     learnt = true;
                 }
             }
         }
-        if all {
+
+        if reads_all {
             self.configs_at = Some(now);
         }
         Ok(learnt)
@@ -111,20 +118,25 @@ impl TopicsSnapshot {
                     replicas: (replicas, replicas),
                     ..ExistingTopic::default()
                 });
+
             found.partitions = found.partitions.saturating_add(1);
             found.replicas = (found.replicas.0.min(replicas), found.replicas.1.max(replicas));
-            found.under_replicated += i32::from(partition.isr.len() < partition.replicas.len());
+            if partition.isr.len() < partition.replicas.len() {
+                found.under_replicated += 1;
+            }
         }
+
         self.at = Some(at);
     }
 }
 
 /// The settings of the topic itself, without defaults.
-fn own(entries: Vec<ConfigEntry>) -> BTreeMap<String, String> {
-    let own = entries
+fn topic_settings(entries: Vec<ConfigEntry>) -> BTreeMap<String, String> {
+    entries
         .into_iter()
-        .filter(|entry| entry.source == ConfigSource::DynamicTopic);
-    own.filter_map(|entry| Some((entry.name, entry.value?))).collect()
+        .filter(|entry| entry.source == ConfigSource::DynamicTopic)
+        .filter_map(|entry| Some((entry.name, entry.value?)))
+        .collect()
 }
 
 /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor. KafkaTopics that are invalid
@@ -136,26 +148,35 @@ pub fn changed_replication_factors(
 ) -> BTreeMap<String, usize> {
     let selection = context.stores.select_topics(cluster);
     let topics = selection.objects;
-    let named = |topic: &Arc<KafkaTopic>| {
+    let specifies_factor = |topic: &Arc<KafkaTopic>| {
         topic.spec.replication_factor.is_some()
             && !topic::is_deleted(topic)
             && (selection.completeness != Completeness::Unknown || topic::was_applied(topic))
     };
-    if !topics.iter().any(named) {
+    if !topics.iter().any(specifies_factor) {
         return BTreeMap::new();
     }
+
     let owners = topic::owners(&topics);
     let mut snapshot = TopicsSnapshot::default();
     snapshot.take_in(kafka.partitions.iter().flat_map(|view| &view.partitions), kafka.at);
-    let wanted = topics.iter().filter(|topic| named(topic)).filter_map(|topic| {
-        topic::rejection(topic, cluster, &owners).is_none().then_some(())?;
-        let name = topic::name_of(topic);
-        let found = snapshot.topics.get(&name)?;
-        if topic::fewer_partitions(topic, found).is_some() {
-            return None;
-        }
-        let factor = topic::other_factor(topic, found)?;
-        Some((name, usize::try_from(factor).ok()?))
-    });
+
+    let wanted = topics
+        .iter()
+        .filter(|topic| specifies_factor(topic))
+        .filter_map(|topic| {
+            if topic::rejection(topic, cluster, &owners).is_some() {
+                return None;
+            }
+
+            let name = topic::name_of(topic);
+            let found = snapshot.topics.get(&name)?;
+            if topic::fewer_partitions(topic, found).is_some() {
+                return None;
+            }
+
+            let factor = topic::other_factor(topic, found)?;
+            Some((name, usize::try_from(factor).ok()?))
+        });
     wanted.collect()
 }

@@ -74,8 +74,8 @@ pub(crate) async fn write_statuses(
     ready_states: BTreeMap<String, ReadyState>,
 ) -> Result<(), ReconcileError> {
     let statuses = changed_statuses(reconciliation, ready_states);
-    let said = write_all(reconciliation.context, statuses).await;
-    note_statuses(reconciliation.cache, said)
+    let results = write_all(reconciliation.context, statuses).await;
+    note_statuses(reconciliation.cache, results)
 }
 
 /// Returns the statuses that have changed, a limited number of them.
@@ -90,6 +90,7 @@ pub(crate) fn changed_statuses(
         };
         let ready_state = ready_state::of_stub(topic.as_ref()).unwrap_or(ready_state);
         settle(reconciliation, &topic, &ready_state);
+
         let found = reconciliation.cache.snapshot.topics.get(&name_of(&topic));
         let status = status(
             reconciliation.context,
@@ -102,6 +103,7 @@ pub(crate) fn changed_statuses(
             reconciliation.cache.of(&topic).said = None;
             continue;
         }
+
         let hash = resource_status::hash_of(&status);
         if reconciliation.cache.of(&topic).said == Some(hash) {
             continue;
@@ -111,16 +113,23 @@ pub(crate) fn changed_statuses(
             reconciliation.requeue.sooner(Duration::ZERO);
             continue;
         }
+
         statuses.push(StatusUpdate { topic, status, hash });
     }
+
     statuses
 }
 
 /// Notes whether the topic has to be checked again although neither its resource nor Kafka changes.
 fn settle(reconciliation: &mut Reconciliation<'_>, topic: &KafkaTopic, ready_state: &ReadyState) {
-    let known = reconciliation.cache.of(topic);
-    known.settled = topic.metadata.generation.filter(|_| ready_state.is_ready());
-    known.asked &= !ready_state.is_ready();
+    let cached = reconciliation.cache.of(topic);
+    if ready_state.is_ready() {
+        cached.settled = topic.metadata.generation;
+        cached.asked = false;
+    } else {
+        cached.settled = None;
+    }
+
     if !ready_state.is_ready() && !ready_state.is_refused() {
         reconciliation.cache.pending = true;
         reconciliation.requeue.wait(SOON);
@@ -130,19 +139,20 @@ fn settle(reconciliation: &mut Reconciliation<'_>, topic: &KafkaTopic, ready_sta
 /// Notes which statuses were written. The others are written again later.
 pub(crate) fn note_statuses(
     cache: &mut TopicsCache,
-    said: Vec<(StatusUpdate, Result<(), ReconcileError>)>,
+    results: Vec<(StatusUpdate, Result<(), ReconcileError>)>,
 ) -> Result<(), ReconcileError> {
     let mut problem = None;
-    for (status, written) in said {
-        let known = cache.of(&status.topic);
+    for (status, written) in results {
+        let cached = cache.of(&status.topic);
         match written {
-            Ok(()) => known.said = Some(status.hash),
+            Ok(()) => cached.said = Some(status.hash),
             Err(error) => {
-                known.settled = None;
+                cached.settled = None;
                 problem = Some(error);
             }
         }
     }
+
     problem.map_or(Ok(()), Err)
 }
 
@@ -177,6 +187,7 @@ fn status(
         conditions,
         ..old
     };
+
     if let Some(found) = found {
         wanted.partitions = Some(found.partitions);
         wanted.replication_factor = Some(found.replicas.0);
@@ -186,5 +197,6 @@ fn status(
             wanted.other_config = others.map(|(name, value)| (name.clone(), value.clone())).collect();
         }
     }
+
     wanted
 }

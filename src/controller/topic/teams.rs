@@ -25,7 +25,9 @@ impl RejectedTopics {
             let Some(state) = topic_rejection(topic, teams) else {
                 return true;
             };
-            let (old, generation) = (topic.status.clone().unwrap_or_default(), topic.metadata.generation);
+
+            let old = topic.status.clone().unwrap_or_default();
+            let generation = topic.metadata.generation;
             // What it has applied stays recorded, in case it's allowed again.
             let status = KafkaTopicStatus {
                 observed_generation: generation,
@@ -33,15 +35,17 @@ impl RejectedTopics {
                 under_replicated: None,
                 ..old.clone()
             };
+
             if is_deleted(topic) {
-                rejected
-                    .released
-                    .extend(has_finalizer(topic).then(|| (Arc::clone(topic), Finalizer::Remove)));
+                if has_finalizer(topic) {
+                    rejected.released.push((Arc::clone(topic), Finalizer::Remove));
+                }
             } else if status != old {
                 rejected.unreported.push((Arc::clone(topic), status));
             }
             false
         });
+
         rejected
     }
 
