@@ -20,9 +20,9 @@ use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
 use std::sync::Arc;
 
-const LISTED_TASKS: usize = 20;
+const MAX_LISTED_TASKS: usize = 20;
 /// Of these, only the first ones have their error. Tasks usually fail for the same reason.
-const LISTED_ERRORS: usize = 3;
+const MAX_LISTED_ERRORS: usize = 3;
 const APPLYING: &str = "Applying";
 const TASK_FAILED: &str = "TaskFailed";
 
@@ -46,7 +46,7 @@ const HINTS: [(&[&str], &str); 2] = [
 fn with_hint(text: String) -> String {
     match HINTS
         .iter()
-        .find(|(signs, _)| signs.iter().any(|sign| text.contains(sign)))
+        .find(|(patterns, _)| patterns.iter().any(|pattern| text.contains(pattern)))
     {
         Some((_, hint)) => format!("{text}; {hint}"),
         None => text,
@@ -65,6 +65,7 @@ pub fn refused(refusal: &Refusal, action: &Action, secrets: &Secrets) -> ReadySt
             &with_hint(format!("the settings are rejected, so nothing was changed: {why}")),
         )
     };
+
     match refusal {
         Refusal::Invalid(problems) => {
             let mut findings = Findings::default();
@@ -137,7 +138,12 @@ impl ObservedConnector<'_> {
                 .filter(|task| self.state_of(&task.instance) == TaskState::Running)
                 .count()
         };
-        let failed = |live: &Connector| live.instances().filter(|one| one.state == State::Failed).count();
+        let failed = |live: &Connector| {
+            live.instances()
+                .filter(|instance| instance.state == State::Failed)
+                .count()
+        };
+
         Report {
             ready: self
                 .check(decide::target(resource.spec.state))
@@ -158,8 +164,10 @@ impl ObservedConnector<'_> {
     }
 
     fn check(&self, target: TargetState) -> Result<(), ReadyState> {
-        let (config, history) = (self.config.as_ref().map_err(Clone::clone)?, self.history);
+        let config = self.config.as_ref().map_err(Clone::clone)?;
+        let history = self.history;
         let applying = || ReadyState::waiting(APPLYING, "wait: the workers validate and apply the spec");
+
         let Some(live) = self.live.filter(|live| live.config == *config) else {
             return Err(history
                 .of_settings
@@ -169,6 +177,7 @@ impl ObservedConnector<'_> {
         if history.is_propagating(self.now) {
             return Err(applying());
         }
+
         if let Some(failed) = live.failure() {
             return Err(self.failure(live, failed));
         }
@@ -178,9 +187,11 @@ impl ObservedConnector<'_> {
                 .as_ref()
                 .map_or_else(applying, |setback| setback.state.clone()));
         }
-        let is_there =
-            |one: &Instance| decide::reached(one.state) == Some(target) && self.state_of(one) != TaskState::Unknown;
-        if let Some(other) = live.instances().find(|one| !is_there(one)) {
+
+        let is_in_target_state = |instance: &Instance| {
+            decide::reached(instance.state) == Some(target) && self.state_of(instance) != TaskState::Unknown
+        };
+        if let Some(other) = live.instances().find(|instance| !is_in_target_state(instance)) {
             let message = format!(
                 "wait: the connector or a task is {:?} on worker {:.63}",
                 self.state_of(other),
@@ -188,6 +199,7 @@ impl ObservedConnector<'_> {
             );
             return Err(ReadyState::waiting(APPLYING, &message));
         }
+
         if target == TargetState::Running && live.tasks.is_empty() {
             let message = format!(
                 "wait: the connector has no tasks; if this lasts, see the log of worker {:.63}",
@@ -195,12 +207,14 @@ impl ObservedConnector<'_> {
             );
             return Err(ReadyState::waiting(APPLYING, &message));
         }
+
         if history.is_on_probation(self.now) {
             return Err(ReadyState::waiting(
                 "Restarted",
                 "wait: failed tasks were restarted, and must keep running",
             ));
         }
+
         Ok(())
     }
 
@@ -212,6 +226,7 @@ impl ObservedConnector<'_> {
             Some(setback) => setback.state.message().to_owned(),
             None => format!("next restart at {:.0}", self.history.next_restart().unwrap_or(self.now)),
         };
+
         ReadyState::waiting(
             TASK_FAILED,
             &format!("{what} has failed on worker {:.63}: {why}; {then}", failed.pod()),
@@ -239,13 +254,18 @@ impl ObservedConnector<'_> {
     fn tasks(&self, live: &Connector) -> Vec<TaskStatus> {
         let mut tasks: Vec<_> = live.tasks.iter().collect();
         tasks.sort_by_key(|task| (task.instance.state != State::Failed, task.id));
-        let listed = tasks.into_iter().take(LISTED_TASKS).enumerate();
+
+        let listed = tasks.into_iter().take(MAX_LISTED_TASKS).enumerate();
         listed
             .map(|(index, task)| TaskStatus {
                 id: task.id.into(),
                 state: self.state_of(&task.instance),
                 worker: format!("{:.63}", task.instance.pod()),
-                error: self.error(live, &task.instance).filter(|_| index < LISTED_ERRORS),
+                error: if index < MAX_LISTED_ERRORS {
+                    self.error(live, &task.instance)
+                } else {
+                    None
+                },
             })
             .collect()
     }
@@ -282,10 +302,9 @@ pub async fn write(context: &Context, key: &ClusterKey, reports: Vec<Report>) ->
             .metrics
             .connectors
             .set(&labels(key, resource.name_any()), &gauges);
-        let (old, generation) = (
-            resource.status.clone().unwrap_or_default(),
-            resource.metadata.generation,
-        );
+
+        let old = resource.status.clone().unwrap_or_default();
+        let generation = resource.metadata.generation;
         let new = KafkaConnectorStatus {
             observed_generation: generation,
             state,
@@ -298,6 +317,7 @@ pub async fn write(context: &Context, key: &ClusterKey, reports: Vec<Report>) ->
             writes.push(async move { Box::pin(write_one(context, &resource, &new, &ready)).await });
         }
     }
+
     bulk::send(writes).await.into_iter().collect()
 }
 
@@ -312,6 +332,7 @@ async fn write_one(
         Err(deleted) if deleted.is_unknown_kind() => return Ok(()),
         written => written?,
     }
+
     let mut before = resource.status.iter().flat_map(|old| &old.conditions);
     if ready.reason() == TASK_FAILED && before.all(|old| old.reason != TASK_FAILED) {
         publish_event_of(

@@ -1,7 +1,7 @@
 //! Reconciles the `KafkaConnector`s of a `KafkaConnect`.
 //!
-//! They have no finalizer. The name of a connector on the workers shows that it belongs to a resource, so it's also deleted if that
-//! has disappeared while no worker ran.
+//! They have no finalizer. The name of a connector on the workers shows that it belongs to a resource, so it's also
+//! deleted if that has disappeared while no worker ran.
 
 use super::cache::ConnectCache;
 use super::connector_status::{self as status, ObservedConnector, Report};
@@ -25,9 +25,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Wait while requests run.
-const BUSY: Duration = Duration::from_millis(300);
+const REQUEST_POLL_INTERVAL: Duration = Duration::from_millis(300);
 /// Connectors without a resource that one reconciliation checks.
-const ORPHANS: usize = 50;
+const MAX_ORPHANS: usize = 50;
 
 /// What a worker has reported.
 pub struct Observation<'a> {
@@ -45,11 +45,15 @@ fn resources(context: &Context, key: &ClusterKey, cache: &mut ConnectCache) -> V
     let all = context
         .stores
         .connectors
-        .select(&key.namespace, |one| one.spec.connect == key.name)
+        .select(&key.namespace, |connector| connector.spec.connect == key.name)
         .objects;
-    let (names, mut before) = (ConnectNames(&key.name), std::mem::take(&mut cache.connectors));
+
+    let names = ConnectNames(&key.name);
+    let mut before = std::mem::take(&mut cache.connectors);
     for resource in &all {
-        let (name, uid, generation) = (resource.name_any(), resource.uid(), resource.metadata.generation);
+        let name = resource.name_any();
+        let uid = resource.uid();
+        let generation = resource.metadata.generation;
         let history = before
             .remove(&name)
             .filter(|known| known.uid == uid && known.generation == generation);
@@ -65,10 +69,12 @@ fn resources(context: &Context, key: &ClusterKey, cache: &mut ConnectCache) -> V
         });
         cache.connectors.insert(name, history);
     }
+
     for name in before.into_keys() {
         cache.requests.cancel(&names.connector(&name));
         status::remove_gauges(context, key, name);
     }
+
     all
 }
 
@@ -93,12 +99,10 @@ pub fn note_outcomes(context: &Context, key: &ClusterKey, cache: &mut ConnectCac
     } in cache.requests.take_finished()
     {
         let result = result.map_err(|refusal| status::refused(&refusal, &action, &cache.workers.secrets));
-        match (
-            ConnectNames(&key.name)
-                .resource(&connector)
-                .and_then(|name| cache.connectors.get_mut(name)),
-            result,
-        ) {
+        let history = ConnectNames(&key.name)
+            .resource(&connector)
+            .and_then(|name| cache.connectors.get_mut(name));
+        match (history, result) {
             (Some(history), result) => history.note(&action, result, context.now()),
             (None, Err(state)) => note_undeleted(cache, &connector, state.message()),
             (None, Ok(())) => {}
@@ -118,17 +122,26 @@ pub async fn reconcile(
     cache: &mut ConnectCache,
     requeue: &mut Requeue,
 ) -> Result<(), ReconcileError> {
-    let (now, workers, mut reports) = (context.now(), observation.revision(), Vec::new());
+    let now = context.now();
+    let workers = observation.revision();
+    let mut reports = Vec::new();
+
     for resource in resources(context, key, cache) {
         let name = ConnectNames(&key.name).connector(&resource.name_any());
-        let (live, secrets) = (observation.connectors.get(&name), &cache.workers.secrets);
+        let live = observation.connectors.get(&name);
+        let secrets = &cache.workers.secrets;
         let config = observation.checked_config(&name, &resource, secrets);
         let history = cache.connectors.entry(resource.name_any()).or_default();
         history.observe(live, workers, now);
+
         let action = history.next(config.as_ref().ok(), decide::target(resource.spec.state), live, now);
-        if let Some(action) = action.filter(|_| context.leads() && cache.requests.has_room_for(&name, now)) {
+        if let Some(action) = action
+            && context.leads()
+            && cache.requests.has_room_for(&name, now)
+        {
             cache.requests.start(&observation.client, &name, action, now);
         }
+
         let report = ObservedConnector {
             live,
             config,
@@ -139,34 +152,38 @@ pub async fn reconcile(
         }
         .report(resource);
         if history.is_propagating(now) {
-            requeue.sooner(BUSY * 2);
+            requeue.sooner(REQUEST_POLL_INTERVAL * 2);
         } else if cache.requests.has(&name) || report.is_changing() {
             requeue.wait(PENDING);
         }
         reports.push(report);
     }
+
     delete_orphans(context, key, observation, cache).await;
     if cache.requests.recent(now) > 0 && cache.undeleted.is_empty() {
-        requeue.sooner(BUSY);
+        requeue.sooner(REQUEST_POLL_INTERVAL);
     }
+
     status::write(context, key, reports).await
 }
 
 /// Deletes the connectors whose resource is gone, according to the API server itself.
 async fn delete_orphans(context: &Context, key: &ClusterKey, observation: &Observation<'_>, cache: &mut ConnectCache) {
-    let own = observation
+    let orphans: BTreeMap<&String, &str> = observation
         .connectors
         .keys()
-        .filter_map(|connector| Some((connector, ConnectNames(&key.name).resource(connector)?)));
-    let orphans = own
-        .filter(|(_, name)| !cache.connectors.contains_key(*name) && name.len() < 254 && name.split('.').all(is_name));
-    let orphans: BTreeMap<&String, &str> = orphans.take(ORPHANS).collect();
+        .filter_map(|connector| Some((connector, ConnectNames(&key.name).resource(connector)?)))
+        .filter(|(_, name)| !cache.connectors.contains_key(*name) && name.len() < 254 && name.split('.').all(is_name))
+        .take(MAX_ORPHANS)
+        .collect();
     cache.undeleted.retain(|connector, _| orphans.contains_key(connector));
+
     let api: Api<KafkaConnector> = Api::namespaced(context.client.clone(), &key.namespace);
     for (connector, name) in orphans {
         if !cache.requests.has_room_for(connector, context.now()) {
             continue;
         }
+
         match bounded("get", "KafkaConnector", &key.namespace, name, api.get_opt(name)).await {
             Ok(live) if context.leads() && live.as_ref().is_none_or(|live| live.spec.connect != key.name) => {
                 cache
@@ -192,26 +209,35 @@ impl Observation<'_> {
     fn revision(&self) -> u64 {
         let mut hasher = DefaultHasher::new();
         (self.connect.metadata.generation, self.is_settled).hash(&mut hasher);
-        self.pods.ready().for_each(|pod| pod.uid.hash(&mut hasher));
+        for pod in self.pods.ready() {
+            pod.uid.hash(&mut hasher);
+        }
         hasher.finish()
     }
 
     fn checked_config(&self, name: &str, resource: &KafkaConnector, secrets: &Secrets) -> Result<Config, ReadyState> {
-        ready_state::of_stub(resource).map_or(Ok(()), Err)?;
+        if let Some(state) = ready_state::of_stub(resource) {
+            return Err(state);
+        }
         ReadyState::check(&validate::connector(&resource.spec, &self.connect.spec, &secrets.facts))?;
-        let (class, connect) = (&resource.spec.class, &resource.spec.connect);
+
+        let class = &resource.spec.class;
+        let connect = &resource.spec.connect;
         let installed: Vec<&str> = self.plugins.iter().map(|plugin| plugin.class.as_str()).collect();
         if installed.contains(&class.as_str()) {
             return Ok(decide::config(name, resource));
         }
+
         let installed = if installed.is_empty() {
             "none".to_owned()
         } else {
             installed.join(", ")
         };
         let message = format!(
-            "spec.class: KafkaConnect {connect} has no class {class}: add its plugin there; installed are {installed:.1000}"
+            "spec.class: KafkaConnect {connect} has no class {class}: add its plugin there; installed are \
+             {installed:.1000}"
         );
+
         // Workers that are being replaced may bring it.
         let state = if self.is_settled {
             ReadyState::refused

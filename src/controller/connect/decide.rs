@@ -9,14 +9,14 @@ use crate::planner::ready_state::ReadyState;
 use jiff::Timestamp;
 use std::time::Duration;
 
-/// Wait before failed tasks are restarted, or rejected settings are validated again. It doubles each time, and is forgotten after
-/// the longest wait without a failure.
+/// Wait before failed tasks are restarted, or rejected settings are validated again. It doubles each time, and is
+/// forgotten after the longest wait without a failure.
 const FIRST_WAIT: Duration = Duration::from_secs(10);
 const LONGEST_WAIT: Duration = Duration::from_mins(10);
 /// Time until a change shows in what workers report.
-const PROPAGATION: Duration = Duration::from_secs(1);
+const PROPAGATION_DELAY: Duration = Duration::from_secs(1);
 /// A restarted task reports that it runs before it has tried anything.
-const PROBATION: Duration = Duration::from_secs(15);
+const PROBATION_PERIOD: Duration = Duration::from_secs(15);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
@@ -65,6 +65,8 @@ pub fn config(name: &str, connector: &KafkaConnector) -> Config {
         .config
         .iter()
         .map(|(key, value)| (key.clone(), with_secret_paths(value)));
+
+    // The operator's own settings come last, so that `spec.config` can't replace them.
     Config(given.chain(own.map(|(key, value)| (key.to_owned(), value))).collect())
 }
 
@@ -88,24 +90,28 @@ pub const fn reached(state: State) -> Option<TargetState> {
 
 impl History {
     pub fn observe(&mut self, live: Option<&Connector>, workers: u64, now: Timestamp) {
-        if std::mem::replace(&mut self.workers, workers) != workers {
+        let previous_workers = std::mem::replace(&mut self.workers, workers);
+        if previous_workers != workers {
             self.restarts_in_a_row = 0;
             for setback in self.of_settings.iter_mut().chain(&mut self.of_state) {
-                (setback.retry, setback.earlier) = (now, 0);
+                setback.retry = now;
+                setback.earlier = 0;
             }
         }
+
         if live.and_then(Connector::failure).is_some() {
             self.failed_since = self.failed_since.filter(|since| *since <= now).or(Some(now));
             return;
         }
+
         self.failed_since = None;
         if is_older(self.restarted, LONGEST_WAIT, now) {
             self.restarts_in_a_row = 0;
         }
     }
 
-    /// `config`: `None` if the spec is invalid. A connector can always be paused or stopped, but it's only resumed with the settings
-    /// of its spec.
+    /// `config`: `None` if the spec is invalid. A connector can always be paused or stopped, but it's only resumed with
+    /// the settings of its spec.
     pub fn next(
         &self,
         config: Option<&Config>,
@@ -116,24 +122,34 @@ impl History {
         if self.is_propagating(now) {
             return None;
         }
+
         let is_due = |setback: &Option<Setback>| {
             setback
                 .as_ref()
                 .is_none_or(|last| !is_waiting(last.retry, LONGEST_WAIT, now))
         };
-        let due = config.filter(|_| is_due(&self.of_settings));
+        let due_config = if is_due(&self.of_settings) { config } else { None };
         let Some(live) = live else {
-            return due.map(|config| Action::Create(config.clone(), state));
+            return due_config.map(|config| Action::Create(config.clone(), state));
         };
+
         let is_configured = config == Some(&live.config);
-        let differs = reached(live.instance.state).map_or(!self.is_requested, |reached| reached != state);
-        if differs && is_due(&self.of_state) && (is_configured || state != TargetState::Running) {
+        let needs_state_change = match reached(live.instance.state) {
+            Some(reported) => reported != state,
+            // A state such as `Failed` doesn't show which state was requested last.
+            None => !self.is_requested,
+        };
+        let may_change_state = is_configured || state != TargetState::Running;
+        if needs_state_change && is_due(&self.of_state) && may_change_state {
             return Some(Action::SetState(state));
         }
-        if let Some(config) = due.filter(|_| !is_configured) {
+
+        if !is_configured && let Some(config) = due_config {
             return Some(Action::Configure(config.clone()));
         }
-        (is_due(&self.of_state) && self.next_restart().is_some_and(|at| at <= now)).then_some(Action::Restart)
+
+        let is_restart_due = is_due(&self.of_state) && self.next_restart().is_some_and(|at| at <= now);
+        is_restart_due.then_some(Action::Restart)
     }
 
     pub fn note(&mut self, action: &Action, result: Result<(), ReadyState>, now: Timestamp) {
@@ -142,11 +158,12 @@ impl History {
             Action::SetState(_) | Action::Restart | Action::Delete => &mut self.of_state,
         };
         let earlier = setback.take().map_or(0, |last| last.earlier + 1);
+
         if let Err(state) = result {
             let wait = if state.is_refused() {
                 backoff(FIRST_WAIT, earlier, LONGEST_WAIT)
             } else {
-                backoff(PROPAGATION, earlier, FIRST_WAIT)
+                backoff(PROPAGATION_DELAY, earlier, FIRST_WAIT)
             };
             *setback = Some(Setback {
                 state,
@@ -155,8 +172,12 @@ impl History {
             });
             return;
         }
-        (self.changed, self.failed_since) = (Some(now), None);
-        self.is_requested |= matches!(action, Action::SetState(_));
+
+        self.changed = Some(now);
+        self.failed_since = None;
+        if matches!(action, Action::SetState(_)) {
+            self.is_requested = true;
+        }
         if *action == Action::Restart {
             self.restarted = Some(now);
             self.restarts_in_a_row += 1;
@@ -171,10 +192,10 @@ impl History {
     }
 
     pub fn is_propagating(&self, now: Timestamp) -> bool {
-        !is_older(self.changed, PROPAGATION, now)
+        !is_older(self.changed, PROPAGATION_DELAY, now)
     }
 
     pub fn is_on_probation(&self, now: Timestamp) -> bool {
-        !is_older(self.restarted, PROBATION, now)
+        !is_older(self.restarted, PROBATION_PERIOD, now)
     }
 }

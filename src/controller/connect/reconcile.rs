@@ -1,5 +1,5 @@
-//! Applies the workers of a `KafkaConnect`, and reads their connectors. If its spec is rejected, the workers run on as they are, and
-//! their connectors are still managed.
+//! Applies the workers of a `KafkaConnect`, and reads their connectors. If its spec is rejected, the workers run on as
+//! they are, and their connectors are still managed.
 
 use super::cache::{ConnectCache, WorkersCache};
 use super::connectors::{self, Observation};
@@ -21,10 +21,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Time between two checks of the connectors.
-const IDLE: Duration = Duration::from_secs(5);
+const IDLE_INTERVAL: Duration = Duration::from_secs(5);
 /// Time for a request that only reads, and the number of workers that are tried.
-const READ: Duration = Duration::from_secs(5);
-const TRIED: usize = 2;
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
+const MAX_WORKERS_TRIED: usize = 2;
 
 /// Returns `None` if there's neither the resource nor a connector. `cluster_of` returns a cluster whose brokers answer.
 pub async fn reconcile(
@@ -33,7 +33,7 @@ pub async fn reconcile(
     cluster_of: impl Fn(&ClusterKey) -> Option<Arc<Cluster>>,
     cache: &mut ConnectCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
-    let mut requeue = Requeue::after(IDLE);
+    let mut requeue = Requeue::after(IDLE_INTERVAL);
     let connect = context.stores.connects.get(&key.namespace, &key.name);
     let Some(connect) = connect.filter(|connect| connect.metadata.deletion_timestamp.is_none()) else {
         worker_status::remove_gauges(context, key);
@@ -44,12 +44,14 @@ pub async fn reconcile(
         let written = connectors::report_unknown(context, key, &state, cache).await;
         return (!cache.connectors.is_empty()).then_some(written.map(|()| requeue));
     };
+
     if cache.workers.uid != connect.uid() {
         cache.workers = WorkersCache {
             uid: connect.uid(),
             ..WorkersCache::default()
         };
     }
+
     let group = render::group(&connect);
     let pods = Pods::observe(context, &group, &connect.object_ref(&())).await;
     let reconciliation = Reconciliation {
@@ -59,13 +61,16 @@ pub async fn reconcile(
         group,
         pods,
     };
-    let cluster = ClusterKey {
+
+    let cluster_key = ClusterKey {
         namespace: key.namespace.clone(),
         name: connect.spec.cluster.clone(),
     };
-    let written = match cluster_of(&cluster).filter(|_| !context.stores.is_hibernated(&cluster)) {
-        Some(cluster) => reconciliation.run(&cluster, cache, &mut requeue).await,
-        None => reconciliation.without_cluster(&cluster, cache, &mut requeue).await,
+    let written = match cluster_of(&cluster_key) {
+        Some(cluster) if !context.stores.is_hibernated(&cluster_key) => {
+            reconciliation.run(&cluster, cache, &mut requeue).await
+        }
+        _ => reconciliation.without_cluster(&cluster_key, cache, &mut requeue).await,
     };
     Some(written.map(|()| requeue))
 }
@@ -85,13 +90,16 @@ impl Reconciliation<'_> {
         cache: &mut ConnectCache,
         requeue: &mut Requeue,
     ) -> Result<(), ReconcileError> {
-        let (context, group) = (self.context, &self.group);
+        let context = self.context;
+        let group = &self.group;
         if Absence::of(context, cluster) == Absence::Hibernated {
             workers::hibernate(context, &group.namespace, &group.name, &group.owner.uid).await?;
         }
+
         let Some(absence) = cache.workers.cluster_missing.note(context, cluster, requeue) else {
             return Ok(());
         };
+
         let state = absence.waiting(cluster);
         let written = connectors::report_unknown(context, self.key, &state, cache).await;
         worker_status::write(context, self.connect, &self.pods, None, &state)
@@ -108,6 +116,7 @@ impl Reconciliation<'_> {
         let context = self.context;
         cache.workers.cluster_missing.ended();
         let applied = self.apply(cluster, &mut cache.workers).await;
+
         // What has ended by now shows in the observation that follows.
         connectors::note_outcomes(context, self.key, cache);
         let observation = self.observe(applied.is_ok(), &mut cache.workers).await;
@@ -115,6 +124,7 @@ impl Reconciliation<'_> {
             Ok(observation) => connectors::reconcile(context, self.key, observation, cache, requeue).await,
             Err(state) => connectors::report_unknown(context, self.key, state, cache).await,
         };
+
         let state = match (applied, &observation, cache.undeleted.values().next()) {
             (Err(state), ..) => state,
             _ if self.connect.spec.pods.replicas == 0 => ReadyState::ready("nothing to do: spec.replicas is 0"),
@@ -125,6 +135,7 @@ impl Reconciliation<'_> {
         if !state.is_ready() && !state.is_refused() {
             requeue.wait(PENDING * 2);
         }
+
         worker_status::write(context, self.connect, &self.pods, observation.as_ref().ok(), &state)
             .await
             .and(written)
@@ -132,7 +143,10 @@ impl Reconciliation<'_> {
 
     /// Succeeds if all workers run as the spec says.
     async fn apply(&self, cluster: &Cluster, cache: &mut WorkersCache) -> Result<(), ReadyState> {
-        let (context, spec, group) = (self.context, &self.connect.spec, &self.group);
+        let context = self.context;
+        let spec = &self.connect.spec;
+        let group = &self.group;
+
         let credentials = names::credentials(&group.name);
         let mounted = spec
             .secrets
@@ -140,34 +154,41 @@ impl Reconciliation<'_> {
             .chain(validate::template_secrets(spec.pods.template.as_ref()))
             .chain([&credentials])
             .collect();
-        let read = cache.secrets.refresh(context, &group.namespace, mounted).await;
+        let secrets_read = cache.secrets.refresh(context, &group.namespace, mounted).await;
         cache.secrets.of_workers = spec.config.values().cloned().collect();
+
         let certificate = workers::certificate(context, cluster, group, &mut cache.certificate).await?;
-        ready_state::of_stub(self.connect).map_or(Ok(()), Err)?;
+        if let Some(state) = ready_state::of_stub(self.connect) {
+            return Err(state);
+        }
         let user = user::apply(context, self.connect, cluster, group, &mut cache.user).await?;
-        read?;
+        secrets_read?;
         ReadyState::check(&validate::connect(spec, &cache.secrets.facts))?;
+
         // A worker that starts without its ACLs ends, and is then delayed by Kubernetes.
         if !user.is_ready() && self.pods.all.is_empty() {
             return Err(user);
         }
-        if cache
+
+        let has_credentials = cache
             .secrets
             .facts
             .secrets
             .as_ref()
-            .is_none_or(|all| !all.contains_key(&credentials))
-        {
+            .is_some_and(|secrets| secrets.contains_key(&credentials));
+        if !has_credentials {
             return Err(ReadyState::waiting(
                 "UserNotReady",
                 &format!("wait: Secret {credentials} doesn't exist yet"),
             ));
         }
+
         let desired = render::workers(self.connect, cluster, context.settings.operator_namespace.as_deref());
         let revision = workers::apply(context, &desired, &certificate, &cache.secrets.hash).await?;
         if !user.is_ready() {
             return Err(user);
         }
+
         let redacted = |state: ReadyState| {
             ReadyState::waiting(
                 state.reason(),
@@ -182,12 +203,14 @@ impl Reconciliation<'_> {
         let mut why = format!("no worker of KafkaConnect {} is ready: see its status", self.key.name);
         let mut ready: Vec<_> = self.pods.ready().collect();
         ready.sort_by_key(|pod| pod.created);
-        for pod in ready.into_iter().rev().take(TRIED) {
+
+        for pod in ready.into_iter().rev().take(MAX_WORKERS_TRIED) {
             // Without the Secrets, their values couldn't be removed from errors.
             let (Some(ip), Some(certificate), Some(_)) = (pod.host(), &cache.certificate, &cache.secrets.facts.secrets)
             else {
                 continue;
             };
+
             let worker = Worker {
                 host: self.group.host(&pod.name),
                 address: format!("{ip}:{}", ports::CONNECT),
@@ -195,11 +218,12 @@ impl Reconciliation<'_> {
             let client = self
                 .context
                 .connections
-                .worker(worker, Arc::clone(&certificate.tls), READ);
+                .worker(worker, Arc::clone(&certificate.tls), READ_TIMEOUT);
+
             let read = async {
                 if cache.plugins_of != pod.uid {
-                    (cache.plugins, cache.plugins_of) =
-                        (worker_status::limited(client.plugins().await?), pod.uid.clone());
+                    cache.plugins = worker_status::limited(client.plugins().await?);
+                    cache.plugins_of.clone_from(&pod.uid);
                 }
                 client.connectors().await
             };
@@ -217,6 +241,7 @@ impl Reconciliation<'_> {
                 Err(error) => why = ConnectError::explain(&error),
             }
         }
+
         Err(ReadyState::waiting("ConnectNotReady", &why))
     }
 }

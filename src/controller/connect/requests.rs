@@ -1,5 +1,5 @@
-//! Requests that change connectors. They run beside the reconciliation, one for each connector, because a plugin's validation
-//! can hang for minutes.
+//! Requests that change connectors. They run beside the reconciliation, one for each connector, because a plugin's
+//! validation can hang for minutes.
 
 use super::decide::Action;
 use crate::connect::{Config, ConfigProblem, ConnectClient, ConnectError};
@@ -12,11 +12,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Workers give up after 90 s themselves.
-const LIMIT: Duration = Duration::from_secs(100);
-/// Requests that run at the same time. Those that are slow only count for the second number.
-const AT_ONCE: usize = 8;
-const MOST: usize = 64;
-const SLOW: Duration = Duration::from_secs(2);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(100);
+/// Requests that run at the same time, not counting those that are slow.
+const MAX_RECENT_REQUESTS: usize = 8;
+/// Requests that run at the same time, including those that are slow.
+const MAX_REQUESTS: usize = 64;
+const SLOW_AFTER: Duration = Duration::from_secs(2);
 
 pub enum Refusal {
     /// The plugin doesn't accept the settings.
@@ -56,12 +57,12 @@ impl Requests {
     pub fn recent(&self, now: Timestamp) -> usize {
         self.0
             .values()
-            .filter(|request| !is_older(Some(request.begun), SLOW, now))
+            .filter(|request| !is_older(Some(request.begun), SLOW_AFTER, now))
             .count()
     }
 
     pub fn has_room_for(&self, connector: &str, now: Timestamp) -> bool {
-        !self.has(connector) && self.0.len() < MOST && self.recent(now) < AT_ONCE
+        !self.has(connector) && self.0.len() < MAX_REQUESTS && self.recent(now) < MAX_RECENT_REQUESTS
     }
 
     pub fn cancel(&mut self, connector: &str) {
@@ -70,7 +71,8 @@ impl Requests {
 
     pub fn start(&mut self, client: &ConnectClient, connector: &str, action: Action, now: Timestamp) {
         tracing::info!(connector, ?action, "changing a connector");
-        let mut request = send(client.with_limit(LIMIT), connector.to_owned(), action.clone()).boxed();
+
+        let mut request = send(client.with_limit(REQUEST_TIMEOUT), connector.to_owned(), action.clone()).boxed();
         let response = if let Some(result) = (&mut request).now_or_never() {
             std::future::ready(result).boxed()
         } else {
@@ -78,6 +80,7 @@ impl Requests {
             tokio::spawn(task);
             response.boxed()
         };
+
         self.0.insert(
             connector.to_owned(),
             Request {
@@ -97,9 +100,12 @@ impl Requests {
                     action: request.action,
                     result,
                 }),
-                None => drop(self.0.insert(connector, request)),
+                None => {
+                    self.0.insert(connector, request);
+                }
             }
         }
+
         finished
     }
 }
@@ -127,6 +133,7 @@ async fn send(client: ConnectClient, name: String, action: Action) -> Result<(),
             deleted => deleted?,
         },
     }
+
     Ok(())
 }
 

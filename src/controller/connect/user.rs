@@ -16,10 +16,10 @@ use kube::{Resource, ResourceExt};
 use serde_json::json;
 
 /// Not the operator's usual field manager: that applies the user's finalizer alone, which would remove the spec.
-const MANAGER: &str = "productionkafka-connect";
+const FIELD_MANAGER: &str = "productionkafka-connect";
 
-/// Applies the user, and returns its state. `known`: the uid of the user that was found to be the workers' own. Fields that the
-/// operator doesn't set, such as quotas, stay.
+/// Applies the user, and returns its state. `known`: the uid of the user that was found to be the workers' own. Fields
+/// that the operator doesn't set, such as quotas, stay.
 pub async fn apply(
     context: &Context,
     connect: &KafkaConnect,
@@ -27,8 +27,11 @@ pub async fn apply(
     group: &Group,
     known: &mut Option<String>,
 ) -> Result<ReadyState, ReadyState> {
-    let (namespace, name, acls) = (&group.namespace, &group.name, acls(connect));
+    let namespace = &group.namespace;
+    let name = &group.name;
+    let acls = acls(connect);
     let is_current = |user: &KafkaUser| user.spec.acls == acls && user.spec.roles == connect.spec.roles;
+
     if let Some(user) = context
         .stores
         .users
@@ -37,6 +40,7 @@ pub async fn apply(
     {
         return Ok(state(&user));
     }
+
     let api: Api<KafkaUser> = Api::namespaced(context.client.clone(), namespace);
     let live = bounded("get", "KafkaUser", namespace, name, api.get_opt(name)).await?;
     if let Some(user) = &live {
@@ -46,15 +50,28 @@ pub async fn apply(
             return Ok(state(user));
         }
     }
-    let method = live.map_or_else(|| authentication(cluster), |user| Ok(user.spec.authentication.kind))?;
+
+    let method = match live {
+        Some(user) => user.spec.authentication.kind,
+        None => authentication(cluster)?,
+    };
     let body = json!({
-        "apiVersion": KafkaUser::api_version(&()), "kind": "KafkaUser", "metadata": group.metadata(),
-        "spec": {"cluster": connect.spec.cluster, "authentication": {"type": method}, "acls": acls, "roles": connect.spec.roles},
+        "apiVersion": KafkaUser::api_version(&()),
+        "kind": "KafkaUser",
+        "metadata": group.metadata(),
+        "spec": {
+            "cluster": connect.spec.cluster,
+            "authentication": {"type": method},
+            "acls": acls,
+            "roles": connect.spec.roles,
+        },
     });
+
     if !context.leads() {
         return Err(ReconcileError::NotLeading.into());
     }
-    let (parameters, patch) = (PatchParams::apply(MANAGER).force(), Patch::Apply(&body));
+    let parameters = PatchParams::apply(FIELD_MANAGER).force();
+    let patch = Patch::Apply(&body);
     let user = bounded(
         "apply",
         "KafkaUser",
@@ -64,6 +81,7 @@ pub async fn apply(
     )
     .await?;
     context.metrics.kube_write("KafkaUser", Verb::Apply);
+
     *known = user.uid();
     Ok(state(&user))
 }
@@ -76,6 +94,7 @@ fn check_owner(user: &KafkaUser, group: &Group) -> Result<(), ReadyState> {
         );
         return Err(ReadyState::refused("UserTaken", &message));
     }
+
     if user.metadata.deletion_timestamp.is_some() {
         return Err(ReadyState::waiting(
             "UserNotReady",
@@ -85,7 +104,8 @@ fn check_owner(user: &KafkaUser, group: &Group) -> Result<(), ReadyState> {
     Ok(())
 }
 
-/// That of a listener inside of Kubernetes, if there is one. A password comes first, because it needs no restart for a renewal.
+/// That of a listener inside of Kubernetes, if there is one. A password comes first, because it needs no restart for a
+/// renewal.
 fn authentication(cluster: &Cluster) -> Result<UserAuthenticationType, ReadyState> {
     let usable = cluster
         .listeners
@@ -96,6 +116,7 @@ fn authentication(cluster: &Cluster) -> Result<UserAuthenticationType, ReadyStat
             _ => None,
         });
     let best = usable.min_by_key(|(listener, method)| (listener.is_exposed(), *method == UserAuthenticationType::Mtls));
+
     best.map(|(_, method)| method).ok_or_else(|| {
         let name = &cluster.names.cluster;
         ReadyState::refused(
@@ -106,18 +127,21 @@ fn authentication(cluster: &Cluster) -> Result<UserAuthenticationType, ReadyStat
 }
 
 fn state(user: &KafkaUser) -> ReadyState {
-    let (status, generation) = (user.status.clone().unwrap_or_default(), user.metadata.generation);
+    let status = user.status.clone().unwrap_or_default();
+    let generation = user.metadata.generation;
     if is_ready(status.observed_generation, generation, &status.conditions)
         && user.metadata.deletion_timestamp.is_none()
     {
         return ReadyState::ready("");
     }
+
     let ready = status
         .conditions
         .iter()
-        .find(|one| one.is(ConditionType::Ready) && one.observed_generation == generation);
+        .find(|condition| condition.is(ConditionType::Ready) && condition.observed_generation == generation);
     let why = ready.map_or("its credentials and ACLs are being applied", |ready| &ready.message);
     let message = format!("the workers' KafkaUser {} isn't ready: {why}", user.name_any());
+
     if ready.is_some() && crate::api::conditions::is_true(&status.conditions, ConditionType::Stalled) {
         return ReadyState::refused("UserNotReady", &message);
     }

@@ -14,11 +14,16 @@ use crate::render::labels::CONNECT;
 use crate::runtime::metrics::{ConnectGauges, ConnectLabels};
 use kube::ResourceExt;
 
+/// Limits of the lists in the status. The length is that of a plugin's class and version together, in bytes.
+const MAX_PLUGIN_LENGTH: usize = 320;
+const MAX_LISTED_PLUGINS: usize = 200;
+const MAX_OTHER_CONNECTORS: usize = 20;
+
 /// The plugins as the status lists them.
 pub fn limited(mut plugins: Vec<InstalledPlugin>) -> Vec<InstalledPlugin> {
-    plugins.retain(|plugin| plugin.class.len() + plugin.version.as_ref().map_or(0, String::len) <= 320);
-    plugins.sort_by(|one, other| (&one.class, &one.version).cmp(&(&other.class, &other.version)));
-    plugins.iter().take(200).cloned().collect()
+    plugins.retain(|plugin| plugin.class.len() + plugin.version.as_ref().map_or(0, String::len) <= MAX_PLUGIN_LENGTH);
+    plugins.sort_by(|left, right| (&left.class, &left.version).cmp(&(&right.class, &right.version)));
+    plugins.iter().take(MAX_LISTED_PLUGINS).cloned().collect()
 }
 
 pub fn remove_gauges(context: &Context, key: &ClusterKey) {
@@ -36,7 +41,9 @@ pub async fn write(
     observation: Option<&Observation<'_>>,
     state: &ReadyState,
 ) -> Result<(), ReconcileError> {
-    let (name, old) = (connect.name_any(), connect.status.clone().unwrap_or_default());
+    let name = connect.name_any();
+    let old = connect.status.clone().unwrap_or_default();
+
     let connectors = observation.iter().flat_map(|observation| observation.connectors.keys());
     let others = connectors.filter(|connector| ConnectNames(&name).resource(connector).is_none());
     let new = KafkaConnectStatus {
@@ -47,10 +54,14 @@ pub async fn write(
         plugins: observation
             .map_or(&old.plugins, |observation| &observation.plugins)
             .clone(),
-        other_connectors: others.take(20).map(|name| format!("{name:.200}")).collect(),
+        other_connectors: others
+            .take(MAX_OTHER_CONNECTORS)
+            .map(|name| format!("{name:.200}"))
+            .collect(),
         conditions: state.conditions(&old.conditions, connect.metadata.generation, context.now()),
         next_action: Some(state.message().to_owned()),
     };
+
     let is_awake = state.reason() != HIBERNATED;
     let gauges = ConnectGauges {
         ready: is_awake.then_some(state.is_ready().into()),
@@ -64,6 +75,7 @@ pub async fn write(
         },
         &gauges,
     );
+
     if new == old {
         return Ok(());
     }
