@@ -24,8 +24,10 @@ pub async fn ensure(
     let wanted = of_helper(&handle.cluster, MIRROR.common_name(), &name);
     let leaf = certificates::helper_leaf(context, &handle.cluster, &handle.certs, &wanted, known).await?;
     let Some(leaf) = leaf else { return Ok(None) };
+
     let secret = HashedObject::from(mirror::certificate_secret(resource, &handle.cluster, &leaf.data.0));
     secrets::keep(context, &handle.cluster.names, &secret).await?;
+
     let serial = leaf.serial.clone();
     cached.certificate = Some(leaf);
     Ok(Some(serial))

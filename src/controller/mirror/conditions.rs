@@ -25,17 +25,23 @@ const fn unknown((reason, message): NotKnown) -> Verdict<'static> {
 pub fn of(mirror: &KafkaMirror, old: &[Condition], seen: &MirrorSnapshot, now: Timestamp) -> Vec<Condition> {
     let generation = mirror.metadata.generation;
     let is_standby = mirror.spec.role == MirrorRole::Standby;
-    let verdicts = [
-        (is_standby || seen.is_drill()).then(|| (ConditionType::CaughtUp, caught_up(mirror, seen, now))),
-        Some((ConditionType::Complete, complete(mirror, seen, now))),
-        is_standby.then(|| (ConditionType::SwitchReady, switch_ready(mirror, seen, now))),
-        Some((ConditionType::Secure, secure(&mirror.spec.source))),
-    ];
-    let more = verdicts.into_iter().flatten();
-    let more = more.map(|(kind, (status, reason, message))| condition(kind, status, reason, message, generation));
-    let mut all = seen.state.conditions(old, generation, now);
-    all.extend(merge(Some(old), more.collect(), now));
-    all
+
+    let mut verdicts = Vec::new();
+    if is_standby || seen.is_drill() {
+        verdicts.push((ConditionType::CaughtUp, caught_up(mirror, seen, now)));
+    }
+    verdicts.push((ConditionType::Complete, complete(mirror, seen, now)));
+    if is_standby {
+        verdicts.push((ConditionType::SwitchReady, switch_ready(mirror, seen, now)));
+    }
+    verdicts.push((ConditionType::Secure, secure(&mirror.spec.source)));
+
+    let of_verdicts = verdicts
+        .into_iter()
+        .map(|(kind, (status, reason, message))| condition(kind, status, reason, message, generation));
+    let mut conditions = seen.state.conditions(old, generation, now);
+    conditions.extend(merge(Some(old), of_verdicts.collect(), now));
+    conditions
 }
 
 fn caught_up(mirror: &KafkaMirror, seen: &MirrorSnapshot, now: Timestamp) -> Verdict<'static> {
@@ -43,8 +49,10 @@ fn caught_up(mirror: &KafkaMirror, seen: &MirrorSnapshot, now: Timestamp) -> Ver
         let text = "nothing is copied during a drill; to end it, set spec.role: Standby";
         return (False, "Drill", text);
     }
+
     let tolerated = quantities::duration(&mirror.spec.tolerated_delay).unwrap_or(Duration::from_secs(30));
     let tolerated = SignedDuration::try_from(tolerated).unwrap_or(SignedDuration::MAX);
+
     match seen.report.as_ref().map(|report| report.complete_until) {
         Some(None) => {
             let text = "a partition isn't complete up to any known time; see problems and behind";
@@ -56,8 +64,10 @@ fn caught_up(mirror: &KafkaMirror, seen: &MirrorSnapshot, now: Timestamp) -> Ver
         }
         _ => {
             let text = "the copies are complete up to spec.toleratedDelay before now";
-            seen.current(mirror, now)
-                .map_or_else(unknown, |_| (True, "CaughtUp", text))
+            match seen.current(mirror, now) {
+                Ok(_) => (True, "CaughtUp", text),
+                Err(why) => unknown(why),
+            }
         }
     }
 }
@@ -67,6 +77,7 @@ fn complete<'a>(mirror: &KafkaMirror, seen: &'a MirrorSnapshot, now: Timestamp) 
         let first = seen.described_problems().next();
         return (False, "Incomplete", first.map_or("see problems", String::as_str));
     }
+
     match seen.current(mirror, now) {
         Ok(report) if report.checked => (True, "Complete", "nothing is missing"),
         Ok(_) => unknown(NOT_CHECKED),
@@ -87,24 +98,26 @@ fn switch_ready<'a>(mirror: &KafkaMirror, seen: &'a MirrorSnapshot, now: Timesta
 fn secure(source: &MirrorSource) -> Verdict<'static> {
     let is_plaintext = source.tls == Some(MirrorTls::Disabled);
     let is_anonymous = source.authentication.kind == MirrorAuthenticationType::None;
+
     match (is_plaintext, is_anonymous) {
         (false, false) => (True, "Secure", "the mirror logs in to the other cluster over TLS"),
         (true, false) => (
             False,
             "TlsDisabled",
-            "spec.source.tls is Disabled: records and credentials cross the network unencrypted; use a listener with TLS",
+            "spec.source.tls is Disabled: records and credentials cross the network unencrypted; use a listener with \
+             TLS",
         ),
         (false, true) => (
             False,
             "NoAuthentication",
-            "spec.source.authentication.type is None: whoever reaches the other cluster can read its records; use a listener \
-             with a login",
+            "spec.source.authentication.type is None: whoever reaches the other cluster can read its records; use a \
+             listener with a login",
         ),
         (true, true) => (
             False,
             "TlsDisabled",
-            "spec.source.tls is Disabled and spec.source.authentication.type is None: records cross the network unencrypted, \
-             and whoever reaches the other cluster can read them; use a listener with TLS and a login",
+            "spec.source.tls is Disabled and spec.source.authentication.type is None: records cross the network \
+             unencrypted, and whoever reaches the other cluster can read them; use a listener with TLS and a login",
         ),
     }
 }

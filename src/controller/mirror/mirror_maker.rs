@@ -46,20 +46,26 @@ pub async fn apply(
     input: &Input<'_>,
     cached: &mut MirrorCache,
 ) -> Result<Option<AppliedWorkers>, ReconcileError> {
-    let (mirror, group) = (input.mirror, render::group(input.mirror, input.cluster));
+    let mirror = input.mirror;
+    let group = render::group(mirror, input.cluster);
     let Some(spec) = &mirror.spec.mirror_maker else {
         cached.rest_certificate = None;
-        return workers::delete(context, &group, &[group.tls_secret(), render::logins_secret(&group)])
-            .await
-            .map(|()| None);
+        workers::delete(context, &group, &[group.tls_secret(), render::logins_secret(&group)]).await?;
+        return Ok(None);
     };
+
     workers::certificate(context, input.cluster, &group, &mut cached.rest_certificate).await?;
-    let ours = cached
+    let certificate_files = cached
         .certificate
         .as_ref()
         .map(|leaf| leaf.data.0.clone())
         .unwrap_or_default();
-    let logins = Logins::new(&mirror.spec.source, &input.source.0, input.bootstrap, &ours);
+    let logins = Logins::new(
+        &mirror.spec.source,
+        &input.source.0,
+        input.bootstrap,
+        &certificate_files,
+    );
     let problem = match &logins {
         Ok(logins) => run(context, input, spec, logins, cached).await.err(),
         Err(key) => Some(ReadyState::refused(
@@ -67,16 +73,20 @@ pub async fn apply(
             &format!("the Secret in spec.source.authentication has no key {key}: add it"),
         )),
     };
+
     let settings = WorkerSettings {
         workers: (0..spec.pods.replicas).map(|number| address(&group, number)).collect(),
         tls: WORKERS.into(),
         logins: logins.map(|logins| logins.references(&group)).unwrap_or_default(),
     };
-    let exist = context
-        .objects
-        .has_child(&ObjectKey::new(ObjectKind::StatefulSet, &group.namespace, &group.name));
+    let workers_exist =
+        context
+            .objects
+            .has_child(&ObjectKey::new(ObjectKind::StatefulSet, &group.namespace, &group.name));
+    let is_rejected = problem.as_ref().is_some_and(ReadyState::is_refused);
+
     Ok(Some(AppliedWorkers {
-        settings: (exist || !problem.as_ref().is_some_and(ReadyState::is_refused)).then_some(settings),
+        settings: (workers_exist || !is_rejected).then_some(settings),
         tls_secret: group.tls_secret(),
         problem,
     }))
@@ -106,6 +116,7 @@ async fn run(
     if input.is_idle {
         desired.replicas = 0;
     }
+
     let group = &desired.group;
     cached
         .mounted
@@ -121,11 +132,13 @@ async fn run(
         "spec.mirrorMaker",
         &cached.mounted.facts,
     ))?;
+
     let secret = logins.secret(group);
     let mounted = format!("{} {}", cached.mounted.hash, secret.body);
     secrets::keep(context, &input.cluster.names, &secret.into()).await?;
     let certificate = workers::certificate(context, input.cluster, group, &mut cached.rest_certificate).await?;
     let revision = workers::apply(context, &desired, &certificate, &mounted).await?;
+
     let pods = Pods::observe(context, group, &input.mirror.object_ref(&())).await;
     if input.is_idle {
         Ok(())

@@ -1,5 +1,5 @@
-//! Which mirror may copy into which topics. A mirror keeps what `status.ownedTopics` lists, so that no other mirror and no
-//! upgrade stops it. Topics without an owner go to the oldest mirror that asks for them. Pure.
+//! Which mirror may copy into which topics. A mirror keeps what `status.ownedTopics` lists, so that no other mirror and
+//! no upgrade stops it. Topics without an owner go to the oldest mirror that asks for them. Pure.
 
 use crate::api::{KafkaMirror, Pattern, PatternType};
 use kube::ResourceExt;
@@ -21,6 +21,7 @@ pub fn of(mirrors: &[Arc<KafkaMirror>]) -> Vec<Ownership> {
     let mut present: Vec<&Arc<KafkaMirror>> = mirrors.iter().collect();
     present.retain(|mirror| mirror.metadata.deletion_timestamp.is_none());
     present.sort_by_key(|mirror| (mirror.creation_timestamp(), mirror.name_any()));
+
     let mut all: Vec<Ownership> = Vec::new();
     for mirror in present {
         all.push(Ownership {
@@ -30,6 +31,7 @@ pub fn of(mirrors: &[Arc<KafkaMirror>]) -> Vec<Ownership> {
             problem: None,
         });
     }
+
     each_with_others(&mut all, claim);
     each_with_others(&mut all, note_shared);
     all
@@ -37,9 +39,9 @@ pub fn of(mirrors: &[Arc<KafkaMirror>]) -> Vec<Ownership> {
 
 fn each_with_others(all: &mut Vec<Ownership>, change: fn(&mut Ownership, &[Ownership])) {
     for index in 0..all.len() {
-        let mut one = all.remove(index);
-        change(&mut one, all);
-        all.insert(index, one);
+        let mut owner = all.remove(index);
+        change(&mut owner, all);
+        all.insert(index, owner);
     }
 }
 
@@ -48,27 +50,29 @@ fn owned_before(mirror: &KafkaMirror, older: &[Ownership]) -> Vec<Pattern> {
     let Some(status) = mirror.status.as_ref().filter(|status| status.phase.is_some()) else {
         return Vec::new();
     };
+
     let copies = mirror.spec.copies();
     if let Some(owned) = &status.owned_topics {
         let is_wanted = |topic: &&Pattern| copies.iter().any(|copy| copy.overlaps(topic));
         return owned.iter().filter(is_wanted).cloned().collect();
     }
+
     // An earlier release has written the status. It only rejected patterns that are equal.
     let is_free = |topic: &Pattern| !older.iter().any(|other| other.mirror.spec.copies().contains(topic));
     copies.into_iter().filter(is_free).collect()
 }
 
-fn claim(one: &mut Ownership, others: &[Ownership]) {
-    let copies = one.mirror.spec.copies();
-    let new = copies.iter().filter(|topic| !one.topics.contains(topic));
+fn claim(owner: &mut Ownership, others: &[Ownership]) {
+    let copies = owner.mirror.spec.copies();
+    let new = copies.iter().filter(|topic| !owner.topics.contains(topic));
     match overlap(new, others) {
-        Some(text) => one.rejection = Some(format!("spec.topics: {text}: remove it from one of them")),
-        None => one.topics = copies,
+        Some(text) => owner.rejection = Some(format!("spec.topics: {text}: remove it from one of them")),
+        None => owner.topics = copies,
     }
 }
 
-fn note_shared(one: &mut Ownership, others: &[Ownership]) {
-    one.problem = overlap(one.topics.iter(), others)
+fn note_shared(owner: &mut Ownership, others: &[Ownership]) {
+    owner.problem = overlap(owner.topics.iter(), others)
         .map(|text| format!("spec.topics: {text}, so records can be copied twice: remove it from one of them"));
 }
 
@@ -76,13 +80,13 @@ fn note_shared(one: &mut Ownership, others: &[Ownership]) {
 fn overlap<'a>(mut topics: impl Iterator<Item = &'a Pattern>, others: &[Ownership]) -> Option<String> {
     topics.find_map(|topic| {
         others.iter().find_map(|other| {
-            let theirs = other.topics.iter().find(|theirs| theirs.overlaps(topic))?;
+            let owned = other.topics.iter().find(|owned| owned.overlaps(topic))?;
             let text = format!(
                 "KafkaMirror {} already copies {}",
                 other.mirror.name_any(),
-                shown(theirs)
+                shown(owned)
             );
-            Some(if theirs == topic {
+            Some(if owned == topic {
                 text
             } else {
                 format!("{text}, which overlaps with {}", shown(topic))

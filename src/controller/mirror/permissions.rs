@@ -11,9 +11,10 @@ use std::collections::BTreeSet;
 /// The ACLs of all mirrors of a cluster. Their pods have the same name in Kafka. `managed`: the topics that have a
 /// `KafkaTopic`. A pod can't change their settings, and reports a difference instead.
 pub fn bindings(mirrors: &[Ownership], managed: &[String], principal: &str) -> BTreeSet<AclBinding> {
-    let owners = mirrors.iter().filter(|one| !one.topics.is_empty());
-    let allowed = owners.flat_map(|one| allowed(one, principal));
-    let copies = || mirrors.iter().flat_map(|one| &one.topics);
+    let owners = mirrors.iter().filter(|owner| !owner.topics.is_empty());
+    let allowed = owners.flat_map(|owner| allowed(owner, principal));
+
+    let copies = || mirrors.iter().flat_map(|owner| &owner.topics);
     let managed = managed.iter().filter(|name| copies().any(|copy| copy.matches(name)));
     let denied = managed.map(|name| AclBinding {
         permission: AclPermission::Deny,
@@ -24,27 +25,32 @@ pub fn bindings(mirrors: &[Ownership], managed: &[String], principal: &str) -> B
             AclOperation::AlterConfigs,
         )
     });
+
     allowed.chain(denied).collect()
 }
 
-fn allowed(one: &Ownership, principal: &str) -> Vec<AclBinding> {
+fn allowed(owner: &Ownership, principal: &str) -> Vec<AclBinding> {
     use AclOperation::{Alter, AlterConfigs, Create, Delete, Describe, DescribeConfigs, Read, Write};
-    let name = one.mirror.name_any();
+
+    let name = owner.mirror.name_any();
     let own = literal(settings::own_name(&name));
-    let more = Pattern {
+    let own_prefixed = Pattern {
         name: settings::own_prefix(&name),
         pattern_type: PatternType::Prefixed,
     };
-    let mut all = Vec::new();
+
+    let mut acls = Vec::new();
     let mut add = |kind: AclResourceType, pattern: &Pattern, operations: &[AclOperation]| {
         let binding = |operation: &AclOperation| allow(principal, kind, pattern, *operation);
-        all.extend(operations.iter().map(binding));
+        acls.extend(operations.iter().map(binding));
     };
-    for topic in &one.topics {
+
+    for topic in &owner.topics {
         let operations = [Read, Write, Create, Alter, Delete, DescribeConfigs, AlterConfigs];
         add(AclResourceType::Topic, topic, &operations);
     }
     add(AclResourceType::Topic, &own, &[Read, Write, Create, Alter]);
+
     // Also without `spec.mirrorMaker`: after that is removed, the pod reads how far the workers have copied.
     let workers = Pattern {
         name: settings::workers_prefix(&name),
@@ -54,13 +60,15 @@ fn allowed(one: &Ownership, principal: &str) -> Vec<AclBinding> {
     for topic in [&workers, &literal(settings::offset_syncs_topic(&name))] {
         add(AclResourceType::Topic, topic, &[Read, Write, Create, DescribeConfigs]);
     }
-    for group in one.mirror.spec.groups.iter().chain([&own, &more, &workers]) {
+
+    for group in owner.mirror.spec.groups.iter().chain([&own, &own_prefixed, &workers]) {
         add(AclResourceType::Group, group, &[Read]);
     }
-    for id in [&own, &more, &workers, &leader] {
+    for id in [&own, &own_prefixed, &workers, &leader] {
         add(AclResourceType::TransactionalId, id, &[Write, Describe]);
     }
-    all
+
+    acls
 }
 
 const fn literal(name: String) -> Pattern {

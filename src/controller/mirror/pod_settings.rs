@@ -11,6 +11,7 @@ pub fn of(mirror: &KafkaMirror, cluster: &Cluster, state: &ClusterState) -> Sett
     let resources = spec.resources.take();
     spec.mirror_maker = None;
     spec.source.more_ports.clear();
+
     let retention = cluster.config.get("offsets.retention.minutes");
     Settings {
         name: mirror.name_any(),

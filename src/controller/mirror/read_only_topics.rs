@@ -4,9 +4,9 @@ use super::ownership::{self, Ownership};
 use crate::api::{KafkaMirror, MirrorRole, MirrorWrites, Pattern};
 use std::sync::Arc;
 
-/// Whether applications may write to the mirrored topics. `is_open`: what the mirror reports; `None` if it hasn't reported
-/// yet. A new mirror never stops applications of a primary cluster. `Closing` lasts until the caller has seen the ACLs in
-/// Kafka.
+/// Whether applications may write to the mirrored topics. `is_open`: what the mirror reports; `None` if it hasn't
+/// reported yet. A new mirror never stops applications of a primary cluster. `Closing` lasts until the caller has seen
+/// the ACLs in Kafka.
 pub fn writes(mirror: &KafkaMirror, is_open: Option<bool>) -> MirrorWrites {
     let before = mirror.status.as_ref().and_then(|status| status.writes);
     match (mirror.spec.role, is_open) {
@@ -21,9 +21,14 @@ pub fn writes(mirror: &KafkaMirror, is_open: Option<bool>) -> MirrorWrites {
 
 /// The closed topics of all mirrors of a cluster.
 pub fn topics(mirrors: &[Arc<KafkaMirror>]) -> Vec<Pattern> {
-    let is_closed = |one: &Ownership| matches!(writes(&one.mirror, None), MirrorWrites::Closing | MirrorWrites::Denied);
+    let is_closed = |owner: &Ownership| {
+        matches!(
+            writes(&owner.mirror, None),
+            MirrorWrites::Closing | MirrorWrites::Denied
+        )
+    };
     let closed = ownership::of(mirrors).into_iter().filter(is_closed);
-    closed.flat_map(|one| one.topics).collect()
+    closed.flat_map(|owner| owner.topics).collect()
 }
 
 #[cfg(test)]

@@ -34,11 +34,11 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
 /// Time between two checks of the reports, and while a role changes.
-const CALM: Duration = Duration::from_secs(10);
-const SOON: Duration = Duration::from_secs(1);
+const IDLE_INTERVAL: Duration = Duration::from_secs(10);
+const ROLE_CHANGE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Runs one reconciliation. Returns `None` if the cluster has no mirrors and never had any. `cluster` is `None` while no broker
-/// answers.
+/// Runs one reconciliation. Returns `None` if the cluster has no mirrors and never had any. `cluster` is `None` while
+/// no broker answers.
 pub async fn reconcile(
     context: &Context,
     key: &ClusterKey,
@@ -47,20 +47,23 @@ pub async fn reconcile(
 ) -> Option<Result<Requeue, ReconcileError>> {
     let mirrors = ownership::of(&context.stores.mirrors_of(key));
     note_changes(context, key, &mirrors, cache);
+
     let may_have_deleted = match cluster {
         Some(handle) => reports::find_deleted(context, handle, cache),
         None if exists(context, key) => true,
         None => {
-            (cache.granted, cache.deleted) = Default::default();
+            cache.granted = None;
+            cache.deleted.clear();
             false
         }
     };
     if mirrors.is_empty() && cache.deleted.is_empty() {
         return may_have_deleted.then_some(Ok(Requeue {
             outcome: Outcome::Waiting,
-            again: CALM,
+            again: IDLE_INTERVAL,
         }));
     }
+
     Some(run(context, key, cluster, &mirrors, cache).await)
 }
 
@@ -70,12 +73,13 @@ fn exists(context: &Context, cluster: &ClusterKey) -> bool {
 
 /// Notes which mirrors are new, and which were deleted.
 fn note_changes(context: &Context, key: &ClusterKey, mirrors: &[Ownership], cache: &mut MirrorsCache) {
-    let names: BTreeSet<String> = mirrors.iter().map(|one| one.mirror.name_any()).collect();
+    let names: BTreeSet<String> = mirrors.iter().map(|owner| owner.mirror.name_any()).collect();
     for (name, _) in cache.mirrors.extract_if(|name, _| !names.contains(name)) {
         let labels = gauges::labels(key, &name);
         context.metrics.set_mirror(&labels, &MirrorGauges::default());
         cache.deleted.insert(name, LastReport::Unchecked);
     }
+
     for name in names {
         cache.deleted.remove(&name);
         cache.mirrors.entry(name).or_default();
@@ -89,7 +93,7 @@ async fn run(
     mirrors: &[Ownership],
     cache: &mut MirrorsCache,
 ) -> Result<Requeue, ReconcileError> {
-    let mut requeue = Requeue::after(CALM);
+    let mut requeue = Requeue::after(IDLE_INTERVAL);
     let granted = match cluster {
         Some(handle) => grant(context, handle, mirrors, cache).await,
         None => Ok(()),
@@ -98,6 +102,7 @@ async fn run(
         let why = error.chain();
         format!("the ACLs of the mirror's pod may be out of date: {why}; the operator tries again")
     });
+
     let mut written = Ok(());
     for owner in mirrors {
         let mirror = owner.mirror.as_ref();
@@ -108,16 +113,20 @@ async fn run(
             .into_iter()
             .flatten()
             .collect();
+
         if seen.is_changing(mirror) {
-            requeue.wait(SOON);
+            requeue.wait(ROLE_CHANGE_INTERVAL);
         }
         gauges::set(context, key, mirror, &seen);
         written = written.and(status::write(context, owner, &seen, cached).await);
     }
+
     if let (Some(handle), Ok(())) = (cluster, &granted) {
         reports::retire_deleted(context, handle, cache).await;
     }
-    // After an error the next attempt can be a minute later. That must not delay mirrors, and their status has the problem.
+
+    // After an error the next attempt can be a minute later. That must not delay mirrors, and their status has the
+    // problem.
     let unreported = if mirrors.is_empty() { granted } else { Ok(()) };
     written.and(unreported).map(|()| requeue)
 }
@@ -137,14 +146,17 @@ async fn grant(
             managed.extend(internal_acls::denied_names(handle.admin.as_ref(), principal).await?);
         }
     }
+
     let with_acls = |principal: String| (permissions::bindings(mirrors, &managed, &principal), principal);
     let wanted: Vec<_> = handle.state.principals.of(MIRROR).into_iter().map(with_acls).collect();
+
     let mut hasher = DefaultHasher::new();
     wanted.hash(&mut hasher);
     let hash = Some(hasher.finish());
     if cache.granted == hash {
         return Ok(());
     }
+
     cache.granted = None;
     for (acls, principal) in wanted {
         internal_acls::only(handle.admin.as_ref(), principal, acls).await?;
@@ -167,11 +179,12 @@ async fn observe(
     let Some(handle) = cluster else {
         return MirrorSnapshot::waiting(Absence::of(context, key).waiting(key));
     };
-    let seen = one(context, handle, &owner.mirror, cached).await;
+
+    let seen = reconcile_mirror(context, handle, &owner.mirror, cached).await;
     seen.unwrap_or_else(|error| MirrorSnapshot::waiting(ReadyState::waiting("Failed", &error.chain())))
 }
 
-async fn one(
+async fn reconcile_mirror(
     context: &Context,
     handle: &ClusterHandle,
     mirror: &KafkaMirror,
@@ -181,24 +194,28 @@ async fn one(
         Ok(source) => source,
         Err(refusal) => return Ok(MirrorSnapshot::waiting(refusal)),
     };
+
     let report = reports::read(handle, &mirror.name_any()).await?;
     let leads = report.as_ref().is_some_and(|report| report.mark.state == State::Leads);
     let hands_over = mirror.spec.role == MirrorRole::Standby && leads;
     if hands_over {
-        // The pod says that this cluster is closed as soon as it knows its new role, so Kafka has to reject writes first.
+        // The pod says that this cluster is closed as soon as it knows its new role, so Kafka has to reject writes
+        // first.
         let writers = writers(context, handle, mirror).await?;
         if !writers.is_empty() {
-            let text = format!("wait: Kafka is about to reject writes of {}", few(&writers));
+            let text = format!("wait: Kafka is about to reject writes of {}", first_few(&writers));
             let state = ReadyState::waiting("Closing", &text);
             return Ok(MirrorSnapshot::waiting_for_acls(report, MirrorWrites::Closing, state));
         }
     }
+
     let Some(serial) = certificate::ensure(context, handle, mirror, cached).await? else {
         return Ok(MirrorSnapshot::waiting(ReadyState::waiting(
             "Preparing",
             "the certificate of the mirror's pod isn't issued yet",
         )));
     };
+
     let mut settings = pod_settings::of(mirror, &handle.cluster, &handle.state);
     let input = mirror_maker::Input {
         mirror,
@@ -209,6 +226,7 @@ async fn one(
     };
     let workers = mirror_maker::apply(context, &input, cached).await?;
     settings.mirror_maker = workers.as_ref().and_then(|workers| workers.settings.clone());
+
     let input = MirrorInput {
         mirror,
         cluster: &handle.cluster,
@@ -219,10 +237,12 @@ async fn one(
     };
     let objects: Vec<HashedObject> = render::objects(&input).into_iter().map(HashedObject::from).collect();
     apply::all(context, &handle.key.namespace, &objects).await?;
+
     let mut seen = with_writes(context, handle, mirror, report, hands_over).await?;
-    if let Some(problem) = workers
-        .and_then(|workers| workers.problem)
-        .filter(|_| mirror.spec.role == MirrorRole::Standby)
+
+    // A problem of the workers must not block a takeover, so only a standby reports it.
+    if mirror.spec.role == MirrorRole::Standby
+        && let Some(problem) = workers.and_then(|workers| workers.problem)
     {
         seen.state = problem;
     }
@@ -241,54 +261,66 @@ async fn with_writes(
     if !was_open && mirror.spec.role == MirrorRole::Primary && report.as_ref().is_some_and(|report| report.open) {
         let denied = still_denied(context, handle, mirror).await?;
         if !denied.is_empty() {
-            let text = format!("wait: Kafka is about to accept writes of {}", few(&denied));
+            let text = format!("wait: Kafka is about to accept writes of {}", first_few(&denied));
             let state = ReadyState::waiting("Opening", &text);
             return Ok(MirrorSnapshot::waiting_for_acls(report, MirrorWrites::Opening, state));
         }
     }
+
     let pod = context
         .stores
         .pod(&handle.key.namespace, &render::pod_name(&mirror.name_any()));
     let mut writes = read_only_topics::writes(mirror, report.as_ref().map(|report| report.open));
     // If the ACLs can't be read, the status must still say `Closing`: that is what creates the denials.
-    let is_denied = async || writers(context, handle, mirror).await.is_ok_and(|all| all.is_empty());
+    let is_denied = async || {
+        writers(context, handle, mirror)
+            .await
+            .is_ok_and(|writers_left| writers_left.is_empty())
+    };
     if writes == MirrorWrites::Closing && (hands_over || is_denied().await) {
         writes = MirrorWrites::Denied;
     }
+
     Ok(MirrorSnapshot {
         writes: Some(writes),
         ..MirrorSnapshot::of(mirror, report, pod.as_ref(), context.now())
     })
 }
 
-/// The credentials for the other cluster. The Secret of somebody else must not be sent to a server that the mirror names.
+/// The credentials for the other cluster. The Secret of somebody else must not be sent to a server that the mirror
+/// names.
 async fn source_secret(
     context: &Context,
     mirror: &KafkaMirror,
 ) -> Result<Result<SecretData, ReadyState>, ReconcileError> {
-    let (namespace, name) = (mirror.namespace().unwrap_or_default(), mirror.name_any());
+    let namespace = mirror.namespace().unwrap_or_default();
+    let name = mirror.name_any();
     let Some(secret) = &mirror.spec.source.authentication.secret_name else {
         return Ok(Ok(SecretData(BTreeMap::new())));
     };
+
     let field = "spec.source.authentication.secretName";
     let Some(found) = request::get(context, &ObjectKey::new(ObjectKind::Secret, &namespace, secret)).await? else {
         let message =
             format!("{field}: there's no Secret {secret}: create it with the credentials for the other cluster");
         return Ok(Err(ReadyState::waiting("SecretMissing", &message)));
     };
+
     let allowed = found.annotations().get(CREDENTIALS_OF);
-    let is_allowed = allowed.is_some_and(|names| names.split(',').any(|one| one.trim() == name));
-    Ok(is_allowed.then(|| SecretData::decoded(&found.data)).ok_or_else(|| {
+    let is_allowed = allowed.is_some_and(|names| names.split(',').any(|listed| listed.trim() == name));
+    if !is_allowed {
         let message = format!(
-            "{field}: Secret {secret} doesn't allow this mirror to use it: run `kubectl -n {namespace} annotate secret {secret} \
-             {CREDENTIALS_OF}={name}`"
+            "{field}: Secret {secret} doesn't allow this mirror to use it: run `kubectl -n {namespace} annotate secret \
+             {secret} {CREDENTIALS_OF}={name}`"
         );
-        ReadyState::refused("SecretNotAllowed", &message)
-    }))
+        return Ok(Err(ReadyState::refused("SecretNotAllowed", &message)));
+    }
+
+    Ok(Ok(SecretData::decoded(&found.data)))
 }
 
 /// The first few principals, for a message.
-fn few(principals: &BTreeSet<String>) -> String {
+fn first_few(principals: &BTreeSet<String>) -> String {
     principals
         .iter()
         .map(String::as_str)

@@ -1,5 +1,5 @@
-//! Reads the reports of mirrors, and retires those of deleted ones. Otherwise the mirror of the other cluster would follow
-//! the last report for ever.
+//! Reads the reports of mirrors, and retires those of deleted ones. Otherwise the mirror of the other cluster would
+//! follow the last report for ever.
 
 use super::cache::{LastReport, MirrorsCache};
 use crate::controller::cluster::handle::ClusterHandle;
@@ -18,16 +18,18 @@ pub async fn read(handle: &ClusterHandle, mirror: &str) -> Result<Option<Report>
     Ok(value.and_then(|value| Report::parse(&value)))
 }
 
-/// Notes the mirrors that were deleted while no operator ran: the cluster's last observation has a topic for their reports.
-/// Returns whether a topic has to be checked again, because its mirror may only be missing from the watch.
+/// Notes the mirrors that were deleted while no operator ran: the cluster's last observation has a topic for their
+/// reports. Returns whether a topic has to be checked again, because its mirror may only be missing from the watch.
 pub fn find_deleted(context: &Context, handle: &ClusterHandle, cache: &mut MirrorsCache) -> bool {
     let namespace = &handle.key.namespace;
     let partitions = handle.kafka.partitions.iter().flat_map(|view| &view.partitions);
+
     let mut is_unsure = false;
     for name in partitions.filter_map(|partition| partition.topic.strip_prefix(PREFIX)) {
         if cache.mirrors.contains_key(name) || cache.deleted.contains_key(name) {
             continue;
         }
+
         let is_unreadable = context.stores.mirrors.select(namespace, |_| false).completeness == Completeness::Unknown;
         if is_unreadable || pod_of_deleted(context, handle, name).is_some_and(|pod| !pod.terminating) {
             is_unsure = true;
@@ -35,6 +37,7 @@ pub fn find_deleted(context: &Context, handle: &ClusterHandle, cache: &mut Mirro
             cache.deleted.insert(name.to_owned(), LastReport::Unchecked);
         }
     }
+
     is_unsure
 }
 
@@ -43,10 +46,11 @@ fn pod_of_deleted(context: &Context, handle: &ClusterHandle, name: &str) -> Opti
     let namespace = &handle.key.namespace;
     let resource = context.stores.mirrors.get(namespace, name);
     let is_of_another = resource.is_some_and(|mirror| mirror.spec.cluster != handle.key.name);
-    context
-        .stores
-        .pod(namespace, &pod_name(name))
-        .filter(|_| !is_of_another)
+    if is_of_another {
+        return None;
+    }
+
+    context.stores.pod(namespace, &pod_name(name))
 }
 
 /// Retires the reports of deleted mirrors. Their pods must have lost their ACLs. Failures are tried again next time.
@@ -73,6 +77,7 @@ async fn retire(handle: &ClusterHandle, mirror: &str) -> Result<(), ReconcileErr
     let Some(report) = report.filter(|report| !report.source_id.is_empty()) else {
         return Ok(());
     };
+
     let value = serde_json::to_vec(&report.retired()).map_err(|error| ReconcileError::Content {
         kind: "KafkaMirror",
         namespace: handle.key.namespace.clone(),

@@ -10,18 +10,18 @@ use jiff::Timestamp;
 use std::time::Duration;
 
 /// A mirror reports every few seconds.
-const SILENT: Duration = Duration::from_secs(45);
+const MAX_REPORT_AGE: Duration = Duration::from_secs(45);
 
 /// Reason and message while the last report is for an earlier spec.
 const RESTARTING: &str = "Restarting";
-const RESTARTS: &str = "wait: the mirror's pod restarts with new settings";
+const RESTARTING_MESSAGE: &str = "wait: the mirror's pod restarts with new settings";
 
 /// Reason and message of a condition that is `Unknown`.
 pub type NotKnown = (&'static str, &'static str);
 
 /// Whether a time in a report is recent. The pod's clock may be a little ahead of the operator's.
 pub fn is_recent(at: Option<Timestamp>, now: Timestamp) -> bool {
-    at.is_some_and(|at| now.duration_since(at).unsigned_abs() < SILENT)
+    at.is_some_and(|at| now.duration_since(at).unsigned_abs() < MAX_REPORT_AGE)
 }
 
 /// What a reconciliation has found.
@@ -74,20 +74,25 @@ impl MirrorSnapshot {
                 problems: Vec::new(),
             };
         }
+
         let phase = report.as_ref().map(|report| report.phase).unwrap_or_default();
         let text = report.as_ref().map(|report| report.next.clone()).unwrap_or_default();
         let is_settled = match mirror.spec.role {
             MirrorRole::Standby => phase == MirrorPhase::Mirroring,
             MirrorRole::Primary => phase == MirrorPhase::Primary,
         };
+
         // The pod of an earlier release doesn't say which spec it has.
         let is_outdated = |report: &Report| !report.revision.uid.is_empty() && report.revision != revision(mirror);
         let state = match phase {
-            _ if is_settled && report.as_ref().is_some_and(is_outdated) => ReadyState::waiting(RESTARTING, RESTARTS),
+            _ if is_settled && report.as_ref().is_some_and(is_outdated) => {
+                ReadyState::waiting(RESTARTING, RESTARTING_MESSAGE)
+            }
             _ if is_settled => ReadyState::ready(&text),
             MirrorPhase::Replaced => ReadyState::refused("Replaced", &text),
             phase => ReadyState::waiting(reason(phase), &text),
         };
+
         Self {
             report,
             state,
@@ -108,7 +113,7 @@ impl MirrorSnapshot {
                 "PodSilent",
                 "the mirror's pod has stopped reporting; see the condition Ready",
             )),
-            Some(report) if report.revision != revision(mirror) => Err((RESTARTING, RESTARTS)),
+            Some(report) if report.revision != revision(mirror) => Err((RESTARTING, RESTARTING_MESSAGE)),
             Some(report) => Ok(report),
         }
     }
@@ -122,9 +127,11 @@ impl MirrorSnapshot {
 
     /// Number of all problems and losses.
     pub fn problem_count(&self) -> usize {
-        let more = |report: &Report| report.more_problems.saturating_add(report.more_lost);
-        let more = self.report.as_ref().map_or(0, more);
-        self.described_problems().count().saturating_add(more)
+        let unlisted = self
+            .report
+            .as_ref()
+            .map_or(0, |report| report.more_problems.saturating_add(report.more_lost));
+        self.described_problems().count().saturating_add(unlisted)
     }
 
     /// Whether applications may write here although the other cluster is the primary one. Nothing is copied meanwhile.
@@ -138,14 +145,15 @@ impl MirrorSnapshot {
         if self.writes == Some(MirrorWrites::Closing) || self.state.reason() == RESTARTING {
             return true;
         }
+
         let phase = self
             .phase
             .or(self.report.as_ref().map(|report| report.phase))
             .unwrap_or_default();
-        let is_led = phase == MirrorPhase::Primary;
-        !self.state.is_refused()
-            && (matches!(phase, MirrorPhase::Preparing | MirrorPhase::Promoting)
-                || is_led != (mirror.spec.role == MirrorRole::Primary))
+        let is_transitional = matches!(phase, MirrorPhase::Preparing | MirrorPhase::Promoting);
+        let is_primary = phase == MirrorPhase::Primary;
+        let should_be_primary = mirror.spec.role == MirrorRole::Primary;
+        !self.state.is_refused() && (is_transitional || is_primary != should_be_primary)
     }
 }
 

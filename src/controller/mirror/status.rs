@@ -1,5 +1,5 @@
-//! The status of a `KafkaMirror`. Live numbers are metrics. The status has them only while something is wrong, and then at
-//! most once a minute, so that a calm mirror causes no writes.
+//! The status of a `KafkaMirror`. Live numbers are metrics. The status has them only while something is wrong, and then
+//! at most once a minute, so that a calm mirror causes no writes.
 
 use super::cache::MirrorCache;
 use super::ownership::Ownership;
@@ -14,7 +14,7 @@ use crate::mirror::report::LISTED;
 use jiff::Timestamp;
 use std::time::Duration;
 
-const NUMBERS: Duration = Duration::from_mins(1);
+const NUMBERS_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Writes the status if it has changed.
 pub(super) async fn write(
@@ -38,6 +38,7 @@ pub(super) fn changed(
 ) -> Option<KafkaMirrorStatus> {
     let old = owner.mirror.status.clone().unwrap_or_default();
     let mut new = status(owner, &old, seen, now);
+
     let with_old_numbers = KafkaMirrorStatus {
         complete_until: old.complete_until.clone(),
         counted_at: old.counted_at.clone(),
@@ -46,20 +47,23 @@ pub(super) fn changed(
         ..new.clone()
     };
     let is_withdrawn = old.complete_until.is_some() && new.complete_until.is_none();
-    if new.phase == old.phase && !is_withdrawn && !is_older(cached.numbers, NUMBERS, now) {
+    if new.phase == old.phase && !is_withdrawn && !is_older(cached.numbers, NUMBERS_INTERVAL, now) {
         new = with_old_numbers;
     } else if new != with_old_numbers {
         cached.numbers = Some(now);
     }
+
     (new != old).then_some(new)
 }
 
 fn status(owner: &Ownership, old: &KafkaMirrorStatus, seen: &MirrorSnapshot, now: Timestamp) -> KafkaMirrorStatus {
-    let (mirror, report) = (owner.mirror.as_ref(), seen.report.as_ref());
+    let mirror = owner.mirror.as_ref();
+    let report = seen.report.as_ref();
     let phase = seen.phase.or(report.map(|report| report.phase)).unwrap_or_default();
     let is_calm = matches!(phase, MirrorPhase::Mirroring | MirrorPhase::Primary);
-    let numbers = report.filter(|_| !is_calm);
+    let numbers = if is_calm { None } else { report };
     let text = |time: Timestamp| time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+
     KafkaMirrorStatus {
         observed_generation: mirror.metadata.generation,
         phase: Some(phase),
@@ -94,5 +98,6 @@ fn problems(seen: &MirrorSnapshot) -> Vec<String> {
             count - listed.len()
         ));
     }
+
     listed
 }

@@ -32,6 +32,7 @@ pub async fn still_denied(
     let users = UsersByName::of(context, handle);
     let mut acls = topic_acls(handle).await?;
     let copies = mirror.spec.copies();
+
     acls.retain(|acl| {
         let is_unwanted = |user: &KafkaUser| !bindings(&user.spec, &acl.principal).contains(acl);
         fence::is_denial(acl, &copies) && users.get(&acl.principal).is_some_and(is_unwanted)
