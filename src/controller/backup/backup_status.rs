@@ -16,7 +16,7 @@ use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 
 /// A backup is behind after two intervals and these seconds: the next round may take a whole interval.
-const MARGIN: i64 = 60;
+const BEHIND_MARGIN_SECONDS: i64 = 60;
 const FAILED: &str = "BackupFailed";
 const BEHIND: &str = "Behind";
 
@@ -36,11 +36,10 @@ pub async fn write(
     workload: &Workload<'_>,
     observation: Observation<BackupReport>,
 ) -> Result<ReadyState, ReconcileError> {
-    let (now, old, generation) = (
-        context.now(),
-        backup.status.clone().unwrap_or_default(),
-        backup.metadata.generation,
-    );
+    let now = context.now();
+    let old = backup.status.clone().unwrap_or_default();
+    let generation = backup.metadata.generation;
+
     let of_this_url = |report: Option<BackupReport>| {
         report
             .filter(|report| report.url == backup.spec.storage.url)
@@ -53,6 +52,7 @@ pub async fn write(
         .running
         .err()
         .unwrap_or_else(|| state(workload, &reports, interval.unwrap_or_default(), now));
+
     let loss = reports.iter().flat_map(|report| &report.losses).max();
     let (is_complete, reason, message) = match (loss, state.reason()) {
         (Some(loss), _) => (ConditionStatus::False, "RecordsLost", loss.text.as_str()),
@@ -75,22 +75,29 @@ pub async fn write(
         )],
         now,
     );
+
     let new = KafkaBackupStatus {
         observed_generation: generation,
         conditions: [state.conditions(&old.conditions, generation, now), complete].concat(),
         next_action: Some(state.message().to_owned()),
         ..figures(&reports).unwrap_or_else(|| old.clone())
     };
+
     let seconds = |time: &Option<String>| time.as_ref()?.parse().ok().map(Timestamp::as_second);
-    let gauges = (state.reason() != HIBERNATED).then(|| BackupGauges {
-        ready: Some(state.is_ready().into()),
-        complete_until: seconds(&new.complete_until),
-        verified: seconds(&new.verified_at),
-        last_loss: loss.map(|loss| loss.at.as_second()),
-        bytes: new.bytes,
-        interval,
-    });
-    set_gauges(context, cluster, &workload.settings.name, &gauges.unwrap_or_default());
+    let gauges = if state.reason() == HIBERNATED {
+        BackupGauges::default()
+    } else {
+        BackupGauges {
+            ready: Some(state.is_ready().into()),
+            complete_until: seconds(&new.complete_until),
+            verified: seconds(&new.verified_at),
+            last_loss: loss.map(|loss| loss.at.as_second()),
+            bytes: new.bytes,
+            interval,
+        }
+    };
+    set_gauges(context, cluster, &workload.settings.name, &gauges);
+
     if new != old {
         write_status(context, backup, &new).await?;
     }
@@ -104,6 +111,7 @@ fn state(workload: &Workload<'_>, reports: &[BackupReport], interval: i64, now: 
     {
         return workload.starting(pod);
     }
+
     match reports
         .iter()
         .find_map(|report| Some((report.is_stalled, report.problems.first()?)))
@@ -112,16 +120,19 @@ fn state(workload: &Workload<'_>, reports: &[BackupReport], interval: i64, now: 
         Some((false, problem)) => return ReadyState::waiting(FAILED, problem),
         None => {}
     }
+
     let advice = "if this lasts, check that its pods run and that no transaction stays open, or raise spec.replicas";
     match reports.first().and_then(|report| report.complete_until) {
         None => ReadyState::waiting(
             BEHIND,
             &format!("wait: the backup hasn't reached the end of every partition yet; {advice}"),
         ),
-        Some(until) if now.duration_since(until).as_secs() > 2 * interval + MARGIN => ReadyState::waiting(
-            BEHIND,
-            &format!("the backup is only complete until {until:.0}; {advice}"),
-        ),
+        Some(until) if now.duration_since(until).as_secs() > 2 * interval + BEHIND_MARGIN_SECONDS => {
+            ReadyState::waiting(
+                BEHIND,
+                &format!("the backup is only complete until {until:.0}; {advice}"),
+            )
+        }
         Some(_) if reports.iter().any(|report| !report.losses.is_empty()) => {
             ReadyState::ready("new records are saved; status.problems names earlier ones that are missing")
         }
@@ -130,20 +141,23 @@ fn state(workload: &Workload<'_>, reports: &[BackupReport], interval: i64, now: 
 }
 
 fn figures(reports: &[BackupReport]) -> Option<KafkaBackupStatus> {
-    let (first, text) = (reports.first()?, |time: Timestamp| format!("{time:.0}"));
+    let first = reports.first()?;
+    let text = |time: Timestamp| format!("{time:.0}");
+
     let losses: BTreeSet<_> = reports.iter().flat_map(|report| &report.losses).collect();
-    let count = (first.loss_count > 1).then(|| {
+    let summary = (first.loss_count > 1).then(|| {
         format!(
             "{} partitions have lost records; `productionkafka backup list` names them",
             first.loss_count
         )
     });
-    let losses = count.into_iter().chain(
+    let losses = summary.into_iter().chain(
         losses
             .into_iter()
             .rev()
             .map(|loss| format!("at {:.0}: {}", loss.at, loss.text)),
     );
+
     Some(KafkaBackupStatus {
         complete_until: first.complete_until.map(text),
         // Rounded up, so that it works as `until`.

@@ -1,4 +1,5 @@
-//! Runs the pods of a cluster's backups and restores, and turns their reports into the status. The operator never connects to a bucket.
+//! Runs the pods of a cluster's backups and restores, and turns their reports into the status. The operator never
+//! connects to a bucket.
 
 mod backup_status;
 mod permissions;

@@ -8,24 +8,23 @@ use crate::kafka::AclOperation::{self, AlterConfigs, Create, Describe, DescribeC
 use crate::kafka::AclResourceType::{Group, Topic, TransactionalId};
 
 pub fn bindings(settings: &Settings, principal: &str) -> Vec<AclBinding> {
-    let mut all = Vec::new();
+    let mut acls = Vec::new();
     let mut add = |kind, patterns: &[Pattern], prefix: &str, operations: &[AclOperation]| {
-        for pattern in patterns
-            .iter()
-            .map(|pattern| pattern.after(Some(prefix).filter(|prefix| !prefix.is_empty())))
-        {
-            all.extend(
-                operations
-                    .iter()
-                    .map(|operation| allow(principal, kind, &pattern, *operation)),
-            );
+        let prefix = if prefix.is_empty() { None } else { Some(prefix) };
+        for pattern in patterns {
+            let prefixed = pattern.after(prefix);
+            for operation in operations {
+                acls.push(allow(principal, kind, &prefixed, *operation));
+            }
         }
     };
+
     let own = [Pattern {
         name: settings.report_prefix(),
         pattern_type: PatternType::Prefixed,
     }];
     add(Topic, &own, "", &[Read, Write, Create]);
+
     match &settings.task {
         Task::Backup(_) => {
             add(Topic, &settings.topics, "", &[Read, DescribeConfigs]);
@@ -48,5 +47,6 @@ pub fn bindings(settings: &Settings, principal: &str) -> Vec<AclBinding> {
             add(TransactionalId, &own, "", &[Write]);
         }
     }
-    all
+
+    acls
 }

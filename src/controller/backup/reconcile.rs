@@ -25,8 +25,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Time between two checks of the reports, and of the ACLs.
-const IDLE: Duration = Duration::from_secs(10);
-const ACLS: Duration = Duration::from_mins(5);
+const IDLE_INTERVAL: Duration = Duration::from_secs(10);
+const ACL_CHECK_INTERVAL: Duration = Duration::from_mins(5);
 
 /// All of it can be lost.
 #[derive(Default)]
@@ -46,7 +46,7 @@ struct Resources {
     backups: Vec<Arc<KafkaBackup>>,
     restores: Vec<Arc<KafkaRestore>>,
     /// No resource of the namespace is unreadable.
-    are_all: bool,
+    is_complete: bool,
 }
 
 /// Returns `None` if there is neither a cluster, nor a backup or restore. `cluster` is `None` while no broker
@@ -57,11 +57,11 @@ pub async fn reconcile(
     cluster: Option<&ClusterHandle>,
     cache: &mut BackupsCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
-    let (resources, mut requeue) = (Resources::of(context, key), Requeue::after(IDLE));
-    let (active, is_empty) = (
-        resources.active(),
-        resources.backups.is_empty() && resources.restores.is_empty(),
-    );
+    let resources = Resources::of(context, key);
+    let mut requeue = Requeue::after(IDLE_INTERVAL);
+    let active = resources.active();
+    let is_empty = resources.backups.is_empty() && resources.restores.is_empty();
+
     let former = std::mem::replace(
         &mut cache.names,
         resources.backups.iter().map(|backup| backup.name_any()).collect(),
@@ -72,7 +72,13 @@ pub async fn reconcile(
     cache
         .workloads
         .retain(|uid, _| active.iter().any(|workload| workload.settings.uid == *uid));
-    let Some(handle) = cluster.filter(|_| !context.stores.is_hibernated(key)) else {
+
+    let cluster = if context.stores.is_hibernated(key) {
+        None
+    } else {
+        cluster
+    };
+    let Some(handle) = cluster else {
         cache.granted = None;
         if is_empty {
             return (Absence::of(context, key) != Absence::NotFound).then_some(Ok(requeue));
@@ -85,10 +91,12 @@ pub async fn reconcile(
             None => Ok(requeue),
         });
     };
+
     cache.cluster_missing.ended();
     let unused = resources.unused_topics(handle);
     // Also without any resource: one that was deleted before this process started may have left its ACLs.
     let granted = grant(context, handle, &active, cache).await;
+
     let written = resources
         .reconcile(
             context,
@@ -113,17 +121,18 @@ fn has_succeeded(restore: &KafkaRestore) -> bool {
 
 impl Resources {
     fn of(context: &Context, key: &ClusterKey) -> Self {
-        let backups = context.stores.backups.select(&key.namespace, |it| {
-            it.spec.cluster == key.name && it.metadata.deletion_timestamp.is_none()
+        let backups = context.stores.backups.select(&key.namespace, |backup| {
+            backup.spec.cluster == key.name && backup.metadata.deletion_timestamp.is_none()
         });
-        let restores = context.stores.restores.select(&key.namespace, |it| {
-            it.spec.cluster == key.name && it.metadata.deletion_timestamp.is_none()
+        let restores = context.stores.restores.select(&key.namespace, |restore| {
+            restore.spec.cluster == key.name && restore.metadata.deletion_timestamp.is_none()
         });
-        let are_all = [backups.completeness, restores.completeness] == [Completeness::Complete; 2];
+
+        let is_complete = [backups.completeness, restores.completeness] == [Completeness::Complete; 2];
         Self {
             backups: backups.objects,
             restores: restores.objects,
-            are_all,
+            is_complete,
         }
     }
 
@@ -145,16 +154,19 @@ impl Resources {
         let uids: BTreeSet<String> = self
             .backups
             .iter()
-            .map(|it| it.uid())
-            .chain(self.restores.iter().map(|it| it.uid()))
+            .map(|backup| backup.uid())
+            .chain(self.restores.iter().map(|restore| restore.uid()))
             .flatten()
             .collect();
+
+        // While a resource can't be read, its topics would look unused, so none is deleted.
         let is_unused = |topic: &str| {
             let rest = [BACKUP_PREFIX, RESTORE_PREFIX]
                 .iter()
                 .find_map(|prefix| topic.strip_prefix(prefix)?.split_once('_'));
-            rest.is_some_and(|(uid, _)| self.are_all && !uids.contains(uid))
+            rest.is_some_and(|(uid, _)| self.is_complete && !uids.contains(uid))
         };
+
         let partitions = handle.kafka.partitions.iter().flat_map(|view| &view.partitions);
         partitions
             .filter(|partition| is_unused(&partition.topic))
@@ -172,33 +184,23 @@ impl Resources {
         let mut states = Vec::new();
         for backup in &self.backups {
             let workload = Workload::of_backup(backup);
-            states.push(
-                backup_status::write(
-                    context,
-                    key,
-                    backup,
-                    &workload,
-                    observe(context, cluster, &workload, cache).await,
-                )
-                .await,
-            );
+            let observation = observe(context, cluster, &workload, cache).await;
+            states.push(backup_status::write(context, key, backup, &workload, observation).await);
         }
+
         for restore in &self.restores {
             let workload = Workload::of_restore(restore);
-            states.push(if has_succeeded(restore) {
+            let state = if has_succeeded(restore) {
                 let deleted = workers::delete(context, &workload.group, &[workload.group.client_secret()]).await;
                 deleted.and(restore_status::keep(context, restore).await)
             } else {
-                restore_status::write(
-                    context,
-                    restore,
-                    &workload,
-                    observe(context, cluster, &workload, cache).await,
-                )
-                .await
-            });
+                let observation = observe(context, cluster, &workload, cache).await;
+                restore_status::write(context, restore, &workload, observation).await
+            };
+            states.push(state);
         }
-        let mut requeue = Requeue::after(IDLE);
+
+        let mut requeue = Requeue::after(IDLE_INTERVAL);
         for state in states {
             if !state?.is_ready() {
                 requeue.wait(SOON);
@@ -250,14 +252,17 @@ async fn grant(
             wanted.push((principal, acls));
         }
     }
+
     let hash = Some(BuildHasherDefault::<DefaultHasher>::new().hash_one(&wanted));
-    if cache.granted != hash || is_older(cache.checked, ACLS, context.now()) {
-        (cache.granted, cache.checked) = (None, Some(context.now()));
+    if cache.granted != hash || is_older(cache.checked, ACL_CHECK_INTERVAL, context.now()) {
+        cache.granted = None;
+        cache.checked = Some(context.now());
         for (principal, acls) in wanted {
             internal_acls::only(handle.admin.as_ref(), principal, acls).await?;
         }
         cache.granted = hash;
     }
+
     Ok(())
 }
 
@@ -279,6 +284,7 @@ async fn delete_topics(
             tracing::warn!(%error, "can't {what}");
         }
     }
+
     cache.deleted_topics = unused;
     Ok(())
 }

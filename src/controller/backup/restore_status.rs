@@ -21,6 +21,7 @@ pub async fn write(
             .unwrap_or_default()),
         None => restore.status.clone().unwrap_or_default(),
     };
+
     let state = match (status.phase.unwrap_or_default(), observation.running) {
         (RestorePhase::Succeeded, _) => succeeded(&status),
         (_, Err(state)) => state,
@@ -37,6 +38,7 @@ pub async fn write(
             status.problems.first().map_or("see the log of its pod", String::as_str),
         ),
     };
+
     store(context, restore, status, state).await
 }
 
@@ -58,6 +60,7 @@ fn succeeded(status: &KafkaRestoreStatus) -> ReadyState {
     } else {
         "read status.notes, "
     };
+
     ReadyState::ready(&format!(
         "the topics are restored{except}: {first}start the applications, and delete this resource"
     ))
@@ -82,11 +85,10 @@ async fn store(
     status: KafkaRestoreStatus,
     state: ReadyState,
 ) -> Result<ReadyState, ReconcileError> {
-    let (now, old, generation) = (
-        context.now(),
-        restore.status.clone().unwrap_or_default(),
-        restore.metadata.generation,
-    );
+    let now = context.now();
+    let old = restore.status.clone().unwrap_or_default();
+    let generation = restore.metadata.generation;
+
     let (is_complete, reason, message) = match (status.phase, status.problems.first()) {
         (Some(RestorePhase::Succeeded), None) => (
             ConditionStatus::True,
@@ -107,12 +109,14 @@ async fn store(
         )],
         now,
     );
+
     let new = KafkaRestoreStatus {
         observed_generation: generation,
         conditions: [state.conditions(&old.conditions, generation, now), complete].concat(),
         next_action: Some(state.message().to_owned()),
         ..status
     };
+
     if new != old {
         write_status(context, restore, &new).await?;
     }

@@ -58,18 +58,23 @@ impl<R> From<ReadyState> for Observation<R> {
 }
 
 fn accepted(resource: &impl ResourceExt, findings: &Findings) -> Result<(), ReadyState> {
-    ready_state::of_stub(resource).map_or_else(|| ReadyState::check(findings), Err)
+    match ready_state::of_stub(resource) {
+        Some(state) => Err(state),
+        None => ReadyState::check(findings),
+    }
 }
 
 impl<'a> Workload<'a> {
     pub fn of_backup(backup: &'a KafkaBackup) -> Self {
-        let (spec, mut findings) = (&backup.spec, Findings::default());
+        let spec = &backup.spec;
+        let mut findings = Findings::default();
         let interval = validate::interval(spec, &mut findings);
         let schedule = Schedule {
             interval,
             retention: validate::retention(spec, interval, &mut findings),
             pods: spec.replicas,
         };
+
         let settings = Settings {
             name: backup.name_any(),
             uid: backup.uid().unwrap_or_default(),
@@ -80,6 +85,7 @@ impl<'a> Workload<'a> {
             groups: spec.groups.clone(),
             task: Task::Backup(schedule),
         };
+
         Self {
             group: render::group(backup, "backup", &spec.cluster),
             principal: principals::BACKUP,
@@ -92,12 +98,14 @@ impl<'a> Workload<'a> {
     }
 
     pub fn of_restore(restore: &'a KafkaRestore) -> Self {
-        let (spec, mut findings) = (&restore.spec, Findings::default());
+        let spec = &restore.spec;
+        let mut findings = Findings::default();
         let request = Request {
             until: validate::until(spec, &mut findings),
             prefix: spec.prefix.clone().unwrap_or_default(),
             dry_run: spec.dry_run,
         };
+
         let settings = Settings {
             name: restore.name_any(),
             uid: restore.uid().unwrap_or_default(),
@@ -108,6 +116,7 @@ impl<'a> Workload<'a> {
             groups: spec.groups.clone(),
             task: Task::Restore(request),
         };
+
         Self {
             group: render::group(restore, "restore", &spec.cluster),
             principal: principals::RESTORE,
@@ -125,10 +134,12 @@ impl<'a> Workload<'a> {
         handle: &ClusterHandle,
         cache: &mut WorkloadCache,
     ) -> Observation<R> {
-        let (mut running, mut reports) = (self.apply(context, handle, cache).await, Vec::new());
+        let mut running = self.apply(context, handle, cache).await;
         if let Some(failure) = Pods::observe(context, &self.group, &self.reference).await.failure() {
             running = running.and(Err(ReadyState::waiting("PodFailed", &failure)));
         }
+
+        let mut reports = Vec::new();
         for pod in 0..self.replicas {
             match handle.admin.last_value(self.settings.report_topic(pod)).await {
                 Ok(value) => reports.push(value.and_then(|value| serde_json::from_slice(&value).ok())),
@@ -145,6 +156,7 @@ impl<'a> Workload<'a> {
                 }
             }
         }
+
         Observation { running, reports }
     }
 
@@ -154,7 +166,10 @@ impl<'a> Workload<'a> {
         handle: &ClusterHandle,
         cache: &mut WorkloadCache,
     ) -> Result<(), ReadyState> {
-        let (group, cluster, storage) = (&self.group, &*handle.cluster, &self.settings.storage);
+        let group = &self.group;
+        let cluster = &*handle.cluster;
+        let storage = &self.settings.storage;
+
         self.accepted.clone()?;
         cache
             .secrets
@@ -165,6 +180,7 @@ impl<'a> Workload<'a> {
             )
             .await?;
         ReadyState::check(&validate::pods(storage, self.pods, &cache.secrets.facts))?;
+
         let name = group.client_secret();
         let wanted = of_helper(cluster, self.principal.common_name(), &name);
         let leaf =
@@ -177,6 +193,7 @@ impl<'a> Workload<'a> {
             .iter()
             .map(|(key, text)| (key.clone(), text.clone().into_bytes()));
         secrets::keep(context, &cluster.names, &group.secret(&name, files).into()).await?;
+
         let settings = Settings {
             bootstrap: cluster.internal_bootstrap(&handle.state),
             ..self.settings.clone()
@@ -191,6 +208,7 @@ impl<'a> Workload<'a> {
             settings: serde_json::to_string(&settings).unwrap_or_default(),
             certificate: &cache.certificate.insert(leaf).serial,
         };
+
         let objects: Vec<HashedObject> = render::objects(&input).into_iter().map(HashedObject::from).collect();
         apply::all(context, &group.namespace, &objects).await?;
         Ok(())
@@ -202,7 +220,8 @@ impl<'a> Workload<'a> {
         ReadyState::waiting(
             "Starting",
             &format!(
-                "wait: pod {name}-{pod} hasn't reported yet; if this lasts, see its log and the events of StatefulSet {name}"
+                "wait: pod {name}-{pod} hasn't reported yet; if this lasts, see its log and the events of StatefulSet \
+                 {name}"
             ),
         )
     }
