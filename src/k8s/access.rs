@@ -1,5 +1,5 @@
-//! What a request to the API server needs: the client, what was observed and applied before, and whether this process may
-//! write.
+//! What a request to the API server needs: the client, what was observed and applied before, and whether this process
+//! may write.
 
 use super::applied_cache::AppliedCache;
 use super::owned_objects::OwnedObjects;
@@ -28,7 +28,11 @@ pub struct Kubernetes {
 impl Kubernetes {
     /// Fails unless this process may write.
     pub fn ensure_leader(&self) -> Result<(), ReconcileError> {
-        self.leads().then_some(()).ok_or(ReconcileError::NotLeading)
+        if self.leads() {
+            Ok(())
+        } else {
+            Err(ReconcileError::NotLeading)
+        }
     }
 
     /// Whether this process is the leader, and may write.

@@ -34,7 +34,7 @@ pub struct AppliedObject {
 }
 
 /// Objects in each half of the cache. Both halves together take about 20 MB. 10,000 users have 20,000 objects.
-const HALF: usize = 40_000;
+const HALF_CAPACITY: usize = 40_000;
 
 #[derive(Default)]
 pub struct AppliedCache(Mutex<Halves>);
@@ -48,7 +48,7 @@ struct Halves {
 
 impl Halves {
     fn insert(&mut self, key: ObjectKey, entry: AppliedObject) {
-        if self.recent.len() >= HALF {
+        if self.recent.len() >= HALF_CAPACITY {
             self.former = std::mem::take(&mut self.recent);
         }
         self.recent.insert(key, entry);
@@ -106,12 +106,14 @@ mod tests {
             uid: "u".into(),
             version: "v".into(),
         };
-        for number in 0..HALF * 5 {
+
+        for number in 0..HALF_CAPACITY * 5 {
             cache.record(key(number), entry.clone());
             assert!(cache.get(&key(0)).is_some(), "{number}");
         }
+
         assert!(cache.get(&key(1)).is_none());
         let halves = cache.lock();
-        assert!(halves.recent.len() + halves.former.len() <= 2 * HALF);
+        assert!(halves.recent.len() + halves.former.len() <= 2 * HALF_CAPACITY);
     }
 }

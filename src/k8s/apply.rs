@@ -24,7 +24,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// Number of objects that are written at the same time.
-const AT_ONCE: usize = 8;
+const MAX_CONCURRENT_WRITES: usize = 8;
 
 /// Annotation with the hash of the object as it was last applied.
 pub const HASH_ANNOTATION: &str = "productionkafka.dev/wish";
@@ -59,6 +59,7 @@ pub async fn child(
     if is_settled(kubernetes, &key, wanted) {
         return Ok(ApplyResult::Unchanged);
     }
+
     write_if_different(kubernetes, key, child, wanted).await
 }
 
@@ -73,16 +74,17 @@ pub async fn all(kubernetes: &Kubernetes, namespace: &str, objects: &[HashedObje
             Box::pin(write_if_different(kubernetes, key, &desired.object()?, desired.hash)).await
         })
         .collect();
+
     run_concurrently(work).await?;
     Ok(())
 }
 
-/// Runs all futures, `AT_ONCE` at a time. Returns their results in order, or the first error.
+/// Runs all futures, `MAX_CONCURRENT_WRITES` at a time. Returns their results in order, or the first error.
 pub async fn run_concurrently<T>(
     work: Vec<impl Future<Output = Result<T, ReconcileError>>>,
 ) -> Result<Vec<T>, ReconcileError> {
-    let ended: Vec<Result<T, ReconcileError>> = stream::iter(work).buffered(AT_ONCE).collect().await;
-    ended.into_iter().collect()
+    let results: Vec<Result<T, ReconcileError>> = stream::iter(work).buffered(MAX_CONCURRENT_WRITES).collect().await;
+    results.into_iter().collect()
 }
 
 /// Whether neither the desired nor the live object has changed since it was last applied.
@@ -118,22 +120,28 @@ pub async fn settle(
     comparison: Comparison,
     wanted: u64,
 ) -> Result<ApplyResult, ReconcileError> {
-    let forged = |live: &&DynamicObject| exact_fields::is_forged(key.kind, &live.data, &comparison.wanted);
-    if let Some(live) = comparison
-        .live
-        .as_ref()
-        .filter(|live| comparison.is_same() && !forged(live))
+    let is_forged = |live: &DynamicObject| exact_fields::is_forged(key.kind, &live.data, &comparison.wanted);
+    if let Some(live) = &comparison.live
+        && comparison.is_same()
+        && !is_forged(live)
     {
         record(kubernetes, key, wanted, live);
         return Ok(ApplyResult::Unchanged);
     }
-    if let Some(live) = comparison.live.as_ref().filter(forged) {
-        tracing::warn!(name = %key.name, "an immutable ConfigMap has other content than the operator wrote; creating it again");
+
+    if let Some(live) = &comparison.live
+        && is_forged(live)
+    {
+        tracing::warn!(
+            name = %key.name,
+            "an immutable ConfigMap has other content than the operator wrote; creating it again"
+        );
         delete(kubernetes, &key, &live.uid().unwrap_or_default()).await?;
     }
     if let (Some(live), Some(body)) = (&comparison.live, comparison.added) {
         correct(kubernetes, &key, live, body).await?;
     }
+
     let live = patch(kubernetes, &key, &comparison.wanted).await?;
     record(kubernetes, key, wanted, &live);
     Ok(ApplyResult::Written)
@@ -147,10 +155,12 @@ pub async fn correct(
     mut body: Value,
 ) -> Result<(), ReconcileError> {
     guard(kubernetes)?;
+
     if let Value::Object(body) = &mut body {
-        let seen = json!({"uid": live.uid(), "resourceVersion": live.resource_version()});
-        body.insert("metadata".to_owned(), seen);
+        let preconditions = json!({"uid": live.uid(), "resourceVersion": live.resource_version()});
+        body.insert("metadata".to_owned(), preconditions);
     }
+
     let parameters = PatchParams {
         field_manager: Some(MANAGER.to_owned()),
         ..PatchParams::default()
@@ -188,7 +198,7 @@ pub async fn read_and_compare(
     compared(key, live, child)
 }
 
-/// Like [`look`], for a live object that was just read.
+/// Like [`read_and_compare`], for a live object that was just read.
 pub fn compared(
     key: &ObjectKey,
     live: Option<DynamicObject>,
@@ -201,6 +211,7 @@ pub fn compared(
             keep_size(live, &mut child.body);
         }
     }
+
     let wanted = child.body;
     let added = live
         .as_ref()
@@ -256,6 +267,7 @@ fn record(kubernetes: &Kubernetes, key: ObjectKey, hash: u64, live: &DynamicObje
 /// Server-side apply of a whole object.
 async fn patch(kubernetes: &Kubernetes, key: &ObjectKey, body: &Value) -> Result<DynamicObject, ReconcileError> {
     guard(kubernetes)?;
+
     let api = api(kubernetes, key.kind, &key.namespace);
     let parameters = PatchParams::apply(MANAGER).force();
     let patch = Patch::Apply(body);
@@ -276,9 +288,12 @@ pub async fn try_out(kubernetes: &Kubernetes, namespace: &str, child: &DesiredOb
         }
         wanted = comparison.wanted;
     }
-    let (api, patch) = (api(kubernetes, key.kind, &key.namespace), Patch::Apply(&wanted));
+
+    let api = api(kubernetes, key.kind, &key.namespace);
+    let patch = Patch::Apply(&wanted);
     let parameters = PatchParams::apply(MANAGER).force().dry_run();
     let tried = call("try out", &key, api.patch(&key.name, &parameters, &patch)).await;
+
     // An object of somebody else with this name explains the error better than the API server does.
     if tried.is_err()
         && let Some(live) = get(kubernetes, &key).await?
@@ -296,11 +311,13 @@ pub async fn annotate(
     annotations: &BTreeMap<String, String>,
 ) -> Result<(), ReconcileError> {
     guard(kubernetes)?;
+
     let body = json!({
         "apiVersion": key.kind.api_version(),
         "kind": key.kind.as_str(),
         "metadata": {"name": key.name, "uid": uid, "annotations": annotations},
     });
+
     // A separate field manager, because server-side apply removes the fields that a manager doesn't send again.
     let parameters = PatchParams::apply(ANNOTATIONS_MANAGER).force();
     let patch = Patch::Apply(&body);
@@ -318,9 +335,11 @@ pub async fn give(
     owner: &OwnerReference,
 ) -> Result<(), ReconcileError> {
     guard(kubernetes)?;
+
     let body = json!({"metadata": {
         "uid": live.uid(), "resourceVersion": live.resource_version(), "ownerReferences": [owner],
     }});
+
     let parameters = PatchParams {
         field_manager: Some(MANAGER.to_owned()),
         ..PatchParams::default()
@@ -339,9 +358,11 @@ pub async fn create(
     child: &DesiredObject,
 ) -> Result<Option<DynamicObject>, ReconcileError> {
     guard(kubernetes)?;
+
     let child = &stamped(child);
     let key = key_of(namespace, child);
     let object = object_of(&key, &child.body)?;
+
     let api = api(kubernetes, child.kind, namespace);
     let parameters = PostParams {
         field_manager: Some(MANAGER.into()),
@@ -365,10 +386,12 @@ pub async fn replace(
     resource_version: &str,
 ) -> Result<DynamicObject, ReconcileError> {
     guard(kubernetes)?;
+
     let child = &stamped(child);
     let key = key_of(namespace, child);
     let mut object = object_of(&key, &child.body)?;
     object.metadata.resource_version = Some(resource_version.to_owned());
+
     let api = api(kubernetes, child.kind, namespace);
     let parameters = PostParams {
         field_manager: Some(MANAGER.into()),
@@ -382,6 +405,7 @@ pub async fn replace(
 /// Deletes the object with exactly this uid. Succeeds if it's already gone.
 pub async fn delete(kubernetes: &Kubernetes, key: &ObjectKey, uid: &str) -> Result<(), ReconcileError> {
     guard(kubernetes)?;
+
     let api = api(kubernetes, key.kind, &key.namespace);
     let parameters = DeleteParams {
         preconditions: Some(Preconditions {
@@ -391,6 +415,7 @@ pub async fn delete(kubernetes: &Kubernetes, key: &ObjectKey, uid: &str) -> Resu
         propagation_policy: Some(kube::api::PropagationPolicy::Background),
         ..DeleteParams::default()
     };
+
     let result = call("delete", key, api.delete(&key.name, &parameters)).await;
     kubernetes.applied.forget(key);
     match result {

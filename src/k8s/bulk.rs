@@ -2,17 +2,20 @@
 
 use futures::{StreamExt, stream};
 
-/// Limits of the requests that run at the same time. Each takes a connection of its own, which costs a TLS handshake and
-/// about 35 KB. So a few requests share a few connections.
-const FEWEST: usize = 4;
-const MOST: usize = 16;
+/// Limits of the requests that run at the same time. Each takes a connection of its own, which costs a TLS handshake
+/// and about 35 KB. So a few requests share a few connections.
+const MIN_CONCURRENCY: usize = 4;
+const MAX_CONCURRENCY: usize = 16;
 /// Requests for one connection, between those limits.
-const EACH: usize = 8;
+const REQUESTS_PER_CONNECTION: usize = 8;
 
 /// Runs all requests, and returns their results in the same order.
 pub async fn send<T>(requests: Vec<impl Future<Output = T>>) -> Vec<T> {
-    let at_once = requests.len().div_ceil(EACH).clamp(FEWEST, MOST);
-    stream::iter(requests).buffered(at_once).collect().await
+    let concurrency = requests
+        .len()
+        .div_ceil(REQUESTS_PER_CONNECTION)
+        .clamp(MIN_CONCURRENCY, MAX_CONCURRENCY);
+    stream::iter(requests).buffered(concurrency).collect().await
 }
 
 #[cfg(test)]
@@ -22,8 +25,9 @@ mod tests {
 
     #[tokio::test]
     async fn more_requests_get_more_connections_up_to_a_limit() {
-        for (count, expected) in [(3, 3), (20, FEWEST), (50, 7), (1_000, MOST)] {
-            let (running, most) = (&Cell::new(0), &Cell::new(0));
+        for (count, expected) in [(3, 3), (20, MIN_CONCURRENCY), (50, 7), (1_000, MAX_CONCURRENCY)] {
+            let running = &Cell::new(0);
+            let most = &Cell::new(0);
             let request = |number| async move {
                 running.set(running.get() + 1);
                 most.set(most.get().max(running.get()));
@@ -31,6 +35,7 @@ mod tests {
                 running.set(running.get() - 1);
                 number
             };
+
             let results = send((0..count).map(request).collect()).await;
             assert_eq!(results, (0..count).collect::<Vec<_>>());
             assert_eq!(most.get(), expected, "{count} requests");

@@ -2,8 +2,8 @@
 //!
 //! There are two clients, because the read timeout of ordinary requests would cut off watches: `calls` for requests
 //! with a single response, `watches` for controllers and reflectors. kube's built-in retries (15 times, up to 1000 s,
-//! Retry-After honoured) are off for `calls`: the reconcile queue retries with back-off, and its retries are visible. They are
-//! on for `watches`, where one 429 would otherwise begin a list of hundreds of pages again.
+//! Retry-After honoured) are off for `calls`: the reconcile queue retries with back-off, and its retries are visible.
+//! They are on for `watches`, where one 429 would otherwise begin a list of hundreds of pages again.
 
 use std::time::Duration;
 
@@ -67,6 +67,7 @@ pub async fn connect() -> Result<Clients, ClientError> {
 pub async fn config(chosen: &KubeContext) -> Result<Config, ClientError> {
     // Fails if a provider is already installed, which is harmless: it's the same one.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+
     let options = KubeConfigOptions {
         context: chosen.context.clone(),
         ..KubeConfigOptions::default()
@@ -78,6 +79,7 @@ pub async fn config(chosen: &KubeContext) -> Result<Config, ClientError> {
             .map_or_else(Kubeconfig::read, Kubeconfig::read_from)
     };
     let unreadable = |source| ClientError::Kubeconfig(Box::new(source));
+
     let mut config = if chosen.context.is_some() || chosen.kubeconfig.is_some() {
         Config::from_custom_kubeconfig(read().map_err(unreadable)?, &options)
             .await
@@ -87,20 +89,22 @@ pub async fn config(chosen: &KubeContext) -> Result<Config, ClientError> {
             .await
             .map_err(|source| ClientError::Configuration(Box::new(source)))?
     };
+
     if let Some(cluster) = read().ok().and_then(|file| cluster_of(file, options.context)) {
         let own = cluster.proxy_url.filter(|url| !url.is_empty());
         let proxy = own.or_else(|| proxy::of_environment(&config.cluster_url, |name| std::env::var(name).ok()));
         config.proxy_url = proxy.map(|url| url.parse()).transpose().map_err(ClientError::Proxy)?;
     }
+
     Ok(config)
 }
 
 fn cluster_of(file: Kubeconfig, context: Option<String>) -> Option<Cluster> {
     let name = context.or(file.current_context)?;
-    let context = file.contexts.into_iter().find(|one| one.name == name)?.context?;
+    let context = file.contexts.into_iter().find(|entry| entry.name == name)?.context?;
     file.clusters
         .into_iter()
-        .find(|one| one.name == context.cluster)?
+        .find(|entry| entry.name == context.cluster)?
         .cluster
 }
 
@@ -154,7 +158,9 @@ pub fn read_only(client: kube::Client) -> kube::Client {
             if *request.method() == http::Method::GET {
                 return client.send(request).await.map_err(tower::BoxError::from);
             }
-            let (method, path) = (request.method().clone(), request.uri().path().to_owned());
+
+            let method = request.method().clone();
+            let path = request.uri().path().to_owned();
             Err(tower::BoxError::from(OnlyReads { method, path }))
         }
     });
@@ -167,11 +173,13 @@ mod tests {
 
     use super::*;
 
-    /// A server that answers every list request with an empty list, and sends nothing on a watch after the response headers.
+    /// A server that answers every list request with an empty list, and sends nothing on a watch after the response
+    /// headers.
     async fn silent_watches(listener: tokio::net::TcpListener, opened: tokio::sync::mpsc::UnboundedSender<()>) {
         const LIST: &str =
             r#"{"apiVersion":"v1","kind":"ConfigMapList","metadata":{"resourceVersion":"1"},"items":[]}"#;
         const HEAD: &str = "HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n";
+
         while let Ok((mut stream, _)) = listener.accept().await {
             let opened = opened.clone();
             tokio::spawn(async move {
@@ -198,10 +206,12 @@ mod tests {
         use futures::StreamExt;
         use k8s_openapi::api::core::v1::ConfigMap;
         use kube::runtime::watcher;
+
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let (open, mut opened) = tokio::sync::mpsc::unbounded_channel();
         tokio::spawn(silent_watches(listener, open));
+
         let clients = from_config(Config::new(url.parse().unwrap())).unwrap();
         let maps: kube::Api<ConfigMap> = kube::Api::all(clients.watches);
         tokio::spawn(async move {
@@ -209,12 +219,15 @@ mod tests {
             let mut events = std::pin::pin!(watcher::watcher(maps, config));
             while events.next().await.is_some() {}
         });
+
         opened.recv().await.unwrap();
         // Gives the client time to read the response headers before the clock is advanced.
         tokio::time::sleep(Duration::from_millis(200)).await;
+
         tokio::time::pause();
         let since = tokio::time::Instant::now();
         opened.recv().await.unwrap();
+
         let silent = since.elapsed().as_secs();
         assert!(
             (120..=300).contains(&silent),
@@ -226,6 +239,7 @@ mod tests {
     async fn a_read_only_client_sends_only_get_requests() {
         use k8s_openapi::api::core::v1::ConfigMap;
         use kube::api::{Api, DeleteParams, Patch, PatchParams, PostParams};
+
         let (service, mut server) = tower_test::mock::pair::<http::Request<Body>, http::Response<Body>>();
         let sent = tokio::spawn(async move {
             let mut methods = Vec::new();
@@ -236,10 +250,12 @@ mod tests {
             }
             methods
         });
+
         let client = read_only(kube::Client::new(service, "kafka"));
         assert_eq!(client.default_namespace(), "kafka");
         let maps: Api<ConfigMap> = Api::default_namespaced(client.clone());
         let patch = serde_json::json!({"data": {"a": "1"}});
+
         assert!(maps.get("a").await.is_ok());
         assert!(
             maps.create(&PostParams::default(), &ConfigMap::default())
@@ -257,6 +273,7 @@ mod tests {
             .await
             .unwrap_err();
         assert!(refused.to_string().contains("this process only reads"), "{refused}");
+
         drop((maps, client));
         assert_eq!(sent.await.unwrap(), [http::Method::GET]);
     }
@@ -274,12 +291,14 @@ mod tests {
             stream.write_all(answer.as_bytes()).await.unwrap();
             String::from_utf8_lossy(&request[..length]).to_lowercase()
         });
+
         let clients = from_config(Config::new(url.parse().unwrap())).unwrap();
         let error = clients.calls.apiserver_version().await.unwrap_err();
         assert!(
             matches!(&error, kube::Error::Api(status) if status.code == 503),
             "{error:?}"
         );
+
         let request = server.await.unwrap();
         assert!(
             request.contains(concat!("user-agent: productionkafka/", env!("CARGO_PKG_VERSION"))),
@@ -299,6 +318,7 @@ mod tests {
             stream.write_all(answer.as_bytes()).await.unwrap();
             silent_watches(listener, tokio::sync::mpsc::unbounded_channel().0).await;
         });
+
         let clients = from_config(Config::new(url.parse().unwrap())).unwrap();
         let maps: kube::Api<k8s_openapi::api::core::v1::ConfigMap> = kube::Api::all(clients.watches);
         let page = maps.list(&kube::api::ListParams::default().continue_token("100")).await;

@@ -53,7 +53,7 @@ fn walk(live: &Value, wanted: &Value, path: &Path<'_>, report: Report<'_>) {
 }
 
 /// Fields that Kubernetes treats as true when they are missing.
-const TRUE_UNLESS_SAID: [&str; 3] = [
+const TRUE_BY_DEFAULT: [&str; 3] = [
     "automountServiceAccountToken",
     "allowPrivilegeEscalation",
     "enableServiceLinks",
@@ -65,7 +65,7 @@ fn object(live: &Map<String, Value>, wanted: &Map<String, Value>, path: &Path<'_
         match live.get(key) {
             Some(live) => walk(live, wanted, &path, report),
             // The API server drops empty values.
-            None if is_empty(wanted) && !TRUE_UNLESS_SAID.contains(&key.as_str()) => {}
+            None if is_empty(wanted) && !TRUE_BY_DEFAULT.contains(&key.as_str()) => {}
             None => report(&path),
         }
     }
@@ -76,6 +76,7 @@ fn array(live: &[Value], wanted: &[Value], path: &Path<'_>, report: Report<'_>) 
     fn name(item: &Value) -> Option<&str> {
         item.get("name").and_then(Value::as_str)
     }
+
     if !wanted.is_empty() && wanted.iter().all(|item| name(item).is_some()) {
         for wanted in wanted {
             let path = Path::Item(path, name(wanted).unwrap_or_default());
@@ -86,6 +87,7 @@ fn array(live: &[Value], wanted: &[Value], path: &Path<'_>, report: Report<'_>) 
         }
         return;
     }
+
     if live.len() != wanted.len() {
         return report(path);
     }
@@ -105,9 +107,9 @@ fn is_empty(value: &Value) -> bool {
 }
 
 /// `1024Mi` equals `1Gi`: the API server rewrites quantities to its own form.
-fn same_quantity(one: &str, other: &str) -> bool {
+fn same_quantity(wanted: &str, live: &str) -> bool {
     let milli = |text: &str| quantities::milli(&Quantity(text.to_owned()));
-    milli(one).is_some() && milli(one) == milli(other)
+    milli(wanted).is_some() && milli(wanted) == milli(live)
 }
 
 #[cfg(test)]
@@ -155,6 +157,7 @@ mod tests {
         let wanted =
             json!({"spec": {"containers": [{"name": "kafka", "image": "b", "args": ["x", "y"]}], "more": true}});
         let live = json!({"spec": {"containers": [{"name": "kafka", "image": "a", "args": ["x", "z"]}], "other": 1}});
+
         assert_eq!(
             differences(&live, &wanted),
             [

@@ -28,12 +28,13 @@ pub async fn dry_run_replacement(
 ) -> Result<Option<String>, ReconcileError> {
     let sets: Api<StatefulSet> = Api::namespaced(kubernetes.client.clone(), namespace);
     let live = bounded("get", "StatefulSet", namespace, set, sets.get(set)).await?;
-    let seen = live.status.as_ref().and_then(|status| status.observed_generation);
-    if seen < live.metadata.generation {
+    let observed_generation = live.status.as_ref().and_then(|status| status.observed_generation);
+    if observed_generation < live.metadata.generation {
         return Ok(Some(format!(
             "Kubernetes hasn't observed the last change of StatefulSet {set} yet"
         )));
     }
+
     let owner = live.controller_owner_ref(&()).map(|owner| OwnerReference {
         // `blockOwnerDeletion` would need permission to update the finalizers of the StatefulSet.
         block_owner_deletion: None,
@@ -44,9 +45,11 @@ pub async fn dry_run_replacement(
     let (Some(template), Some(owner)) = (template, owner) else {
         return Ok(None);
     };
+
     if let Some(missing) = mounts::missing(kubernetes, namespace, &template).await? {
         return Ok(Some(missing));
     }
+
     let creator = Creator {
         namespace,
         owner,
@@ -110,10 +113,15 @@ pub async fn evict_or_delete(
 ) -> Result<Removal, ReconcileError> {
     let PodReference { namespace, name, uid } = pod;
     kubernetes.ensure_leader()?;
+
     let pods: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
     let result = if matches!(how, RemovalMethod::Delete | RemovalMethod::Force) {
         let parameters = DeleteParams {
-            grace_period_seconds: (how == RemovalMethod::Force).then_some(0).or(grace_seconds),
+            grace_period_seconds: if how == RemovalMethod::Force {
+                Some(0)
+            } else {
+                grace_seconds
+            },
             preconditions: Some(kube::api::Preconditions {
                 uid: Some(uid.to_owned()),
                 resource_version: None,
@@ -126,6 +134,7 @@ pub async fn evict_or_delete(
         let evicted = evict(&pods, name, uid, how == RemovalMethod::DryRun, grace_seconds);
         bounded("evict", "Pod", namespace, name, evicted).await
     };
+
     match result {
         Ok(()) => {
             match how {
@@ -161,6 +170,7 @@ fn rejection((code, message): (u16, String)) -> Option<String> {
         _ if is_admission(&message) => message,
         _ => return None,
     };
+
     Some(why.chars().take(LONGEST).collect())
 }
 
@@ -192,6 +202,7 @@ async fn evict(
             ..DeleteOptions::default()
         }),
     };
+
     let parameters = PostParams {
         dry_run,
         ..PostParams::default()
@@ -209,8 +220,10 @@ mod tests {
         let rejected = |code, message: &str| rejection((code, message.to_owned()));
         let budget = "Cannot evict pod as it would violate the pod's disruption budget.";
         assert_eq!(rejected(429, budget).as_deref(), Some(budget));
+
         let two = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.";
         assert!(rejected(500, two).unwrap().ends_with("that isn't the operator's"));
+
         let policy =
             "pods \"a\" is forbidden: ValidatingAdmissionPolicy 'freeze' with binding 'freeze' denied request: no";
         let webhook = "admission webhook \"freeze.example.com\" denied the request: ";
@@ -219,6 +232,7 @@ mod tests {
             let long = format!("{webhook}{}", "ä".repeat(5_000));
             assert_eq!(rejected(code, &long).unwrap().chars().count(), LONGEST, "{code}");
         }
+
         let rights = "pods \"a\" is forbidden: User \"b\" cannot create resource \"pods/eviction\"";
         for (code, message) in [
             (403, rights),

@@ -19,32 +19,39 @@ pub fn correction(kind: ObjectKind, live: &Value, wanted: &Value) -> Option<Valu
     if kind == ObjectKind::Secret {
         return former_authority(live, wanted);
     }
+
     let mut spec = Map::new();
     for field in fields(kind) {
-        let of = |object: &Value| object.pointer(&format!("/spec/{field}")).cloned();
-        let (Some(live), Some(wanted)) = (of(live), of(wanted)) else {
+        let field_of = |object: &Value| object.pointer(&format!("/spec/{field}")).cloned();
+        let (Some(live), Some(wanted)) = (field_of(live), field_of(wanted)) else {
             continue;
         };
+
         let patch = match (&live, &wanted) {
             (Value::Array(live), Value::Array(wanted)) => ports(live, wanted),
             _ => added(&live, &wanted),
         };
-        spec.extend(patch.map(|patch| ((*field).to_owned(), patch)));
+        if let Some(patch) = patch {
+            spec.insert((*field).to_owned(), patch);
+        }
     }
+
     (!spec.is_empty()).then(|| json!({"spec": spec}))
 }
 
 /// Removes a replaced CA that must no longer be trusted. In a Secret that was restored from a backup the operator
 /// doesn't own all fields alone, so server-side apply wouldn't remove it.
 fn former_authority(live: &Value, wanted: &Value) -> Option<Value> {
-    let (live, wanted) = (live.get("data")?, wanted.get("data")?);
-    let is_over = |key: &&str| live.get(key).is_some() && wanted.get(key).is_none();
-    let over: Map<String, Value> = [FORMER, SINCE]
+    let live = live.get("data")?;
+    let wanted = wanted.get("data")?;
+
+    let is_obsolete = |key: &&str| live.get(key).is_some() && wanted.get(key).is_none();
+    let removals: Map<String, Value> = [FORMER, SINCE]
         .into_iter()
-        .filter(is_over)
+        .filter(is_obsolete)
         .map(|key| (key.to_owned(), Value::Null))
         .collect();
-    (!over.is_empty()).then(|| json!({"data": over}))
+    (!removals.is_empty()).then(|| json!({"data": removals}))
 }
 
 /// Whether an immutable ConfigMap has other data than its name, a hash of the content, promises. Anyone who may delete
@@ -59,14 +66,20 @@ pub fn is_forged(kind: ObjectKind, live: &Value, wanted: &Value) -> bool {
 
 /// A patch that sets all unwanted keys to null.
 fn added(live: &Value, wanted: &Value) -> Option<Value> {
-    let (live, wanted) = (live.as_object()?, wanted.as_object()?);
+    let live = live.as_object()?;
+    let wanted = wanted.as_object()?;
+
     let mut patch = Map::new();
     for (key, live) in live {
-        match wanted.get(key) {
-            None => drop(patch.insert(key.clone(), Value::Null)),
-            Some(wanted) => patch.extend(added(live, wanted).map(|inner| (key.clone(), inner))),
+        let Some(wanted) = wanted.get(key) else {
+            patch.insert(key.clone(), Value::Null);
+            continue;
+        };
+        if let Some(inner) = added(live, wanted) {
+            patch.insert(key.clone(), inner);
         }
     }
+
     (!patch.is_empty()).then_some(Value::Object(patch))
 }
 
@@ -74,15 +87,20 @@ fn added(live: &Value, wanted: &Value) -> Option<Value> {
 /// keep the changed port beside the desired one, and Kubernetes rejects two ports with the same name.
 fn ports(live: &[Value], wanted: &[Value]) -> Option<Value> {
     let is_wanted = |port: &&Value| {
-        let same = |one: &Value| ["name", "port"].iter().all(|field| one.get(field) == port.get(field));
+        let same = |wanted_port: &Value| {
+            ["name", "port"]
+                .iter()
+                .all(|field| wanted_port.get(field) == port.get(field))
+        };
         wanted.iter().any(same)
     };
     if live.iter().all(|port| is_wanted(&port)) {
         return None;
     }
+
     let with_node_port = |port: &Value| {
         let mut port = port.clone();
-        let former = live.iter().find(|one| one.get("name") == port.get("name"));
+        let former = live.iter().find(|live_port| live_port.get("name") == port.get("name"));
         if let (Some(number), Value::Object(port)) = (former.and_then(|former| former.get("nodePort")), &mut port) {
             port.entry("nodePort").or_insert_with(|| number.clone());
         }
@@ -103,6 +121,7 @@ mod tests {
     fn an_object_with_the_desired_fields_needs_no_correction() {
         let wanted = service(9095, &json!({"a": "1"}));
         assert_eq!(correction(ObjectKind::Service, &wanted, &wanted), None);
+
         let mut live = wanted.clone();
         live["spec"]["ports"][0]["nodePort"] = json!(30_001);
         live["spec"]["sessionAffinity"] = json!("None");
@@ -124,6 +143,7 @@ mod tests {
                 "selector": {"app": null}, "ports": [{"name": "scram", "port": 9095, "nodePort": 30_001}],
             }}))
         );
+
         let budget = |labels: Value| json!({"spec": {"selector": {"matchLabels": labels}}});
         assert_eq!(
             correction(

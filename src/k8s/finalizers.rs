@@ -24,7 +24,7 @@ pub enum Finalizer {
 }
 
 pub fn has<K: ResourceExt>(object: &K, finalizer: &str) -> bool {
-    object.finalizers().iter().any(|one| one == finalizer)
+    object.finalizers().iter().any(|name| name == finalizer)
 }
 
 /// Adds the finalizer. Other finalizers and fields stay.
@@ -35,6 +35,7 @@ pub async fn add<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: &st
         "kind": K::kind(&()),
         "metadata": {"name": name, "uid": object.uid(), "finalizers": [finalizer]},
     });
+
     let parameters = PatchParams::apply(MANAGER).force();
     let patch = Patch::Apply(&body);
     let call = api.patch(&name, &parameters, &patch);
@@ -45,10 +46,11 @@ pub async fn add<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: &st
 /// Removes the finalizer. Fails if the object has changed since it was read.
 pub async fn remove<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: &str) -> Result<(), ReconcileError> {
     let (api, namespace, name) = place(kubernetes, object)?;
-    let rest: Vec<&String> = object.finalizers().iter().filter(|one| *one != finalizer).collect();
+    let remaining: Vec<&String> = object.finalizers().iter().filter(|other| *other != finalizer).collect();
     let body = json!({"metadata": {
-        "uid": object.uid(), "resourceVersion": object.resource_version(), "finalizers": rest,
+        "uid": object.uid(), "resourceVersion": object.resource_version(), "finalizers": remaining,
     }});
+
     let parameters = PatchParams {
         field_manager: Some(MANAGER.to_owned()),
         ..PatchParams::default()
@@ -74,17 +76,19 @@ pub async fn of_each<K: Written>(
     finalizer: &'static str,
     all: Vec<(Arc<K>, Finalizer)>,
 ) -> Result<Vec<(Arc<K>, Result<(), ReconcileError>)>, ReconcileError> {
-    let one = |(object, change): (Arc<K>, Finalizer)| async move {
-        let ended = match change {
+    let update = |(object, change): (Arc<K>, Finalizer)| async move {
+        let result = match change {
             Finalizer::Add => add(kubernetes, object.as_ref(), finalizer).await,
             Finalizer::Remove => remove(kubernetes, object.as_ref(), finalizer).await,
         };
-        (object, ended)
+        (object, result)
     };
-    let work: Vec<_> = all.into_iter().map(one).collect();
-    let ended: Vec<(Arc<K>, Result<(), ReconcileError>)> = bulk::send(work).await;
-    for (object, problem) in &ended {
-        match problem {
+
+    let work: Vec<_> = all.into_iter().map(update).collect();
+    let results: Vec<(Arc<K>, Result<(), ReconcileError>)> = bulk::send(work).await;
+
+    for (object, result) in &results {
+        match result {
             Ok(()) => {}
             Err(ReconcileError::NotLeading) => return Err(ReconcileError::NotLeading),
             Err(problem) => tracing::warn!(
@@ -95,7 +99,8 @@ pub async fn of_each<K: Written>(
             ),
         }
     }
-    Ok(ended)
+
+    Ok(results)
 }
 
 #[cfg(test)]

@@ -9,9 +9,9 @@ use std::sync::Arc;
 
 /// Objects that are compressed together. Reading one of them decompresses all, so the number must not grow with the
 /// cluster.
-const TOGETHER: usize = 32;
+const OBJECTS_PER_BLOCK: usize = 32;
 /// zstd's fastest usual level. The objects of a cluster repeat each other so much that higher ones gain little.
-const LEVEL: i32 = 1;
+const COMPRESSION_LEVEL: i32 = 1;
 
 /// An object as JSON text, which takes a fraction of the memory of a tree of values. While its hash is the one that was
 /// applied last, nothing needs its content.
@@ -34,7 +34,7 @@ enum Texts {
 
 impl Texts {
     fn compressed(plain: Vec<u8>) -> Self {
-        match zstd::bulk::compress(&plain, LEVEL) {
+        match zstd::bulk::compress(&plain, COMPRESSION_LEVEL) {
             // A copy, because shrinking the buffer would leave holes in the heap.
             Ok(bytes) => Self::Compressed {
                 bytes: bytes.as_slice().into(),
@@ -63,17 +63,19 @@ impl From<DesiredObject> for HashedObject {
 impl HashedObject {
     /// For objects that stay in memory: they take a fraction of it, and a little longer to read.
     pub fn compressed(objects: &[DesiredObject]) -> Vec<Self> {
-        let mut all = Vec::with_capacity(objects.len());
-        for some in objects.chunks(TOGETHER) {
-            let jsons: Vec<String> = some.iter().map(|object| object.body.to_string()).collect();
+        let mut hashed = Vec::with_capacity(objects.len());
+        for block in objects.chunks(OBJECTS_PER_BLOCK) {
+            let jsons: Vec<String> = block.iter().map(|object| object.body.to_string()).collect();
             let texts = Arc::new(Texts::compressed(jsons.concat().into_bytes()));
+
             let mut start = 0;
-            for (object, json) in some.iter().zip(&jsons) {
-                all.push(Self::within(&texts, start, object, json));
+            for (object, json) in block.iter().zip(&jsons) {
+                hashed.push(Self::within(&texts, start, object, json));
                 start += json.len();
             }
         }
-        all
+
+        hashed
     }
 
     fn within(texts: &Arc<Texts>, start: usize, object: &DesiredObject, json: &str) -> Self {
@@ -89,7 +91,8 @@ impl HashedObject {
 
     /// Parses the object.
     pub fn object(&self) -> Result<DesiredObject, ReconcileError> {
-        let (kind, name) = (self.kind, self.name.clone());
+        let kind = self.kind;
+        let name = self.name.clone();
         match self.texts.parse(self.start, self.length) {
             Some(body) => Ok(DesiredObject { kind, name, body }),
             None => Err(ReconcileError::CachedObject {
@@ -139,14 +142,17 @@ mod tests {
             name: format!("map-{number}"),
             body: json!({"data": {"number": number, "text": "größe=1\n".repeat(200 + number)}}),
         };
-        let objects: Vec<DesiredObject> = (0..=2 * TOGETHER).map(object).collect();
+        let objects: Vec<DesiredObject> = (0..=2 * OBJECTS_PER_BLOCK).map(object).collect();
+
         let mut compressed = Vec::new();
         let used = allocation_counter::measure(|| compressed = HashedObject::compressed(&objects)).bytes_current;
+
         assert_eq!(compressed.len(), objects.len());
         for (compressed, object) in compressed.iter().zip(objects) {
             assert_eq!(compressed.object().unwrap().body, object.body);
             assert_eq!(compressed.hash, HashedObject::from(object).hash);
         }
+
         let plain: usize = compressed.iter().map(HashedObject::bytes).sum();
         assert!(usize::try_from(used).unwrap() < plain / 5, "{used} of {plain} bytes");
     }

@@ -1,11 +1,11 @@
-//! Limits the number and size of the resources in one namespace. Teams share the operator, and whoever may create resources
-//! chooses how much of its memory they take.
+//! Limits the number and size of the resources in one namespace. Teams share the operator, and whoever may create
+//! resources chooses how much of its memory they take.
 
 use serde::Serialize;
 use std::io::{self, Write};
 
 /// Memory of each value in an object beside its text, in bytes: pointers, lengths, and what the allocator adds.
-const PER_VALUE: usize = 40;
+const OVERHEAD_PER_VALUE: usize = 40;
 
 /// The operator's memory limit for which the limits are given, in KiB: the chart's default.
 const DEFAULT_MEMORY: usize = 256 << 10;
@@ -24,9 +24,10 @@ pub struct MemoryLimit(pub Option<usize>);
 impl MemoryLimit {
     /// `limit`: what applies with the chart's default.
     pub fn scaled(self, limit: usize) -> usize {
-        self.0.map_or(limit, |memory| {
-            (limit.saturating_mul(memory >> 10) / DEFAULT_MEMORY).max(1)
-        })
+        match self.0 {
+            Some(memory) => (limit.saturating_mul(memory >> 10) / DEFAULT_MEMORY).max(1),
+            None => limit,
+        }
     }
 }
 
@@ -47,7 +48,7 @@ impl Write for Size {
             .iter()
             .filter(|byte| matches!(byte, b',' | b':' | b'{' | b'['))
             .count();
-        self.0 = self.0.saturating_add(json.len() + values * PER_VALUE);
+        self.0 = self.0.saturating_add(json.len() + values * OVERHEAD_PER_VALUE);
         Ok(json.len())
     }
 

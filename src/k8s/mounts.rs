@@ -30,15 +30,17 @@ impl<'a> MountedObject<'a> {
 
     /// Describes what is missing, for the status.
     fn missing(&self, object: Option<&DynamicObject>) -> Option<String> {
-        let (kind, name) = (self.kind.as_str(), self.name);
+        let kind = self.kind.as_str();
+        let name = self.name;
         let Some(object) = object else {
             return Some(format!("its new pod would mount {kind} {name}, which doesn't exist"));
         };
-        let lacks = |key: &&&str| {
+
+        let is_missing = |key: &&&str| {
             let mut parts = ["data", "binaryData"].iter().filter_map(|part| object.data.get(*part));
             !parts.any(|part| part.get(**key).is_some())
         };
-        let key = self.keys.iter().find(lacks)?;
+        let key = self.keys.iter().find(is_missing)?;
         Some(format!(
             "its new pod would mount the key {key} of {kind} {name}, which doesn't exist"
         ))
@@ -58,18 +60,22 @@ pub async fn missing(
             return Ok(Some(missing));
         }
     }
+
     Ok(None)
 }
 
 fn needed(volume: &Volume) -> Vec<MountedObject<'_>> {
     let required = |optional: Option<bool>| optional != Some(true);
+
     let map = volume.config_map.iter().filter(|map| required(map.optional));
     let map = map.map(|map| MountedObject::new(ObjectKind::ConfigMap, &map.name, map.items.as_ref()));
+
     let secret = volume.secret.iter().filter(|secret| required(secret.optional));
     let secret = secret.filter_map(|secret| {
         let name = secret.secret_name.as_deref()?;
         Some(MountedObject::new(ObjectKind::Secret, name, secret.items.as_ref()))
     });
+
     let sources = volume
         .projected
         .iter()
@@ -80,6 +86,7 @@ fn needed(volume: &Volume) -> Vec<MountedObject<'_>> {
         let map = map.map(|map| MountedObject::new(ObjectKind::ConfigMap, &map.name, map.items.as_ref()));
         map.chain(secret.map(|secret| MountedObject::new(ObjectKind::Secret, &secret.name, secret.items.as_ref())))
     });
+
     map.chain(secret).chain(projected).collect()
 }
 
@@ -92,6 +99,7 @@ mod tests {
     fn only_objects_that_are_not_optional_are_needed() {
         let optional = json!({"name": "c", "optional": true});
         let items = json!([{"key": "ca.crt", "path": "ca.crt"}]);
+
         for (volume, expected) in [
             (
                 json!({"configMap": {"name": "a"}}),
@@ -103,7 +111,11 @@ mod tests {
             ),
             (json!({"configMap": optional}), vec![]),
             (
-                json!({"projected": {"sources": [{"secret": {"name": "d", "items": items}}, {"configMap": {"name": "e"}}, {"secret": optional}]}}),
+                json!({"projected": {"sources": [
+                    {"secret": {"name": "d", "items": items}},
+                    {"configMap": {"name": "e"}},
+                    {"secret": optional},
+                ]}}),
                 vec![
                     (ObjectKind::Secret, "d", vec!["ca.crt"]),
                     (ObjectKind::ConfigMap, "e", vec![]),
@@ -114,6 +126,7 @@ mod tests {
             let mut named = volume.clone();
             named["name"] = json!("volume");
             let parsed: Volume = serde_json::from_value(named).unwrap();
+
             let expected: Vec<MountedObject<'_>> = expected
                 .into_iter()
                 .map(|(kind, name, keys)| MountedObject { kind, name, keys })
@@ -132,10 +145,12 @@ mod tests {
         let object = |data: serde_json::Value| -> DynamicObject {
             serde_json::from_value(json!({"metadata": {"name": "sso"}, "data": data})).unwrap()
         };
+
         assert_eq!(
             needed.missing(Some(&object(json!({"ca.crt": "", "kafka.keytab": ""})))),
             None
         );
+
         for (live, expected) in [
             (None, "mount Secret sso, which doesn't exist"),
             (
@@ -143,8 +158,8 @@ mod tests {
                 "mount the key kafka.keytab of Secret sso, which doesn't exist",
             ),
         ] {
-            let told = needed.missing(live.as_ref()).unwrap();
-            assert!(told.ends_with(expected), "{told}");
+            let message = needed.missing(live.as_ref()).unwrap();
+            assert!(message.ends_with(expected), "{message}");
         }
     }
 }

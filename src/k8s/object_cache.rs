@@ -44,6 +44,7 @@ impl<K: Ord + Clone, V> Table<K, V> {
                 self.rows.remove(&key);
             }
         }
+
         Vec::new()
     }
 }

@@ -36,7 +36,11 @@ pub struct CachedMeta {
 impl CachedMeta {
     /// Whether Argo CD neither deletes nor reports it.
     pub fn is_kept_by_argo_cd(&self) -> bool {
-        let has = |(name, value): &(&str, &str)| self.annotations.iter().any(|(key, is)| key == name && is == value);
+        let has = |(name, value): &(&str, &str)| {
+            self.annotations
+                .iter()
+                .any(|(key, actual)| key == name && actual == value)
+        };
         ARGO_CD.iter().all(has)
     }
 }
@@ -55,16 +59,17 @@ impl OwnedObjects {
         share: &WatchNamespace,
         event: Event<PartialObjectMeta<K>>,
     ) -> Vec<ClusterKey> {
-        let done = matches!(event, Event::InitDone);
+        let is_list_complete = matches!(event, Event::InitDone);
         let mut touched: Vec<ClusterKey> = match &event {
             Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => {
                 cluster_of(&object.metadata).into_iter().collect()
             }
             _ => Vec::new(),
         };
+
         let mut tables = lock(&self.tables);
         let table = tables.entry((kind, share.clone())).or_insert_with(Table::new);
-        let before: Vec<(ObjectKey, Option<String>)> = if done {
+        let before: Vec<(ObjectKey, Option<String>)> = if is_list_complete {
             table
                 .rows
                 .iter()
@@ -75,14 +80,18 @@ impl OwnedObjects {
         };
         let gone = table.feed(feed(event, |object| row(kind, object)));
         drop(tables);
+
         for (key, cluster) in before {
-            if let (true, Some(name)) = (gone.contains(&key), cluster) {
+            if gone.contains(&key)
+                && let Some(name) = cluster
+            {
                 touched.push(ClusterKey {
                     namespace: key.namespace,
                     name,
                 });
             }
         }
+
         touched
     }
 
@@ -104,7 +113,7 @@ impl OwnedObjects {
             .flat_map(|((kind, _), table)| rows_of_cluster(table, *kind, cluster))
             .map(|(key, meta)| (key.clone(), meta.clone()))
             .collect();
-        found.sort_by(|one, other| one.0.name.cmp(&other.0.name));
+        found.sort_by(|left, right| left.0.name.cmp(&right.0.name));
         found
     }
 
@@ -154,15 +163,18 @@ fn row<K>(kind: ObjectKind, object: &PartialObjectMeta<K>) -> (ObjectKey, Cached
 /// What is remembered of an object with this metadata.
 pub fn child_meta(kind: ObjectKind, meta: &ObjectMeta) -> CachedMeta {
     let resource_version = meta.resource_version.clone().unwrap_or_default();
-    let generation = meta.generation.filter(|_| has_generation(kind));
-    // The generation changes only with the spec.
-    let metadata = || applied_cache::content_hash(&json!([meta.labels, meta.owner_references]));
+    let version = match meta.generation {
+        Some(generation) if has_generation(kind) => {
+            // The generation changes only with the spec.
+            let metadata_hash = applied_cache::content_hash(&json!([meta.labels, meta.owner_references]));
+            format!("g{generation}-{metadata_hash:x}")
+        }
+        _ => resource_version.clone(),
+    };
+
     CachedMeta {
         uid: meta.uid.clone().unwrap_or_default(),
-        version: generation.map_or_else(
-            || resource_version.clone(),
-            |generation| format!("g{generation}-{:x}", metadata()),
-        ),
+        version,
         resource_version,
         leaving: meta.deletion_timestamp.is_some(),
         owner_uid: meta

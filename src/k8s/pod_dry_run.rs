@@ -33,7 +33,8 @@ pub async fn refusal(
 ) -> Result<Option<String>, ReconcileError> {
     let namespace = creator.namespace;
     let name = creator.owner.name.clone();
-    let pod = trial(creator, template);
+    let pod = trial_pod(creator, template);
+
     let pods: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
     let parameters = PostParams {
         dry_run: true,
@@ -43,6 +44,7 @@ pub async fn refusal(
     let Err(error) = bounded("rehearse", "Pod", namespace, &name, created).await else {
         return Ok(None);
     };
+
     match answer(&error) {
         Some((403, message)) if old_pod.is_some_and(|old_pod| quota::suffices_without(old_pod, &message)) => Ok(None),
         Some((code, message)) if is_rejection(code, &message) => {
@@ -65,8 +67,8 @@ fn is_rejection(code: u16, message: &str) -> bool {
 
 /// The message without the name of the trial pod, which never exists.
 fn reason<'m>(message: &'m str, pod: &Pod) -> &'m str {
-    let about = format!("pods \"{}\" is forbidden: ", pod.name_any());
-    message.strip_prefix(about.as_str()).unwrap_or(message)
+    let prefix = format!("pods \"{}\" is forbidden: ", pod.name_any());
+    message.strip_prefix(prefix.as_str()).unwrap_or(message)
 }
 
 /// Code and message of the API server's response, if there was one.
@@ -81,13 +83,14 @@ pub fn answer(error: &ReconcileError) -> Option<(u16, String)> {
 }
 
 /// The trial pod, with a name of its own.
-fn trial(creator: Creator<'_>, template: PodTemplateSpec) -> Pod {
+fn trial_pod(creator: Creator<'_>, template: PodTemplateSpec) -> Pod {
     let mut metadata = template.metadata.unwrap_or_default();
     metadata.name = Some(format!("{}-rehearsal", creator.owner.name));
     metadata.namespace = Some(creator.namespace.to_owned());
     let labels = metadata.labels.get_or_insert_default();
     labels.extend(creator.labels.into_iter().map(|(key, value)| (key.to_owned(), value)));
     metadata.owner_references = Some(vec![creator.owner]);
+
     Pod {
         metadata,
         spec: template.spec,
@@ -126,9 +129,11 @@ mod tests {
             },
             labels: vec![("apps.kubernetes.io/pod-index", "0".into())],
         };
-        let pod = trial(creator, serde_json::from_value(template).unwrap());
+
+        let pod = trial_pod(creator, serde_json::from_value(template).unwrap());
         let message = "pods \"orders-brokers-100-rehearsal\" is forbidden: exceeded quota: team";
         assert_eq!(reason(message, &pod), "exceeded quota: team");
+
         let pod = serde_json::to_value(pod).unwrap();
         assert_eq!(pod["metadata"]["name"], "orders-brokers-100-rehearsal");
         assert_eq!(pod["metadata"]["ownerReferences"][0]["name"], "orders-brokers-100");

@@ -1,7 +1,7 @@
 //! Explains why Kubernetes rejects a pod, and names the field of the resource that can change that. Pure.
 
 /// Text in the API server's message, and the field of the node pool that it concerns.
-const OF_POOLS: [(&str, &str); 6] = [
+const POOL_FIELDS: [(&str, &str); 6] = [
     ("priorityclass", "template.priorityClassName"),
     ("exceeded quota", "resources"),
     ("failed quota", "resources"),
@@ -11,20 +11,21 @@ const OF_POOLS: [(&str, &str); 6] = [
     ("label", "template.labels"),
 ];
 /// Text in the message, and the field of `spec` that it concerns.
-const OF_CLUSTERS: [(&str, &str); 3] = [
+const CLUSTER_FIELDS: [(&str, &str); 3] = [
     ("runasuser", "security.runAsUser"),
     ("security context constraint", "security.runAsUser"),
     ("image", "image"),
 ];
 /// Text in the message while the namespace is being deleted.
-const NAMESPACE_ENDS: &str = "because it is being terminated";
+const NAMESPACE_TERMINATING: &str = "because it is being terminated";
 
 /// The cause of a rejection, at most `longest` characters of it, and the field to check. `pool`: the node pool of the
 /// pod; `None` for pods that aren't Kafka nodes.
 pub fn explained(message: &str, pool: Option<&str>, longest: usize) -> String {
-    if message.contains(NAMESPACE_ENDS) {
+    if message.contains(NAMESPACE_TERMINATING) {
         return "the namespace is being deleted".to_owned();
     }
+
     let cause: String = message.chars().take(longest).collect();
     let Some(field) = field(message, pool) else {
         return cause;
@@ -34,14 +35,15 @@ pub fn explained(message: &str, pool: Option<&str>, longest: usize) -> String {
 
 fn field(message: &str, pool: Option<&str>) -> Option<String> {
     let message = message.to_lowercase();
-    let known = |table: &[(&str, &'static str)]| {
+    let look_up = |table: &[(&str, &'static str)]| {
         let mut rows = table.iter();
         rows.find(|(words, _)| message.contains(words)).map(|(_, field)| *field)
     };
-    if let Some(field) = known(&OF_CLUSTERS) {
+
+    if let Some(field) = look_up(&CLUSTER_FIELDS) {
         return Some(format!("spec.{field}"));
     }
-    Some(format!("spec.nodePools[{}].{}", pool?, known(&OF_POOLS)?))
+    Some(format!("spec.nodePools[{}].{}", pool?, look_up(&POOL_FIELDS)?))
 }
 
 #[cfg(test)]

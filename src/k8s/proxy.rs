@@ -1,5 +1,5 @@
-//! Chooses the proxy to the API server as kubectl does. kube 5.0 compares `NO_PROXY` with the address of the proxy instead of
-//! that of the server, and also sends requests for this computer through the proxy.
+//! Chooses the proxy to the API server as kubectl does. kube 5.0 compares `NO_PROXY` with the address of the proxy
+//! instead of that of the server, and also sends requests for this computer through the proxy.
 
 use http::Uri;
 use hyper_util::client::proxy::matcher::Matcher;
@@ -14,25 +14,27 @@ pub fn of_environment(server: &Uri, variable: impl Fn(&str) -> Option<String>) -
             .filter_map(&variable)
             .find(|text| !text.is_empty())
     };
+
     let proxy = either("HTTPS_PROXY")?;
-    let (exceptions, port) = (
-        either("NO_PROXY").unwrap_or_default(),
-        format!(":{}", server.port_u16().unwrap_or(443)),
-    );
+    let exceptions = either("NO_PROXY").unwrap_or_default();
+    let port = format!(":{}", server.port_u16().unwrap_or(443));
+
     // The matcher knows neither ports nor `*.`, and applies `*` to names only.
-    let hosts = exceptions.split(',').map(|one| match one.trim() {
+    let hosts = exceptions.split(',').map(|exception| match exception.trim() {
         "*" => "*,0.0.0.0/0,::/0",
-        one => one
+        host => host
             .trim_start_matches('*')
             .trim_end_matches(&port)
             .trim_matches(['[', ']']),
     });
     let hosts: Vec<&str> = hosts.chain(LOOPBACK).collect();
+
     Matcher::builder()
         .https(proxy.clone())
         .no(hosts.join(","))
         .build()
         .intercept(server)?;
+
     Some(if proxy.contains("://") {
         proxy
     } else {
@@ -63,6 +65,7 @@ mod tests {
                 "NO_PROXY" => Some(exceptions.to_owned()),
                 _ => None,
             };
+
             let proxy = of_environment(&format!("https://{server}").parse().unwrap(), variable);
             assert_eq!(
                 proxy.as_deref(),

@@ -19,6 +19,7 @@ pub fn suffices_without(old_pod: &Pod, message: &str) -> bool {
     else {
         return false;
     };
+
     requested.iter().all(|(name, requested)| {
         let (Some(used), Some(limited)) = (used.get(name), limited.get(name)) else {
             return false;
@@ -61,26 +62,33 @@ fn share(pod: &Pod, name: &str) -> u128 {
     if matches!(name, "pods" | "count/pods") {
         return 1_000;
     }
+
     let Some(spec) = &pod.spec else { return 0 };
-    let (limits, resource) = match name.split_once('.') {
+    let (is_limit, resource) = match name.split_once('.') {
         Some(("limits", resource)) => (true, resource),
         Some(("requests", resource)) => (false, resource),
         _ => (false, name),
     };
-    let of = |container: &Container| {
+
+    let amount_of = |container: &Container| {
         let resources = container.resources.as_ref()?;
-        let amounts = if limits { &resources.limits } else { &resources.requests };
+        let amounts = if is_limit {
+            &resources.limits
+        } else {
+            &resources.requests
+        };
         let amount = amounts.as_ref()?.get(resource)?;
         quantities::milli(&Quantity(amount.0.clone()))
     };
+
     let PodSpec {
         containers,
         init_containers,
         ..
     } = spec;
-    let together: u128 = containers.iter().filter_map(of).sum();
-    let first = init_containers.iter().flatten().filter_map(of).max();
-    together.max(first.unwrap_or_default())
+    let containers_total: u128 = containers.iter().filter_map(amount_of).sum();
+    let largest_init = init_containers.iter().flatten().filter_map(amount_of).max();
+    containers_total.max(largest_init.unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -101,11 +109,12 @@ mod tests {
     fn the_share_of_the_deleted_pod_counts_as_free() {
         let message = |requested: &str| {
             format!(
-                "pods \"a\" is forbidden: exceeded quota: team, requested: {requested}, used: limits.memory=3Gi,pods=3, \
-                 limited: limits.memory=3584Mi,pods=3"
+                "pods \"a\" is forbidden: exceeded quota: team, requested: {requested}, \
+                 used: limits.memory=3Gi,pods=3, limited: limits.memory=3584Mi,pods=3"
             )
         };
-        for (asked, going, expected) in [
+
+        for (asked, memory, expected) in [
             ("limits.memory=1Gi,pods=1", "1Gi", true),
             ("limits.memory=896Mi", "1Gi", true),
             ("limits.memory=1536Mi", "1Gi", true),
@@ -113,8 +122,9 @@ mod tests {
             ("limits.memory=1Gi", "128Mi", false),
             ("limits.memory=?", "1Gi", false),
         ] {
-            assert_eq!(suffices_without(&pod(going), &message(asked)), expected, "{asked}");
+            assert_eq!(suffices_without(&pod(memory), &message(asked)), expected, "{asked}");
         }
+
         assert!(!suffices_without(&pod("1Gi"), "exceeded quota: team"));
     }
 

@@ -10,7 +10,7 @@ use kube::core::{ApiResource, DynamicObject, GroupVersionKind};
 use std::time::Duration;
 
 /// Timeout of a request.
-const CALL: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// API for objects of this kind in a namespace.
 pub fn api(kubernetes: &Kubernetes, kind: ObjectKind, namespace: &str) -> Api<DynamicObject> {
@@ -64,8 +64,10 @@ pub async fn bounded<T>(
     name: &str,
     future: impl Future<Output = Result<T, kube::Error>>,
 ) -> Result<T, ReconcileError> {
-    let (namespace, name) = (namespace.to_owned(), name.to_owned());
-    match tokio::time::timeout(CALL, future).await {
+    let namespace = namespace.to_owned();
+    let name = name.to_owned();
+
+    match tokio::time::timeout(REQUEST_TIMEOUT, future).await {
         Ok(Ok(value)) => Ok(value),
         Ok(Err(source)) => Err(ReconcileError::Kubernetes {
             verb,

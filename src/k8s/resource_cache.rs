@@ -1,10 +1,10 @@
 //! The resources themselves, as the watches report them, up to a limit for each kind and namespace.
 //!
-//! | a resource that doesn't fit             | is kept as                 | so it                                              |
-//! |-----------------------------------------|----------------------------|----------------------------------------------------|
-//! | has a spec that was accepted before     | itself                     | is reconciled as always                            |
-//! | was applied and edited, or is deleted   | a stub without most fields | is rejected, keeps its name, and can be deleted    |
-//! | was never applied                       | its name only              | is reported; it has nothing in Kafka               |
+//! | a resource that doesn't fit | is kept as | so it |
+//! |---|---|---|
+//! | has a spec that was accepted before | itself | is reconciled as always |
+//! | was applied and edited, or is deleted | a stub without most fields | is rejected, keeps its name, can be deleted |
+//! | was never applied | its name only | is reported; it has nothing in Kafka |
 //!
 //! A resource that this version can't read keeps its last readable version and doesn't affect the others.
 
@@ -22,10 +22,11 @@ use std::sync::{Arc, Mutex};
 mod tests;
 
 /// The operator reads only annotations with this prefix.
-const OWN: &str = "productionkafka.dev/";
+const ANNOTATION_PREFIX: &str = "productionkafka.dev/";
 
-/// Edits of applied resources may exceed the limit by this part of it, so that a full namespace can still rotate a password.
-const RESERVE: usize = 8;
+/// Edits of applied resources may exceed the limit by this part of it, so that a full namespace can still rotate a
+/// password.
+const RESERVE_DIVISOR: usize = 8;
 
 /// A kind of resource that has a limit.
 pub trait Limited: ResourceExt<DynamicType = ()> + Clone + Serialize {
@@ -40,7 +41,8 @@ pub trait Limited: ResourceExt<DynamicType = ()> + Clone + Serialize {
     /// Removes everything that isn't needed to reject the resource and to delete it.
     fn shrink(&mut self);
 
-    /// Memory of what the operator remembers for the resource, in bytes, if the estimate for its JSON doesn't cover that.
+    /// Memory of what the operator remembers for the resource, in bytes, if the estimate for its JSON doesn't cover
+    /// that.
     fn remembered(&self) -> usize {
         0
     }
@@ -124,8 +126,9 @@ impl<K: Limited> ResourceCache<K> {
     /// The message for a resource that doesn't fit.
     pub fn limit_message(&self) -> String {
         format!(
-            "with this {}, its namespace would be over the operator's limit for that kind, {} resources or {} MiB: delete some of \
-             them, make this one smaller, or raise the operator's memory limit (chart value resources.limits)",
+            "with this {}, its namespace would be over the operator's limit for that kind, {} resources or {} MiB: \
+             delete some of them, make this one smaller, or raise the operator's memory limit (chart value \
+             resources.limits)",
             K::kind(&()),
             self.limit.count,
             self.limit.bytes.div_ceil(1 << 20)
@@ -138,11 +141,18 @@ impl<K: Limited> ResourceCache<K> {
         let watched = all
             .iter_mut()
             .filter(|(name, _)| share.as_ref().is_none_or(|share| share == *name));
+
         match event {
-            Event::Init => watched
-                .flat_map(|(_, one)| one.rows.values_mut())
-                .for_each(|row| row.is_listed = false),
-            Event::InitDone => watched.for_each(|(_, one)| one.end_list(self.limit)),
+            Event::Init => {
+                for row in watched.flat_map(|(_, namespace)| namespace.rows.values_mut()) {
+                    row.is_listed = false;
+                }
+            }
+            Event::InitDone => {
+                for (_, namespace) in watched {
+                    namespace.end_list(self.limit);
+                }
+            }
             Event::InitApply(guard) | Event::Apply(guard) => {
                 let namespace = all
                     .entry(guard.namespace().unwrap_or_default())
@@ -157,6 +167,7 @@ impl<K: Limited> ResourceCache<K> {
                         ..before.unwrap_or_else(|| Row::of(None, RowState::Unreadable))
                     },
                 };
+
                 let state = row.state;
                 namespace.insert(name, row);
                 return Some(state);
@@ -166,6 +177,7 @@ impl<K: Limited> ResourceCache<K> {
                     .remove(&guard.name_any());
             }
         }
+
         all.retain(|_, namespace| !namespace.rows.is_empty());
         None
     }
@@ -173,7 +185,9 @@ impl<K: Limited> ResourceCache<K> {
     /// `others`: what the other resources of its namespace use.
     fn row(&self, mut object: K, before: Option<&Row<K>>, others: Amount) -> Row<K> {
         slim(&mut object);
-        let (standing, bytes) = (object.standing(), size(&object));
+
+        let standing = object.standing();
+        let bytes = size(&object);
         let is_no_larger = before.is_some_and(|before| before.kept.is_some() && bytes <= before.bytes);
         if standing == ResourcePhase::Accepted
             || is_no_larger
@@ -185,12 +199,14 @@ impl<K: Limited> ResourceCache<K> {
                 ..Row::of(None, RowState::Current)
             };
         }
+
         if standing == ResourcePhase::New {
             return Row {
                 is_reported: object.says_over_limit(),
                 ..Row::of(None, RowState::OverLimit(bytes))
             };
         }
+
         object.shrink();
         object.annotations_mut().insert(STUB.to_owned(), self.limit_message());
         Row::of(Some(object), RowState::OverLimit(bytes))
@@ -200,22 +216,25 @@ impl<K: Limited> ResourceCache<K> {
         lock(&self.namespaces).get(namespace)?.rows.get(name)?.kept.clone()
     }
 
-    /// The resources that name a cluster, whether it allows them or not. The completeness is that of its own namespace, so
-    /// that a team affects nobody else.
+    /// The resources that name a cluster, whether it allows them or not. The completeness is that of its own namespace,
+    /// so that a team affects nobody else.
     pub fn naming(&self, cluster: &crate::model::names::ClusterKey) -> Selection<K>
     where
         K: crate::api::TeamResource,
     {
-        let names_it =
-            |one: &K| one.cluster_namespace() == Some(&cluster.namespace) && one.cluster_name() == cluster.name;
-        let mut selection = self.select(&cluster.namespace, names_it);
+        let names_cluster = |resource: &K| {
+            resource.cluster_namespace() == Some(&cluster.namespace) && resource.cluster_name() == cluster.name
+        };
+        let mut selection = self.select(&cluster.namespace, names_cluster);
+
         for namespace in self
             .namespaces()
             .iter()
             .filter(|namespace| **namespace != cluster.namespace)
         {
-            selection.objects.extend(self.select(namespace, names_it).objects);
+            selection.objects.extend(self.select(namespace, names_cluster).objects);
         }
+
         selection
     }
 
@@ -226,24 +245,25 @@ impl<K: Limited> ResourceCache<K> {
     /// The objects of all namespaces.
     pub fn all(&self) -> impl Iterator<Item = Arc<K>> + use<K> {
         let all = lock(&self.namespaces);
-        let rows = all.values().flat_map(|one| one.rows.values());
+        let rows = all.values().flat_map(|namespace| namespace.rows.values());
         rows.filter_map(|row| row.kept.clone()).collect::<Vec<_>>().into_iter()
     }
 
-    /// The objects of a namespace that satisfy `is`, by name.
-    pub fn select(&self, namespace: &str, is: impl Fn(&K) -> bool) -> Selection<K> {
+    /// The objects of a namespace that satisfy `is_selected`, by name.
+    pub fn select(&self, namespace: &str, is_selected: impl Fn(&K) -> bool) -> Selection<K> {
         let all = lock(&self.namespaces);
-        let rows = all.get(namespace).into_iter().flat_map(|one| one.rows.values());
+        let rows = all.get(namespace).into_iter().flat_map(|cached| cached.rows.values());
         let completeness = rows.clone().map(|row| match (row.state, &row.kept) {
             (RowState::Unreadable, None) => Completeness::Unknown,
             (RowState::Unreadable, Some(_)) | (RowState::OverLimit(_), None) => Completeness::Partial,
             (RowState::Current, _) | (RowState::OverLimit(_), Some(_)) => Completeness::Complete,
         });
+
         Selection {
             completeness: completeness.max().unwrap_or(Completeness::Complete),
             objects: rows
                 .filter_map(|row| row.kept.as_ref())
-                .filter(|object| is(object))
+                .filter(|object| is_selected(object))
                 .cloned()
                 .collect(),
         }
@@ -257,16 +277,18 @@ impl<K: Limited> ResourceCache<K> {
             .sum()
     }
 
-    /// Names of objects of which nothing is kept and whose status doesn't say why yet, at most this many. Each is returned once.
+    /// Names of objects of which nothing is kept and whose status doesn't say why yet, at most this many. Each is
+    /// returned once.
     pub fn take_unreported(&self, namespace: &str, most: usize) -> Vec<String> {
         let mut all = lock(&self.namespaces);
         let rows = all
             .get_mut(namespace)
-            .filter(|one| one.exceptions > 0)
+            .filter(|cached| cached.exceptions > 0)
             .into_iter()
-            .flat_map(|one| &mut one.rows);
+            .flat_map(|cached| &mut cached.rows);
         let unreported =
             rows.filter(|(_, row)| row.kept.is_none() && !row.is_reported && row.state != RowState::Unreadable);
+
         let taken = unreported.take(most).map(|(name, row)| {
             row.is_reported = true;
             name.clone()
@@ -276,30 +298,35 @@ impl<K: Limited> ResourceCache<K> {
 
     /// Whether an object that was over the limit fits by now. Only a new list brings it.
     pub fn needs_list(&self) -> bool {
-        let all = lock(&self.namespaces);
-        all.values().filter(|one| one.exceptions > 0).any(|one| {
-            one.rows.values().any(|row| {
+        let has_room = |namespace: &Namespace<K>| {
+            namespace.rows.values().any(|row| {
                 let others = Amount {
-                    bytes: one.used.bytes - row.bytes,
-                    ..one.used
+                    bytes: namespace.used.bytes - row.bytes,
+                    ..namespace.used
                 };
                 matches!(row.state, RowState::OverLimit(bytes) if fits(self.limit, others, bytes, row.kept.is_some()))
             })
-        })
+        };
+
+        let all = lock(&self.namespaces);
+        all.values().filter(|namespace| namespace.exceptions > 0).any(has_room)
     }
 
     #[cfg(test)]
     pub fn in_use(&self) -> usize {
-        lock(&self.namespaces).values().map(|one| one.used.bytes).sum()
+        lock(&self.namespaces)
+            .values()
+            .map(|namespace| namespace.used.bytes)
+            .sum()
     }
 }
 
 fn fits(limit: Amount, others: Amount, bytes: usize, is_applied: bool) -> bool {
-    let all = others.bytes.saturating_add(bytes);
+    let total_bytes = others.bytes.saturating_add(bytes);
     if is_applied {
-        all <= limit.bytes.saturating_add(limit.bytes / RESERVE)
+        total_bytes <= limit.bytes.saturating_add(limit.bytes / RESERVE_DIVISOR)
     } else {
-        others.count < limit.count && all <= limit.bytes
+        others.count < limit.count && total_bytes <= limit.bytes
     }
 }
 
@@ -343,13 +370,14 @@ impl<K: Limited> Namespace<K> {
         Some(row)
     }
 
-    /// Removes what the list didn't have. A list is sorted by name, so new resources may have taken the room of accepted ones
-    /// that came later. The newest of them give it back.
+    /// Removes what the list didn't have. A list is sorted by name, so new resources may have taken the room of
+    /// accepted ones that came later. The newest of them give it back.
     fn end_list(&mut self, limit: Amount) {
         let gone = self.rows.iter().filter(|(_, row)| !row.is_listed);
         for name in gone.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
             self.remove(&name);
         }
+
         let kept = self
             .rows
             .values()
@@ -357,6 +385,7 @@ impl<K: Limited> Namespace<K> {
             .filter_map(|row| row.kept.clone());
         let mut new: Vec<Arc<K>> = kept.filter(|object| object.standing() == ResourcePhase::New).collect();
         new.sort_by_key(|object| object.creation_timestamp());
+
         while (self.used.count > limit.count || self.used.bytes > limit.bytes)
             && let Some(newest) = new.pop()
             && let Some(row) = self.remove(&newest.name_any())
@@ -376,9 +405,11 @@ impl<K: Limited> Namespace<K> {
 fn slim(object: &mut impl ResourceExt) {
     let metadata = object.meta_mut();
     // An emptied list or map would keep its memory.
-    (metadata.managed_fields, metadata.labels, metadata.owner_references) = (None, None, None);
-    metadata.annotations.take_if(|all| {
-        all.retain(|name, _| name.starts_with(OWN));
-        all.is_empty()
+    metadata.managed_fields = None;
+    metadata.labels = None;
+    metadata.owner_references = None;
+    metadata.annotations.take_if(|annotations| {
+        annotations.retain(|name, _| name.starts_with(ANNOTATION_PREFIX));
+        annotations.is_empty()
     });
 }

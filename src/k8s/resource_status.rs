@@ -38,6 +38,7 @@ pub fn hash_of<S: Serialize>(status: &S) -> u64 {
     for condition in conditions.into_iter().flatten().filter_map(Value::as_object_mut) {
         condition.remove("lastTransitionTime");
     }
+
     let mut hasher = DefaultHasher::new();
     status.to_string().hash(&mut hasher);
     hasher.finish()
@@ -49,7 +50,9 @@ pub(crate) fn place<K: Written>(
     object: &K,
 ) -> Result<(Api<K>, String, String), ReconcileError> {
     kubernetes.ensure_leader()?;
-    let (namespace, name) = (object.namespace().unwrap_or_default(), object.name_any());
+
+    let namespace = object.namespace().unwrap_or_default();
+    let name = object.name_any();
     Ok((Api::namespaced(kubernetes.client.clone(), &namespace), namespace, name))
 }
 
@@ -61,12 +64,14 @@ pub async fn write_status<K: Written, S: Serialize>(
 ) -> Result<(), ReconcileError> {
     let kind = K::named_kind();
     let (api, namespace, name) = place(kubernetes, object)?;
+
     let body = json!({
         "apiVersion": K::api_version(&()),
         "kind": K::kind(&()),
         "metadata": {"name": name, "uid": object.uid()},
         "status": status,
     });
+
     let parameters = PatchParams::apply(STATUS_MANAGER).force();
     let patch = Patch::Apply(&body);
     bounded(
@@ -77,6 +82,7 @@ pub async fn write_status<K: Written, S: Serialize>(
         api.patch_status(&name, &parameters, &patch),
     )
     .await?;
+
     kubernetes.metrics.kube_write(kind, Verb::Status);
     Ok(())
 }

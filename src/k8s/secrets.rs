@@ -36,11 +36,14 @@ pub async fn encoded(
 /// Returns the data of a `KafkaUser`'s Secret like [`read`]. A Secret that was restored from a backup names the former
 /// `KafkaUser` as its owner, and Kubernetes would delete it, so the present `KafkaUser` becomes its owner.
 pub async fn of_user(kubernetes: &Kubernetes, user: &KafkaUser) -> Result<Option<SecretData>, ReconcileError> {
-    let (namespace, name, uid) = (user.namespace().unwrap_or_default(), user.name_any(), user.uid());
+    let namespace = user.namespace().unwrap_or_default();
+    let name = user.name_any();
+    let uid = user.uid();
     let key = secret_key(&namespace, &names::credentials(&name));
     let Some(object) = request::get(kubernetes, &key).await? else {
         return Ok(None);
     };
+
     let is_ours = object
         .labels()
         .get(MANAGED_BY)
@@ -50,11 +53,13 @@ pub async fn of_user(kubernetes: &Kubernetes, user: &KafkaUser) -> Result<Option
         owners.any(|owner| owner.kind == "KafkaUser" && owner.name == name && Some(&owner.uid) != uid.as_ref());
     if is_ours && is_former {
         let owner = render::labels::owner("KafkaUser", &name, &uid.unwrap_or_default());
-        // Failure is harmless: the data is already read, and if Kubernetes deletes the Secret first, it's created again.
+        // Failure is harmless: the data is already read, and if Kubernetes deletes the Secret first, it's created
+        // again.
         if let Err(error) = apply::give(kubernetes, &key, &object, &owner).await {
             tracing::warn!(secret = %key.name, error = %error.chain(), "a restored Secret still has its former owner");
         }
     }
+
     Ok(Some(SecretData::decoded(&object.data)))
 }
 
@@ -67,6 +72,7 @@ pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, desired: &Hashe
         namespace: namespace.clone(),
         name: render::deletion_marker_name(&desired.name),
     };
+
     let seen = kubernetes.objects.child(&marker);
     if let (Some(known), Some(seen)) = (kubernetes.applied.get(&key), &seen)
         && known.hash == desired.hash
@@ -74,6 +80,7 @@ pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, desired: &Hashe
     {
         return Ok(());
     }
+
     apply::unwatched(kubernetes, namespace, desired).await?;
     ensure_deletion_marker(kubernetes, names, &key, &marker, seen).await
 }
@@ -81,6 +88,7 @@ pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, desired: &Hashe
 /// Creates a Secret that a live read has just found missing.
 pub async fn make(kubernetes: &Kubernetes, names: &ClusterNames, desired: &HashedObject) -> Result<(), ReconcileError> {
     apply::absent(kubernetes, &names.namespace, desired).await?;
+
     let key = secret_key(&names.namespace, &desired.name);
     let marker = ObjectKey::new(
         ObjectKind::ConfigMap,
@@ -107,11 +115,13 @@ async fn ensure_deletion_marker(
     {
         return Ok(());
     }
+
     let child = render::deletion_marker(names, &key.name, &uid);
     // A plain create is enough: the marker never changes, so it doesn't matter which manager owns its fields.
     if seen.is_none() && apply::create(kubernetes, namespace, &child).await?.is_some() {
         return Ok(());
     }
+
     apply::child(kubernetes, &marker.namespace, &child).await.map(drop)
 }
 

@@ -11,14 +11,18 @@ use serde_json::Value;
 /// that the operator itself has requested and the volume never got is reduced again.
 pub fn keep_size(live: &DynamicObject, wanted: &mut Value) {
     const REQUEST: &str = "/spec/resources/requests/storage";
+
     let read = |size: &str| quantities::bytes(&Quantity(size.to_owned()));
     let bytes = |size: &Value| read(size.as_str()?);
-    let asked_last = live.annotations().get(SIZE).and_then(|size| read(size));
-    let has = live.data.pointer("/status/capacity/storage").and_then(bytes);
+
+    let last_requested = live.annotations().get(SIZE).and_then(|size| read(size));
+    let capacity = live.data.pointer("/status/capacity/storage").and_then(bytes);
     let Some((live, wanted)) = live.data.pointer(REQUEST).zip(wanted.pointer_mut(REQUEST)) else {
         return;
     };
-    let is_unfulfilled = asked_last == bytes(live) && has.is_some_and(|has| Some(has) <= bytes(wanted));
+
+    let is_unfulfilled =
+        last_requested == bytes(live) && capacity.is_some_and(|capacity| Some(capacity) <= bytes(wanted));
     if bytes(live) > bytes(wanted) && !is_unfulfilled {
         *wanted = live.clone();
     }
@@ -44,6 +48,7 @@ mod tests {
             live["metadata"] = json!({"annotations": {SIZE: asked_last}});
             live["status"] = json!({"capacity": {"storage": has}});
             let live: DynamicObject = serde_json::from_value(live).unwrap();
+
             let mut body = claim(wanted);
             keep_size(&live, &mut body);
             assert_eq!(body, claim(expected), "{request} {asked_last} {has:?} {wanted}");

@@ -1,14 +1,14 @@
-//! The pauses of a watch that fails. kube's own back-off takes the beginning of each list for a success, so it would repeat a
-//! failing list every second.
+//! The pauses of a watch that fails. kube's own back-off takes the beginning of each list for a success, so it would
+//! repeat a failing list every second.
 
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// Jitter adds up to the same time again.
-const LONGEST: Duration = Duration::from_secs(20);
+const MAX_PAUSE: Duration = Duration::from_secs(20);
 /// A watch without an error for this long has worked, even if it had nothing to report.
-const RECOVERED: Duration = Duration::from_mins(10);
+const RECOVERED_AFTER: Duration = Duration::from_mins(10);
 
 #[derive(Default)]
 pub struct WatchBackoff(Option<Interruption>);
@@ -28,7 +28,7 @@ impl WatchBackoff {
     pub fn is_interrupted(&self) -> bool {
         self.0
             .as_ref()
-            .is_some_and(|interruption| interruption.last_error.elapsed() < RECOVERED)
+            .is_some_and(|interruption| interruption.last_error.elapsed() < RECOVERED_AFTER)
     }
 
     /// Waits after an error.
@@ -38,12 +38,13 @@ impl WatchBackoff {
             Some(interruption) if is_interrupted => interruption.pauses,
             _ => ExponentialBuilder::new()
                 .with_min_delay(Duration::from_millis(500))
-                .with_max_delay(LONGEST)
+                .with_max_delay(MAX_PAUSE)
                 .with_jitter()
                 .without_max_times()
                 .build(),
         };
-        let pause = pauses.next().unwrap_or(LONGEST);
+
+        let pause = pauses.next().unwrap_or(MAX_PAUSE);
         self.0 = Some(Interruption {
             pauses,
             last_error: Instant::now(),
