@@ -1,5 +1,5 @@
-//! If Argo CD tracks objects by label, it considers those with `app.kubernetes.io/instance` and without an owner its own,
-//! and deletes them because they aren't in Git. Annotations must prevent that.
+//! If Argo CD tracks objects by label, it considers those with `app.kubernetes.io/instance` and without an owner its
+//! own, and deletes them because they aren't in Git. Annotations must prevent that.
 
 use super::simulation::{Simulation, on_one_thread};
 use serde_json::Value;
@@ -24,6 +24,7 @@ fn endangered(simulation: &Simulation) -> Vec<(&'static str, String, bool)> {
         annotations["argocd.argoproj.io/compare-options"] == "IgnoreExtraneous"
             && annotations["argocd.argoproj.io/sync-options"] == "Prune=false,Delete=false"
     };
+
     let all = KINDS.into_iter().flat_map(of_kind);
     all.filter(|(_, _, object)| is_tracked(object))
         .map(|(kind, name, object)| (kind, name, is_kept(&object)))
@@ -39,9 +40,13 @@ fn without_annotations(object: &mut Value) {
 fn argo_cd_does_not_delete_objects_that_outlive_their_resource() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
+
         let all = endangered(&simulation);
         for kind in KINDS {
-            assert!(all.iter().any(|(of, _, _)| *of == kind), "{kind}: {all:?}");
+            assert!(
+                all.iter().any(|(found_kind, _, _)| *found_kind == kind),
+                "{kind}: {all:?}"
+            );
         }
         assert!(all.iter().all(|(_, _, is_kept)| *is_kept), "{all:?}");
 
@@ -54,8 +59,10 @@ fn argo_cd_does_not_delete_objects_that_outlive_their_resource() {
         let mut unused = simulation.get(KINDS[0], &claim.1).unwrap();
         unused["metadata"].as_object_mut().unwrap().remove("uid");
         simulation.put(KINDS[0], "unused", unused);
+
         let pods = simulation.pod_uids();
         simulation.settle().await.unwrap();
+
         let now = endangered(&simulation);
         assert_eq!(now.len(), all.len() + 1);
         assert!(now.iter().all(|(_, _, is_kept)| *is_kept), "{now:?}");

@@ -11,7 +11,8 @@ const URL: &str = "s3://bucket/orders";
 
 /// Applies the resource `all` of this kind, with more fields.
 pub fn put(simulation: &Simulation, kind: &str, mut spec: Value) {
-    (spec["cluster"], spec["storage"]) = (json!("orders"), json!({"url": URL, "serviceAccountName": "cloud"}));
+    spec["cluster"] = json!("orders");
+    spec["storage"] = json!({"url": URL, "serviceAccountName": "cloud"});
     spec["topics"] = json!([{"name": "saved"}]);
     simulation.put_spec(kind, "all", &spec);
 }
@@ -21,7 +22,10 @@ pub fn report(simulation: &Simulation, task: &str, pod: i32, mut report: Value) 
     let Some(resource) = simulation.get(&format!("kafka{task}s"), "all") else {
         return;
     };
-    (report["generation"], report["url"]) = (resource["metadata"]["generation"].clone(), json!(URL));
+
+    report["generation"] = resource["metadata"]["generation"].clone();
+    report["url"] = json!(URL);
+
     let topic = format!(
         "__productionkafka-{task}-{}_{pod}",
         resource["metadata"]["uid"].as_str().unwrap()
@@ -43,9 +47,10 @@ pub fn operations(simulation: &Simulation, task: &str) -> String {
 #[test]
 fn a_backup_is_complete_only_while_all_pods_have_proven_it() {
     on_one_thread(async {
-        let it = &mut Simulation::ready().await;
-        put(it, "KafkaBackup", json!({"replicas": 2, "interval": "1h"}));
+        let simulation = &mut Simulation::ready().await;
+        put(simulation, "KafkaBackup", json!({"replicas": 2, "interval": "1h"}));
         let now = clock::now();
+
         for (pod, content, reason, complete) in [
             (0, json!({"completeUntil": now}), "Starting", "Unknown"),
             (1, json!({"problems": ["the bucket is full"]}), "BackupFailed", "False"),
@@ -58,48 +63,74 @@ fn a_backup_is_complete_only_while_all_pods_have_proven_it() {
             ),
             (1, json!({}), "Ready", "True"),
         ] {
-            report(it, "backup", pod, content);
-            says(it, BACKUPS, "all", reason).await;
-            assert_eq!(it.condition(BACKUPS, "all", "Complete")["status"], complete, "{reason}");
+            report(simulation, "backup", pod, content);
+            says(simulation, BACKUPS, "all", reason).await;
+            assert_eq!(
+                simulation.condition(BACKUPS, "all", "Complete")["status"],
+                complete,
+                "{reason}"
+            );
         }
-        assert_eq!(operations(it, "backup"), "DescribeConfigs Read");
-        it.stay_quiet().await.unwrap();
+        assert_eq!(operations(simulation, "backup"), "DescribeConfigs Read");
+        simulation.stay_quiet().await.unwrap();
+
         Simulation::pass_time(3 * 3_600);
-        says(it, BACKUPS, "all", "Behind").await;
+        says(simulation, BACKUPS, "all", "Behind").await;
+
         for is_hibernated in [true, false] {
-            it.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
                 cluster["spec"]["maintenance"]["hibernated"] = json!(is_hibernated);
             });
             assert!(
-                it.until(|it| it.get("pods", "backup-all-0").is_none() == is_hibernated)
+                simulation
+                    .until(|simulation| simulation.get("pods", "backup-all-0").is_none() == is_hibernated)
                     .await
             );
         }
-        it.delete(BACKUPS, "all");
-        assert!(it.until(|it| operations(it, "backup").is_empty()).await);
-        it.assert_no_violations();
+
+        simulation.delete(BACKUPS, "all");
+        assert!(
+            simulation
+                .until(|simulation| operations(simulation, "backup").is_empty())
+                .await
+        );
+        simulation.assert_no_violations();
     });
 }
 
 #[test]
 fn a_restore_may_write_only_between_its_dry_run_and_its_end() {
     on_one_thread(async {
-        let it = &mut Simulation::ready().await;
-        put(it, "KafkaRestore", json!({"dryRun": true}));
-        report(it, "restore", 0, json!({"phase": "Planned"}));
-        says(it, RESTORES, "all", "Ready").await;
-        assert_eq!(operations(it, "restore"), "Create Describe DescribeConfigs");
-        put(it, "KafkaRestore", json!({}));
-        says(it, RESTORES, "all", "Starting").await;
-        assert_eq!(operations(it, "restore"), "AlterConfigs Create Read Write");
-        report(it, "restore", 0, json!({"phase": "Succeeded", "gaps": ["expired"]}));
+        let simulation = &mut Simulation::ready().await;
+
+        put(simulation, "KafkaRestore", json!({"dryRun": true}));
+        report(simulation, "restore", 0, json!({"phase": "Planned"}));
+        says(simulation, RESTORES, "all", "Ready").await;
+        assert_eq!(operations(simulation, "restore"), "Create Describe DescribeConfigs");
+
+        put(simulation, "KafkaRestore", json!({}));
+        says(simulation, RESTORES, "all", "Starting").await;
+        assert_eq!(operations(simulation, "restore"), "AlterConfigs Create Read Write");
+
+        report(
+            simulation,
+            "restore",
+            0,
+            json!({"phase": "Succeeded", "gaps": ["expired"]}),
+        );
         assert!(
-            it.until(|it| it.get("configmaps", "restore-all").is_none() && operations(it, "restore").is_empty())
+            simulation
+                .until(|simulation| simulation.get("configmaps", "restore-all").is_none()
+                    && operations(simulation, "restore").is_empty())
                 .await
         );
-        it.kafka.state().last_values.clear();
-        it.stay_quiet().await.unwrap();
-        assert_eq!(it.condition(RESTORES, "all", "Complete")["reason"], "RecordsMissing");
-        it.assert_no_violations();
+
+        simulation.kafka.state().last_values.clear();
+        simulation.stay_quiet().await.unwrap();
+        assert_eq!(
+            simulation.condition(RESTORES, "all", "Complete")["reason"],
+            "RecordsMissing"
+        );
+        simulation.assert_no_violations();
     });
 }

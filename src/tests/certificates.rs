@@ -1,5 +1,5 @@
-//! Certificates over time, in the simulation: those of client listeners are renewed while brokers run, those between nodes
-//! are loaded with the next restart, and CAs are replaced without breaking the trust of any node or client.
+//! Certificates over time, in the simulation: those of client listeners are renewed while brokers run, those between
+//! nodes are loaded with the next restart, and CAs are replaced without breaking the trust of any node or client.
 
 use super::simulation::{CLUSTER, Fault, Simulation, clock, on_one_thread, secrets, stride};
 use crate::pki::{self, AuthorityRequest, CertificateAuthority, KeyAlgorithm};
@@ -34,8 +34,8 @@ fn wanted(simulation: &Simulation, set: &str) -> String {
 /// Serial numbers of the certificates that client listeners present.
 fn shown(simulation: &Simulation) -> Vec<String> {
     let state = simulation.kafka.state();
-    let of = |(id, _): (i32, &str)| state.read[&id]["server.pem"].clone();
-    BROKERS.map(of).to_vec()
+    let serial = |(id, _): (i32, &str)| state.read[&id]["server.pem"].clone();
+    BROKERS.map(serial).to_vec()
 }
 
 fn all_wanted(simulation: &Simulation) -> Vec<String> {
@@ -45,8 +45,8 @@ fn all_wanted(simulation: &Simulation) -> Vec<String> {
 fn node_serials(simulation: &Simulation) -> Vec<String> {
     let state = simulation.api.state();
     let pods = state.of_kind("pods");
-    let of = |pod: &Value| pod["metadata"]["annotations"]["productionkafka.dev/certificate"].clone();
-    pods.map(|(_, pod)| of(pod).as_str().unwrap().to_owned()).collect()
+    let serial = |pod: &Value| pod["metadata"]["annotations"]["productionkafka.dev/certificate"].clone();
+    pods.map(|(_, pod)| serial(pod).as_str().unwrap().to_owned()).collect()
 }
 
 fn authorities(simulation: &Simulation, secret: &str) -> usize {
@@ -59,21 +59,24 @@ fn renewed_listener_certificates_are_loaded_without_a_restart() {
         let mut simulation = Simulation::ready().await;
         let before = shown(&simulation);
         let nodes = node_serials(&simulation);
+
         ask(&simulation, "renew-certificates");
         simulation.tick().await;
         simulation.tick().await;
         let condition = simulation.condition(CLUSTER.0, CLUSTER.1, "CertificatesValid");
         assert_eq!(condition["reason"], "Renewing", "{condition}");
         assert_eq!(shown(&simulation), before, "the kubelet hasn't brought them yet");
+
         simulation.settle().await.unwrap();
         assert_eq!(shown(&simulation), all_wanted(&simulation));
         assert!(shown(&simulation).iter().all(|serial| !before.contains(serial)));
         assert_eq!(node_serials(&simulation), nodes);
         assert_eq!(simulation.taken(), Vec::<String>::new());
+
         let condition = simulation.condition(CLUSTER.0, CLUSTER.1, "CertificatesValid");
         assert_eq!(condition["reason"], "Current", "{condition}");
-        let told = simulation.kafka.state().told;
-        assert!((3..=21).contains(&told), "{told}");
+        let reloads = simulation.kafka.state().told;
+        assert!((3..=21).contains(&reloads), "{reloads}");
         simulation.stay_quiet().await.unwrap();
         simulation.assert_no_violations();
     });
@@ -84,12 +87,14 @@ fn a_broker_that_does_not_reload_its_certificates_is_restarted_after_a_while() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().deaf.insert(101);
+
         ask(&simulation, "renew-certificates");
         for _ in 0..200 {
             simulation.tick().await;
         }
         assert_eq!(simulation.taken(), Vec::<String>::new(), "it has its time");
-        assert!(simulation.until(|all| !all.taken().is_empty()).await);
+
+        assert!(simulation.until(|simulation| !simulation.taken().is_empty()).await);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.taken(), ["orders-brokers-101-0"]);
         assert_eq!(shown(&simulation), all_wanted(&simulation));
@@ -97,21 +102,24 @@ fn a_broker_that_does_not_reload_its_certificates_is_restarted_after_a_while() {
     });
 }
 
-/// A network policy keeps the operator from checking what listeners present. It tells brokers to reload their certificates
-/// while these are new, and then stops.
+/// A network policy keeps the operator from checking what listeners present. It tells brokers to reload their
+/// certificates while these are new, and then stops.
 #[test]
 fn brokers_reload_certificates_that_the_operator_cannot_check() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().hidden = true;
         simulation.kill();
+
         Simulation::pass_time(DAY);
         simulation.stay_quiet().await.unwrap();
         assert_eq!(simulation.kafka.state().told, 0, "they were made with it");
+
         ask(&simulation, "renew-certificates");
         for _ in 0..400 {
             simulation.tick().await;
         }
+
         assert_eq!(shown(&simulation), all_wanted(&simulation));
         assert!(simulation.kafka.state().told > 3);
         simulation.stay_quiet().await.unwrap();
@@ -125,12 +133,14 @@ fn node_certificates_wait_for_other_restarts_until_they_nearly_expire() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let first = node_serials(&simulation);
+
         Simulation::pass_time(200 * DAY);
         simulation.settle().await.unwrap();
         assert_eq!(
             (node_serials(&simulation), simulation.taken().len()),
             (first.clone(), 0)
         );
+
         let made = texts(&simulation, "orders-brokers-100-tls");
         let newest = pki::inspect(&made["node.pem"]).unwrap().serial_hex;
         assert!(!first.contains(&newest), "made anew in the middle of its life");
@@ -149,6 +159,7 @@ fn node_certificates_wait_for_other_restarts_until_they_nearly_expire() {
         Simulation::pass_time(134 * DAY);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.taken().len(), 1);
+
         Simulation::pass_time(2 * DAY);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.taken().len(), 6, "five still ran with the one that ends");
@@ -163,8 +174,10 @@ fn a_request_for_new_node_certificates_restarts_every_node() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let first = node_serials(&simulation);
+
         ask(&simulation, "renew-node-certificates");
         simulation.settle().await.unwrap();
+
         assert_eq!(simulation.taken().len(), 6);
         assert!(node_serials(&simulation).iter().all(|serial| !first.contains(serial)));
         simulation.assert_no_violations();
@@ -176,17 +189,19 @@ fn a_request_without_a_valid_time_is_reported_and_changes_nothing() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let before = all_wanted(&simulation);
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["metadata"]["annotations"]["productionkafka.dev/replace-cluster-ca"] = json!("now");
         });
         simulation.tick().await;
         simulation.tick().await;
+
         let stalled = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled");
         assert_eq!(stalled["reason"], "RequestUnreadable");
-        let said = stalled["message"].as_str().unwrap();
+        let message = stalled["message"].as_str().unwrap();
         assert!(
-            said.contains("replace-cluster-ca") && said.contains("isn't a time"),
-            "{said}"
+            message.contains("replace-cluster-ca") && message.contains("isn't a time"),
+            "{message}"
         );
         assert_eq!(all_wanted(&simulation), before);
     });
@@ -197,18 +212,20 @@ fn encryption_at_rest_is_reported_and_can_be_required() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let condition = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "EncryptedAtRest");
-        let told = condition(&simulation);
+
+        let encrypted = condition(&simulation);
         assert_eq!(
-            (&told["status"], &told["reason"]),
+            (&encrypted["status"], &encrypted["reason"]),
             (&json!("False"), &json!("NotShown")),
-            "{told}"
+            "{encrypted}"
         );
         assert!(
-            told["message"]
+            encrypted["message"]
                 .as_str()
                 .unwrap()
                 .contains("provisioner simulated of StorageClass standard")
         );
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["security"]["encryptionAtRest"] = json!({"requirement": "Require"});
         });
@@ -229,13 +246,13 @@ fn encryption_at_rest_is_reported_and_can_be_required() {
         });
         Simulation::pass_time(60);
         simulation.settle().await.unwrap();
-        let told = condition(&simulation);
+        let encrypted = condition(&simulation);
         assert_eq!(
-            (&told["status"], &told["reason"]),
+            (&encrypted["status"], &encrypted["reason"]),
             (&json!("True"), &json!("ShownByStorageClass")),
-            "{told}"
+            "{encrypted}"
         );
-        assert!(told["message"].as_str().unwrap().contains("LUKS on every machine"));
+        assert!(encrypted["message"].as_str().unwrap().contains("LUKS on every machine"));
 
         // If the annotation is removed again, the cluster keeps running.
         simulation.edit("storageclasses", "standard", |class| {
@@ -261,6 +278,7 @@ async fn replaced(simulation: &mut Simulation, secret: &str) -> Result<(), Strin
         Simulation::pass_time(7 * DAY);
     }
     simulation.settle().await?;
+
     let kept: Vec<String> = texts(simulation, secret).into_keys().collect();
     if kept != ["answered", "ca.crt", "ca.key"] {
         return Err(format!("{secret} holds {kept:?}"));
@@ -272,7 +290,9 @@ async fn replaced(simulation: &mut Simulation, secret: &str) -> Result<(), Strin
 fn the_cluster_ca_is_replaced_in_three_rolling_restarts() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        let (first, servers) = (texts(&simulation, "orders-cluster-ca"), all_wanted(&simulation));
+        let first = texts(&simulation, "orders-cluster-ca");
+        let servers = all_wanted(&simulation);
+
         ask(&simulation, "replace-cluster-ca");
         simulation.settle().await.unwrap();
         assert_eq!(simulation.taken().len(), 6, "all nodes trust both");
@@ -285,16 +305,18 @@ fn the_cluster_ca_is_replaced_in_three_rolling_restarts() {
             "clients are told of both"
         );
         assert_eq!(authorities(&simulation, "payments-app-kafka-credentials"), 2);
+
         let issuer = |pem: &str| pki::inspect(pem).unwrap().issuer;
         let before = issuer(&texts(&simulation, "orders-brokers-100-server-tls")["server.pem"]);
         let condition = simulation.condition(CLUSTER.0, CLUSTER.1, "CertificatesValid");
-        let said = condition["message"].as_str().unwrap();
-        assert!(said.contains("the cluster CA is being replaced"), "{said}");
+        let message = condition["message"].as_str().unwrap();
+        assert!(message.contains("the cluster CA is being replaced"), "{message}");
         simulation.stay_quiet().await.unwrap();
 
         Simulation::pass_time(6 * DAY);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.taken().len(), 6, "clients have a week");
+
         Simulation::pass_time(2 * DAY);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.taken().len(), 18, "by the new one, then without the former");
@@ -302,6 +324,7 @@ fn the_cluster_ca_is_replaced_in_three_rolling_restarts() {
         assert_eq!(last["ca.crt"], both["next.crt"]);
         assert_eq!(last.len(), 3, "{:?}", last.keys());
         assert_eq!(authorities(&simulation, "orders-cluster-ca-cert"), 1);
+
         let after = issuer(&texts(&simulation, "orders-brokers-100-server-tls")["server.pem"]);
         assert_ne!(before, after, "a name of its own");
         assert!(all_wanted(&simulation).iter().all(|serial| !servers.contains(serial)));
@@ -317,8 +340,10 @@ fn the_clients_ca_is_replaced_without_a_restart() {
         let mut simulation = Simulation::ready().await;
         let user = texts(&simulation, "payments-mtls-kafka-credentials")["user.crt"].clone();
         let nodes = node_serials(&simulation);
+
         ask(&simulation, "replace-clients-ca");
         simulation.settle().await.unwrap();
+
         let during = texts(&simulation, "orders-clients-ca");
         assert!(during.contains_key("former.crt"), "{:?}", during.keys());
         let trusted = &texts(&simulation, "orders-brokers-100-server-tls")["clients-ca.crt"];
@@ -329,12 +354,15 @@ fn the_clients_ca_is_replaced_without_a_restart() {
         );
         assert_ne!(texts(&simulation, "payments-mtls-kafka-credentials")["user.crt"], user);
         simulation.stay_quiet().await.unwrap();
+
         // After a restore from a backup, the operator isn't the only owner of the Secret's fields.
         let backup = simulation.get("secrets", "orders-clients-ca").unwrap();
         simulation.delete("secrets", "orders-clients-ca");
         simulation.put("secrets", "orders-clients-ca", backup);
+
         Simulation::pass_time(8 * DAY);
         replaced(&mut simulation, "orders-clients-ca").await.unwrap();
+
         assert!(!texts(&simulation, "orders-clients-ca").contains_key("former.crt"));
         let trusted = &texts(&simulation, "orders-brokers-100-server-tls")["clients-ca.crt"];
         assert_eq!(pki::trusts(trusted).len(), 1);
@@ -365,8 +393,10 @@ fn a_ca_that_a_user_stores_as_the_next_one_is_used() {
             secret["data"]["next.crt"] = secrets::encoded(given.cert_pem());
             secret["data"]["next.key"] = secrets::encoded(given.key_pem().expose());
         });
+
         ask(&simulation, "replace-cluster-ca");
         replaced(&mut simulation, "orders-cluster-ca").await.unwrap();
+
         assert_eq!(texts(&simulation, "orders-cluster-ca")["ca.crt"], given.cert_pem());
         simulation.assert_no_violations();
     });
@@ -377,9 +407,11 @@ fn certificates_that_expired_without_an_operator_are_renewed() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let before = texts(&simulation, "orders-cluster-ca");
+
         simulation.kill();
         Simulation::pass_time(6 * 365 * DAY);
         simulation.settle().await.unwrap();
+
         let after = texts(&simulation, "orders-cluster-ca");
         assert_eq!(after["ca.key"], before["ca.key"]);
         assert_ne!(after["ca.crt"], before["ca.crt"], "the same key, certified anew");
@@ -389,16 +421,19 @@ fn certificates_that_expired_without_an_operator_are_renewed() {
         let condition = simulation.condition(CLUSTER.0, CLUSTER.1, "CertificatesValid");
         assert_eq!(condition["status"], "True", "{condition}");
         simulation.stay_quiet().await.unwrap();
+
         let violations = simulation.violations();
         assert!(
-            violations.iter().all(|one| one.contains("others were down")),
+            violations
+                .iter()
+                .all(|violation| violation.contains("others were down")),
             "{violations:?}"
         );
     });
 }
 
-/// The operator is killed at a write of the replacement, another one in each run. The replacement must continue, and trust
-/// must never break.
+/// The operator is killed at a write of the replacement, another one in each run. The replacement must continue, and
+/// trust must never break.
 #[test]
 fn a_ca_replacement_continues_after_the_operator_is_killed() {
     on_one_thread(async {
@@ -415,9 +450,11 @@ fn a_ca_replacement_continues_after_the_operator_is_killed() {
                 Fault::KillUnanswered
             };
             simulation.arm_fault((before + number, fault));
+
             if let Err(problem) = replaced(&mut simulation, "orders-cluster-ca").await {
                 failures.push(format!("write {number}: {problem}"));
             }
+
             writes = simulation.writes() - before;
             let violations = simulation.violations();
             failures.extend(violations.into_iter().map(|what| format!("write {number}: {what}")));
@@ -425,14 +462,16 @@ fn a_ca_replacement_continues_after_the_operator_is_killed() {
             if !(18..=24).contains(&rolled) {
                 failures.push(format!("write {number}: {rolled} pods were taken"));
             }
+
             number += stride(29);
         }
+
         assert_eq!(failures, Vec::<String>::new());
     });
 }
 
-/// Node certificates that are renewed during an overlap don't delay the replacement: nodes that still run with the former
-/// ones trust the same CAs.
+/// Node certificates that are renewed during an overlap don't delay the replacement: nodes that still run with the
+/// former ones trust the same CAs.
 #[test]
 fn a_ca_replacement_ends_although_certificates_are_renewed_during_it() {
     on_one_thread(async {
@@ -442,15 +481,18 @@ fn a_ca_replacement_ends_although_certificates_are_renewed_during_it() {
                 json!({"nodeLeafLifetime": "20d", "leafLifetime": "10d", "renewBefore": "2d", "trustOverlap": "14d"});
             resource["spec"]["security"]["tls"] = tls;
         });
+
         ask(&simulation, "renew-node-certificates");
         simulation.settle().await.unwrap();
         ask(&simulation, "replace-cluster-ca");
         simulation.settle().await.unwrap();
         let before = simulation.taken().len();
+
         // More than half of the node certificates' lifetime, but before the end of the overlap.
         Simulation::pass_time(11 * DAY);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.taken().len(), before, "renewed by time");
+
         Simulation::pass_time(4 * DAY);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.taken().len(), before + 12);
@@ -459,8 +501,8 @@ fn a_ca_replacement_ends_although_certificates_are_renewed_during_it() {
     });
 }
 
-/// An application has created a topic with one replica per partition, on every broker. If that blocked restarts for good,
-/// all certificates would expire.
+/// An application has created a topic with one replica per partition, on every broker. If that blocked restarts for
+/// good, all certificates would expire.
 #[test]
 fn topics_without_a_spare_replica_do_not_let_certificates_expire() {
     for combined in [false, true] {
@@ -475,11 +517,13 @@ fn topics_without_a_spare_replica_do_not_let_certificates_expire() {
                 });
             }
             simulation.settle().await.unwrap();
+
             let brokers = simulation.kafka.brokers_up();
             let mut single = simulation.kafka.state().topics["payments"].clone();
             single.replicas = brokers.iter().map(|id| vec![*id]).collect();
             single.config.insert("min.insync.replicas".into(), "1".into());
             simulation.kafka.state().topics.insert("single".into(), single);
+
             Simulation::pass_time(190 * DAY);
             simulation.settle().await.unwrap();
             // The former certificates are valid for 25 more days, and below for 14.
@@ -489,6 +533,7 @@ fn topics_without_a_spare_replica_do_not_let_certificates_expire() {
             }
             let taken = simulation.taken();
             assert!(!taken.iter().any(|pod| pod.contains("brokers")), "{taken:?}");
+
             Simulation::pass_time(11 * DAY);
             simulation.settle().await.unwrap();
             let all = if combined { 3 } else { 6 };

@@ -14,13 +14,16 @@ fn the_page_of_commands_is_generated() {
 #[test]
 fn every_command_with_a_result_prints_json() {
     let page = command_reference::markdown(command());
-    let without = page.split("\n## ").skip(1).filter(|part| {
-        !part
+    let without_json = page.split("\n## ").skip(1).filter(|section| {
+        !section
             .lines()
             .any(|line| line.contains("--output") && line.contains("`json`"))
     });
+
     assert_eq!(
-        without.filter_map(|part| part.lines().next()).collect::<Vec<_>>(),
+        without_json
+            .filter_map(|section| section.lines().next())
+            .collect::<Vec<_>>(),
         ["completion", "run"]
     );
 }

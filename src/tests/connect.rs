@@ -24,12 +24,16 @@ fn put(simulation: &Simulation, name: &str, state: &str, config: &Value) {
 
 /// Waits for this reason of the current generation, and returns its message.
 pub async fn says(simulation: &mut Simulation, plural: &str, name: &str, reason: &str) -> String {
-    let ready = |it: &Simulation| it.condition(plural, name, "Ready");
+    let ready = |simulation: &Simulation| simulation.condition(plural, name, "Ready");
     let generation = simulation.get(plural, name).unwrap()["metadata"]["generation"].take();
-    let is_said = simulation
-        .until(|it| ready(it)["reason"] == reason && ready(it)["observedGeneration"] == generation)
+
+    let is_reported = simulation
+        .until(|simulation| {
+            ready(simulation)["reason"] == reason && ready(simulation)["observedGeneration"] == generation
+        })
         .await;
-    assert!(is_said, "{}", ready(simulation));
+    assert!(is_reported, "{}", ready(simulation));
+
     ready(simulation)["message"].as_str().unwrap().to_owned()
 }
 
@@ -49,6 +53,7 @@ fn with_connector(test: impl AsyncFnOnce(&mut Simulation)) {
         put(&simulation, "one", "Running", &json!({}));
         says(&mut simulation, CONNECTORS, "one", "Ready").await;
         assert_eq!(changes(&simulation), ["POST /connectors"]);
+
         test(&mut simulation).await;
         simulation.assert_no_violations();
     });
@@ -57,8 +62,13 @@ fn with_connector(test: impl AsyncFnOnce(&mut Simulation)) {
 #[test]
 fn two_hundred_connectors_start_beside_hanging_validations_and_then_cause_no_writes() {
     with_connector(async |simulation| {
-        (0..10).for_each(|number| put(simulation, &format!("a-{number}"), "Running", &json!({"hangs": true})));
-        (100..300).for_each(|number| put(simulation, &format!("b-{number}"), "Running", &json!({})));
+        for number in 0..10 {
+            put(simulation, &format!("a-{number}"), "Running", &json!({"hangs": true}));
+        }
+        for number in 100..300 {
+            put(simulation, &format!("b-{number}"), "Running", &json!({}));
+        }
+
         says(simulation, CONNECTORS, "b-299", "Ready").await;
         simulation.stay_quiet().await.unwrap();
         assert_eq!(changes(simulation).len(), 200);
@@ -77,6 +87,7 @@ fn a_connector_with_rejected_settings_can_be_stopped_but_is_not_resumed() {
                 "{message}"
             );
         }
+
         assert_eq!(changes(simulation), ["PUT /connectors/pipes.one/stop"]);
     });
 }
@@ -91,11 +102,13 @@ fn restarts_of_a_failing_task_are_further_and_further_apart() {
             "Running",
             &json!({"fails": trace, "password": "${secret:db:password}"}),
         );
+
         let message = says(simulation, CONNECTORS, "one", "TaskFailed").await;
         assert!(
             message.contains("Outer; caused by no login with ${secret:db:password}; next restart at"),
             "{message}"
         );
+
         changes(simulation);
         for expected in [10, 20, 40, 80] {
             let begun = clock::seconds();
@@ -103,6 +116,7 @@ fn restarts_of_a_failing_task_are_further_and_further_apart() {
                 simulation.tick().await;
                 assert_eq!(simulation.condition(CONNECTORS, "one", "Ready")["status"], "False");
             }
+
             let waited = clock::seconds() - begun;
             assert!(
                 (expected - 4..expected + 10).contains(&waited),
@@ -122,9 +136,11 @@ fn only_connectors_whose_resource_is_gone_are_deleted() {
             let all = &mut simulation.kafka.state().connect.all;
             all.insert(name.into(), all["pipes.one"].clone());
         }
+
         for _ in 0..10 {
             simulation.tick().await;
         }
+
         assert_eq!(changes(simulation), ["DELETE /connectors/pipes.gone"]);
         assert_eq!(
             simulation.get("kafkaconnects", "pipes").unwrap()["status"]["otherConnectors"],
@@ -136,19 +152,30 @@ fn only_connectors_whose_resource_is_gone_are_deleted() {
 #[test]
 fn workers_restart_for_a_secret_and_stop_with_their_cluster() {
     with_connector(async |simulation| {
-        let uid = |it: &Simulation| {
-            it.get("pods", "connect-pipes-0")
+        let uid = |simulation: &Simulation| {
+            simulation
+                .get("pods", "connect-pipes-0")
                 .map(|pod| pod["metadata"]["uid"].clone())
         };
         let before = uid(simulation);
+
         password(simulation, "another");
-        assert!(simulation.until(|it| uid(it).is_some() && uid(it) != before).await);
+        assert!(
+            simulation
+                .until(|simulation| uid(simulation).is_some() && uid(simulation) != before)
+                .await
+        );
+
         for (hibernated, reason) in [(true, "ClusterHibernated"), (false, "Ready")] {
             simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
                 cluster["spec"]["maintenance"]["hibernated"] = json!(hibernated);
             });
             says(simulation, CONNECTORS, "one", reason).await;
-            assert!(simulation.until(|it| uid(it).is_none() == hibernated).await);
+            assert!(
+                simulation
+                    .until(|simulation| uid(simulation).is_none() == hibernated)
+                    .await
+            );
         }
     });
 }
@@ -157,6 +184,7 @@ fn workers_restart_for_a_secret_and_stop_with_their_cluster() {
 fn a_rejected_spec_leaves_the_workers_and_their_connectors_alone() {
     with_connector(async |simulation| {
         let before = simulation.get("statefulsets", "connect-pipes");
+
         for (field, value, words) in [
             ("secrets", json!(["orders-cluster-ca"]), "has keys of the operator"),
             ("secrets", json!(["connect-pipes-rest-tls"]), "has keys of the operator"),
@@ -188,6 +216,7 @@ fn a_rejected_spec_leaves_the_workers_and_their_connectors_alone() {
             let message = says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
             assert!(message.contains(words), "{message}");
         }
+
         put(simulation, "one", "Paused", &json!({}));
         says(simulation, CONNECTORS, "one", "Ready").await;
         assert_eq!(simulation.get("statefulsets", "connect-pipes"), before);
@@ -200,6 +229,7 @@ fn somebody_elses_user_is_not_taken_over() {
         let spec = json!({"cluster": "orders", "authentication": {"type": "Mtls"}});
         simulation.put_spec("KafkaUser", "connect-other", &spec);
         simulation.put_spec("KafkaConnect", "other", &json!({"cluster": "orders"}));
+
         says(simulation, "kafkaconnects", "other", "UserTaken").await;
         assert_eq!(simulation.get("kafkausers", "connect-other").unwrap()["spec"], spec);
     });

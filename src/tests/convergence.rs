@@ -1,5 +1,5 @@
-//! The operator is killed at its writes, or a write fails or loses its answer, with one run for each. Every run must end in
-//! the same state as a run without faults, violate no invariant, and write nothing after it has settled.
+//! The operator is killed at its writes, or a write fails or loses its answer, with one run for each. Every run must
+//! end in the same state as a run without faults, violate no invariant, and write nothing after it has settled.
 //!
 //! A run creates the documented example from nothing: a cluster, a topic, a SCRAM user and a mutual-TLS user.
 
@@ -15,12 +15,14 @@ struct Run {
 async fn run(fault: Option<(usize, Fault)>) -> Result<Run, String> {
     let mut simulation = Simulation::new(fault);
     simulation.create();
+
     let mut violations = Vec::from_iter(simulation.settle().await.err());
     let trace = simulation.trace();
     if violations.is_empty() {
         violations.extend(simulation.stay_quiet().await.err());
     }
     violations.extend(simulation.violations());
+
     let (repeated, deleted) = simulation.repeated();
     violations.extend(repeated.iter().map(|what| format!("created again: {what}")));
     // ACL Jobs and their documents are deleted after they are done.
@@ -28,16 +30,21 @@ async fn run(fault: Option<(usize, Fault)>) -> Result<Run, String> {
         .iter()
         .filter(|what| !what.contains("/orders-acl-") || what.starts_with("secrets"));
     violations.extend(deleted.map(|what| format!("deleted: {what}")));
+
     let upserts = simulation.kafka.state().upserts;
     if upserts != 2 {
         violations.push(format!("{upserts} credentials were written for one user and the guard"));
     }
-    if let Some((number, _)) = fault.filter(|(number, _)| *number > trace.len()) {
+    if let Some((number, _)) = fault
+        && number > trace.len()
+    {
         violations.push(format!("there was no write {number} to strike at"));
     }
+
     if !violations.is_empty() {
         return Err(violations.join("\n"));
     }
+
     let alterations = simulation.kafka.state().alterations.clone();
     Ok(Run {
         end_state: simulation.end_state(),
@@ -50,6 +57,7 @@ async fn run(fault: Option<(usize, Fault)>) -> Result<Run, String> {
 fn strike(fault: Fault, step: usize) {
     let (runs, failures) = on_one_thread(async {
         let reference = run(None).await.unwrap();
+
         let mut failures = Vec::new();
         let numbers: Vec<usize> = (1..=reference.trace.len()).step_by(stride(step)).collect();
         for &number in &numbers {
@@ -64,8 +72,10 @@ fn strike(fault: Fault, step: usize) {
             };
             failures.push(format!("{fault:?} at write {number}, {struck}:\n{problem}"));
         }
+
         (numbers.len(), failures)
     });
+
     println!("{fault:?}: {runs} runs, {} failed", failures.len());
     assert!(
         failures.is_empty(),
@@ -85,6 +95,7 @@ fn a_run_without_faults_is_deterministic() {
         reference.trace
     );
     assert_eq!(reference.alterations.len(), 1, "{:?}", reference.alterations);
+
     let again = on_one_thread(run(None)).unwrap();
     assert_eq!(reference.trace, again.trace, "the simulation isn't deterministic");
     assert_eq!(

@@ -1,5 +1,5 @@
-//! Somebody changes objects that the operator created, or adds fields to them. The operator restores them, since an added
-//! field can cut clients off as well as a changed one.
+//! Somebody changes objects that the operator created, or adds fields to them. The operator restores them, since an
+//! added field can cut clients off as well as a changed one.
 
 use super::simulation::{Simulation, on_one_thread};
 use serde_json::{Value, json};
@@ -58,21 +58,25 @@ const DRIFTS: [Drift; 6] = [
 fn changes_to_objects_of_the_operator_are_reverted() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
+
         for Drift { plural, name, edit } in DRIFTS {
             let state = |simulation: &Simulation| {
                 let object = simulation.get(plural, name).unwrap();
                 (object["metadata"]["labels"].clone(), object["spec"].clone())
             };
             let before = state(&simulation);
+
             simulation.edit(plural, name, edit);
             assert_ne!(state(&simulation), before, "{plural}/{name}");
-            let is_back = |simulation: &Simulation| state(simulation) == before;
+
+            let is_restored = |simulation: &Simulation| state(simulation) == before;
             assert!(
-                simulation.until(is_back).await,
+                simulation.until(is_restored).await,
                 "{plural}/{name}: {}",
                 state(&simulation).1
             );
         }
+
         assert!(simulation.disruptions().is_empty(), "{:?}", simulation.taken());
         simulation.settle().await.unwrap();
         simulation.assert_no_violations();
@@ -91,6 +95,7 @@ fn a_replaced_configuration_is_restored() {
         let name = name.unwrap().to_owned();
         let data = |simulation: &Simulation| Some(simulation.get("configmaps", &name)?["data"].clone());
         let before = data(&simulation);
+
         for file in ["server.properties", "another.properties"] {
             simulation.edit("configmaps", &name, |map| {
                 map["data"][file] = json!("super.users=User:somebody\n");
@@ -100,6 +105,7 @@ fn a_replaced_configuration_is_restored() {
                 "{file}"
             );
         }
+
         assert!(simulation.disruptions().is_empty(), "{:?}", simulation.taken());
         simulation.settle().await.unwrap();
         simulation.assert_no_violations();

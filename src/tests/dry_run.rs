@@ -21,31 +21,38 @@ fn restarts(plan: &Preview) -> Vec<String> {
 
 /// Objects with this action, as `kind name`.
 fn objects(plan: &Preview, action: ObjectAction) -> BTreeSet<String> {
-    let of = plan.objects.iter().filter(|one| one.action == action);
-    of.map(|one| format!("{} {}", one.kind, one.name)).collect()
+    let matching = plan.objects.iter().filter(|object| object.action == action);
+    matching
+        .map(|object| format!("{} {}", object.kind, object.name))
+        .collect()
 }
 
 /// Applies the file, waits until the operator has finished, and compares the result with the plan.
 async fn as_planned(simulation: &mut Simulation, file: &Value, plan: &Preview) {
-    let (before, taken) = (simulation.object_contents(), simulation.taken().len());
+    let before = simulation.object_contents();
+    let taken = simulation.taken().len();
+
     simulation.apply(file);
     for _ in 0..2 {
         simulation.tick().await;
     }
+
     for route in plan
         .objects
         .iter()
-        .filter(|one| one.kind == "TLSRoute" && one.action == ObjectAction::Create)
+        .filter(|object| object.kind == "TLSRoute" && object.action == ObjectAction::Create)
     {
         let accepted = json!({"parents": [{"conditions": [{"type": "Accepted", "status": "True"}]}]});
         simulation.edit("tlsroutes", &route.name, |route| route["status"] = accepted);
     }
     simulation.settle().await.unwrap();
+
     // Replaced volumes are deleted by the next reconciliation.
     Simulation::pass_time(31);
     for _ in 0..3 {
         simulation.tick().await;
     }
+
     assert_eq!(simulation.taken().split_off(taken), restarts(plan));
     assert_eq!(planned_objects(plan), simulation.objects_changed_since(&before));
     let again = simulation.plan(simulation.file()).await;
@@ -57,6 +64,7 @@ async fn as_planned(simulation: &mut Simulation, file: &Value, plan: &Preview) {
 fn the_plan_for_an_unchanged_cluster_is_empty() {
     on_one_thread(async {
         let simulation = Simulation::ready().await;
+
         let plan = simulation.plan(simulation.file()).await;
         assert_eq!(text(&plan), "kafka/orders: nothing would change\n");
         assert_eq!(code(plan.verdict()), 0);
@@ -74,6 +82,7 @@ fn an_unanswered_change_of_voters_long_ago_is_no_change() {
             map["data"]["identity.json"] = json!(state.to_string());
         });
         simulation.settle().await.unwrap();
+
         assert_eq!(
             text(&simulation.plan(simulation.file()).await),
             "kafka/orders: nothing would change\n"
@@ -87,13 +96,15 @@ fn a_static_setting_restarts_the_planned_pods_in_the_planned_order() {
         let mut simulation = Simulation::ready().await;
         let mut file = simulation.file();
         file["spec"]["tuning"]["config"]["group.initial.rebalance.delay.ms"] = json!("4000");
+
         let plan = simulation.plan(file.clone()).await;
         assert_eq!(restarts(&plan), BROKERS);
         assert_eq!((plan.settings.len(), plan.verdict()), (0, Verdict::Changes));
-        let told = text(&plan);
+        let printed = text(&plan);
         let line = "  1. orders-brokers-100-0: configuration: group.initial.rebalance.delay.ms (not set) → 4000\n";
-        assert!(told.contains(line), "{told}");
-        assert!(told.contains("~ StatefulSet orders-brokers-100: "), "{told}");
+        assert!(printed.contains(line), "{printed}");
+        assert!(printed.contains("~ StatefulSet orders-brokers-100: "), "{printed}");
+
         as_planned(&mut simulation, &file, &plan).await;
     });
 }
@@ -107,6 +118,7 @@ fn a_plan_contains_listener_files_and_routes() {
         let realm = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "realm", "namespace": "kafka"},
             "data": {"kafka.keytab": "AAEC", "krb5.conf": "eA=="}});
         simulation.put("secrets", "realm", realm);
+
         let mut file = before.clone();
         let listeners = file["spec"]["listeners"].as_array_mut().unwrap();
         let kerberos = json!({"secretName": "realm", "realm": "EXAMPLE.ORG"});
@@ -117,6 +129,7 @@ fn a_plan_contains_listener_files_and_routes() {
                 "exposure": {"type": "Gateway", "gateway": gateway}}),
         ]);
         file["spec"]["security"]["delegationTokens"] = json!({});
+
         let plan = simulation.plan(file.clone()).await;
         let created = objects(&plan, ObjectAction::Create);
         for name in [
@@ -144,8 +157,13 @@ fn a_plan_contains_listener_files_and_routes() {
         for _ in 0..40 {
             simulation.tick().await;
         }
+
         let plan = simulation.plan(hibernated).await;
-        assert!(plan.objects.iter().all(|one| one.kind != "Secret"), "{}", text(&plan));
+        assert!(
+            plan.objects.iter().all(|object| object.kind != "Secret"),
+            "{}",
+            text(&plan)
+        );
     });
 }
 
@@ -160,12 +178,17 @@ fn a_dynamic_setting_restarts_nothing() {
             .insert("log.retention.ms".into(), "1000".into());
         let mut file = simulation.file();
         file["spec"]["tuning"]["config"]["message.max.bytes"] = json!("2000000");
+
         let plan = simulation.plan(file.clone()).await;
         assert_eq!(restarts(&plan), Vec::<String>::new());
-        let told = text(&plan);
-        assert!(told.contains("  message.max.bytes (not set) → 2000000\n"), "{told}");
-        assert!(told.contains("  log.retention.ms 1000 → (not set)\n"), "{told}");
+        let printed = text(&plan);
+        assert!(
+            printed.contains("  message.max.bytes (not set) → 2000000\n"),
+            "{printed}"
+        );
+        assert!(printed.contains("  log.retention.ms 1000 → (not set)\n"), "{printed}");
         assert_eq!(code(plan.verdict()), 2);
+
         as_planned(&mut simulation, &file, &plan).await;
         assert_eq!(simulation.kafka.state().defaults["message.max.bytes"], "2000000");
     });
@@ -177,6 +200,7 @@ fn a_new_version_restarts_controllers_before_brokers() {
         let mut simulation = Simulation::ready().await;
         let mut file = simulation.file();
         file["spec"]["version"] = json!("4.4.0");
+
         let plan = simulation.plan(file.clone()).await;
         assert_eq!(restarts(&plan), [&CONTROLLERS[..], &BROKERS].concat());
         let first = &plan.restarts[0].pods[0];
@@ -187,6 +211,7 @@ fn a_new_version_restarts_controllers_before_brokers() {
             .find(|level| level.feature == "metadata.version")
             .unwrap();
         assert_eq!((level.from, level.to, level.automatic), (30, 33, true));
+
         let taken = simulation.taken().len();
         simulation.apply(&file);
         simulation.settle().await.unwrap();
@@ -201,6 +226,7 @@ fn an_invalid_resource_is_blocked_with_every_finding() {
         let mut file = simulation.file();
         file["spec"]["version"] = json!("4.0.0");
         file["spec"]["tuning"]["config"]["log.dirs"] = json!("/tmp");
+
         let plan = simulation.plan(file).await;
         let paths: Vec<&str> = plan.findings.iter().map(|finding| finding.path.as_str()).collect();
         assert_eq!(paths, ["spec.version", "spec.tuning.config[log.dirs]"]);
@@ -219,6 +245,7 @@ fn a_plan_is_blocked_for_the_same_reason_as_the_operator() {
         simulation.kafka.state().lagging.insert(101);
         let mut file = simulation.file();
         file["spec"]["tuning"]["config"]["group.initial.rebalance.delay.ms"] = json!("4000");
+
         let plan = simulation.plan(file.clone()).await;
         assert_eq!(code(plan.verdict()), 3);
         let hold = &plan.holds[0];
@@ -227,10 +254,12 @@ fn a_plan_is_blocked_for_the_same_reason_as_the_operator() {
             "{hold:?}"
         );
         assert_eq!(restarts(&plan).len(), 3, "the order is told all the same");
+
         simulation.apply(&file);
         for _ in 0..60 {
             simulation.tick().await;
         }
+
         let status = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"].clone();
         let blocked = status["rollout"]["blockedBy"][0].as_str().unwrap();
         assert!(hold.why.contains(blocked), "{hold:?} and {blocked}");
@@ -247,12 +276,14 @@ fn a_pause_or_a_closed_maintenance_window_blocks_restarts() {
         let mut file = simulation.file();
         file["spec"]["tuning"]["config"]["group.initial.rebalance.delay.ms"] = json!("4000");
         file["spec"]["maintenance"] = json!({"paused": true});
+
         let plan = simulation.plan(file.clone()).await;
         assert!(
             plan.holds[0].why.contains("paused by spec.maintenance.paused"),
             "{:?}",
             plan.holds
         );
+
         let window = json!({"cron": "0 3 * * *", "duration": "1h", "timeZone": "UTC"});
         file["spec"]["maintenance"] = json!({"windows": [window]});
         let plan = simulation.plan(file).await;
@@ -276,8 +307,10 @@ fn a_plan_uses_the_status_if_kafka_is_unreachable() {
         for _ in 0..60 {
             simulation.tick().await;
         }
+
         simulation.kafka.state().cut_off = true;
         let plan = simulation.plan(file).await;
+
         assert!(
             plan.notes[0].starts_with("Kafka can't be reached from here: "),
             "{:?}",
@@ -303,32 +336,38 @@ fn a_plan_names_added_and_removed_nodes() {
         let mut file = simulation.file();
         file["spec"]["nodePools"][0]["replicas"] = json!(5);
         file["spec"]["nodePools"][1]["replicas"] = json!(4);
+
         let plan = simulation.plan(file.clone()).await;
-        let told = text(&plan);
+        let printed = text(&plan);
         assert!(
-            told.contains(
+            printed.contains(
                 "node 3 is added as Controller of pool controllers, rack a, and becomes a voter once it has caught up"
             ),
-            "{told}"
+            "{printed}"
         );
         assert!(
-            told.contains("node 103 is added as Broker of pool brokers, rack a\n"),
-            "{told}"
+            printed.contains("node 103 is added as Broker of pool brokers, rack a\n"),
+            "{printed}"
         );
         assert_eq!(restarts(&plan), Vec::<String>::new());
+
         simulation.apply(&file);
         let voters = |simulation: &Simulation| simulation.kafka.quorum().0.len();
         assert!(simulation.until(|simulation| voters(simulation) == 5).await);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.taken(), Vec::<String>::new());
+
         file["spec"]["nodePools"][0]["replicas"] = json!(3);
         file["spec"]["nodePools"][1]["replicas"] = json!(3);
         let plan = simulation.plan(file).await;
-        let told = text(&plan);
-        assert!(!told.contains("- PersistentVolumeClaim"), "{told}");
-        assert!(told.contains("node 4 is removed: it loses its vote first"), "{told}");
-        assert!(told.contains("node 103 is removed: it"), "{told}");
-        assert!(told.contains("- StatefulSet orders-brokers-103"), "{told}");
+        let printed = text(&plan);
+        assert!(!printed.contains("- PersistentVolumeClaim"), "{printed}");
+        assert!(
+            printed.contains("node 4 is removed: it loses its vote first"),
+            "{printed}"
+        );
+        assert!(printed.contains("node 103 is removed: it"), "{printed}");
+        assert!(printed.contains("- StatefulSet orders-brokers-103"), "{printed}");
     });
 }
 
@@ -342,20 +381,22 @@ fn the_plan_for_a_new_cluster_contains_no_restarts() {
             .find(|text| text.contains("kind: ProductionKafka"))
             .unwrap();
         let file: Value = crate::cli::yaml::from_str(document).unwrap();
+
         let plan = simulation.plan(file).await;
-        let told = text(&plan);
-        assert!(told.starts_with("kafka/orders: a new cluster, "), "{told}");
-        assert!(told.contains("+ StatefulSet orders-brokers-100\n"), "{told}");
-        assert!(told.contains("+ Secret orders-cluster-ca\n"), "{told}");
+        let printed = text(&plan);
+        assert!(printed.starts_with("kafka/orders: a new cluster, "), "{printed}");
+        assert!(printed.contains("+ StatefulSet orders-brokers-100\n"), "{printed}");
+        assert!(printed.contains("+ Secret orders-cluster-ca\n"), "{printed}");
         assert!(
-            plan.objects.iter().all(|one| one.action == ObjectAction::Create),
-            "{told}"
+            plan.objects.iter().all(|object| object.action == ObjectAction::Create),
+            "{printed}"
         );
         assert_eq!((restarts(&plan).len(), plan.verdict()), (0, Verdict::Changes));
+
         simulation.create();
         let plan = simulation.plan(simulation.file()).await;
         simulation.settle().await.unwrap();
-        let job = plan.objects.iter().find(|one| one.kind == "Job").unwrap();
+        let job = plan.objects.iter().find(|object| object.kind == "Job").unwrap();
         assert!(simulation.get("jobs", &job.name).is_some(), "{job:?}");
     });
 }
@@ -365,13 +406,16 @@ fn the_plan_for_a_dynamic_quorum_contains_its_restarts() {
     on_one_thread(async {
         let mut simulation = Simulation::with_listed_voters().await;
         simulation.settle().await.unwrap();
+
         let mut file = simulation.file();
         let plan = simulation.plan(file.clone()).await;
         assert!(!plan.dynamic_quorum, "{}", text(&plan));
+
         file["metadata"]["annotations"]["productionkafka.dev/dynamic-quorum"] = json!("yes");
         let plan = simulation.plan(file.clone()).await;
         assert!(plan.dynamic_quorum);
         assert_eq!(restarts(&plan).len(), 6, "{}", text(&plan));
+
         let taken = simulation.taken().len();
         simulation.apply(&file);
         simulation.settle().await.unwrap();
@@ -385,10 +429,13 @@ fn the_plan_for_reserved_principals_contains_two_restarts_of_each_node() {
     on_one_thread(async {
         let mut simulation = Simulation::open(include_str!("released/clusters/0.1.0.json"));
         simulation.settle().await.unwrap();
+
         let mut file = simulation.file();
         assert_eq!(restarts(&simulation.plan(file.clone()).await), Vec::<String>::new());
+
         file["metadata"]["annotations"][crate::api::RESERVE_PRINCIPALS] = json!("true");
         let plan = simulation.plan(file).await;
+
         let mut times = BTreeMap::new();
         for pod in restarts(&plan) {
             *times.entry(pod).or_insert(0) += 1;
@@ -412,14 +459,19 @@ fn a_plan_contains_no_value_of_a_secret() {
             .values()
             .map(|value| value.as_str().unwrap().to_owned())
             .collect();
+
         simulation.edit("secrets", "orders-operator-tls", |secret| {
             secret["metadata"]["labels"]["productionkafka.dev/component"] = json!("edited");
         });
+
         let plan = simulation.plan(simulation.file()).await;
-        let told = format!("{}{}", text(&plan), serde_json::to_string(&plan).unwrap());
-        assert!(told.contains("~ Secret orders-operator-tls: metadata.labels"), "{told}");
-        assert!(texts.iter().all(|secret| !told.contains(secret.as_str())));
-        assert!(!told.contains("PRIVATE KEY"));
+        let printed = format!("{}{}", text(&plan), serde_json::to_string(&plan).unwrap());
+        assert!(
+            printed.contains("~ Secret orders-operator-tls: metadata.labels"),
+            "{printed}"
+        );
+        assert!(texts.iter().all(|secret| !printed.contains(secret.as_str())));
+        assert!(!printed.contains("PRIVATE KEY"));
     });
 }
 
@@ -431,6 +483,7 @@ fn the_plan_for_a_new_ca_names_the_restarts() {
         file.as_object_mut().unwrap().remove("status");
         let now = json!(crate::tests::simulation::clock::now().to_string());
         file["metadata"]["annotations"] = json!({"productionkafka.dev/replace-cluster-ca": now});
+
         let plan = simulation.plan(file).await;
         let note = plan
             .notes
@@ -453,6 +506,7 @@ fn a_block_in_the_status_is_shown_although_another_cause_comes_first() {
         file["spec"]["tuning"]["config"]["group.initial.rebalance.delay.ms"] = json!("4000");
         let mut invalid = file.clone();
         invalid["spec"]["tuning"]["config"]["log.dirs"] = json!("/tmp");
+
         for edit in [&file, &invalid] {
             simulation.apply(edit);
             for _ in 0..30 {
@@ -463,9 +517,10 @@ fn a_block_in_the_status_is_shown_although_another_cause_comes_first() {
             simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["cause"],
             "InvalidSpec"
         );
+
         simulation.kafka.state().cut_off = true;
-        let told = text(&simulation.plan(file).await);
-        assert!(told.contains("broker 101 isn't in sync"), "{told}");
+        let printed = text(&simulation.plan(file).await);
+        assert!(printed.contains("broker 101 isn't in sync"), "{printed}");
     });
 }
 
@@ -473,10 +528,12 @@ fn a_block_in_the_status_is_shown_although_another_cause_comes_first() {
 fn a_removal_that_would_block_is_shown_beforehand() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        let (three, mut four) = (simulation.file(), simulation.file());
+        let three = simulation.file();
+        let mut four = simulation.file();
         four["spec"]["nodePools"][1]["replicas"] = json!(4);
         simulation.apply(&four);
         simulation.settle().await.unwrap();
+
         let spec = json!({"cluster": "orders", "partitions": 1, "replicationFactor": 4});
         simulation.put(
             "kafkatopics",
@@ -484,13 +541,16 @@ fn a_removal_that_would_block_is_shown_beforehand() {
             json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {}, "spec": spec}),
         );
         simulation.settle().await.unwrap();
+
         let plan = simulation.plan(three.clone()).await;
         assert_eq!(plan.verdict(), Verdict::Held, "{}", text(&plan));
         assert!(objects(&plan, ObjectAction::Delete).contains("StatefulSet orders-brokers-103"));
+
         simulation.apply(&three);
         for _ in 0..20 {
             simulation.tick().await;
         }
+
         assert!(plan.holds[0].why.contains("replicas can't be moved"), "{}", text(&plan));
         assert_eq!(
             simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"],
@@ -509,25 +569,31 @@ fn a_plan_names_every_volume_that_is_deleted() {
         file["spec"]["nodePools"][1]["replicas"] = json!(4);
         simulation.apply(&file);
         simulation.settle().await.unwrap();
+
         let storage = &mut file["spec"]["nodePools"][1]["storage"];
         storage["volumes"][0]["storageClassName"] = json!("fast");
         assert_eq!(deleted(&simulation.plan(file.clone()).await), 0);
+
         file["spec"]["nodePools"][1]["storage"]["reclaim"] = json!("Delete");
         assert_eq!(
             deleted(&simulation.plan(file.clone()).await),
             0,
             "the policy comes too late"
         );
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["nodePools"][1]["storage"]["reclaim"] = json!("Delete");
         });
         simulation.settle().await.unwrap();
+
         let mut paused = file.clone();
         paused["spec"]["maintenance"]["paused"] = json!(true);
         assert_eq!(deleted(&simulation.plan(paused).await), 4);
+
         let plan = simulation.plan(file.clone()).await;
         assert_eq!(deleted(&plan), 4, "{}", text(&plan));
         as_planned(&mut simulation, &file, &plan).await;
+
         file["spec"]["nodePools"][1]["replicas"] = json!(3);
         let plan = simulation.plan(file.clone()).await;
         assert_eq!(deleted(&plan), 1, "{}", text(&plan));
@@ -542,12 +608,14 @@ fn a_plan_names_the_restarts_for_a_changed_plain_password() {
         let users =
             |password: &str| json!({"apiVersion": "v1", "kind": "Secret", "metadata": {}, "data": {"app": password}});
         simulation.put("secrets", "users", users("b25lLWxvbmctcGFzc3dvcmQtb2YtYXBw"));
+
         let mut file = simulation.file();
         let authentication = json!({"type": "Plain", "plain": {"secretName": "users"}});
         let listeners = file["spec"]["listeners"].as_array_mut().unwrap();
         listeners.push(json!({"name": "plain", "port": 9098, "authentication": authentication}));
         simulation.apply(&file);
         simulation.settle().await.unwrap();
+
         simulation.put("secrets", "users", users("dHdvLWxvbmctcGFzc3dvcmQtb2YtYXBw"));
         let plan = simulation.plan(file.clone()).await;
         assert_eq!(restarts(&plan), BROKERS);

@@ -1,6 +1,6 @@
 //! CAs from outside, such as from cert-manager, in the simulation. The operator waits for them and never creates them,
-//! applies changes, and continues with the last known CA if the Secret is missing. Certificates from the CA's own issuer are
-//! not accepted.
+//! applies changes, and continues with the last known CA if the Secret is missing. Certificates from the CA's own
+//! issuer are not accepted.
 
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread, secrets};
 use crate::pki::{self, AuthorityRequest, CertificateAuthority, KeyAlgorithm};
@@ -54,15 +54,17 @@ async fn given() -> (Simulation, CertificateAuthority) {
             "clusterAuthority": {"secretName": "for-nodes"}, "clientsAuthority": {"secretName": "for-clients"},
         });
     });
-    let said = simulation
+
+    let is_reported = simulation
         .until(|simulation| {
             let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap_or_default();
             resource["status"].to_string().contains("Secret kafka/for-")
         })
         .await;
-    assert!(said, "nobody says what is missing");
+    assert!(is_reported, "nobody says what is missing");
     assert!(simulation.get("secrets", "orders-cluster-ca").is_none(), "it was made");
     assert!(simulation.get("statefulsets", "orders-brokers-100").is_none());
+
     let root = authority("root");
     give(&simulation, "for-nodes", &authority("nodes"), &root);
     give(&simulation, "for-clients", &authority("clients"), &root);
@@ -74,6 +76,7 @@ async fn given() -> (Simulation, CertificateAuthority) {
 fn an_external_ca_is_trusted_without_its_issuer() {
     on_one_thread(async {
         let (simulation, _) = given().await;
+
         assert_eq!(name(&texts(&simulation, "orders-cluster-ca")["ca.crt"]), "nodes");
         let server = texts(&simulation, "orders-brokers-100-server-tls");
         let trusted = |pem: &str| pki::trusts(pem).len();
@@ -83,12 +86,14 @@ fn an_external_ca_is_trusted_without_its_issuer() {
             1,
             "whoever the root signs isn't a user"
         );
+
         let node = texts(&simulation, "orders-brokers-100-tls");
         assert_eq!(
             trusted(&node["cluster-ca.crt"]),
             1,
             "whoever the root signs isn't a node"
         );
+
         let public = texts(&simulation, "orders-cluster-ca-cert");
         assert_eq!(trusted(&public["ca.crt"]), 2, "applications are told of the root");
         simulation.assert_no_violations();
@@ -99,6 +104,7 @@ fn an_external_ca_is_trusted_without_its_issuer() {
 fn changes_of_an_external_ca_are_applied() {
     on_one_thread(async {
         let (mut simulation, root) = given().await;
+
         // The same key with a new certificate: nothing restarts, and no certificate is issued.
         let key = texts(&simulation, "orders-clients-ca")["ca.key"].clone();
         let known = CertificateAuthority::from_pem(&texts(&simulation, "orders-clients-ca")["ca.crt"], &key).unwrap();
@@ -106,21 +112,22 @@ fn changes_of_an_external_ca_are_applied() {
         give(&simulation, "for-clients", &renewed, &root);
         Simulation::pass_time(DAY);
         simulation.settle().await.unwrap();
-        let taken = texts(&simulation, "orders-clients-ca");
-        assert!(taken["ca.crt"].starts_with(renewed.cert_pem().trim_end()) && taken["ca.key"] == key);
-        assert!(!taken.contains_key("former.crt"));
+        let stored = texts(&simulation, "orders-clients-ca");
+        assert!(stored["ca.crt"].starts_with(renewed.cert_pem().trim_end()) && stored["ca.key"] == key);
+        assert!(!stored.contains_key("former.crt"));
 
         // Another key: both CAs are trusted for the overlap.
         give(&simulation, "for-clients", &authority("newer"), &root);
         Simulation::pass_time(DAY);
         simulation.settle().await.unwrap();
-        let taken = texts(&simulation, "orders-clients-ca");
+        let stored = texts(&simulation, "orders-clients-ca");
         assert_eq!(
-            (name(&taken["ca.crt"]), name(&taken["former.crt"])),
+            (name(&stored["ca.crt"]), name(&stored["former.crt"])),
             ("newer".into(), "clients".into())
         );
         let server = texts(&simulation, "orders-brokers-100-server-tls");
         assert_eq!(pki::trusts(&server["clients-ca.crt"]).len(), 2);
+
         Simulation::pass_time(8 * DAY);
         simulation.settle().await.unwrap();
         let server = texts(&simulation, "orders-brokers-100-server-tls");
@@ -136,10 +143,12 @@ fn a_missing_external_ca_is_reported_and_changes_nothing() {
     on_one_thread(async {
         let (mut simulation, root) = given().await;
         let before = texts(&simulation, "orders-cluster-ca");
+
         simulation.delete("secrets", "for-nodes");
         Simulation::pass_time(DAY);
         simulation.settle().await.unwrap();
         assert_eq!(reason(&simulation), "AuthorityNotGiven");
+
         // The operator must not replace an external CA, even if asked to.
         let now = json!(clock::now().to_string());
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
@@ -148,6 +157,7 @@ fn a_missing_external_ca_is_reported_and_changes_nothing() {
         simulation.settle().await.unwrap();
         assert_eq!(texts(&simulation, "orders-cluster-ca"), before);
         assert_eq!(simulation.taken().len(), 0);
+
         let key = &before["ca.key"];
         give(
             &simulation,
@@ -168,8 +178,8 @@ fn a_missing_external_ca_is_reported_and_changes_nothing() {
     });
 }
 
-/// The Secret that the operator would create exists already and has the operator's label, so no field of the resource is
-/// needed. A Secret without the label belongs to somebody else, and the operator never writes it.
+/// The Secret that the operator would create exists already and has the operator's label, so no field of the resource
+/// is needed. A Secret without the label belongs to somebody else, and the operator never writes it.
 #[test]
 fn a_ca_in_an_existing_secret_of_the_operator_is_used() {
     on_one_thread(async {
@@ -182,8 +192,10 @@ fn a_ca_in_an_existing_secret_of_the_operator_is_used() {
         let metadata = json!({"name": "orders-cluster-ca", "namespace": "kafka", "labels": labels});
         let object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data});
         simulation.put("secrets", "orders-cluster-ca", object);
+
         simulation.create();
         simulation.settle().await.unwrap();
+
         assert_eq!(name(&texts(&simulation, "orders-cluster-ca")["ca.crt"]), "brought");
         simulation.assert_no_violations();
     });
@@ -196,9 +208,12 @@ fn below(issuer: &CertificateAuthority) -> CertificateAuthority {
         rcgen::KeyPair::from_pem(issuer.key_pem().expose()).unwrap(),
     )
     .unwrap();
-    let (key, mut parameters) = (rcgen::KeyPair::generate().unwrap(), rcgen::CertificateParams::default());
+
+    let key = rcgen::KeyPair::generate().unwrap();
+    let mut parameters = rcgen::CertificateParams::default();
     parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
     parameters.key_usages = vec![rcgen::KeyUsagePurpose::KeyCertSign];
+
     CertificateAuthority::from_pem(
         &parameters.signed_by(&key, &issuer).unwrap().pem(),
         &key.serialize_pem(),
@@ -226,14 +241,20 @@ fn a_new_cluster_gets_no_cas_of_which_one_has_signed_the_other() {
                 "the same key" => (upper.clone(), upper.clone(), upper),
                 _ => (middle, below(&upper), upper),
             };
+
             give(&simulation, "for-nodes", &nodes, &nodes);
             give(&simulation, "for-clients", &clients, &issuer);
             simulation.create();
             simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
-                resource["spec"]["security"]["tls"] = json!({"clusterAuthority": {"secretName": "for-nodes"}, "clientsAuthority": {"secretName": "for-clients"}});
+                resource["spec"]["security"]["tls"] = json!({
+                    "clusterAuthority": {"secretName": "for-nodes"},
+                    "clientsAuthority": {"secretName": "for-clients"},
+                });
             });
+
             let plan = json!(simulation.plan(simulation.file()).await).to_string();
             assert_eq!(plan.contains("isn't independent"), case != "siblings", "{case}: {plan}");
+
             simulation.work_without_kubernetes(5).await;
             let says = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["message"].to_string();
             let is_rejected =
@@ -250,13 +271,16 @@ fn a_stacked_ca_replaces_no_other_and_one_that_is_in_use_is_reported() {
         let secure = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Secure")["reason"].clone();
         let of_nodes = texts(&simulation, "for-nodes");
         let of_nodes = CertificateAuthority::from_pem(&of_nodes["tls.crt"], &of_nodes["tls.key"]).unwrap();
-        let (before, stacked) = (texts(&simulation, "orders-clients-ca"), below(&of_nodes));
+        let before = texts(&simulation, "orders-clients-ca");
+        let stacked = below(&of_nodes);
+
         give(&simulation, "for-clients", &stacked, &of_nodes);
         let notes = simulation.plan(simulation.file()).await.notes.join("\n");
         assert!(
             notes.contains("isn't independent") && !notes.contains("would be replaced"),
             "{notes}"
         );
+
         Simulation::pass_time(600);
         assert!(
             simulation
@@ -276,6 +300,7 @@ fn a_stacked_ca_replaces_no_other_and_one_that_is_in_use_is_reported() {
                 .until(|simulation| secure(simulation) == "StackedCertificateAuthorities")
                 .await
         );
+
         give(&simulation, "for-clients", &authority("independent"), &root);
         for _ in 0..6 {
             Simulation::pass_time(8 * DAY);

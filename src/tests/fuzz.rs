@@ -1,5 +1,5 @@
-//! Damaged and malicious resources and certificates: they must be read or rejected without a crash, and it must be possible
-//! to render what is accepted. The tests for Kafka's answers are in `kafka/tests/fuzz.rs`.
+//! Damaged and malicious resources and certificates: they must be read or rejected without a crash, and it must be
+//! possible to render what is accepted. The tests for Kafka's answers are in `kafka/tests/fuzz.rs`.
 
 use super::mutate::{Dice, rounds};
 use crate::api::{KafkaTopic, KafkaUser, ProductionKafka};
@@ -32,6 +32,7 @@ fn inside(dice: &mut Dice, pem: &str) -> String {
     let Ok(der) = STANDARD.decode(body) else {
         return pem.to_owned();
     };
+
     let text = STANDARD.encode(dice.mutated(&der));
     format!("-----BEGIN CERTIFICATE-----\n{text}\n-----END CERTIFICATE-----\n")
 }
@@ -41,7 +42,8 @@ fn damaged_certificates_and_keys_cause_no_crash() {
     let mut read = 0;
     for algorithm in [KeyAlgorithm::EcdsaP256, KeyAlgorithm::EcdsaP384] {
         let ca = authority(algorithm);
-        let (cert, key) = (ca.cert_pem().to_owned(), ca.key_pem().expose().to_owned());
+        let cert = ca.cert_pem().to_owned();
+        let key = ca.key_pem().expose().to_owned();
         let wanted = LeafRequest {
             common_name: "kafka-node".into(),
             organisation: None,
@@ -52,6 +54,7 @@ fn damaged_certificates_and_keys_cause_no_crash() {
             lifetime: Duration::from_hours(48),
         };
         let leaf = pki::issue(&ca, &wanted, now()).unwrap();
+
         for seed in 0..rounds(1_000) {
             let mut dice = Dice::new(seed);
             let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
@@ -73,6 +76,7 @@ fn damaged_certificates_and_keys_cause_no_crash() {
                     key.clone(),
                 ),
             };
+
             read += usize::from(pki::inspect(&cert_pem).is_ok());
             let _ = pki::trusts(&cert_pem);
             let _ = pki::own_certificate_problem(&cert_pem, &key_text, now());
@@ -82,6 +86,7 @@ fn damaged_certificates_and_keys_cause_no_crash() {
                 key_pem,
             };
             let _ = pki::decide(&ca, Some(existing), &wanted, pki::Renewal::default(), now());
+
             // If a damaged CA is accepted, issuing a certificate must work or return an error.
             if let Ok(damaged) = CertificateAuthority::from_pem(&cert_pem, &key_text) {
                 let _ = pki::issue(&damaged, &wanted, now());
@@ -89,6 +94,7 @@ fn damaged_certificates_and_keys_cause_no_crash() {
             }
         }
     }
+
     assert!(
         read > 100,
         "only {read} were readable: the mutations are too rough to say anything"
@@ -133,6 +139,7 @@ fn damage(dice: &mut Dice, value: &mut Value) {
         *value = hostile(dice);
         return;
     }
+
     let chosen = &children[dice.roll(children.len())];
     let child = match value {
         Value::Object(fields) => fields.get_mut(chosen),
@@ -145,13 +152,16 @@ fn damage(dice: &mut Dice, value: &mut Value) {
 #[test]
 fn damaged_resources_are_rejected_with_findings_or_can_be_rendered() {
     let good: Value = yaml::from_str(VALID).unwrap();
-    let (mut refused, mut accepted) = (0, 0);
+    let mut refused = 0;
+    let mut accepted = 0;
+
     for seed in 0..rounds(3_000) {
         let mut dice = Dice::new(seed);
         let mut value = good.clone();
         for _ in 0..=dice.roll(3) {
             damage(&mut dice, &mut value["spec"]);
         }
+
         let Ok(resource) = serde_json::from_value::<ProductionKafka>(value) else {
             continue;
         };
@@ -167,6 +177,7 @@ fn damaged_resources_are_rejected_with_findings_or_can_be_rendered() {
             }
         }
     }
+
     assert!(
         refused > 100 && accepted > 20,
         "{refused} refused, {accepted} accepted: too rough or too mild"
@@ -180,6 +191,7 @@ fn damaged_users_topics_and_documents_cause_no_crash() {
         let mut dice = Dice::new(seed);
         let bytes = dice.mutated(documents.as_bytes());
         let text = String::from_utf8_lossy(&bytes);
+
         for document in text.split("\n---\n") {
             let _ = yaml::from_str::<KafkaUser>(document);
             let _ = yaml::from_str::<KafkaTopic>(document);

@@ -18,7 +18,7 @@ fn is_hibernated(simulation: &Simulation) -> bool {
     ready(simulation)["reason"] == "Hibernated"
 }
 
-/// Names of the pods whose name contains this.
+/// The number of pods whose name contains this.
 fn pods(simulation: &Simulation, part: &str) -> usize {
     let state = simulation.api.state();
     state.of_kind("pods").filter(|(key, _)| key.name.contains(part)).count()
@@ -43,16 +43,20 @@ fn in_kafka(simulation: &Simulation) -> String {
 fn a_hibernated_cluster_starts_again_with_the_same_data() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        let (before, objects) = (in_kafka(&simulation), kept(&simulation));
+        let before = in_kafka(&simulation);
+        let objects = kept(&simulation);
+
         set(&simulation, true);
         for _ in 0..60 {
             simulation.tick().await;
-            let (brokers, controllers) = (pods(&simulation, "brokers"), pods(&simulation, "controllers"));
+            let brokers = pods(&simulation, "brokers");
+            let controllers = pods(&simulation, "controllers");
             assert!(
                 brokers == 0 || controllers == 3,
                 "{brokers} brokers, {controllers} controllers"
             );
         }
+
         assert!(is_hibernated(&simulation), "{}", ready(&simulation));
         assert_eq!(ready(&simulation)["status"], "True");
         assert_eq!(pods(&simulation, ""), 0);
@@ -66,6 +70,7 @@ fn a_hibernated_cluster_starts_again_with_the_same_data() {
         }
         assert_eq!(simulation.gauge("hibernated"), "1");
         simulation.stay_quiet().await.unwrap();
+
         set(&simulation, false);
         simulation.settle().await.unwrap();
         assert_eq!(kept(&simulation), objects);
@@ -78,19 +83,22 @@ fn a_hibernated_cluster_starts_again_with_the_same_data() {
 fn a_plan_announces_hibernation_and_its_end() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        let (awake, mut asleep) = (simulation.file(), simulation.file());
+        let awake = simulation.file();
+        let mut asleep = simulation.file();
         asleep["spec"]["maintenance"]["hibernated"] = json!(true);
+
         for (file, note) in [(&asleep, "the cluster hibernates"), (&awake, "the hibernation ends")] {
             let plan = simulation.plan(file.clone()).await;
-            assert!(plan.notes.iter().any(|told| told.contains(note)), "{:?}", plan.notes);
+            assert!(plan.notes.iter().any(|line| line.contains(note)), "{:?}", plan.notes);
             assert!(plan.restarts.is_empty() && plan.holds.is_empty(), "{:?}", plan.holds);
-            let sets = plan.objects.iter().filter(|one| one.kind == "StatefulSet");
+            let sets = plan.objects.iter().filter(|object| object.kind == "StatefulSet");
             assert!(
                 sets.clone().all(|set| set.fields == ["spec.replicas"]),
                 "{:?}",
                 plan.objects
             );
             assert_eq!(sets.count(), 6);
+
             simulation.apply(file);
             assert!(simulation.until(is_hibernated).await || note.contains("ends"));
         }
@@ -103,6 +111,7 @@ fn new_users_wait_for_a_hibernated_cluster() {
         let mut simulation = Simulation::ready().await;
         set(&simulation, true);
         assert!(simulation.until(is_hibernated).await);
+
         simulation.put_like("kafkausers", "payments-app", "late");
         let says = |simulation: &Simulation, reason: &str| {
             let ready = simulation.condition("kafkausers", "late", "Ready");
@@ -114,6 +123,7 @@ fn new_users_wait_for_a_hibernated_cluster() {
                 .await
         );
         assert_eq!(simulation.running_jobs(), 0);
+
         set(&simulation, false);
         assert!(simulation.until(|simulation| says(simulation, "Ready")).await);
         simulation.assert_no_violations();
@@ -126,10 +136,12 @@ fn a_cluster_does_not_stop_while_that_would_delete_a_volume() {
         let mut simulation = Simulation::ready().await;
         let claim = "data-0-orders-brokers-100-0";
         simulation.delete_claim_in_use(claim);
+
         set(&simulation, true);
         for _ in 0..20 {
             simulation.tick().await;
         }
+
         assert_eq!(pods(&simulation, ""), 6);
         let reconciling = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling");
         assert_eq!(reconciling["reason"], "HibernationBlocked", "{reconciling}");
@@ -144,17 +156,22 @@ async fn night(fault: Option<(usize, Fault)>) -> Result<(String, Vec<String>), S
     if let Some((number, fault)) = fault {
         simulation.arm_fault((first + number, fault));
     }
+
     set(&simulation, true);
     if !simulation.until(is_hibernated).await || pods(&simulation, "") > 0 {
         return Err(format!("not hibernated: {}", ready(&simulation)));
     }
+
     set(&simulation, false);
     simulation.settle().await?;
     let writes = simulation.trace().split_off(first);
     simulation.stay_quiet().await?;
-    match simulation.violations() {
-        none if none.is_empty() => Ok((simulation.end_state(), writes)),
-        violations => Err(violations.join("\n")),
+
+    let violations = simulation.violations();
+    if violations.is_empty() {
+        Ok((simulation.end_state(), writes))
+    } else {
+        Err(violations.join("\n"))
     }
 }
 
@@ -162,6 +179,7 @@ async fn night(fault: Option<(usize, Fault)>) -> Result<(String, Vec<String>), S
 fn a_fault_at_any_write_does_not_change_the_result_of_hibernation() {
     on_one_thread(async {
         let (expected, writes) = night(None).await.unwrap();
+
         for (fault, step) in [
             (Fault::KillBefore, 4),
             (Fault::KillUnanswered, 4),

@@ -1,5 +1,5 @@
-//! Finds which file of `src/` imports which, from its `use` items and the paths in its code. Each path is followed to the
-//! file that defines the item. Tests are ignored.
+//! Finds which file of `src/` imports which, from its `use` items and the paths in its code. Each path is followed to
+//! the file that defines the item. Tests are ignored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -21,8 +21,8 @@ struct File {
 }
 
 fn is_test(attributes: &[syn::Attribute]) -> bool {
-    let is_cfg_test = |one: &syn::Attribute| {
-        one.path().is_ident("cfg") && one.parse_args::<syn::Ident>().is_ok_and(|word| word == "test")
+    let is_cfg_test = |attribute: &syn::Attribute| {
+        attribute.path().is_ident("cfg") && attribute.parse_args::<syn::Ident>().is_ok_and(|word| word == "test")
     };
     attributes.iter().any(is_cfg_test)
 }
@@ -62,6 +62,7 @@ impl<'ast> Visit<'ast> for File {
     fn visit_item_use(&mut self, item: &'ast syn::ItemUse) {
         let mut found = Vec::new();
         leaves(&item.tree, &[], &mut found);
+
         for (name, path) in found {
             if !matches!(item.vis, syn::Visibility::Inherited) {
                 self.reexports.insert(name, path.clone());
@@ -75,7 +76,7 @@ impl<'ast> Visit<'ast> for File {
 
     fn visit_path(&mut self, path: &'ast syn::Path) {
         self.named
-            .push(path.segments.iter().map(|one| one.ident.to_string()).collect());
+            .push(path.segments.iter().map(|segment| segment.ident.to_string()).collect());
         visit::visit_path(self, path);
     }
 
@@ -96,6 +97,7 @@ impl Crate {
     fn absolute(&self, path: &[String], module: &Module) -> Option<Vec<String>> {
         let above = path.iter().take_while(|word| *word == "super").count();
         let (first, rest) = path.split_first()?;
+
         match first.as_str() {
             "crate" => Some(rest.to_vec()),
             "self" => Some([module, rest].concat()),
@@ -115,10 +117,16 @@ impl Crate {
             .rev()
             .find(|length| self.0.contains_key(&path[..*length]))?;
         let file = &self.0[&path[..known]];
+
         let elsewhere = path.get(known).and_then(|name| file.reexports.get(name));
-        let Some(elsewhere) = elsewhere.filter(|_| !seen.contains(&path.to_vec())) else {
+        let Some(elsewhere) = elsewhere else {
             return Some(file.module.clone());
         };
+        // Re-exports that lead back to this path would be followed for ever.
+        if seen.contains(&path.to_vec()) {
+            return Some(file.module.clone());
+        }
+
         seen.push(path.to_vec());
         match self.absolute(elsewhere, &file.module) {
             Some(target) => self.file_of(&[&target, &path[known + 1..]].concat(), seen),
@@ -138,7 +146,8 @@ pub fn source_files() -> Vec<PathBuf> {
 }
 
 fn files_in(root: &Path) -> Vec<PathBuf> {
-    let (mut found, mut folders) = (Vec::new(), vec![root.to_owned()]);
+    let mut found = Vec::new();
+    let mut folders = vec![root.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();
@@ -146,13 +155,15 @@ fn files_in(root: &Path) -> Vec<PathBuf> {
             if name == "tests" || name == "snapshots" {
                 continue;
             }
+
             if path.is_dir() {
                 folders.push(path);
-            } else if path.extension().is_some_and(|end| end == "rs") {
+            } else if path.extension().is_some_and(|extension| extension == "rs") {
                 found.push(path.strip_prefix(root).unwrap().to_owned());
             }
         }
     }
+
     found.sort();
     found
 }
@@ -170,6 +181,7 @@ pub fn imports(root: &Path) -> Imports {
         let place = path.with_extension("");
         let mut module: Module = place.iter().map(|part| part.to_str().unwrap().to_owned()).collect();
         module.pop_if(|name| ["mod", "lib", "main"].contains(&name.as_str()));
+
         let mut file = File {
             module: module.clone(),
             ..File::default()
@@ -177,13 +189,17 @@ pub fn imports(root: &Path) -> Imports {
         file.visit_file(&parsed(&root.join(path)));
         files.insert(module, file);
     }
+
     let all = Crate(files);
-    let of = |file: &File| -> BTreeSet<Module> {
+    let imports_of = |file: &File| -> BTreeSet<Module> {
         let paths = file.named.iter().filter_map(|path| all.absolute(path, &file.module));
         let targets = paths.filter_map(|path| all.file_of(&path, &mut Vec::new()));
         targets.filter(|target| *target != file.module).collect()
     };
-    all.0.values().map(|file| (file.module.clone(), of(file))).collect()
+    all.0
+        .values()
+        .map(|file| (file.module.clone(), imports_of(file)))
+        .collect()
 }
 
 /// Files in an import cycle, or on a path from one cycle to another.
@@ -192,11 +208,13 @@ pub fn circles(imports: &Imports) -> Vec<String> {
     loop {
         let used: BTreeSet<Module> = left.values().flatten().cloned().collect();
         let before = left.len();
-        left.retain(|module, of| !of.is_empty() && used.contains(module));
+        left.retain(|module, imported| !imported.is_empty() && used.contains(module));
+
         let names: BTreeSet<Module> = left.keys().cloned().collect();
-        for of in left.values_mut() {
-            of.retain(|module| names.contains(module));
+        for imported in left.values_mut() {
+            imported.retain(|module| names.contains(module));
         }
+
         if left.len() == before {
             return left.keys().map(|module| module.join("::")).collect();
         }

@@ -4,7 +4,7 @@ use super::simulation::{CLUSTER, Simulation, clock, on_one_thread};
 use serde_json::json;
 
 /// Ticks until the status says that certificates are being created. Returns false if it never does.
-async fn is_said(simulation: &mut Simulation) -> bool {
+async fn reports_creating_certificates(simulation: &mut Simulation) -> bool {
     let reason = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["reason"].clone();
     simulation
         .until(|simulation| reason(simulation) == "CreatingCertificates")
@@ -17,15 +17,18 @@ fn a_cluster_whose_keys_take_several_reconciliations_is_created() {
         let mut simulation = Simulation::new(None);
         clock::slow_keys();
         simulation.create();
-        assert!(is_said(&mut simulation).await);
-        let says = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["message"].clone();
+
+        assert!(reports_creating_certificates(&mut simulation).await);
+        let message = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["message"].clone();
         assert!(
-            says.as_str()
+            message
+                .as_str()
                 .unwrap()
                 .contains("certificates are missing; the operator is creating them"),
-            "{says}"
+            "{message}"
         );
         assert!(simulation.get("statefulsets", "orders-brokers-100").is_none());
+
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
         simulation.assert_no_violations();
@@ -41,22 +44,26 @@ fn cas_are_replaced_even_if_creating_keys_takes_long() {
             clock::slow_keys();
             simulation.kill();
             simulation.tick().await;
+
             simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
                 let now = json!(clock::now().to_string());
                 resource["metadata"]["annotations"][format!("productionkafka.dev/replace-{authority}")] = now;
             });
-            assert!(is_said(&mut simulation).await, "{authority}");
+            assert!(reports_creating_certificates(&mut simulation).await, "{authority}");
+
             simulation.delete("services", "orders-nodes");
             simulation.tick().await;
             assert!(
                 simulation.get("services", "orders-nodes").is_some(),
                 "repairs don't wait for keys"
             );
+
             for _ in 0..3 {
                 simulation.settle().await.unwrap();
                 Simulation::pass_time(8 * 86_400);
             }
             simulation.settle().await.unwrap();
+
             let condition = simulation.condition(CLUSTER.0, CLUSTER.1, "CertificatesValid");
             assert_eq!(condition["reason"], "Current", "{condition}");
             simulation.stay_quiet().await.unwrap();
@@ -71,6 +78,7 @@ fn certificate_renewals_do_not_delay_other_changes() {
         let mut simulation = Simulation::ready().await;
         clock::slow_keys();
         simulation.kill();
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["metadata"]["annotations"]["productionkafka.dev/renew-certificates"] =
                 json!(clock::now().to_string());
@@ -78,6 +86,7 @@ fn certificate_renewals_do_not_delay_other_changes() {
         simulation.delete("services", "orders-nodes");
         simulation.tick().await;
         assert!(simulation.get("services", "orders-nodes").is_some());
+
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
         simulation.assert_no_violations();

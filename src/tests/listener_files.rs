@@ -1,5 +1,6 @@
-//! Files of client listeners in the simulation. A new keytab restarts the brokers one after the other, but no controllers. A
-//! new certificate restarts nothing. A Secret that was deleted changes nothing, and an unusable certificate is rejected.
+//! Files of client listeners in the simulation. A new keytab restarts the brokers one after the other, but no
+//! controllers. A new certificate restarts nothing. A Secret that was deleted changes nothing, and an unusable
+//! certificate is rejected.
 
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread, secrets};
 use crate::pki::inspect;
@@ -62,8 +63,10 @@ fn a_new_keytab_restarts_only_brokers_and_a_deleted_one_changes_nothing() {
             json!({"name": "krb", "port": 9097, "authentication": {"type": "Kerberos", "kerberos": kerberos}});
         add(&simulation, listener);
         simulation.settle().await.unwrap();
+
         let mut taken = Taken(0);
         assert_eq!(taken.since(&simulation), BROKERS);
+
         let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
         let listeners = resource["status"]["listeners"].as_array().unwrap();
         let own = listeners.iter().find(|listener| listener["name"] == "krb").unwrap();
@@ -81,6 +84,7 @@ fn a_new_keytab_restarts_only_brokers_and_a_deleted_one_changes_nothing() {
         assert_eq!(simulation.plan(simulation.file()).await.restarts.len(), BROKERS.len());
         later(&mut simulation).await;
         assert_eq!(taken.since(&simulation), BROKERS);
+
         later(&mut simulation).await;
         assert_eq!(taken.since(&simulation), [""; 0], "once");
 
@@ -117,6 +121,7 @@ fn a_listener_uses_its_own_certificate_and_the_status_names_the_ca() {
                 ],
             );
         };
+
         own(&key);
         let scram = json!({"type": "ScramSha512"});
         add(
@@ -124,12 +129,14 @@ fn a_listener_uses_its_own_certificate_and_the_status_names_the_ca() {
             json!({"name": "edge", "port": 9097, "authentication": scram, "certificate": {"secretName": "edge"}}),
         );
         simulation.settle().await.unwrap();
+
         let mut taken = Taken(0);
         assert_eq!(taken.since(&simulation), BROKERS);
         let files = secrets::texts(&simulation.get("secrets", "orders-listener-files").unwrap());
         assert!(
             files["edge.pem"].contains(chain.trim()) && files["edge.pem"].starts_with("-----BEGIN PRIVATE KEY-----")
         );
+
         let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
         let listeners = resource["status"]["listeners"].as_array().unwrap();
         let status = listeners.iter().find(|listener| listener["name"] == "edge").unwrap();
@@ -142,13 +149,14 @@ fn a_listener_uses_its_own_certificate_and_the_status_names_the_ca() {
             &[("tls.crt", renewed.as_bytes()), ("tls.key", fresh.as_bytes())],
         );
         let plan = simulation.plan(simulation.file()).await;
-        assert!(plan.restarts.is_empty() && plan.objects.iter().any(|one| one.name == "orders-listener-files"));
+        assert!(plan.restarts.is_empty() && plan.objects.iter().any(|object| object.name == "orders-listener-files"));
         later(&mut simulation).await;
         assert_eq!(
             taken.since(&simulation),
             [""; 0],
             "brokers read it again while they run"
         );
+
         let serial = inspect(&renewed).unwrap().serial_hex;
         let shows = |files: &BTreeMap<String, String>| files["edge.pem"] == serial;
         let brokers = simulation
@@ -167,13 +175,15 @@ fn a_listener_uses_its_own_certificate_and_the_status_names_the_ca() {
 fn a_key_that_does_not_match_its_certificate_is_rejected_before_any_restart() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        let ((chain, _), (_, key)) = (self_signed(), self_signed());
+        let (chain, _) = self_signed();
+        let (_, key) = self_signed();
         put(
             &simulation,
             "edge",
             &[("tls.crt", chain.as_bytes()), ("tls.key", key.as_bytes())],
         );
         let scram = json!({"type": "ScramSha512"});
+
         add(
             &simulation,
             json!({"name": "edge", "port": 9097, "authentication": scram, "certificate": {"secretName": "edge"}}),
@@ -181,10 +191,11 @@ fn a_key_that_does_not_match_its_certificate_is_rejected_before_any_restart() {
         for _ in 0..10 {
             simulation.tick().await;
         }
-        let said = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled").to_string();
+
+        let stalled = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled").to_string();
         assert!(
-            said.contains("spec.listeners[edge].certificate.secretName") && said.contains("isn't the key of"),
-            "{said}"
+            stalled.contains("spec.listeners[edge].certificate.secretName") && stalled.contains("isn't the key of"),
+            "{stalled}"
         );
         assert_eq!(simulation.taken(), [""; 0]);
     });
@@ -196,8 +207,8 @@ fn routes(simulation: &Simulation) -> Vec<String> {
     all.filter(|name| simulation.get("tlsroutes", name).is_some()).collect()
 }
 
-fn next(world: &Simulation) -> String {
-    world.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string()
+fn next(simulation: &Simulation) -> String {
+    simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string()
 }
 
 /// Marks the routes as accepted, as a Gateway controller does.
@@ -221,6 +232,7 @@ async fn another_domain(simulation: &mut Simulation, taken: &mut Taken) {
     for _ in 0..20 {
         simulation.tick().await;
     }
+
     let hosts = |name| simulation.get("tlsroutes", name).unwrap()["spec"]["hostnames"].clone();
     assert_eq!(hosts("orders-gate-101"), json!(["broker-101.kafka.example.org"]));
     assert_eq!(hosts("orders-gate-101.former"), json!(["broker-101.kafka.example.com"]));
@@ -230,6 +242,7 @@ async fn another_domain(simulation: &mut Simulation, taken: &mut Taken) {
         [""; 0],
         "the old host names were accepted, not the new ones"
     );
+
     accept(simulation, &routes(simulation));
     later(simulation).await;
     assert_eq!(taken.since(simulation), BROKERS);
@@ -239,13 +252,17 @@ async fn another_domain(simulation: &mut Simulation, taken: &mut Taken) {
 fn brokers_wait_for_their_gateway_and_routes_are_deleted_with_their_listener() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        let exposure = json!({"type": "Gateway", "gateway": {"name": "edge", "domain": "kafka.example.com", "sectionName": "tls"}});
+        let exposure = json!({
+            "type": "Gateway",
+            "gateway": {"name": "edge", "domain": "kafka.example.com", "sectionName": "tls"},
+        });
         let scram = json!({"type": "ScramSha512"});
         add(
             &simulation,
             json!({"name": "gate", "port": 9097, "authentication": scram, "exposure": exposure}),
         );
-        assert!(simulation.until(|world| routes(world).len() == 4).await);
+
+        assert!(simulation.until(|simulation| routes(simulation).len() == 4).await);
         let route = simulation.get("tlsroutes", "orders-gate-101").unwrap();
         assert_eq!(route["spec"]["hostnames"], json!(["broker-101.kafka.example.com"]));
         assert_eq!(
@@ -256,13 +273,17 @@ fn brokers_wait_for_their_gateway_and_routes_are_deleted_with_their_listener() {
             route["spec"]["rules"][0]["backendRefs"],
             json!([{"name": "orders-gate-101", "port": 9097}])
         );
+
         assert!(
             simulation
-                .until(|world| next(world).contains("waits until Gateway edge accepts TLSRoute orders-gate-100"))
+                .until(
+                    |simulation| next(simulation).contains("waits until Gateway edge accepts TLSRoute orders-gate-100")
+                )
                 .await,
             "{}",
             next(&simulation)
         );
+
         for _ in 0..20 {
             simulation.tick().await;
         }
@@ -281,6 +302,7 @@ fn brokers_wait_for_their_gateway_and_routes_are_deleted_with_their_listener() {
         later(&mut simulation).await;
         let mut taken = Taken(0);
         assert_eq!(taken.since(&simulation), BROKERS);
+
         let config = simulation
             .children()
             .into_iter()
@@ -311,16 +333,22 @@ fn brokers_wait_for_their_gateway_and_routes_are_deleted_with_their_listener() {
 fn a_former_listener_ends_with_its_secret() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        let plain = |name: &str| json!({"name": name, "port": 9098, "authentication": {"type": "Plain", "plain": {"secretName": name}}});
+        let plain = |name: &str| {
+            json!({
+                "name": name, "port": 9098, "authentication": {"type": "Plain", "plain": {"secretName": name}},
+            })
+        };
         put(&simulation, "first", &[("app", b"secret")]);
         add(&simulation, plain("first"));
         simulation.settle().await.unwrap();
+
         put(&simulation, "second", &[("app", b"secret")]);
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["listeners"][2] = plain("second");
         });
         simulation.delete("secrets", "first");
         later(&mut simulation).await;
+
         assert!(next(&simulation).contains("nothing to do"), "{}", next(&simulation));
         assert!(simulation.get("services", "orders-second-bootstrap").is_some());
         simulation.assert_no_violations();
@@ -332,11 +360,13 @@ fn all_nodes_have_the_same_delegation_token_key() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let mut taken = Taken(0);
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["security"]["delegationTokens"] = json!({"expiry": "2h"});
         });
         simulation.settle().await.unwrap();
         assert_eq!(taken.since(&simulation).len(), 6, "every node has it");
+
         let line = |simulation: &Simulation| {
             let secret = simulation.get("secrets", "orders-delegation-key").unwrap();
             secrets::texts(&secret)["delegation.properties"].clone()
@@ -346,6 +376,7 @@ fn all_nodes_have_the_same_delegation_token_key() {
             first.starts_with("delegation.token.secret.key=") && first.len() > 60,
             "{first}"
         );
+
         for (plural, name) in simulation.children() {
             if plural != "secrets" {
                 let text = simulation.get(&plural, &name).unwrap().to_string();
@@ -353,6 +384,7 @@ fn all_nodes_have_the_same_delegation_token_key() {
                 assert!(!text.contains(key), "{plural}/{name} tells the key");
             }
         }
+
         simulation.kill();
         later(&mut simulation).await;
         assert_eq!(line(&simulation), first);
@@ -404,6 +436,7 @@ fn files_of_a_former_listener_stay_while_a_pod_needs_them() {
             secret["data"].get("jaas.conf").is_some()
         };
         assert!(has_file(&simulation));
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["maintenance"] = json!({"paused": true});
             let listeners = resource["spec"]["listeners"].as_array_mut().unwrap();
@@ -413,11 +446,13 @@ fn files_of_a_former_listener_stay_while_a_pod_needs_them() {
         for _ in 0..5 {
             simulation.tick().await;
         }
+
         simulation.delete("pods", BROKERS[0]);
         for _ in 0..10 {
             simulation.tick().await;
         }
         assert!(simulation.kafka.brokers_up().contains(&100), "it comes back as it was");
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["maintenance"] = json!({"paused": false});
         });

@@ -23,6 +23,7 @@ fn levels_change_without_a_restart_and_survive_one() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let pods = simulation.pod_uids();
+
         want(
             &simulation,
             &json!({"org.apache.kafka.raft": "DEBUG", REQUESTS: "INFO"}),
@@ -42,6 +43,7 @@ fn levels_change_without_a_restart_and_survive_one() {
         simulation.settle().await.unwrap();
         assert_eq!(levels(&simulation, RAFT, &[0, 100, 101]), ["INFO", "INFO", "INFO"]);
         assert_eq!(levels(&simulation, REQUESTS, &[100]), ["INFO"]);
+
         want(&simulation, &json!({}));
         simulation.settle().await.unwrap();
         assert_eq!(levels(&simulation, REQUESTS, &[100]), ["WARN"]);
@@ -56,12 +58,13 @@ fn a_name_without_a_logger_is_reported() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         want(&simulation, &json!({"org.apache.kafka.rafts": "DEBUG"}));
-        let told = |simulation: &Simulation| {
+
+        let is_reported = |simulation: &Simulation| {
             let stalled = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled");
             let message = stalled["message"].as_str().unwrap_or_default();
             message.contains("spec.logging.loggers[org.apache.kafka.rafts]")
         };
-        assert!(simulation.until(told).await);
+        assert!(simulation.until(is_reported).await);
         simulation.assert_no_violations();
     });
 }

@@ -34,12 +34,14 @@ fn settings_that_repeat_the_spec_restart_nothing() {
             "default.replication.factor": 3, "offsets.topic.replication.factor": "3", "min.insync.replicas": 2,
             "auto.create.topics.enable": false, "log.retention.hours": 72,
         });
+
         edit(&simulation, |spec| {
             for (key, value) in config.as_object().unwrap() {
                 spec["tuning"]["config"][key] = value.clone();
             }
         });
         simulation.settle().await.unwrap();
+
         assert_eq!(simulation.kafka.state().defaults["log.retention.ms"], "259200000");
         assert!(simulation.disruptions().is_empty());
     });
@@ -62,6 +64,7 @@ fn a_setting_that_contradicts_another_is_rejected_with_both_values() {
         let message = validated(|spec| spec["tuning"]["config"] = config).unwrap_err();
         assert!(message.contains(expected), "{message}");
     }
+
     let for_ever =
         validated(|spec| spec["tuning"]["config"] = json!({"log.retention.hours": -1, "log.retention.ms": -1}));
     assert_eq!(for_ever.unwrap().config["log.retention.ms"], "-1");
@@ -76,6 +79,7 @@ fn quantities_that_no_node_can_have_are_rejected() {
             "{message}"
         );
     }
+
     let message = validated(|spec| spec["nodePools"][1]["storage"]["volumes"][0]["size"] = json!("1Ei")).unwrap_err();
     assert!(
         message.contains("storage.volumes[0].size: 1Ei isn't between"),
@@ -88,9 +92,11 @@ fn a_rollout_restart_restarts_that_node_once_and_only_when_it_is_safe() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().lagging = [102].into();
+
         simulation.rollout_restart("orders-brokers-101");
         ticks(&mut simulation, 30).await;
         assert!(simulation.disruptions().is_empty());
+
         simulation.kafka.state().lagging.clear();
         for _ in 0..2 {
             simulation.kill();
@@ -113,6 +119,7 @@ fn a_user_chooses_a_node_port_with_the_external_addresses_of_kubernetes_nodes() 
         let exposure = json!({"type": "NodePort", "nodePort": {"addressType": "ExternalIP"}});
         let outside =
             json!({"name": "outside", "port": 9099, "authentication": {"type": "ScramSha512"}, "exposure": exposure});
+
         edit(&simulation, |spec| {
             spec["listeners"].as_array_mut().unwrap().insert(0, outside);
         });
@@ -122,15 +129,18 @@ fn a_user_chooses_a_node_port_with_the_external_addresses_of_kubernetes_nodes() 
             stalled.contains("addressType: no Kubernetes node has an ExternalIP"),
             "{stalled}"
         );
+
         simulation.add_external_addresses();
         ticks(&mut simulation, 120).await;
         assert_eq!(address(&simulation), inside);
+
         choose_listener(&simulation, "outside");
         simulation.settle().await.unwrap();
         let servers = address(&simulation);
         assert_eq!(servers.matches("192.0.2.").count(), 3, "{servers}");
         let of_pods = simulation.get("configmaps", "orders-starting-settings").unwrap()["data"].to_string();
         assert_eq!(of_pods.matches("/ExternalIP").count(), 3, "{of_pods}");
+
         choose_listener(&simulation, "mtls");
         ticks(&mut simulation, 10).await;
         assert_eq!(
@@ -146,11 +156,13 @@ fn a_renamed_listener_stays_while_a_user_names_it() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         edit(&simulation, |spec| spec["listeners"][0]["name"] = json!("sasl"));
+
         for (name, stays) in [("scram", true), ("sasl", false)] {
             choose_listener(&simulation, name);
             ticks(&mut simulation, 90).await;
             Simulation::pass_time(7_200);
             ticks(&mut simulation, 90).await;
+
             assert!(address(&simulation).starts_with(&format!("orders-{name}-bootstrap")));
             assert_eq!(
                 simulation.get("services", "orders-scram-bootstrap").is_some(),

@@ -11,10 +11,10 @@ use crate::planner::acl::AclDocument;
 use std::time::Duration;
 
 /// Bytes that a text of any length may take.
-const FREE: usize = 256 * 1024;
+const FREE_BYTES: usize = 256 * 1024;
 
-/// Parses variants of `good`: damaged ones, and ones with a part that is repeated a thousand times. Fails if one takes more
-/// than `FREE` bytes plus `per_byte` times its length.
+/// Parses variants of `good`: damaged ones, and ones with a part that is repeated a thousand times. Fails if one takes
+/// more than `FREE_BYTES` plus `per_byte` times its length.
 fn check(name: &str, per_byte: usize, good: &str, read: impl Fn(&str)) {
     let mut worst = 0;
     for seed in 0..rounds(40) {
@@ -28,14 +28,16 @@ fn check(name: &str, per_byte: usize, good: &str, read: impl Fn(&str)) {
             }
         }
         let text = String::from_utf8_lossy(&dice.mutated(text.as_bytes())).into_owned();
+
         let taken = usize::try_from(allocation_counter::measure(|| read(&text)).bytes_max).unwrap();
         worst = worst.max(taken / text.len().max(1_000));
         assert!(
-            taken <= FREE + text.len() * per_byte,
+            taken <= FREE_BYTES + text.len() * per_byte,
             "{name}: {taken} bytes for {}, seed {seed}",
             text.len()
         );
     }
+
     println!("{name}: at most {worst} times the length");
 }
 
@@ -81,9 +83,11 @@ fn parsing_takes_memory_in_proportion_to_the_text() {
         };
         let _ = state.client_config();
     });
+
     check("ACL documents", 16, &document(), |text| {
         let _ = AclDocument::parse(text.as_bytes());
     });
+
     let examples = include_str!("../../examples/production.yaml");
     check("resources", 64, examples, |text| {
         for document in text.split("\n---\n") {
@@ -92,6 +96,7 @@ fn parsing_takes_memory_in_proportion_to_the_text() {
             let _ = yaml::from_str::<ProductionKafka>(document);
         }
     });
+
     check("quantities", 4, "1500Mi", |text| {
         let _ = quantities::bytes(&Quantity(text.to_owned()));
     });

@@ -1,12 +1,12 @@
-//! Collects all texts in the code that people may read (status, events, logs, errors and help) in one snapshot, so that a
-//! review shows every change of them.
+//! Collects all texts in the code that people may read (status, events, logs, errors and help) in one snapshot, so that
+//! a review shows every change of them.
 
 use super::imports::{is_test_item, parsed, source_files};
 use std::fmt::Write;
 use syn::visit::{self, Visit};
 
 /// Modules whose strings are for programs, such as Kafka's configuration, and the scripted broker for tests.
-const OTHERS: [&str; 3] = ["render", "kafka/scripted", "runtime/metrics/tests"];
+const IGNORED_MODULES: [&str; 3] = ["render", "kafka/scripted", "runtime/metrics/tests"];
 
 #[derive(Default)]
 struct Texts(Vec<String>);
@@ -64,14 +64,16 @@ fn messages_read_well_from_top_to_bottom() {
     let mut page = String::new();
     for path in source_files() {
         let name = path.display().to_string();
-        if OTHERS.iter().any(|other| name.starts_with(other)) {
+        if IGNORED_MODULES.iter().any(|ignored| name.starts_with(ignored)) {
             continue;
         }
+
         let mut texts = Texts::default();
         texts.visit_file(&parsed(&path));
         if !texts.0.is_empty() {
             writeln!(page, "\n# {name}\n{}", texts.0.join("\n")).unwrap();
         }
     }
+
     insta::assert_snapshot!(page);
 }

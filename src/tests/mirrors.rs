@@ -1,4 +1,5 @@
-//! Mirrors in the simulation. It has no pods that copy: tests store their reports, and Kubernetes' controllers are paused.
+//! Mirrors in the simulation. It has no pods that copy: tests store their reports, and Kubernetes' controllers are
+//! paused.
 
 use super::simulation::{Fault, Simulation, clock, on_one_thread};
 use crate::kafka::{AclOperation, AclPermission};
@@ -39,7 +40,9 @@ fn report(simulation: &Simulation, name: &str) {
         checked: true,
         ..Report::default()
     };
-    let (topic, mut kafka) = (own_name(name), simulation.kafka.state());
+
+    let topic = own_name(name);
+    let mut kafka = simulation.kafka.state();
     if !kafka.topics.contains_key(&topic) {
         kafka.put_topic(&topic, vec![vec![100, 101, 102]], BTreeMap::new());
     }
@@ -57,6 +60,7 @@ fn altered(simulation: &Simulation, permission: AclPermission) -> Vec<String> {
     let mut acls = simulation.kafka.state().acls.iter().cloned().collect::<Vec<_>>();
     acls.retain(|acl| acl.principal.contains("kafka-mirror") && acl.permission == permission);
     acls.retain(|acl| acl.operation == AclOperation::AlterConfigs);
+
     let mut names: Vec<String> = acls.into_iter().map(|acl| acl.resource_name).collect();
     names.sort();
     names.dedup();
@@ -79,11 +83,13 @@ fn a_mirror_without_a_secret_becomes_ready_and_then_causes_no_writes() {
             let condition = simulation.condition(MIRRORS, "east", kind);
             assert_eq!(condition["status"], status, "{condition}");
         }
+
         let before = simulation.writes();
         for _ in 0..6 {
             report(&simulation, "east");
             simulation.work_without_kubernetes(ROUND).await;
         }
+
         let mut written = simulation.trace().split_off(before);
         written.retain(|write| write.contains("mirror") || write.contains("Acls"));
         assert_eq!(written, Vec::<String>::new());
@@ -96,9 +102,11 @@ fn a_kafka_topic_keeps_the_pod_from_its_settings_and_a_rejected_mirror_gets_noth
     on_one_thread(async {
         let mut simulation = with_mirror().await;
         assert_eq!(altered(&simulation, AclPermission::Deny), Vec::<String>::new());
+
         simulation.put_like("kafkatopics", "payments", "copy-1");
         add(&simulation, "a-newer", "co");
         simulation.work_without_kubernetes(ROUND).await;
+
         assert_eq!(altered(&simulation, AclPermission::Deny), ["copy-1"]);
         assert_eq!(altered(&simulation, AclPermission::Allow), ["copy"]);
         assert_eq!(
@@ -115,9 +123,11 @@ fn the_denies_of_a_new_mirror_are_created_before_its_other_acls() {
         let mut simulation = Simulation::ready().await;
         simulation.put_like("kafkatopics", "payments", "copy-1");
         simulation.settle().await.unwrap();
+
         add(&simulation, "east", "copy");
         simulation.arm_fault((simulation.writes() + 1, Fault::KillUnanswered));
         simulation.work_without_kubernetes(1).await;
+
         assert_eq!(altered(&simulation, AclPermission::Deny), ["copy-1"]);
         assert_eq!(altered(&simulation, AclPermission::Allow), Vec::<String>::new());
     });
@@ -129,12 +139,14 @@ fn the_report_of_a_deleted_mirror_is_retired_even_if_no_operator_saw_the_deletio
         on_one_thread(async {
             let mut simulation = with_mirror().await;
             assert_eq!(source_in_report(&simulation, "east"), "east");
+
             if is_down {
                 simulation.kill();
             }
             let before = simulation.writes();
             simulation.delete(MIRRORS, "east");
             simulation.work_without_kubernetes(4 * ROUND).await;
+
             assert_eq!(source_in_report(&simulation, "east"), "");
             assert_eq!(altered(&simulation, AclPermission::Allow), Vec::<String>::new());
             let mut written = simulation.trace().split_off(before);
@@ -156,9 +168,11 @@ fn a_mirror_that_is_only_missing_from_the_watch_keeps_its_report_and_its_acls() 
     on_one_thread(async {
         let mut simulation = with_mirror().await;
         simulation.put("pods", POD, pod(&simulation));
+
         simulation.kill();
         simulation.delete(MIRRORS, "east");
         simulation.work_without_kubernetes(2 * ROUND).await;
+
         assert_eq!(source_in_report(&simulation, "east"), "east");
         assert_eq!(altered(&simulation, AclPermission::Allow), ["copy"]);
     });
@@ -172,8 +186,10 @@ fn a_pod_that_no_kubelet_ends_is_deleted_by_force() {
         let ends = clock::now() + jiff::SignedDuration::from_secs(30);
         pod["metadata"]["deletionTimestamp"] = json!(ends.to_string());
         simulation.put("pods", POD, pod);
+
         simulation.work_without_kubernetes(22).await;
         assert!(simulation.get("pods", POD).is_some(), "14 s after its grace period");
+
         simulation.work_without_kubernetes(ROUND).await;
         assert!(simulation.get("pods", POD).is_none());
         simulation.assert_no_violations();
@@ -185,11 +201,13 @@ fn the_pod_copies_by_itself_until_its_workers_are_accepted() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         add(&simulation, "east", "pay");
+
         for (version, has_workers) in [("3.0.0", false), ("4.3.2", true), ("3.0.0", true)] {
             simulation.edit(MIRRORS, "east", |mirror| {
                 mirror["spec"]["mirrorMaker"] = json!({"version": version});
             });
             simulation.work_without_kubernetes(ROUND).await;
+
             let settings = simulation.get("configmaps", "mirror-east").unwrap().to_string();
             assert_eq!(settings.contains(":9443"), has_workers, "{version}");
         }

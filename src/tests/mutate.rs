@@ -1,5 +1,6 @@
-//! Mutates valid inputs as a hostile user or a broken disk would. A seed determines the mutations, so that failures can be
-//! reproduced. `FUZZ_ROUNDS` in the environment multiplies the number of inputs; by default, the tests use a few thousand.
+//! Mutates valid inputs as a hostile user or a broken disk would. A seed determines the mutations, so that failures can
+//! be reproduced. `FUZZ_ROUNDS` in the environment multiplies the number of inputs; by default, the tests use a few
+//! thousand.
 
 /// Random numbers by Marsaglia's xorshift: the same on all platforms.
 pub struct Dice(u64);
@@ -41,8 +42,8 @@ impl Dice {
                 2 if at < bytes.len() => drop(bytes.remove(at)),
                 3 => {
                     let end = (at + self.roll(24)).min(bytes.len());
-                    let again = bytes[at..end].to_vec();
-                    bytes.splice(at..at, again);
+                    let repeated = bytes[at..end].to_vec();
+                    bytes.splice(at..at, repeated);
                 }
                 4 => bytes.extend(self.bytes(8)),
                 _ if at < bytes.len() => bytes[at] = self.byte(),

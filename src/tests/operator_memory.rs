@@ -5,10 +5,15 @@ use crate::planner::ready_state::OVER_LIMIT;
 use serde_json::{Value, json};
 
 /// Users and topics whose memory is measured.
-const SOME: usize = 300;
+const MEASURED_RESOURCES: usize = 300;
 
 fn user(cluster: &str, acls: usize) -> Value {
-    let acl = |number: usize| json!({"resource": {"type": "Topic", "name": format!("payments-{number}")}, "operations": ["Read", "Describe"]});
+    let acl = |number: usize| {
+        json!({
+            "resource": {"type": "Topic", "name": format!("payments-{number}")},
+            "operations": ["Read", "Describe"],
+        })
+    };
     let acls: Vec<Value> = (0..acls).map(acl).collect();
     let authentication = json!({"type": "ScramSha512"});
     json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaUser", "metadata": {},
@@ -27,23 +32,31 @@ fn resources_take_no_more_memory_than_is_counted_for_them() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let cluster = simulation.weigh();
-        for number in 0..SOME {
+
+        for number in 0..MEASURED_RESOURCES {
             simulation.put("kafkausers", &format!("app-{number}"), user("orders", 2));
         }
         simulation.settle().await.unwrap();
         let users = simulation.weigh();
-        for number in 0..SOME {
+
+        for number in 0..MEASURED_RESOURCES {
             simulation.put_like("kafkatopics", "payments", &format!("topic-{number}"));
         }
         simulation.settle().await.unwrap();
         let topics = simulation.weigh();
-        let each =
-            |after: (usize, usize), before: (usize, usize)| ((after.0 - before.0) / SOME, (after.1 - before.1) / SOME);
+
+        let each = |after: (usize, usize), before: (usize, usize)| {
+            (
+                (after.0 - before.0) / MEASURED_RESOURCES,
+                (after.1 - before.1) / MEASURED_RESOURCES,
+            )
+        };
         let all = [
             ("cluster of 6 nodes", cluster),
             ("user", each(users, cluster)),
             ("topic", each(topics, users)),
         ];
+
         for (what, (used, counted)) in all {
             println!("{what}: {used} bytes used, {counted} counted");
         }
@@ -63,6 +76,7 @@ fn a_namespace_with_very_many_and_very_large_resources_takes_no_memory_from_othe
         let mut simulation = Simulation::ready().await;
         simulation.kill();
         simulation.memory = Some(MEMORY);
+
         let put = |plural: &str, name: String, object: Value| {
             let key = Key {
                 namespace: "many".into(),
@@ -74,12 +88,16 @@ fn a_namespace_with_very_many_and_very_large_resources_takes_no_memory_from_othe
             put("kafkatopics", format!("topic-{number}"), topic("none", 8_000));
             put("kafkausers", format!("user-{number}"), user("none", 60));
         }
+
         let mut large = simulation.get("productionkafkas", "orders").unwrap();
         large["spec"]["nodePools"][1]["replicas"] = json!(100);
         for number in 0..20 {
-            let object = json!({"apiVersion": large["apiVersion"], "kind": large["kind"], "metadata": {}, "spec": large["spec"]});
+            let object = json!({
+                "apiVersion": large["apiVersion"], "kind": large["kind"], "metadata": {}, "spec": large["spec"],
+            });
             put("productionkafkas", format!("large-{number}"), object);
         }
+
         simulation.delete("services", "orders-nodes");
         simulation.put("kafkatopics", "new", topic("orders", 1));
         let is_served = |simulation: &Simulation| {
@@ -87,7 +105,8 @@ fn a_namespace_with_very_many_and_very_large_resources_takes_no_memory_from_othe
             simulation.get("services", "orders-nodes").is_some() && ready["status"] == "True"
         };
         assert!(simulation.until(is_served).await, "the other namespace is served");
-        let told = |simulation: &Simulation, plural: &str, name: &str| {
+
+        let is_over_limit = |simulation: &Simulation, plural: &str, name: &str| {
             let key = Key {
                 namespace: "many".into(),
                 ..Key::new(plural, name)
@@ -95,10 +114,12 @@ fn a_namespace_with_very_many_and_very_large_resources_takes_no_memory_from_othe
             let object = simulation.api.state().get(&key).cloned().unwrap();
             object["status"]["conditions"][0]["reason"] == OVER_LIMIT
         };
-        let all_told = |simulation: &Simulation| {
-            told(simulation, "kafkatopics", "topic-1499") && told(simulation, "productionkafkas", "large-0")
+        let are_reported = |simulation: &Simulation| {
+            is_over_limit(simulation, "kafkatopics", "topic-1499")
+                && is_over_limit(simulation, "productionkafkas", "large-0")
         };
-        assert!(simulation.until(all_told).await, "resources over the limit say so");
+        assert!(simulation.until(are_reported).await, "resources over the limit say so");
+
         let (used, counted) = simulation.weigh();
         println!("{used} bytes used, {counted} counted");
         assert!(

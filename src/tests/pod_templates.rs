@@ -1,5 +1,5 @@
-//! A node gets its new revision only when the rolling restart reaches it. If its pod ends before that, it restarts with the
-//! old revision.
+//! A node gets its new revision only when the rolling restart reaches it. If its pod ends before that, it restarts with
+//! the old revision.
 
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread};
 use serde_json::{Value, json};
@@ -64,13 +64,16 @@ fn nodes_restart_with_their_old_revision_while_the_rolling_restart_is_halted() {
             });
         }),
     ];
+
     for (what, end) in ends {
         for pod in [CONTROLLERS[2], BROKERS[0]] {
             on_one_thread(async {
                 let mut simulation = halted().await;
                 let before = revision(&simulation, "pods", pod);
+
                 end(&simulation, pod);
                 ticks(&mut simulation, 20).await;
+
                 assert_eq!(simulation.taken(), [CONTROLLERS[1]], "{what}: {pod}");
                 assert_eq!(revision(&simulation, "pods", pod), before, "{what}: {pod}");
                 assert!(simulation.kafka.quorum().1.is_some(), "{what}: nobody leads");
@@ -97,12 +100,14 @@ fn no_other_node_starts_with_a_revision_that_failed() {
                 .until(|simulation| simulation.taken() == [CONTROLLERS[1]])
                 .await
         );
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["nodePools"][1]["replicas"] = json!(4);
         });
         ticks(&mut simulation, 2).await;
         simulation.delete("statefulsets", "orders-brokers-100");
         ticks(&mut simulation, 20).await;
+
         for id in [100, 103] {
             assert_eq!(message(&simulation, id), "it starts once node 1 runs the new revision");
             assert!(
@@ -111,6 +116,7 @@ fn no_other_node_starts_with_a_revision_that_failed() {
                     .is_none()
             );
         }
+
         build(&simulation, "b");
         simulation.settle().await.unwrap();
         assert_eq!(simulation.kafka.brokers_up().len(), 4);
@@ -122,10 +128,12 @@ fn no_other_node_starts_with_a_revision_that_failed() {
 fn a_pod_is_not_restarted_while_a_secret_that_it_mounts_is_missing() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        let (secret, marker) = ("orders-brokers-100-tls", "orders-brokers-100-tls-sentinel");
+        let secret = "orders-brokers-100-tls";
+        let marker = "orders-brokers-100-tls-sentinel";
         simulation.deny("secrets", secret, true);
         simulation.delete("secrets", secret);
         simulation.delete("configmaps", marker);
+
         build(&simulation, "b");
         ticks(&mut simulation, 60).await;
         assert!(
@@ -138,6 +146,7 @@ fn a_pod_is_not_restarted_while_a_secret_that_it_mounts_is_missing() {
             blocked.contains(&format!("its new pod would mount Secret {secret}, which doesn't exist")),
             "{blocked}"
         );
+
         simulation.deny("secrets", secret, false);
         Simulation::pass_time(60);
         simulation.settle().await.unwrap();
@@ -151,9 +160,11 @@ fn a_corrected_image_reaches_the_failing_node_without_an_answer_from_kafka() {
     on_one_thread(async {
         let mut simulation = halted().await;
         simulation.kafka.state().cut_off = true;
+
         build(&simulation, "b");
         ticks(&mut simulation, 20).await;
         assert_eq!(simulation.taken(), [CONTROLLERS[1], CONTROLLERS[1]]);
+
         simulation.kafka.state().cut_off = false;
         simulation.settle().await.unwrap();
         assert_eq!(simulation.disruptions().len(), 6);
@@ -168,12 +179,15 @@ fn a_node_whose_restart_is_blocked_keeps_its_template() {
         let mut simulation = Simulation::ready().await;
         simulation.deny("pods", CONTROLLERS[1], true);
         let before = revision(&simulation, "pods", CONTROLLERS[1]);
+
         build(&simulation, "a");
         ticks(&mut simulation, 20).await;
         assert_eq!(revision(&simulation, "statefulsets", "orders-controllers-1"), before);
+
         simulation.delete("pods", CONTROLLERS[1]);
         ticks(&mut simulation, 3).await;
         assert_eq!(revision(&simulation, "pods", CONTROLLERS[1]), before);
+
         simulation.deny("pods", CONTROLLERS[1], false);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.disruptions(), once_each());
@@ -194,12 +208,14 @@ fn a_configmap_is_kept_while_a_waiting_template_mounts_it() {
         });
         ticks(&mut simulation, 10).await;
         let before = revision(&simulation, "pods", BROKERS[0]);
+
         // Kubernetes is slow to create the next pod.
         simulation.delete("pods", BROKERS[0]);
         simulation.work_without_kubernetes(5).await;
         ticks(&mut simulation, 20).await;
         assert_eq!(revision(&simulation, "pods", BROKERS[0]), before);
         assert!(simulation.kafka.brokers_up().contains(&100), "{}", status(&simulation));
+
         Simulation::pass_time(3 * 3600);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.disruptions().len(), 3);
@@ -222,9 +238,11 @@ fn a_rolling_restart_of_an_earlier_operator_is_continued() {
                 template["metadata"]["annotations"]["productionkafka.dev/revision"] = json!("newer");
             });
         }
+
         simulation.kill();
         simulation.kafka.state().cut_off = false;
         simulation.settle().await.unwrap();
+
         assert_eq!(simulation.disruptions(), once_each());
         simulation.stay_quiet().await.unwrap();
         simulation.assert_no_violations();
@@ -240,11 +258,13 @@ fn a_rolling_restart_ends_although_a_webhook_changes_images() {
         simulation.create();
         simulation.settle().await.unwrap();
         assert!(simulation.disruptions().is_empty());
+
         Simulation::pass_time(60);
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["metadata"]["annotations"]["productionkafka.dev/restart"] = json!(clock::now().to_string());
         });
         simulation.settle().await.unwrap();
+
         assert_eq!(simulation.disruptions(), once_each());
         simulation.stay_quiet().await.unwrap();
         simulation.assert_no_violations();

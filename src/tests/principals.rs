@@ -20,7 +20,10 @@ fn ask(simulation: &Simulation) {
 
 fn step_of(pod: &Value) -> Principals {
     let annotation = pod["metadata"]["annotations"][labels::PRINCIPALS].as_str();
-    annotation.map_or(Principals::Subjects, |text| Principals::parse(text).unwrap())
+    match annotation {
+        Some(text) => Principals::parse(text).unwrap(),
+        None => Principals::Subjects,
+    }
 }
 
 fn are_reserved(simulation: &Simulation) -> bool {
@@ -30,13 +33,15 @@ fn are_reserved(simulation: &Simulation) -> bool {
         .all(|(_, pod)| step_of(pod) == Principals::Reserved)
 }
 
-/// Nodes must never be more than one step of the migration apart: a node would reject requests that the other one forwards.
+/// Nodes must never be more than one step of the migration apart: a node would reject requests that the other one
+/// forwards.
 fn assert_neighbours(simulation: &Simulation) {
     let state = simulation.api.state();
     let mut steps = BTreeMap::new();
     for change in state.log.iter().filter(|change| change.key.plural == "pods") {
         steps.insert(change.key.name.clone(), step_of(&change.object));
-        let (first, last) = (steps.values().min().unwrap(), steps.values().max().unwrap());
+        let first = steps.values().min().unwrap();
+        let last = steps.values().max().unwrap();
         assert!(first == last || first.next() == Some(*last), "{steps:?}");
     }
 }
@@ -47,14 +52,17 @@ fn an_old_cluster_gets_reserved_principals_in_two_restarts() {
         let mut simulation = released();
         simulation.settle().await.unwrap();
         let before = simulation.disruptions();
+
         ask(&simulation);
         for _ in 0..4 {
             simulation.until(are_reserved).await;
         }
         assert!(are_reserved(&simulation));
+
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
         assert_neighbours(&simulation);
+
         let acls = simulation.kafka.state().acls.clone();
         let of_job = |name: &str| acls.iter().any(|acl| acl.principal == format!("User:{name}"));
         assert!(
@@ -68,17 +76,19 @@ fn an_old_cluster_gets_reserved_principals_in_two_restarts() {
     });
 }
 
-/// If the migration is requested during the rolling restart after an upgrade of the operator, its first step waits until
-/// that has finished.
+/// If the migration is requested during the rolling restart after an upgrade of the operator, its first step waits
+/// until that has finished.
 #[test]
 fn a_request_during_a_rolling_restart_waits_for_its_end() {
     on_one_thread(async {
         let mut simulation = released();
         assert!(simulation.until(|simulation| simulation.disruptions().len() == 2).await);
+
         ask(&simulation);
         for _ in 0..6 {
             simulation.until(are_reserved).await;
         }
+
         assert!(are_reserved(&simulation));
         assert_neighbours(&simulation);
         simulation.assert_no_violations();

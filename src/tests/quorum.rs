@@ -1,5 +1,5 @@
-//! Controllers that are added, removed or lose their volumes, in the simulation. Voters change one at a time and the cluster
-//! settles, even if the operator is killed after any of its writes.
+//! Controllers that are added, removed or lose their volumes, in the simulation. Voters change one at a time and the
+//! cluster settles, even if the operator is killed after any of its writes.
 
 use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread, stride};
 use serde_json::{Value, json};
@@ -17,8 +17,8 @@ fn voters(simulation: &Simulation) -> BTreeSet<i32> {
 
 fn controllers(simulation: &Simulation) -> Vec<String> {
     let state = simulation.api.state();
-    let is = |set: &Value| set["metadata"]["labels"]["productionkafka.dev/controller"] == "true";
-    let sets = state.of_kind("statefulsets").filter(|(_, set)| is(set));
+    let is_controller = |set: &Value| set["metadata"]["labels"]["productionkafka.dev/controller"] == "true";
+    let sets = state.of_kind("statefulsets").filter(|(_, set)| is_controller(set));
     sets.map(|(key, _)| key.name.clone()).collect()
 }
 
@@ -32,12 +32,13 @@ fn is_settled(simulation: &Simulation) -> bool {
 /// Waits until exactly these controllers vote, and the objects of former ones are deleted.
 async fn until_voting(simulation: &mut Simulation, wanted: &[i32]) -> Result<(), String> {
     let wanted: BTreeSet<i32> = wanted.iter().copied().collect();
-    let over = |simulation: &Simulation| {
+    let is_done = |simulation: &Simulation| {
         voters(simulation) == wanted && controllers(simulation).len() == wanted.len() && is_settled(simulation)
     };
-    if simulation.until(over).await {
+    if simulation.until(is_done).await {
         return Ok(());
     }
+
     let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].clone();
     let last = simulation.trace().split_off(simulation.writes().saturating_sub(8));
     Err(format!(
@@ -54,11 +55,13 @@ async fn there_and_back(fault: Option<(usize, Fault)>) -> Result<(usize, usize),
     simulation.create();
     simulation.settle().await?;
     let before = simulation.writes();
+
     edit(&simulation, |pools| pools[0]["replicas"] = json!(5));
     until_voting(&mut simulation, &[0, 1, 2, 3, 4]).await?;
     edit(&simulation, |pools| pools[0]["replicas"] = json!(3));
     until_voting(&mut simulation, &[0, 1, 2]).await?;
     let after = simulation.writes();
+
     simulation.settle().await?;
     simulation.stay_quiet().await?;
     simulation.assert_no_violations();
@@ -79,8 +82,8 @@ fn a_change_of_controllers_survives_a_kill_after_each_write() {
         let (before, after) = there_and_back(None).await.unwrap();
         for write in (before..after).step_by(stride(9)) {
             for fault in [Fault::KillAfter, Fault::KillUnanswered] {
-                let told = there_and_back(Some((write, fault))).await;
-                assert!(told.is_ok(), "{fault:?} at write {write}: {told:?}");
+                let result = there_and_back(Some((write, fault))).await;
+                assert!(result.is_ok(), "{fault:?} at write {write}: {result:?}");
             }
         }
     });
@@ -99,6 +102,7 @@ fn removed_controllers_do_not_block_an_upgrade() {
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["upgrade"] = json!({"finalize": "Automatic", "soak": "0s"});
         });
+
         for replicas in [5, 3] {
             edit(&simulation, |pools| pools[0]["replicas"] = json!(replicas));
             let wanted: Vec<i32> = (0..replicas).collect();
@@ -106,17 +110,19 @@ fn removed_controllers_do_not_block_an_upgrade() {
         }
         let registered = |simulation: &Simulation| simulation.kafka.state().controllers.clone();
         assert_eq!(registered(&simulation).len(), 5, "Kafka 4.3 forgets no controller");
+
         simulation.kafka.state().supports = Some(30);
         assert!(simulation.until(|simulation| levels(simulation) == Some(30)).await);
+
         // The next upgrade follows soon after.
         simulation.kafka.state().supports = Some(33);
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["version"] = json!("4.4.0");
         });
-        let over = |simulation: &Simulation| {
+        let is_done = |simulation: &Simulation| {
             levels(simulation) == Some(33) && simulation.kafka.state().controllers.keys().eq(&[0, 1, 2])
         };
-        let ended = simulation.until(over).await;
+        let ended = simulation.until(is_done).await;
         let upgrade = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["upgrade"].clone();
         assert!(ended, "{:?} {upgrade}", registered(&simulation));
         simulation.settle().await.unwrap();
@@ -145,9 +151,11 @@ fn a_static_quorum_becomes_dynamic_on_request() {
         let listed = |simulation: &Simulation| {
             names_voters(simulation) == 6 && is_settled(simulation) && healthy(simulation).contains("kraft.version 0")
         };
+
         assert!(simulation.until(listed).await, "{}", healthy(&simulation));
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
+
         edit(&simulation, |pools| pools[0]["replicas"] = json!(5));
         let refused = |simulation: &Simulation| {
             let stalled = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled");
@@ -158,6 +166,7 @@ fn a_static_quorum_becomes_dynamic_on_request() {
         };
         assert!(simulation.until(refused).await);
         assert!(simulation.kafka.state().votes.is_empty());
+
         edit(&simulation, |pools| pools[0]["replicas"] = json!(3));
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["metadata"]["annotations"]["productionkafka.dev/dynamic-quorum"] = json!("true");
@@ -165,6 +174,7 @@ fn a_static_quorum_becomes_dynamic_on_request() {
         let dynamic = |simulation: &Simulation| names_voters(simulation) == 0 && is_settled(simulation);
         assert!(simulation.until(dynamic).await, "{}", healthy(&simulation));
         assert_eq!(simulation.kafka.state().features["kraft.version"], 1);
+
         edit(&simulation, |pools| pools[0]["replicas"] = json!(5));
         until_voting(&mut simulation, &[0, 1, 2, 3, 4]).await.unwrap();
         simulation.settle().await.unwrap();
@@ -183,6 +193,7 @@ fn controllers_can_be_scaled_to_one() {
             pools[0]["excludedNodeIds"] = json!([0, 1]);
         });
         until_voting(&mut simulation, &[2]).await.unwrap();
+
         assert_eq!(simulation.kafka.state().votes, ["-1", "-0"]);
         assert_eq!(simulation.disruptions().len(), 1, "{:?}", simulation.disruptions());
         simulation.settle().await.unwrap();
@@ -202,6 +213,7 @@ fn the_removal_of_a_leader_waits_until_its_pod_can_be_deleted() {
             pools[0]["replicas"] = json!(1);
             pools[0]["excludedNodeIds"] = json!([0, 1]);
         });
+
         let next = |simulation: &Simulation| {
             let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
             resource["status"]["nextAction"].as_str().unwrap_or_default().to_owned()
@@ -214,16 +226,20 @@ fn the_removal_of_a_leader_waits_until_its_pod_can_be_deleted() {
         for _ in 0..10 {
             simulation.tick().await;
         }
-        let before = (simulation.taken().len(), simulation.trace().len());
+
+        let taken_before = simulation.taken().len();
+        let writes_before = simulation.trace().len();
         for _ in 0..20 {
             simulation.tick().await;
             assert!(is_reported(&simulation), "{}", next(&simulation));
         }
-        let asked = simulation.taken().len() - before.0;
+
+        let asked = simulation.taken().len() - taken_before;
         assert!((1..=6).contains(&asked), "asked {asked} times");
-        let trace = simulation.trace().split_off(before.1);
+        let trace = simulation.trace().split_off(writes_before);
         let intents = trace.iter().filter(|line| line.starts_with("PUT configmaps/")).count();
         assert_eq!(intents, 2 * asked, "{trace:?}");
+
         simulation.deny("pods", "orders-controllers-0-0", false);
         until_voting(&mut simulation, &[2]).await.unwrap();
         assert_eq!(simulation.disruptions().len(), 1, "{:?}", simulation.disruptions());
@@ -254,6 +270,7 @@ fn controllers_can_move_to_another_pool() {
             pools[0]["replicas"] = json!(0);
             pools.as_array_mut().unwrap().push(other);
         });
+
         until_voting(&mut simulation, &[200, 201, 202]).await.unwrap();
         let votes = simulation.kafka.state().votes.clone();
         assert_eq!(
@@ -261,11 +278,12 @@ fn controllers_can_move_to_another_pool() {
             ["+200", "+201", "+202"],
             "nobody goes before all have come: {votes:?}"
         );
-        // All controllers that the brokers knew when they started are gone, and brokers don't learn new addresses (KIP-853).
-        // The Service in the list leads to the new ones.
+        // All controllers that the brokers knew when they started are gone, and brokers don't learn new addresses
+        // (KIP-853). The Service in the list leads to the new ones.
         let names = looked_for(&simulation, "orders-brokers-100-0");
         assert!(names.ends_with(",orders-controllers.kafka.svc:9090"), "{names}");
         assert!(simulation.get("services", "orders-controllers").is_some());
+
         edit(&simulation, |pools| drop(pools.as_array_mut().unwrap().remove(0)));
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
@@ -274,8 +292,8 @@ fn controllers_can_move_to_another_pool() {
     });
 }
 
-/// Nodes with both roles hand their votes over to dedicated controllers and continue as brokers. Each restarts once, after
-/// it has lost its vote.
+/// Nodes with both roles hand their votes over to dedicated controllers and continue as brokers. Each restarts once,
+/// after it has lost its vote.
 #[test]
 fn nodes_with_both_roles_can_become_brokers() {
     on_one_thread(async {
@@ -289,6 +307,7 @@ fn nodes_with_both_roles_can_become_brokers() {
         simulation.settle().await.unwrap();
         let before = voters(&simulation);
         let pods: Vec<String> = before.iter().map(|id| format!("orders-brokers-{id}-0")).collect();
+
         edit(&simulation, |pools| {
             pools[0]["roles"] = json!(["Broker"]);
             pools.as_array_mut().unwrap().push(dedicated);
@@ -300,6 +319,7 @@ fn nodes_with_both_roles_can_become_brokers() {
         assert!(simulation.until(handed_over).await, "{:?}", voters(&simulation));
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
+
         let disruptions = simulation.disruptions();
         assert_eq!(disruptions.keys().collect::<Vec<_>>(), pods.iter().collect::<Vec<_>>());
         assert!(disruptions.values().all(|times| *times == 1), "{disruptions:?}");
@@ -313,6 +333,7 @@ fn a_controller_with_a_new_volume_becomes_a_voter_again() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let former = simulation.kafka.quorum().0;
+
         simulation.replace_disk("orders-controllers-2-0");
         simulation.delete("pods", "orders-controllers-2-0");
         let changed = |simulation: &Simulation| {
@@ -320,6 +341,7 @@ fn a_controller_with_a_new_volume_becomes_a_voter_again() {
             voters.len() == 3 && voters != former
         };
         assert!(simulation.until(changed).await, "{:?}", simulation.kafka.quorum());
+
         assert_eq!(simulation.kafka.state().votes, ["-2", "+2"]);
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
@@ -337,33 +359,42 @@ fn a_lost_majority_waits_for_the_decision_of_a_user() {
         edit(&simulation, |pools| pools[0]["storage"]["reclaim"] = json!("Delete"));
         simulation.settle().await.unwrap();
         let before = simulation.kafka.quorum().0;
+
         for pod in ["orders-controllers-0-0", "orders-controllers-1-0"] {
             simulation.replace_disk(pod);
             simulation.delete("pods", pod);
         }
+
         let healthy = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "QuorumHealthy");
         let survivors = |simulation: &Simulation| {
             let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
             resource["status"]["quorum"]["survivors"].as_array().map_or(0, Vec::len)
         };
-        let said = |simulation: &Simulation| healthy(simulation)["reason"] == "NoLeader" && survivors(simulation) == 3;
-        assert!(simulation.until(said).await, "{}", healthy(&simulation));
+        let is_reported =
+            |simulation: &Simulation| healthy(simulation)["reason"] == "NoLeader" && survivors(simulation) == 3;
+        assert!(simulation.until(is_reported).await, "{}", healthy(&simulation));
         let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].clone();
         let next = next.as_str().unwrap();
         assert!(next.starts_with("fix: "), "{next}");
         assert!(next.contains("controller 0, controller 1)"), "{next}");
+
         let decision = |id: i32| {
             let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
             let survivors = resource["status"]["quorum"]["survivors"].as_array().unwrap().clone();
-            let one = survivors.iter().find(|one| one["id"] == id).unwrap();
-            format!("controller={id} epoch={} offset={}", one["epoch"], one["logEndOffset"])
+            let survivor = survivors.iter().find(|survivor| survivor["id"] == id).unwrap();
+            format!(
+                "controller={id} epoch={} offset={}",
+                survivor["epoch"], survivor["logEndOffset"]
+            )
         };
-        let (empty, right) = (decision(0), decision(2));
+        let empty = decision(0);
+        let right = decision(2);
         let ask = |simulation: &Simulation, text: &str| {
             simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
                 cluster["metadata"]["annotations"]["productionkafka.dev/recover-quorum"] = json!(text);
             });
         };
+
         ask(&simulation, &empty);
         let stalled = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled");
         assert!(
@@ -378,6 +409,7 @@ fn a_lost_majority_waits_for_the_decision_of_a_user() {
                 .contains("choose controller 2")
         );
         assert_eq!(simulation.kafka.quorum(), (before.clone(), None));
+
         simulation.deny("pods", "orders-controllers-0-0", true);
         ask(&simulation, &right);
         let frozen = |simulation: &Simulation| {
@@ -386,6 +418,7 @@ fn a_lost_majority_waits_for_the_decision_of_a_user() {
         };
         assert!(simulation.until(frozen).await);
         assert!(simulation.kafka.state().votes.is_empty());
+
         simulation.deny("pods", "orders-controllers-0-0", false);
         until_voting(&mut simulation, &[0, 1, 2]).await.unwrap();
         assert_eq!(simulation.kafka.state().votes, ["=2", "+0", "+1"]);
@@ -399,6 +432,7 @@ fn a_lost_majority_waits_for_the_decision_of_a_user() {
             "PATCH productionkafkas/orders/status",
             "the status names the pod before it's deleted"
         );
+
         let after = simulation.kafka.quorum().0;
         assert_eq!(after[2], before[2], "the one that was left keeps its disk");
         assert!(after[0] != before[0] && after[1] != before[1], "{after:?}");
@@ -426,11 +460,13 @@ fn the_restart_of_a_leader_that_is_removed_respects_pauses_and_windows() {
             file["spec"]["nodePools"][0]["replicas"] = json!(1);
             file["spec"]["nodePools"][0]["excludedNodeIds"] = json!([0, 1]);
             file["spec"]["maintenance"] = maintenance;
+
             let plan = simulation.plan(file.clone()).await;
             simulation.apply(&file);
             for _ in 0..60 {
                 simulation.tick().await;
             }
+
             assert_eq!(
                 (simulation.disruptions().len(), simulation.kafka.quorum().0.len()),
                 (0, 3)
@@ -438,6 +474,7 @@ fn the_restart_of_a_leader_that_is_removed_respects_pauses_and_windows() {
             let status = &simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"];
             assert_eq!(status["cause"], cause);
             assert_eq!(status["nextAction"], plan.holds[0].why);
+
             file["spec"]["maintenance"] = json!({});
             simulation.apply(&file);
             until_voting(&mut simulation, &[2]).await.unwrap();

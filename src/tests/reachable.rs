@@ -26,6 +26,7 @@ fn a_listener_without_ready_endpoints_is_reported() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let ready = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Ready");
+
         endpoints(&simulation, false);
         assert!(
             simulation
@@ -39,6 +40,7 @@ fn a_listener_without_ready_endpoints_is_reported() {
             message.contains("Service orders-scram-bootstrap has no ready endpoint"),
             "{message}"
         );
+
         endpoints(&simulation, true);
         assert!(
             simulation

@@ -1,4 +1,5 @@
-//! Kubernetes rejects one object of a cluster. The status names it with the reason, and everything else is still reconciled.
+//! Kubernetes rejects one object of a cluster. The status names it with the reason, and everything else is still
+//! reconciled.
 
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread};
 use serde_json::json;
@@ -18,6 +19,7 @@ async fn rejected() -> Simulation {
     simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
         cluster["spec"]["nodePools"][1]["storage"]["volumes"] = json!([{"size": "7Gi"}]);
     });
+
     let is_reported =
         |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["reason"] == "Failing";
     assert!(simulation.until(is_reported).await);
@@ -29,10 +31,12 @@ fn drains_are_blocked_while_a_broker_lags() {
     on_one_thread(async {
         let mut simulation = rejected().await;
         assert_eq!(budget(&simulation), 1);
+
         simulation.kafka.state().lagging.insert(101);
         assert!(simulation.until(|simulation| budget(simulation) == 0).await);
         let replicated = simulation.condition(CLUSTER.0, CLUSTER.1, "FullyReplicated");
         assert_eq!(replicated["status"], "False", "{replicated}");
+
         simulation.kafka.state().lagging.clear();
         assert!(simulation.until(|simulation| budget(simulation) == 1).await);
     });
@@ -52,8 +56,10 @@ fn disruption_budgets_are_updated_although_the_identity_is_rejected() {
             reconciling["message"].to_string().contains("orders-identity")
         };
         assert!(simulation.until(is_reported).await);
+
         simulation.kafka.state().lagging.insert(101);
         assert!(simulation.until(|simulation| budget(simulation) == 0).await);
+
         simulation.kafka.state().lagging.clear();
         simulation.deny("configmaps", "orders-identity", false);
         simulation.settle().await.unwrap();
@@ -66,16 +72,18 @@ fn disruption_budgets_are_updated_although_the_identity_is_rejected() {
 fn a_restart_continues_and_the_status_names_the_rejected_object() {
     on_one_thread(async {
         let mut simulation = rejected().await;
-        let says = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["message"].to_string();
-        assert!(says.contains(CLAIM) && says.contains("no labels"), "{says}");
+        let message = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["message"].to_string();
+        assert!(message.contains(CLAIM) && message.contains("no labels"), "{message}");
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["metadata"]["annotations"]["productionkafka.dev/restart"] = json!(clock::now().to_string());
         });
-        let all = |simulation: &Simulation| simulation.disruptions().len() == 6;
-        assert!(simulation.until(all).await, "{:?}", simulation.taken());
-        let over =
+        let all_restarted = |simulation: &Simulation| simulation.disruptions().len() == 6;
+        assert!(simulation.until(all_restarted).await, "{:?}", simulation.taken());
+        let is_finished =
             |simulation: &Simulation| simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["rollout"].is_null();
-        assert!(simulation.until(over).await);
+        assert!(simulation.until(is_finished).await);
+
         let mut writes = 0;
         for tick in 0..40 {
             if tick == 10 {
@@ -88,6 +96,7 @@ fn a_restart_continues_and_the_status_names_the_rejected_object() {
             !again.iter().any(|call| call.contains("/status")),
             "the status says it once: {again:?}"
         );
+
         simulation.deny("persistentvolumeclaims", CLAIM, false);
         simulation.settle().await.unwrap();
         assert_eq!(

@@ -1,5 +1,5 @@
-//! Changes to a cluster after its creation, by users and Kubernetes, in the simulation: the operator repairs the cluster and
-//! does no harm.
+//! Changes to a cluster after its creation, by users and Kubernetes, in the simulation: the operator repairs the
+//! cluster and does no harm.
 
 use super::simulation::{CLUSTER, Simulation, on_one_thread};
 use serde_json::{Value, json};
@@ -20,15 +20,20 @@ fn a_recreated_cluster_keeps_its_identity_and_data() {
         let identity = data(&simulation, "configmaps", "orders-identity");
         let disks = simulation.kafka.state().disks.clone();
         let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
+
         simulation.delete(CLUSTER.0, CLUSTER.1);
         for _ in 0..10 {
             simulation.tick().await;
         }
         assert_eq!(simulation.get("statefulsets", "orders-brokers-100"), None);
         assert_eq!(simulation.get("pods", "orders-brokers-100-0"), None);
-        let spec = json!({"apiVersion": resource["apiVersion"], "kind": resource["kind"], "metadata": {}, "spec": resource["spec"]});
+
+        let spec = json!({
+            "apiVersion": resource["apiVersion"], "kind": resource["kind"], "metadata": {}, "spec": resource["spec"],
+        });
         simulation.put(CLUSTER.0, CLUSTER.1, spec);
         simulation.settle().await.unwrap();
+
         let after: Vec<Value> = kept.iter().map(|name| data(&simulation, "secrets", name)).collect();
         assert_eq!(before, after);
         assert_eq!(identity, data(&simulation, "configmaps", "orders-identity"));
@@ -44,11 +49,15 @@ fn a_cluster_that_is_replaced_immediately_keeps_its_identity() {
         let mut simulation = Simulation::ready().await;
         let identity = data(&simulation, "configmaps", "orders-identity");
         let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
+
         simulation.delete(CLUSTER.0, CLUSTER.1);
-        let spec = json!({"apiVersion": resource["apiVersion"], "kind": resource["kind"], "metadata": {}, "spec": resource["spec"]});
+        let spec = json!({
+            "apiVersion": resource["apiVersion"], "kind": resource["kind"], "metadata": {}, "spec": resource["spec"],
+        });
         simulation.put(CLUSTER.0, CLUSTER.1, spec);
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
+
         assert_eq!(identity, data(&simulation, "configmaps", "orders-identity"));
         simulation.assert_no_violations();
     });
@@ -60,6 +69,7 @@ fn deleted_objects_are_recreated_unchanged() {
         let mut simulation = Simulation::ready().await;
         let before = simulation.end_state();
         let pods = simulation.pod_uids();
+
         for (plural, name) in simulation.children() {
             let content = data_of(&simulation, &plural, &name);
             simulation.delete(&plural, &name);
@@ -67,11 +77,13 @@ fn deleted_objects_are_recreated_unchanged() {
                 .until(|simulation| simulation.get(&plural, &name).is_some())
                 .await;
             assert!(back, "{plural}/{name} didn't come back");
+
             for _ in 0..3 {
                 simulation.tick().await;
             }
             assert_eq!(content, data_of(&simulation, &plural, &name), "{plural}/{name}");
         }
+
         simulation.settle().await.unwrap();
         let after = simulation.end_state();
         assert_eq!(before, after, "{}", Simulation::difference(&before, &after));
@@ -92,6 +104,7 @@ fn a_lost_ca_is_not_replaced_by_a_new_one() {
             let mut simulation = Simulation::ready().await;
             let before = simulation.get("statefulsets", "orders-brokers-100");
             let lost = simulation.get("secrets", name).unwrap();
+
             simulation.kill();
             simulation.delete("secrets", name);
             simulation.tick_without_operator();
@@ -101,21 +114,23 @@ fn a_lost_ca_is_not_replaced_by_a_new_one() {
             for _ in 0..10 {
                 simulation.tick().await;
             }
+
             assert_eq!(simulation.get("secrets", name), None);
             assert_eq!(before, simulation.get("statefulsets", "orders-brokers-100"));
             assert!(simulation.get("services", "orders-nodes").is_some(), "repairs go on");
             for kind in ["Ready", "CertificatesValid"] {
-                let says = simulation.condition(CLUSTER.0, CLUSTER.1, kind);
-                let message = says["message"].as_str().unwrap();
+                let condition = simulation.condition(CLUSTER.0, CLUSTER.1, kind);
+                let message = condition["message"].as_str().unwrap();
                 assert_eq!(
-                    (&says["status"], &says["reason"]),
+                    (&condition["status"], &condition["reason"]),
                     (&json!("False"), &json!("AuthorityLost")),
-                    "{says}"
+                    "{condition}"
                 );
-                assert!(message.contains(name) && message.contains("restore"), "{says}");
+                assert!(message.contains(name) && message.contains("restore"), "{condition}");
             }
             let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string();
             assert!(next.contains(name) && next.contains("restore"), "{next}");
+
             simulation.put("secrets", name, lost.clone());
             simulation.settle().await.unwrap();
             simulation.stay_quiet().await.unwrap();
@@ -125,7 +140,8 @@ fn a_lost_ca_is_not_replaced_by_a_new_one() {
     }
 }
 
-/// The operator writes ACLs with its own certificate, so users that need no new signature of a lost CA are still reconciled.
+/// The operator writes ACLs with its own certificate, so users that need no new signature of a lost CA are still
+/// reconciled.
 #[test]
 fn users_are_reconciled_without_the_cas() {
     on_one_thread(async {
@@ -134,14 +150,16 @@ fn users_are_reconciled_without_the_cas() {
         simulation.delete("secrets", "orders-cluster-ca");
         simulation.delete("secrets", "orders-clients-ca");
         simulation.tick_without_operator();
+
         simulation.put("kafkausers", "late", late_user());
         for _ in 0..20 {
             simulation.tick().await;
         }
-        let says = simulation.condition("kafkausers", "late", "Ready");
-        assert_eq!(says["status"], "True", "{says}");
-        let says = simulation.condition("kafkausers", "payments-mtls", "Ready");
-        assert_eq!(says["status"], "True", "{says}");
+
+        let condition = simulation.condition("kafkausers", "late", "Ready");
+        assert_eq!(condition["status"], "True", "{condition}");
+        let condition = simulation.condition("kafkausers", "payments-mtls", "Ready");
+        assert_eq!(condition["status"], "True", "{condition}");
     });
 }
 
@@ -153,11 +171,13 @@ fn a_lost_ca_is_not_replaced_during_the_quorum_bootstrap() {
         simulation.create();
         let started = |simulation: &Simulation| simulation.get("statefulsets", "orders-controllers-0").is_some();
         assert!(simulation.until(started).await);
+
         simulation.kill();
         simulation.delete("secrets", "orders-cluster-ca");
         for _ in 0..5 {
             simulation.tick().await;
         }
+
         assert_eq!(simulation.get("secrets", "orders-cluster-ca"), None);
     });
 }
@@ -169,13 +189,15 @@ fn a_running_operator_restores_a_deleted_ca() {
         on_one_thread(async {
             let mut simulation = Simulation::ready().await;
             let before = data(&simulation, "secrets", name);
+
             simulation.delete("secrets", name);
             for _ in 0..2 {
                 simulation.tick().await;
             }
+
             assert_eq!(before, data(&simulation, "secrets", name));
-            let says = simulation.condition(CLUSTER.0, CLUSTER.1, "Ready");
-            assert_eq!(says["status"], "True", "{says}");
+            let condition = simulation.condition(CLUSTER.0, CLUSTER.1, "Ready");
+            assert_eq!(condition["status"], "True", "{condition}");
             simulation.assert_no_violations();
         });
     }
@@ -190,8 +212,8 @@ fn late_user() -> Value {
     })
 }
 
-/// If a change is rejected, the operator keeps reconciling the last accepted spec and only the status shows the change, even
-/// after a restart.
+/// If a change is rejected, the operator keeps reconciling the last accepted spec and only the status shows the change,
+/// even after a restart.
 #[test]
 fn a_rejected_change_does_not_stop_reconciliation() {
     on_one_thread(async {
@@ -202,6 +224,7 @@ fn a_rejected_change_does_not_stop_reconciliation() {
         let stalled =
             |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled")["status"] == "True";
         assert!(simulation.until(stalled).await);
+
         for restart in [false, true] {
             if restart {
                 simulation.kill();
@@ -213,15 +236,17 @@ fn a_rejected_change_does_not_stop_reconciliation() {
             for _ in 0..20 {
                 simulation.tick().await;
             }
+
             assert!(simulation.get("services", "orders-nodes").is_some());
             assert_ne!(
                 serial,
                 data(&simulation, "secrets", "orders-brokers-100-server-tls"),
                 "not renewed"
             );
-            let says = simulation.condition("kafkausers", &format!("late-{restart}"), "Ready");
-            assert_eq!(says["status"], "True", "{says}");
+            let ready = simulation.condition("kafkausers", &format!("late-{restart}"), "Ready");
+            assert_eq!(ready["status"], "True", "{ready}");
         }
+
         let cluster = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
         assert_eq!(
             cluster["status"]["observedGeneration"],
@@ -236,6 +261,7 @@ fn a_rejected_change_does_not_stop_reconciliation() {
         assert!(says("Stalled")["message"].as_str().unwrap().contains("spec.nodePools"));
         let next = cluster["status"]["nextAction"].as_str().unwrap();
         assert!(next.contains("keeps running with generation 1"), "{next}");
+
         // The kubelet updates mounted certificates within a minute.
         for _ in 0..40 {
             simulation.tick().await;
@@ -250,6 +276,7 @@ fn a_rejected_change_does_not_stop_reconciliation() {
             "{:?}",
             simulation.trace().split_off(before)
         );
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["nodePools"][0]["replicas"] = json!(3);
         });
@@ -258,25 +285,28 @@ fn a_rejected_change_does_not_stop_reconciliation() {
     });
 }
 
-/// An accepted spec stays accepted if its surroundings change. A cluster that needs no new volume needs no StorageClass.
+/// An accepted spec stays accepted if its surroundings change. A cluster that needs no new volume needs no
+/// StorageClass.
 #[test]
 fn a_deleted_storage_class_does_not_stop_reconciliation() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
+
         simulation.kill();
         simulation.delete("storageclasses", "standard");
         simulation.delete("services", "orders-nodes");
         for _ in 0..5 {
             simulation.tick().await;
         }
-        let says = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled");
+
+        let stalled = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled");
         assert!(
             simulation.get("services", "orders-nodes").is_some(),
             "{} {}",
-            says,
+            stalled,
             simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")
         );
-        assert_eq!(says["status"], "False", "{says}");
+        assert_eq!(stalled["status"], "False", "{stalled}");
     });
 }
 
@@ -293,8 +323,10 @@ fn a_missing_secret_is_awaited_before_the_resource_is_rejected() {
             format!("{} {}", condition["status"], condition["message"])
         };
         let waits = |simulation: &Simulation| says(simulation, "Reconciling").contains("Secret late doesn't exist");
+
         assert!(simulation.until(waits).await, "{}", says(&simulation, "Stalled"));
         assert!(says(&simulation, "Stalled").contains("False"));
+
         for _ in 0..200 {
             simulation.tick().await;
         }
@@ -309,6 +341,7 @@ fn a_new_resource_does_not_inherit_the_accepted_spec_of_a_former_one() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
+
         simulation.delete(CLUSTER.0, CLUSTER.1);
         let mut spec = resource["spec"].clone();
         spec["nodePools"][0]["replicas"] = json!(2);
@@ -317,6 +350,7 @@ fn a_new_resource_does_not_inherit_the_accepted_spec_of_a_former_one() {
         for _ in 0..10 {
             simulation.tick().await;
         }
+
         assert_eq!(simulation.get("statefulsets", "orders-brokers-100"), None);
         let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string();
         assert!(!next.contains("keeps running"), "{next}");
@@ -328,12 +362,14 @@ fn an_invalid_change_is_rejected_and_changes_nothing() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let before = simulation.end_state();
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["nodePools"][0]["replicas"] = json!(2);
         });
         for _ in 0..10 {
             simulation.tick().await;
         }
+
         let stalled = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled");
         assert_eq!(stalled["status"], "True", "{stalled}");
         assert!(
@@ -347,6 +383,7 @@ fn an_invalid_change_is_rejected_and_changes_nothing() {
                 .collect()
         };
         assert_eq!(others(&before), others(&simulation.end_state()));
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["nodePools"][0]["replicas"] = json!(3);
         });
@@ -355,7 +392,8 @@ fn an_invalid_change_is_rejected_and_changes_nothing() {
     });
 }
 
-/// A controller's volume is lost during the quorum bootstrap. Its replacement must not be formatted as an initial voter.
+/// A controller's volume is lost during the quorum bootstrap. Its replacement must not be formatted as an initial
+/// voter.
 #[test]
 fn a_replaced_volume_is_not_formatted_as_an_initial_voter() {
     on_one_thread(async {
@@ -376,6 +414,7 @@ fn a_replaced_volume_is_not_formatted_as_an_initial_voter() {
                 .to_string()
                 .contains("bootstrapped\\\":true")
         );
+
         simulation.replace_disk("orders-controllers-0-0");
         simulation.tick().await;
         let is_voter = |simulation: &Simulation, node: &str| {
@@ -390,6 +429,7 @@ fn a_replaced_volume_is_not_formatted_as_an_initial_voter() {
             is_voter(&simulation, "orders-controllers-1"),
             "the others are voters of the first day"
         );
+
         simulation.delete("pods", "orders-controllers-0-0");
         simulation.settle().await.unwrap();
         assert!(
@@ -415,6 +455,7 @@ fn a_volume_replaced_without_an_operator_is_not_formatted_as_an_initial_voter() 
             for _ in 0..ticks {
                 simulation.tick().await;
             }
+
             let formed = |simulation: &Simulation| {
                 data(simulation, "configmaps", "orders-identity")
                     .to_string()
@@ -423,6 +464,7 @@ fn a_volume_replaced_without_an_operator_is_not_formatted_as_an_initial_voter() 
             if formed(&simulation) {
                 continue;
             }
+
             for _ in 0..3 {
                 simulation.tick_without_operator();
             }
@@ -433,11 +475,13 @@ fn a_volume_replaced_without_an_operator_is_not_formatted_as_an_initial_voter() 
                 .values()
                 .find(|disk| disk.voters.is_some())
                 .cloned();
+
             simulation.delete("pods", "orders-controllers-0-0");
             simulation.replace_disk("orders-controllers-0-0");
             for _ in 0..3 {
                 simulation.tick_without_operator();
             }
+
             assert_eq!(
                 simulation.violations_in_kafka(),
                 Vec::<String>::new(),
@@ -461,6 +505,7 @@ fn an_unreadable_user_keeps_its_acls() {
         simulation.edit("kafkausers", "payments-app", |user| {
             user["spec"]["authentication"]["type"] = json!("Quantum");
         });
+
         for restart in [false, true] {
             if restart {
                 simulation.kill();
@@ -472,6 +517,7 @@ fn an_unreadable_user_keeps_its_acls() {
             for _ in 0..10 {
                 simulation.tick().await;
             }
+
             assert_eq!(before, simulation.kafka.state().acls, "restart: {restart}");
             assert!(simulation.get("services", "orders-nodes").is_some());
             let wanted = if restart { "1000" } else { "2000" };
@@ -480,19 +526,21 @@ fn an_unreadable_user_keeps_its_acls() {
                 wanted
             );
         }
+
         simulation.put("kafkausers", "late", late_user());
         for _ in 0..10 {
             simulation.tick().await;
         }
-        let says = simulation.condition("kafkausers", "late", "Ready");
-        assert_eq!(says["status"], "True", "{says}");
+        let ready = simulation.condition("kafkausers", "late", "Ready");
+        assert_eq!(ready["status"], "True", "{ready}");
         assert!(simulation.kafka.state().acls.is_superset(&before));
+
         simulation.edit("kafkausers", "payments-app", |user| {
             user["spec"]["authentication"]["type"] = json!("ScramSha512");
         });
         simulation.settle().await.unwrap();
-        let says = simulation.condition("kafkausers", "late", "Ready");
-        assert_eq!(says["status"], "True", "{says}");
+        let ready = simulation.condition("kafkausers", "late", "Ready");
+        assert_eq!(ready["status"], "True", "{ready}");
         simulation.assert_no_violations();
     });
 }
@@ -510,19 +558,22 @@ fn a_failed_acl_job_is_tried_again() {
                 .collect()
         };
         let first = jobs(&simulation).len();
+
         simulation.kafka.state().jobs_fail = true;
         simulation.put("kafkausers", "late", late_user());
         for _ in 0..100 {
             simulation.tick().await;
             assert!(simulation.running_jobs() <= 1);
         }
+
         let tries = jobs(&simulation).len() - first;
         assert!((4..=6).contains(&tries), "{tries} tries in 200 s");
-        let says = simulation.condition("kafkausers", "late", "Ready");
-        assert_eq!(says["reason"], "AccessRightsFailed", "{says}");
-        assert!(says["message"].as_str().unwrap().contains("backoff limit"), "{says}");
+        let ready = simulation.condition("kafkausers", "late", "Ready");
+        assert_eq!(ready["reason"], "AccessRightsFailed", "{ready}");
+        assert!(ready["message"].as_str().unwrap().contains("backoff limit"), "{ready}");
         let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string();
         assert!(next.contains("ACLs"), "{next}");
+
         simulation.edit("kafkausers", "late", |user| {
             user["spec"]["acls"][0]["operations"] = json!(["Write"]);
         });
@@ -534,10 +585,11 @@ fn a_failed_acl_job_is_tried_again() {
             tries + 1,
             "a changed document is tried at once"
         );
+
         simulation.kafka.state().jobs_fail = false;
         simulation.settle().await.unwrap();
-        let says = simulation.condition("kafkausers", "late", "Ready");
-        assert_eq!(says["status"], "True", "{says}");
+        let ready = simulation.condition("kafkausers", "late", "Ready");
+        assert_eq!(ready["status"], "True", "{ready}");
         simulation.assert_no_violations();
     });
 }
@@ -551,10 +603,12 @@ fn revoked_acls_are_removed() {
             let before = simulation.kafka.state().acls.clone();
             let acls = simulation.get("kafkausers", "payments-app").unwrap()["spec"]["acls"].clone();
             let more = json!([{"resource": {"type": "Topic", "name": "secrets"}, "operations": ["Read"]}]);
+
             simulation.edit("kafkausers", "payments-app", |user| user["spec"]["acls"] = more);
             for _ in 0..ticks {
                 simulation.tick().await;
             }
+
             simulation.edit("kafkausers", "payments-app", |user| user["spec"]["acls"] = acls);
             for _ in 0..25 {
                 simulation.tick().await;
@@ -568,6 +622,7 @@ fn revoked_acls_are_removed() {
                     );
                 }
             }
+
             simulation.settle().await.unwrap();
             assert_eq!(before, simulation.kafka.state().acls, "taken back after {ticks} ticks");
             simulation.assert_no_violations();
@@ -594,9 +649,11 @@ fn a_new_cluster_is_written_in_few_round_trips() {
             simulation.delete(plural, name);
         }
         simulation.api.latency.store(10, std::sync::atomic::Ordering::Relaxed);
+
         let started = tokio::time::Instant::now();
         simulation.tick().await;
         let trips = started.elapsed().as_millis() / 10;
+
         assert!(simulation.get("statefulsets", "orders-brokers-102").is_some());
         println!("{trips} round trips");
         assert!(trips <= 33, "{trips} round trips");

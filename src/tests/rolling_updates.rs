@@ -53,8 +53,10 @@ fn once(pods: &[&str]) -> BTreeMap<String, usize> {
 fn every_pod_restarts_once_with_the_active_controller_after_the_other_controllers() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
+
         build(&simulation, "a");
         simulation.settle().await.unwrap();
+
         let taken = simulation.taken();
         // Controller 0 leads the simulated quorum until it's restarted.
         let expected = [
@@ -78,13 +80,14 @@ fn a_cluster_stays_ready_during_a_rolling_restart_and_reports_it() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         build(&simulation, "a");
+
         let mut seen = Vec::new();
         let mut states = Vec::new();
         for _ in 0..120 {
             simulation.tick().await;
-            let said = condition(&simulation, "Reconciling");
-            if seen.last() != Some(&said) {
-                seen.push(said);
+            let reconciling = condition(&simulation, "Reconciling");
+            if seen.last() != Some(&reconciling) {
+                seen.push(reconciling);
             }
             states.push(condition(&simulation, "Ready"));
             if rollout(&simulation)["phase"] == "Rolling" && rollout(&simulation)["soakingSince"].is_null() {
@@ -92,17 +95,18 @@ fn a_cluster_stays_ready_during_a_rolling_restart_and_reports_it() {
                 assert!(current["uid"].is_string(), "{current}");
             }
         }
+
         states.dedup();
         assert!(states.iter().all(|state| state.starts_with("True")), "{states:?}");
         assert!(states.contains(&"True Rolling".to_owned()), "{states:?}");
-        seen.retain(|said| said != "True RolloutWaiting");
+        seen.retain(|reconciling| reconciling != "True RolloutWaiting");
         assert_eq!(seen, ["True Rolling", "False Settled"]);
         simulation.assert_no_violations();
     });
 }
 
-/// The operator is killed, rejected or gets no answer at its writes, another one in each run. The same pods restart, each of
-/// them once.
+/// The operator is killed, rejected or gets no answer at its writes, another one in each run. The same pods restart,
+/// each of them once.
 #[test]
 fn a_rolling_restart_continues_after_any_interruption() {
     let all = on_one_thread(async {
@@ -115,6 +119,7 @@ fn a_rolling_restart_continues_after_any_interruption() {
     let (_, writes, expected) = all;
     println!("a roll is {writes} writes");
     assert!(writes > 30, "{writes} writes aren't a roll");
+
     let faults = [
         (Fault::KillBefore, 8),
         (Fault::KillUnanswered, 4),
@@ -129,8 +134,10 @@ fn a_rolling_restart_continues_after_any_interruption() {
             on_one_thread(async {
                 let mut simulation = Simulation::ready().await;
                 simulation.arm_fault((simulation.writes() + number, fault));
+
                 build(&simulation, "a");
                 simulation.settle().await.unwrap();
+
                 let struck = simulation.trace()[simulation.trace().len().min(number)].clone();
                 let what = format!("{fault:?} at {number}, {struck}");
                 let pods: Vec<&str> = CONTROLLERS.into_iter().chain(BROKERS).collect();
@@ -148,15 +155,17 @@ fn nothing_restarts_while_kafka_is_unreachable() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().cut_off = true;
+
         build(&simulation, "a");
         nothing_happens(&mut simulation, 60).await;
         assert_eq!(simulation.disruptions(), BTreeMap::new());
-        let says = rollout(&simulation);
-        assert_eq!(says["phase"], "Waiting", "{says}");
+        let status = rollout(&simulation);
+        assert_eq!(status["phase"], "Waiting", "{status}");
         assert!(
-            says["blockedBy"][0].as_str().unwrap().contains("can't be reached"),
-            "{says}"
+            status["blockedBy"][0].as_str().unwrap().contains("can't be reached"),
+            "{status}"
         );
+
         simulation.kafka.state().cut_off = false;
         simulation.settle().await.unwrap();
         assert_eq!(simulation.disruptions().len(), 6);
@@ -169,10 +178,12 @@ fn a_lagging_follower_blocks_the_rolling_restart_and_is_named() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().lagging.insert(101);
+
         build(&simulation, "a");
         for _ in 0..60 {
             simulation.tick().await;
         }
+
         // The lagging broker itself restarts, since that makes nothing unavailable. It still lags, so no other broker
         // restarts.
         let taken = simulation.disruptions();
@@ -180,6 +191,7 @@ fn a_lagging_follower_blocks_the_rolling_restart_and_is_named() {
         assert!(others.iter().all(|pod| !taken.contains_key(*pod)), "{taken:?}");
         let next = rollout(&simulation)["blockedBy"].to_string();
         assert!(next.contains("broker 101 isn't in sync"), "{next}");
+
         simulation.kafka.state().lagging.clear();
         simulation.settle().await.unwrap();
         assert_eq!(simulation.disruptions().len(), 6);
@@ -192,10 +204,12 @@ fn no_other_broker_restarts_while_one_is_starting() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().slow.insert(100);
+
         build(&simulation, "a");
         for _ in 0..100 {
             simulation.tick().await;
         }
+
         assert!(
             !simulation.disruptions().contains_key(BROKERS[1]),
             "{:?}",
@@ -203,6 +217,7 @@ fn no_other_broker_restarts_while_one_is_starting() {
         );
         let next = next_action(&simulation);
         assert!(next.contains("pod of node 100 is starting"), "{next}");
+
         simulation.kafka.state().slow.clear();
         simulation.settle().await.unwrap();
         assert_eq!(simulation.disruptions().len(), 6);
@@ -217,10 +232,12 @@ fn a_rolling_restart_waits_for_the_log_recovery_of_a_broker() {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().recovering = 312;
         simulation.kafka.state().slow.insert(100);
+
         build(&simulation, "a");
         for _ in 0..1_000 {
             simulation.tick().await;
         }
+
         assert!(!simulation.disruptions().contains_key(BROKERS[1]));
         let why = "recovers its logs after an unclean stop, 312 to go";
         assert!(
@@ -231,6 +248,7 @@ fn a_rolling_restart_waits_for_the_log_recovery_of_a_broker() {
         assert_eq!(condition(&simulation, "Stalled"), "False Valid");
         let nodes = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nodes"].to_string();
         assert!(nodes.contains(&format!("Kafka {why}")), "{nodes}");
+
         simulation.kafka.state().slow.clear();
         simulation.settle().await.unwrap();
         assert_eq!(simulation.disruptions().len(), 6);
@@ -252,13 +270,16 @@ fn an_unreachable_kubernetes_node_is_named() {
         simulation.edit("nodes", node, |object| {
             object["status"]["conditions"] = json!([{"type": "Ready", "status": "Unknown"}]);
         });
+
         nothing_happens(&mut simulation, 40).await;
         let next = next_action(&simulation);
         assert!(next.contains(&format!("node 101 is failing: {silent}")), "{next}");
+
         build(&simulation, "a");
         nothing_happens(&mut simulation, 40).await;
         let next = next_action(&simulation);
         assert!(next.contains(&silent), "{next}");
+
         simulation.edit("nodes", node, |object| drop(object["status"].take()));
         simulation.kafka.state().unreachable.clear();
         simulation.settle().await.unwrap();
@@ -266,8 +287,8 @@ fn an_unreachable_kubernetes_node_is_named() {
     });
 }
 
-/// A broker's Kubernetes node is lost, and its pod is marked for deletion. The operator neither deletes that pod by force
-/// nor restarts others. It says what to do, and continues when Kubernetes has removed the pod.
+/// A broker's Kubernetes node is lost, and its pod is marked for deletion. The operator neither deletes that pod by
+/// force nor restarts others. It says what to do, and continues when Kubernetes has removed the pod.
 #[test]
 fn a_pod_on_a_lost_kubernetes_node_is_not_deleted_by_force() {
     on_one_thread(async {
@@ -278,6 +299,7 @@ fn a_pod_on_a_lost_kubernetes_node_is_not_deleted_by_force() {
             pod["metadata"]["deletionTimestamp"] = deleted;
             pod["status"]["conditions"][0]["status"] = json!("False");
         });
+
         build(&simulation, "a");
         nothing_happens(&mut simulation, 200).await;
         assert!(simulation.disruptions().is_empty());
@@ -285,6 +307,7 @@ fn a_pod_on_a_lost_kubernetes_node_is_not_deleted_by_force() {
         assert_eq!(ready["reason"], "NodesFailing", "{ready}");
         let nodes = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nodes"].to_string();
         assert!(nodes.contains("node.kubernetes.io/out-of-service"), "{nodes}");
+
         simulation.kafka.state().unreachable.clear();
         simulation.settle().await.unwrap();
         // The broker started with the former revision, so it restarts once like all others.
@@ -304,6 +327,7 @@ fn a_missing_image_stops_only_one_pod_and_reverting_it_repairs_that_pod() {
         for _ in 0..60 {
             simulation.tick().await;
         }
+
         assert_eq!(simulation.disruptions(), once(&[CONTROLLERS[1]]));
         assert_eq!(condition(&simulation, "Stalled"), "True RolloutHalted");
         assert_eq!(condition(&simulation, "Ready"), "False NodesFailing");
@@ -312,8 +336,10 @@ fn a_missing_image_stops_only_one_pod_and_reverting_it_repairs_that_pod() {
             next.contains("node 1 doesn't work with the new revision") && next.contains("no such image"),
             "{next}"
         );
+
         simulation.kill();
         nothing_happens(&mut simulation, 20).await;
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"].as_object_mut().unwrap().remove("image");
         });
@@ -333,17 +359,20 @@ fn a_pause_also_applies_if_the_resource_is_rejected() {
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["maintenance"] = json!({"paused": true});
         });
+
         build(&simulation, "a");
         nothing_happens(&mut simulation, 20).await;
         assert_eq!(rollout(&simulation)["phase"], "Paused");
         assert_eq!(condition(&simulation, "Reconciling"), "False Paused");
         let next = next_action(&simulation);
         assert!(next.contains("would restart node 1"), "{next}");
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["maintenance"] = json!({"paused": false});
         });
         let begun = simulation.until(|simulation| simulation.disruptions().len() == 1).await;
         assert!(begun);
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["maintenance"] = json!({"paused": true});
             resource["spec"]["version"] = json!("4.1.9");
@@ -351,6 +380,7 @@ fn a_pause_also_applies_if_the_resource_is_rejected() {
         for _ in 0..30 {
             simulation.tick().await;
         }
+
         assert_eq!(simulation.disruptions().len(), 1);
         assert_eq!(condition(&simulation, "Stalled"), "True InvalidSpec");
         simulation.assert_no_violations();
@@ -367,10 +397,12 @@ fn outside_the_maintenance_window_only_requested_restarts_happen() {
             // A static broker setting, which needs a restart.
             resource["spec"]["tuning"]["config"]["group.initial.rebalance.delay.ms"] = json!("4000");
         });
+
         nothing_happens(&mut simulation, 30).await;
         assert_eq!(condition(&simulation, "Reconciling"), "False MaintenanceWindowClosed");
         let next = next_action(&simulation);
         assert!(next.contains("T03:00:00Z"), "{next}");
+
         simulation.edit("pods", BROKERS[2], |pod| {
             pod["metadata"]["annotations"]["productionkafka.dev/restart"] = json!("please");
         });
@@ -378,6 +410,7 @@ fn outside_the_maintenance_window_only_requested_restarts_happen() {
             simulation.tick().await;
         }
         assert_eq!(simulation.disruptions(), once(&[BROKERS[2]]));
+
         Simulation::pass_time(3 * 3600);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.disruptions(), once(&BROKERS));
@@ -395,15 +428,19 @@ fn a_certificate_that_nearly_expires_does_not_wait_for_a_maintenance_window() {
             let window = json!({"cron": "0 3 1 5 *", "duration": "1h", "timeZone": "UTC"});
             resource["spec"]["maintenance"] = json!({"windows": [window]});
         });
+
         // After half of the lifetime there are new certificates, but nodes don't have to load them yet.
         Simulation::pass_time(190 * 24 * 3600);
         simulation.settle().await.unwrap();
         assert_eq!(condition(&simulation, "Reconciling"), "False Settled");
+
         Simulation::pass_time(146 * 24 * 3600);
         nothing_happens(&mut simulation, 30).await;
         assert_eq!(condition(&simulation, "Reconciling"), "False MaintenanceWindowClosed");
+
         Simulation::pass_time(13 * 24 * 3600);
         nothing_happens(&mut simulation, 10).await;
+
         Simulation::pass_time(2 * 24 * 3600);
         simulation.settle().await.unwrap();
         let pods: Vec<&str> = CONTROLLERS.into_iter().chain(BROKERS).collect();
@@ -423,9 +460,11 @@ fn a_requested_restart_happens_exactly_once() {
                 resource["metadata"]["annotations"]["productionkafka.dev/restart"] = json!(value);
             });
         };
+
         annotate(&simulation, "tonight");
         nothing_happens(&mut simulation, 10).await;
         assert_eq!(condition(&simulation, "Stalled"), "True RequestUnreadable");
+
         annotate(&simulation, "2026-06-01T00:01:00Z");
         simulation.settle().await.unwrap();
         assert_eq!(condition(&simulation, "Stalled"), "False Valid");
@@ -442,10 +481,12 @@ fn a_pod_is_not_restarted_if_kubernetes_would_reject_its_replacement() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.api.state().no_more_pods = Some("denied by policy.example.com".into());
+
         build(&simulation, "a");
         nothing_happens(&mut simulation, 20).await;
         let next = next_action(&simulation);
         assert!(next.contains("denied by policy.example.com"), "{next}");
+
         simulation.api.state().no_more_pods =
             Some("pods \"x\" is forbidden: exceeded quota: q, requested: pods=1, used: pods=6, limited: pods=6".into());
         simulation.settle().await.unwrap();
@@ -472,6 +513,7 @@ fn a_pod_whose_volume_is_being_deleted_is_not_restarted() {
             next_action(&simulation)
         );
         assert_eq!(simulation.gauge("leaving_volumes"), "1");
+
         build(&simulation, "a");
         for _ in 0..60 {
             simulation.tick().await;
@@ -479,6 +521,7 @@ fn a_pod_whose_volume_is_being_deleted_is_not_restarted() {
         assert_eq!(simulation.disruptions().get(BROKERS[1]), None);
         nothing_happens(&mut simulation, 20).await;
         assert!(is_reported(&simulation), "{}", next_action(&simulation));
+
         // A user deletes the pod deliberately.
         simulation.delete("pods", BROKERS[1]);
         simulation.edit("persistentvolumeclaims", claim, |claim| {
@@ -499,12 +542,14 @@ fn a_disruption_budget_of_a_user_is_respected() {
         let selector = json!({"matchLabels": {"productionkafka.dev/cluster": "orders"}});
         let budget = json!({"spec": {"maxUnavailable": 0, "selector": selector}});
         simulation.put("poddisruptionbudgets", "freeze", budget);
+
         build(&simulation, "a");
         nothing_happens(&mut simulation, 20).await;
         let next = next_action(&simulation);
         assert!(next.contains("disruption budget"), "{next}");
         is_blocked_by(&simulation, "disruption budget");
         asks_seldom(&mut simulation).await;
+
         simulation.delete("poddisruptionbudgets", "freeze");
         simulation.settle().await.unwrap();
         assert_eq!(simulation.disruptions().len(), 6);
@@ -518,6 +563,7 @@ fn an_admission_policy_against_evictions_is_respected() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.deny("pods", CONTROLLERS[1], true);
+
         build(&simulation, "a");
         nothing_happens(&mut simulation, 20).await;
         let next = next_action(&simulation);
@@ -529,6 +575,7 @@ fn an_admission_policy_against_evictions_is_respected() {
         is_blocked_by(&simulation, "denied the request");
         asks_seldom(&mut simulation).await;
         is_blocked_by(&simulation, "denied the request");
+
         simulation.deny("pods", CONTROLLERS[1], false);
         simulation.settle().await.unwrap();
         assert_eq!(rollout(&simulation)["blockedBy"], Value::Null);
@@ -539,14 +586,15 @@ fn an_admission_policy_against_evictions_is_respected() {
 
 /// The status says which restart is blocked, and why.
 fn is_blocked_by(simulation: &Simulation, words: &str) {
-    let says = rollout(simulation);
-    let why = says["blockedBy"][0].as_str().unwrap_or_default();
-    assert!(why.starts_with("restart node ") && why.contains(words), "{says}");
+    let status = rollout(simulation);
+    let why = status["blockedBy"][0].as_str().unwrap_or_default();
+    assert!(why.starts_with("restart node ") && why.contains(words), "{status}");
 }
 
-/// Checks that a rejected eviction is tried again at most six times in 40 seconds, with one status write for each attempt.
+/// Checks that a rejected eviction is tried again at most six times in 40 seconds, with one status write for each
+/// attempt.
 async fn asks_seldom(simulation: &mut Simulation) {
-    let said = |simulation: &Simulation| {
+    let status_writes = |simulation: &Simulation| {
         let lines = simulation.trace().into_iter();
         lines
             .filter(|line| line == "PATCH productionkafkas/orders/status")
@@ -556,13 +604,16 @@ async fn asks_seldom(simulation: &mut Simulation) {
         let lines = simulation.trace().into_iter();
         lines.filter(|line| line.ends_with("/eviction?dryRun=All")).count()
     };
-    let before = (attempts(simulation), said(simulation));
+
+    let attempts_before = attempts(simulation);
+    let status_writes_before = status_writes(simulation);
     for _ in 0..20 {
         simulation.tick().await;
     }
-    let asked = attempts(simulation) - before.0;
+
+    let asked = attempts(simulation) - attempts_before;
     assert!((1..=6).contains(&asked), "asked {asked} times");
-    assert_eq!(said(simulation) - before.1, asked);
+    assert_eq!(status_writes(simulation) - status_writes_before, asked);
 }
 
 /// A pod is ready before its replicas are in sync. Drains must wait for both.
@@ -571,16 +622,18 @@ fn drains_are_allowed_only_while_every_replica_is_in_sync() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let allowed = |simulation: &Simulation| {
-            let of =
+            let max_unavailable =
                 |name: &str| simulation.get("poddisruptionbudgets", name).unwrap()["spec"]["maxUnavailable"].clone();
-            (of("orders-controllers"), of("orders-brokers"))
+            (max_unavailable("orders-controllers"), max_unavailable("orders-brokers"))
         };
         assert_eq!(allowed(&simulation), (json!(1), json!(1)));
+
         simulation.kafka.state().lagging.insert(101);
         for _ in 0..20 {
             simulation.tick().await;
         }
         assert_eq!(allowed(&simulation), (json!(1), json!(0)));
+
         simulation.kafka.state().lagging.clear();
         simulation.settle().await.unwrap();
         assert_eq!(allowed(&simulation), (json!(1), json!(1)));

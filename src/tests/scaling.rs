@@ -1,5 +1,5 @@
-//! Adding and removing brokers and moving replicas, in the simulation. Every change is completed and the cluster settles,
-//! even if the operator is killed after any of its writes.
+//! Adding and removing brokers and moving replicas, in the simulation. Every change is completed and the cluster
+//! settles, even if the operator is killed after any of its writes.
 
 use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread, stride};
 use serde_json::{Value, json};
@@ -55,6 +55,7 @@ async fn grown(fault: Option<(usize, Fault)>) -> Simulation {
     let mut simulation = Simulation::new(fault);
     simulation.create();
     simulation.settle().await.unwrap();
+
     pool(&simulation, "replicas", json!(4));
     let up = |simulation: &Simulation| registered(simulation).len() == 4;
     assert!(simulation.until(up).await, "the fourth broker never came");
@@ -62,11 +63,12 @@ async fn grown(fault: Option<(usize, Fault)>) -> Simulation {
     simulation
 }
 
-/// Applies the change and waits until the cluster has settled. Returns the number of writes before and after, and the end
-/// state.
-async fn told(story: &Story, fault: Option<(usize, Fault)>) -> Result<(usize, usize, String), String> {
+/// Applies the change and waits until the cluster has settled. Returns the number of writes before and after, and the
+/// end state.
+async fn run_story(story: &Story, fault: Option<(usize, Fault)>) -> Result<(usize, usize, String), String> {
     let mut simulation = grown(fault).await;
     let before = simulation.writes();
+
     (story.change)(&simulation);
     if !simulation.until(story.over).await {
         let last = simulation.trace().split_off(simulation.writes().saturating_sub(8));
@@ -76,9 +78,11 @@ async fn told(story: &Story, fault: Option<(usize, Fault)>) -> Result<(usize, us
             simulation.violations()
         ));
     }
+
     simulation.settle().await?;
     let after = simulation.writes();
     simulation.stay_quiet().await?;
+
     if !is_clean(&simulation) {
         return Err(format!("left over: {:?}", simulation.kafka.state().broker_configs));
     }
@@ -94,17 +98,19 @@ async fn told(story: &Story, fault: Option<(usize, Fault)>) -> Result<(usize, us
 /// equal.
 fn struck(story: &Story, fault: Fault, step: usize) {
     on_one_thread(async {
-        let (before, after, reference) = told(story, None).await.unwrap();
+        let (before, after, reference) = run_story(story, None).await.unwrap();
         assert!(after - before >= 5, "{} writes", after - before);
+
         let mut failures = Vec::new();
         for number in (before + 1..=after).step_by(stride(step)) {
-            let problem = match told(story, Some((number, fault))).await {
+            let problem = match run_story(story, Some((number, fault))).await {
                 Ok((_, _, end)) if end == reference => continue,
                 Ok((_, _, end)) => Simulation::difference(&reference, &end),
                 Err(problem) => problem,
             };
             failures.push(format!("{fault:?} at write {number}:\n{problem}"));
         }
+
         println!("{} writes, {} failures", after - before, failures.len());
         assert!(failures.is_empty(), "{}", failures.join("\n\n"));
     });
@@ -137,20 +143,22 @@ fn a_requested_rebalance_moves_replicas_to_a_new_broker() {
         let mut simulation = grown(None).await;
         assert_eq!(counts(&simulation), BTreeMap::from([(100, 6), (101, 6), (102, 6)]));
         assert!(rebalance(&simulation).is_null(), "nobody asked");
+
         ask_for_balance(&simulation);
         let moving = |simulation: &Simulation| !simulation.kafka.state().moving.is_empty();
         assert!(simulation.until(moving).await);
         simulation.tick().await;
-        let says = rebalance(&simulation);
+        let status = rebalance(&simulation);
         assert_eq!(
-            (&says["phase"], &says["goal"]),
+            (&status["phase"], &status["goal"]),
             (&json!("Moving"), &json!("Spread")),
-            "{says}"
+            "{status}"
         );
         assert!(
-            says["bytesLeft"].as_i64().unwrap() > 0 && says["percent"].as_i64().unwrap() < 100,
-            "{says}"
+            status["bytesLeft"].as_i64().unwrap() > 0 && status["percent"].as_i64().unwrap() < 100,
+            "{status}"
         );
+
         assert!(simulation.until(is_finished).await, "{}", rebalance(&simulation));
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
@@ -159,13 +167,14 @@ fn a_requested_rebalance_moves_replicas_to_a_new_broker() {
             counts(&simulation),
             BTreeMap::from([(100, 3), (101, 6), (102, 6), (103, 3)])
         );
-        let says = rebalance(&simulation);
+        let status = rebalance(&simulation);
         assert_eq!(
-            (&says["percent"], &says["answered"]),
+            (&status["percent"], &status["answered"]),
             (&json!(100), &json!("2020-01-01T00:00:00Z"))
         );
         assert!(is_clean(&simulation));
         simulation.assert_no_violations();
+
         let moves = simulation.kafka.state().moves;
         simulation.kill();
         simulation.settle().await.unwrap();
@@ -194,6 +203,7 @@ fn a_withdrawn_rebalance_cancels_its_moves() {
         let moving = |simulation: &Simulation| !simulation.kafka.state().moving.is_empty();
         assert!(simulation.until(moving).await);
         let moves = simulation.kafka.state().moves;
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["metadata"]["annotations"] = json!({});
         });
@@ -212,16 +222,19 @@ fn nothing_moves_while_a_broker_is_down() {
         let mut simulation = grown(None).await;
         simulation.kafka.state().dead.insert(102);
         simulation.delete("pods", "orders-brokers-102-0");
+
         ask_for_balance(&simulation);
         for _ in 0..10 {
             simulation.tick().await;
         }
-        let says = rebalance(&simulation);
+
+        let status = rebalance(&simulation);
         assert_eq!(
-            (&says["phase"], &says["blockedBy"][0]),
+            (&status["phase"], &status["blockedBy"][0]),
             (&json!("Waiting"), &json!("broker 102 doesn't serve"))
         );
         assert_eq!(simulation.kafka.state().moves, 0);
+
         simulation.kafka.state().dead.clear();
         assert!(simulation.until(is_finished).await, "{}", rebalance(&simulation));
     });
@@ -233,24 +246,27 @@ fn an_excluded_broker_is_replaced() {
     on_one_thread(async {
         let mut simulation = grown(None).await;
         simulation.kafka.state().copies_stall = true;
+
         (REPLACE.change)(&simulation);
         let moving = |simulation: &Simulation| !simulation.kafka.state().moving.is_empty();
         assert!(simulation.until(moving).await, "{}", rebalance(&simulation));
         for _ in 0..5 {
             simulation.tick().await;
         }
+
         assert!(
             simulation.get("statefulsets", "orders-brokers-101").is_some(),
             "it stays until it's empty"
         );
-        let says = rebalance(&simulation);
+        let status = rebalance(&simulation);
         assert_eq!(
-            (&says["goal"], &says["leaving"]),
+            (&status["goal"], &status["leaving"]),
             (&json!("Drain"), &json!([101])),
-            "{says}"
+            "{status}"
         );
         let config = simulation.kafka.state().broker_configs[&101].clone();
         assert_eq!(config["cordoned.log.dirs"], "*");
+
         let nodes = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nodes"].clone();
         let leaves = |node: &&Value| node["leaving"] == true;
         let leaving: Vec<&Value> = nodes
@@ -261,6 +277,7 @@ fn an_excluded_broker_is_replaced() {
             .map(|node| &node["id"])
             .collect();
         assert_eq!(leaving, [&json!(101)]);
+
         simulation.kafka.state().copies_stall = false;
         let over = simulation.until(REPLACE.over).await;
         let last = simulation.trace().split_off(simulation.writes() - 12);
@@ -273,6 +290,7 @@ fn an_excluded_broker_is_replaced() {
         );
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
+
         for (plural, name) in [
             ("statefulsets", "orders-brokers-101"),
             ("pods", "orders-brokers-101-0"),
@@ -309,9 +327,11 @@ fn volumes_of_decommissioned_brokers_are_deleted_if_the_pool_says_so() {
             cluster["spec"]["nodePools"][BROKERS]["storage"]["reclaim"] = json!("Delete");
         });
         simulation.settle().await.unwrap();
+
         (REPLACE.change)(&simulation);
         assert!(simulation.until(REPLACE.over).await, "{}", rebalance(&simulation));
         simulation.settle().await.unwrap();
+
         let claim = |id: i32| simulation.get("persistentvolumeclaims", &format!("data-0-orders-brokers-{id}-0"));
         assert_eq!(claim(101), None);
         assert!([100, 102, 103, 104].iter().all(|id| claim(*id).is_some()));
@@ -338,12 +358,14 @@ fn a_decommission_keeps_its_totals_if_the_cluster_state_cannot_be_saved_at_first
         let mut simulation = grown(None).await;
         (REPLACE.change)(&simulation);
         assert!(simulation.until(REPLACE.over).await);
+
         let mut writes = (1..).zip(simulation.trace());
         assert!(writes.any(|(_, write)| write == "kafka AlterPartitionReassignments"));
         let saved = writes.find(|(_, write)| write == "PUT configmaps/orders-identity");
         let fault = (saved.unwrap().0, Fault::Refuse(500));
-        let (_, _, reference) = told(&REPLACE, None).await.unwrap();
-        let (_, _, end) = told(&REPLACE, Some(fault)).await.unwrap();
+
+        let (_, _, reference) = run_story(&REPLACE, None).await.unwrap();
+        let (_, _, end) = run_story(&REPLACE, Some(fault)).await.unwrap();
         assert!(end == reference, "{}", Simulation::difference(&reference, &end));
     });
 }
@@ -361,14 +383,17 @@ fn a_decommission_of_nodes_with_both_roles_keeps_its_totals() {
                 cluster["spec"]["nodePools"] = json!([pool]);
             });
         };
+
         resize(&simulation, 5);
         simulation.settle().await.unwrap();
         let moved: usize = counts(&simulation).into_values().skip(3).sum();
         assert!(moved > 0, "{:?}", counts(&simulation));
+
         resize(&simulation, 3);
         let gone = |simulation: &Simulation| registered(simulation).len() == 3 && drained(simulation).is_empty();
         assert!(simulation.until(gone).await, "{}", rebalance(&simulation));
         simulation.settle().await.unwrap();
+
         let end = rebalance(&simulation);
         assert!(is_finished(&simulation) && end["replicasTotal"] == moved, "{end}");
         simulation.stay_quiet().await.unwrap();
@@ -384,6 +409,7 @@ fn a_pool_can_shrink_and_grow_again() {
         ask_for_balance(&simulation);
         assert!(simulation.until(is_finished).await);
         let disks = simulation.kafka.state().disks.len();
+
         for round in 0..2 {
             pool(&simulation, "replicas", json!(3));
             let gone =
@@ -395,11 +421,13 @@ fn a_pool_can_shrink_and_grow_again() {
             );
             simulation.settle().await.unwrap();
             assert_eq!(counts(&simulation), BTreeMap::from([(100, 6), (101, 6), (102, 6)]));
+
             pool(&simulation, "replicas", json!(4));
             let back = |simulation: &Simulation| registered(simulation).len() == 4;
             assert!(simulation.until(back).await);
             simulation.settle().await.unwrap();
         }
+
         assert!(is_clean(&simulation));
         assert_eq!(
             simulation.kafka.state().disks.len(),
@@ -410,8 +438,8 @@ fn a_pool_can_shrink_and_grow_again() {
     });
 }
 
-/// A broker stays if its replicas can't be placed elsewhere, and the status says why. When the change is reverted, nothing
-/// has moved.
+/// A broker stays if its replicas can't be placed elsewhere, and the status says why. When the change is reverted,
+/// nothing has moved.
 #[test]
 fn a_broker_stays_if_its_replicas_cannot_be_placed_elsewhere() {
     on_one_thread(async {
@@ -419,6 +447,7 @@ fn a_broker_stays_if_its_replicas_cannot_be_placed_elsewhere() {
         simulation.create();
         simulation.settle().await.unwrap();
         let before = counts(&simulation);
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["highAvailability"]["replicationFactor"] = json!(2);
             cluster["spec"]["highAvailability"]["minInSyncReplicas"] = json!(1);
@@ -431,17 +460,20 @@ fn a_broker_stays_if_its_replicas_cannot_be_placed_elsewhere() {
             for _ in 0..20 {
                 simulation.tick().await;
             }
-            let says = rebalance(&simulation);
-            assert_eq!(says["phase"], "Waiting", "{says}");
-            let why = says["blockedBy"][0].as_str().unwrap();
+
+            let status = rebalance(&simulation);
+            assert_eq!(status["phase"], "Waiting", "{status}");
+            let why = status["blockedBy"][0].as_str().unwrap();
             assert_eq!(why, "topic payments needs 3 replicas, but only 2 brokers may hold one");
             assert!(simulation.get("pods", "orders-brokers-102-0").is_some());
         }
+
         let writes = simulation.writes();
         for _ in 0..20 {
             simulation.tick().await;
         }
         assert_eq!(simulation.writes(), writes, "waiting costs no writes");
+
         pool(&simulation, "replicas", json!(3));
         assert!(simulation.until(is_finished).await, "{}", rebalance(&simulation));
         assert!(is_clean(&simulation), "the cordon is taken back");
@@ -462,24 +494,28 @@ fn a_pool_can_be_removed_after_it_was_emptied() {
         });
         let up = |simulation: &Simulation| registered(simulation).len() == 8;
         assert!(simulation.until(up).await);
+
         ask_for_balance(&simulation);
         assert!(simulation.until(is_finished).await, "{}", rebalance(&simulation));
         assert!(counts(&simulation).contains_key(&200), "{:?}", counts(&simulation));
+
         let remove = |cluster: &mut Value| {
             cluster["spec"]["nodePools"].as_array_mut().unwrap().remove(2);
         };
-        let with = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["spec"].clone();
+        let spec_with_pool = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["spec"].clone();
         simulation.edit(CLUSTER.0, CLUSTER.1, remove);
         let stalled =
             |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled")["status"] == "True";
         assert!(simulation.until(stalled).await);
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
-            cluster["spec"] = with;
+            cluster["spec"] = spec_with_pool;
             cluster["spec"]["nodePools"][2]["replicas"] = json!(0);
         });
         let gone = |simulation: &Simulation| registered(simulation).len() == 4 && drained(simulation).is_empty();
         assert!(simulation.until(gone).await, "{}", rebalance(&simulation));
         simulation.settle().await.unwrap();
+
         simulation.edit(CLUSTER.0, CLUSTER.1, remove);
         simulation.settle().await.unwrap();
         assert_eq!(simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled")["status"], "False");
@@ -499,10 +535,12 @@ fn a_dead_broker_is_replaced() {
         }
         let fenced = simulation.condition(CLUSTER.0, CLUSTER.1, "FullyReplicated");
         assert_eq!(fenced["status"], "False", "{fenced}");
+
         (REPLACE.change)(&simulation);
         assert!(simulation.until(REPLACE.over).await, "{}", rebalance(&simulation));
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
+
         assert!(!counts(&simulation).contains_key(&101) && is_clean(&simulation));
         assert_eq!(
             simulation.condition(CLUSTER.0, CLUSTER.1, "FullyReplicated")["status"],
@@ -512,13 +550,14 @@ fn a_dead_broker_is_replaced() {
     });
 }
 
-/// Before `metadata.version` 4.3, brokers can't be cordoned. So a topic may be placed on a broker just when it was found
-/// empty.
+/// Before `metadata.version` 4.3, brokers can't be cordoned. So a topic may be placed on a broker just when it was
+/// found empty.
 #[test]
 fn a_replica_that_is_placed_at_the_last_moment_is_not_lost() {
     on_one_thread(async {
         let mut simulation = grown(None).await;
         simulation.kafka.state().features.insert("metadata.version".into(), 29);
+
         (REPLACE.change)(&simulation);
         let found_empty = |simulation: &Simulation| identity(simulation)["drained"] == json!([101]);
         assert!(simulation.until(found_empty).await, "{}", rebalance(&simulation));
@@ -526,6 +565,7 @@ fn a_replica_that_is_placed_at_the_last_moment_is_not_lost() {
             simulation.kafka.state().broker_configs.is_empty(),
             "nothing is cordoned"
         );
+
         simulation.kafka.state().topics.get_mut("payments").unwrap().replicas[0] = vec![100, 101, 102];
         assert!(simulation.until(REPLACE.over).await, "{}", rebalance(&simulation));
         simulation.settle().await.unwrap();
@@ -545,6 +585,7 @@ fn throttles_of_a_dead_broker_are_removed_without_support_for_cordons() {
         let rate = ("leader.replication.throttled.rate".to_owned(), "1000".to_owned());
         let throttled = BTreeMap::from([rate]);
         simulation.kafka.state().broker_configs.insert(101, throttled);
+
         (REPLACE.change)(&simulation);
         assert!(simulation.until(REPLACE.over).await, "{}", rebalance(&simulation));
         assert_eq!(simulation.kafka.state().broker_configs, BTreeMap::new());
@@ -559,6 +600,7 @@ fn all_brokers_are_counted_although_the_status_lists_only_100_nodes() {
         simulation.create();
         pool(&simulation, "replicas", json!(100));
         let status = |simulation: &Simulation| simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"].clone();
+
         assert!(
             simulation
                 .until(|simulation| status(simulation)["brokers"] == "100/100")

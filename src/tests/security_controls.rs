@@ -3,7 +3,7 @@
 use super::simulation::{CLUSTER, Simulation, on_one_thread};
 use serde_json::json;
 
-fn told(simulation: &Simulation) -> (String, String) {
+fn reason_and_message(simulation: &Simulation) -> (String, String) {
     let condition = simulation.condition(CLUSTER.0, CLUSTER.1, "Secure");
     let text = |field: &str| condition[field].as_str().unwrap_or_default().to_owned();
     (text("reason"), text("message"))
@@ -13,7 +13,7 @@ fn told(simulation: &Simulation) -> (String, String) {
 fn the_condition_names_failing_controls_and_follows_the_resource() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        let (reason, message) = told(&simulation);
+        let (reason, message) = reason_and_message(&simulation);
         assert_eq!(reason, "ControlsFail");
         for named in [
             "8 (images are pinned by digest)",
@@ -24,12 +24,14 @@ fn the_condition_names_failing_controls_and_follows_the_resource() {
             assert!(message.contains(named), "{named}: {message}");
         }
         assert!(!message.contains("35 ("), "{message}");
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
             resource["spec"]["maintenance"] = json!({"deletionProtection": true});
             resource["spec"]["security"] = json!({"authorization": {"superUsers": ["User:root"]}});
         });
         simulation.settle().await.unwrap();
-        let (_, message) = told(&simulation);
+
+        let (_, message) = reason_and_message(&simulation);
         assert!(
             message.contains("35 (super users are the nodes and the operator)"),
             "{message}"

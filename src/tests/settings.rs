@@ -65,18 +65,22 @@ fn no_broker_serves_with_weaker_settings_with_any_profile() {
                 let mut simulation = cluster(cores, first).await;
                 let what = |step: &str| format!("{cores} cores, {first} to {name}, {step}");
                 settled(&mut simulation, &what("created")).await;
+
                 simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
                     cluster["spec"]["tuning"]["profile"] = json!(name);
                 });
                 settled(&mut simulation, &what("another profile")).await;
                 simulation.stay_quiet().await.unwrap();
+
                 simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
                     cluster["spec"]["nodePools"][BROKERS]["replicas"] = json!(4);
                 });
                 settled(&mut simulation, &what("one more broker")).await;
+
                 simulation.replace_disk("orders-brokers-101-0");
                 simulation.delete("pods", "orders-brokers-101-0");
                 settled(&mut simulation, &what("another disk")).await;
+
                 restart_all(&simulation);
                 settled(&mut simulation, &what("all restarted")).await;
                 assert!(simulation.taken().len() >= 7, "{:?}", simulation.taken());
@@ -85,8 +89,8 @@ fn no_broker_serves_with_weaker_settings_with_any_profile() {
     }
 }
 
-/// A broker starts with the settings in its last metadata snapshot. If its thread pools are then too far from the current
-/// sizes, it rejects all current settings.
+/// A broker starts with the settings in its last metadata snapshot. If its thread pools are then too far from the
+/// current sizes, it rejects all current settings.
 fn with_an_old_snapshot(simulation: &Simulation) {
     let old = [
         ("log.retention.ms", "2592000000"),
@@ -105,6 +109,7 @@ fn a_broker_that_rejects_the_settings_gets_them_before_the_next_one_restarts() {
         let mut simulation = cluster(16, "Throughput").await;
         let wanted = simulation.kafka.state().defaults.clone();
         with_an_old_snapshot(&simulation);
+
         restart_all(&simulation);
         let mut held = Vec::new();
         for _ in 0..150 {
@@ -114,6 +119,7 @@ fn a_broker_that_rejects_the_settings_gets_them_before_the_next_one_restarts() {
                 let mut settings = running.iter().map(|id| &kafka.settings[id]);
                 settings.any(|settings| wanted.iter().any(|(key, value)| settings.get(key) != Some(value)))
             };
+
             let taken = simulation.taken().len();
             simulation.tick().await;
             let next = simulation.taken().split_off(taken);
@@ -121,6 +127,7 @@ fn a_broker_that_rejects_the_settings_gets_them_before_the_next_one_restarts() {
             let resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
             held.push(resource["status"]["rollout"]["blockedBy"].to_string());
         }
+
         assert_eq!(simulation.taken().len(), 6);
         let named = "broker 100 runs with num.io.threads=8 instead of 32";
         assert!(held.iter().any(|why| why.contains(named)), "{held:?}");
@@ -134,14 +141,16 @@ fn a_broker_with_other_settings_is_named_and_corrected() {
         let mut simulation = cluster(16, "Throughput").await;
         with_an_old_snapshot(&simulation);
         simulation.delete("pods", "orders-brokers-101-0");
-        let says = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling");
-        let is_named = |simulation: &Simulation| says(simulation)["reason"] == "SettingsNotInForce";
-        assert!(simulation.until(is_named).await, "{}", says(&simulation));
-        let message = says(&simulation)["message"].to_string();
+
+        let reconciling = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling");
+        let is_named = |simulation: &Simulation| reconciling(simulation)["reason"] == "SettingsNotInForce";
+        assert!(simulation.until(is_named).await, "{}", reconciling(&simulation));
+        let message = reconciling(&simulation)["message"].to_string();
         assert!(
             message.contains("broker 101 runs with num.io.threads=8 instead of 32"),
             "{message}"
         );
+
         settled(&mut simulation, "healed").await;
         simulation.stay_quiet().await.unwrap();
     });

@@ -10,31 +10,33 @@ fn add(simulation: &Simulation, name: &str) {
     simulation.put_like("kafkatopics", "payments", name);
 }
 
-/// The broker that the operator asks for partitions learns of a new topic later than the controller that created it. So the
-/// operator tries to create the topic again, and must not treat the answer "exists already" as a rejection.
+/// The broker that the operator asks for partitions learns of a new topic later than the controller that created it. So
+/// the operator tries to create the topic again, and must not treat the answer "exists already" as a rejection.
 #[test]
 fn the_operator_waits_until_brokers_know_a_new_topic() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().unheard.insert("late".into());
         add(&simulation, "late");
-        let says = |simulation: &Simulation| -> Vec<Value> {
-            let of = |kind| simulation.condition("kafkatopics", "late", kind);
-            ["Ready", "Reconciling", "Stalled"].map(of).to_vec()
+        let conditions = |simulation: &Simulation| -> Vec<Value> {
+            let condition = |kind| simulation.condition("kafkatopics", "late", kind);
+            ["Ready", "Reconciling", "Stalled"].map(condition).to_vec()
         };
+
         simulation.tick().await;
         for _ in 0..20 {
             simulation.tick().await;
-            let [ready, reconciling, stalled] = says(&simulation).try_into().unwrap();
+            let [ready, reconciling, stalled] = conditions(&simulation).try_into().unwrap();
             let status = [&ready["status"], &reconciling["status"], &stalled["status"]];
             assert_eq!(status, ["False", "True", "False"], "{ready}");
             assert_eq!(ready["reason"], "Creating", "{ready}");
         }
         assert!(simulation.kafka.state().already > 1, "Kafka was not asked again");
+
         simulation.kafka.state().unheard.clear();
         assert!(
             simulation
-                .until(|simulation| says(simulation)[0]["status"] == "True")
+                .until(|simulation| conditions(simulation)[0]["status"] == "True")
                 .await
         );
         simulation.settle().await.unwrap();
@@ -55,6 +57,7 @@ fn topics_share_one_observation_of_kafka() {
         for _ in 0..20 {
             simulation.tick().await;
         }
+
         let before = simulation.kafka.state().looks;
         for name in &names {
             simulation.edit("kafkatopics", name, |topic| {
@@ -64,6 +67,7 @@ fn topics_share_one_observation_of_kafka() {
         for _ in 0..3 {
             simulation.tick().await;
         }
+
         for name in &names {
             assert_eq!(simulation.kafka.state().topics[name].config["retention.ms"], "1000");
         }
@@ -84,7 +88,7 @@ fn is_held(simulation: &Simulation, name: &str) -> bool {
     topic.is_some_and(|topic| {
         topic["metadata"]["finalizers"]
             .as_array()
-            .is_some_and(|all| !all.is_empty())
+            .is_some_and(|finalizers| !finalizers.is_empty())
     })
 }
 
@@ -94,6 +98,7 @@ async fn with_mortal(simulation: &mut Simulation, name: &str) {
     simulation.edit("kafkatopics", name, |topic| {
         topic["spec"]["deletionPolicy"] = json!("Delete");
     });
+
     let ready = simulation.until(|simulation| simulation.condition("kafkatopics", name, "Ready")["status"] == "True");
     assert!(ready.await);
     assert!(is_held(simulation, name), "it could go before its topic");
@@ -105,6 +110,7 @@ fn a_topic_is_deleted_with_its_resource_if_the_policy_says_so() {
         let mut simulation = Simulation::ready().await;
         with_mortal(&mut simulation, "mortal").await;
         assert!(!is_held(&simulation, "payments"), "one that stays holds nobody");
+
         simulation.kafka.state().may_go.insert("mortal".into());
         delete(&simulation, "mortal");
         assert!(simulation.until(|simulation| !is_held(simulation, "mortal")).await);
@@ -130,18 +136,21 @@ fn a_topic_is_not_deleted_with_a_resource_that_does_not_manage_it() {
         for _ in 0..5 {
             simulation.tick().await;
         }
+
         for name in ["thief", "internal"] {
             delete(&simulation, name);
             assert!(simulation.until(|simulation| !is_held(simulation, name)).await);
         }
+
         simulation.kafka.state().keeps_topics = true;
         delete(&simulation, "spared");
         let is_reported = simulation.until(|simulation| {
-            let says = simulation.condition("kafkatopics", "spared", "Stalled")["message"].to_string();
-            says.contains("Topic deletion is disabled") && says.contains("Orphan")
+            let message = simulation.condition("kafkatopics", "spared", "Stalled")["message"].to_string();
+            message.contains("Topic deletion is disabled") && message.contains("Orphan")
         });
         assert!(is_reported.await, "Kafka's words, and what to do");
         assert!(is_held(&simulation, "spared"));
+
         simulation.edit("kafkatopics", "spared", |topic| {
             topic["spec"]["deletionPolicy"] = json!("Orphan");
         });
@@ -156,9 +165,11 @@ fn a_topic_resource_without_its_cluster_is_deleted_immediately() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         with_mortal(&mut simulation, "mortal").await;
+
         simulation.delete("productionkafkas", "orders");
         simulation.kill();
         delete(&simulation, "mortal");
+
         assert!(simulation.until(|simulation| !is_held(simulation, "mortal")).await);
         assert!(
             simulation.kafka.state().topics.contains_key("mortal"),
@@ -176,6 +187,7 @@ fn the_deletion_of_a_topic_survives_a_kill_at_any_write() {
                 with_mortal(&mut simulation, "mortal").await;
                 simulation.kafka.state().may_go.insert("mortal".into());
                 simulation.arm_fault((simulation.writes() + write, fault));
+
                 delete(&simulation, "mortal");
                 assert!(simulation.until(|simulation| !is_held(simulation, "mortal")).await);
                 assert!(
@@ -207,6 +219,7 @@ fn the_replication_factor_follows_the_resource() {
                 .until(|simulation| simulation.condition("kafkatopics", "sized", "Ready")["status"] == "True")
                 .await
         );
+
         let others = simulation.kafka.state().topics["payments"].replicas.clone();
         for factor in [2, 3] {
             simulation.edit("kafkatopics", "sized", |topic| {
@@ -214,6 +227,7 @@ fn the_replication_factor_follows_the_resource() {
                 topic["spec"]["config"]["min.insync.replicas"] = json!("1");
             });
             simulation.tick().await;
+
             let reached = simulation.until(|simulation| {
                 let resource = simulation.get("kafkatopics", "sized").unwrap();
                 sizes(simulation).iter().all(|size| *size == factor)
@@ -227,11 +241,12 @@ fn the_replication_factor_follows_the_resource() {
                 simulation.condition("kafkatopics", "sized", "Ready")
             );
         }
+
         assert_eq!(others, simulation.kafka.state().topics["payments"].replicas);
-        let over = simulation.until(|simulation| {
+        let finished = simulation.until(|simulation| {
             simulation.get("productionkafkas", "orders").unwrap()["status"]["rebalance"]["phase"] == "Finished"
         });
-        assert!(over.await);
+        assert!(finished.await);
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
         simulation.assert_no_violations();
@@ -245,13 +260,15 @@ fn many_topics_are_created_in_few_requests_and_then_cause_no_writes() {
         let mut simulation = Simulation::ready().await;
         let before = simulation.trace().len();
         let name = |number: usize| format!("many-{number}");
+
         for number in 0..MANY {
             add(&simulation, &name(number));
         }
-        let all = |simulation: &Simulation| {
+        let all_ready = |simulation: &Simulation| {
             (0..MANY).all(|number| simulation.condition("kafkatopics", &name(number), "Ready")["status"] == "True")
         };
-        assert!(simulation.until(all).await);
+        assert!(simulation.until(all_ready).await);
+
         let trace = simulation.trace().split_off(before);
         let creations = trace
             .iter()
@@ -269,8 +286,8 @@ fn many_topics_are_created_in_few_requests_and_then_cause_no_writes() {
     });
 }
 
-/// If many topics are deleted at once, as with their namespace, the requests must be small enough for a controller, and all
-/// finalizers must be removed.
+/// If many topics are deleted at once, as with their namespace, the requests must be small enough for a controller, and
+/// all finalizers must be removed.
 #[test]
 fn many_topics_are_deleted_in_requests_of_limited_size() {
     const MANY: usize = 450;
@@ -288,11 +305,13 @@ fn many_topics_are_deleted_in_requests_of_limited_size() {
             names.iter().all(is_ready)
         };
         assert!(simulation.until(all_ready).await);
+
         simulation.kafka.state().may_go.extend(names.iter().cloned());
         let before = simulation.trace().len();
         for name in &names {
             delete(&simulation, name);
         }
+
         let none_held = |simulation: &Simulation| !names.iter().any(|name| is_held(simulation, name));
         assert!(simulation.until(none_held).await);
         assert!(
@@ -300,6 +319,7 @@ fn many_topics_are_deleted_in_requests_of_limited_size() {
                 .iter()
                 .any(|name| simulation.kafka.state().topics.contains_key(name))
         );
+
         let trace = simulation.trace().split_off(before);
         let requests = trace
             .iter()
@@ -310,8 +330,8 @@ fn many_topics_are_deleted_in_requests_of_limited_size() {
     });
 }
 
-/// If Kafka rejects a topic, the status contains Kafka's message, the operator tries again later, and other topics aren't
-/// affected.
+/// If Kafka rejects a topic, the status contains Kafka's message, the operator tries again later, and other topics
+/// aren't affected.
 #[test]
 fn a_rejected_topic_does_not_block_others() {
     on_one_thread(async {
@@ -321,21 +341,26 @@ fn a_rejected_topic_does_not_block_others() {
             topic["spec"]["config"]["no.such.key"] = json!("1");
         });
         add(&simulation, "good");
+
         assert!(
             simulation
                 .until(|simulation| simulation.condition("kafkatopics", "good", "Ready")["status"] == "True")
                 .await
         );
-        let says = simulation.condition("kafkatopics", "refused", "Stalled");
+        let stalled = simulation.condition("kafkatopics", "refused", "Stalled");
         assert_eq!(
-            (&says["status"], &says["reason"]),
+            (&stalled["status"], &stalled["reason"]),
             (&json!("True"), &json!("KafkaRefused")),
-            "{says}"
+            "{stalled}"
         );
         assert!(
-            says["message"].as_str().unwrap().contains("Unknown topic config name"),
-            "{says}"
+            stalled["message"]
+                .as_str()
+                .unwrap()
+                .contains("Unknown topic config name"),
+            "{stalled}"
         );
+
         let before = simulation.writes();
         for _ in 0..30 {
             simulation.tick().await;
@@ -347,8 +372,8 @@ fn a_rejected_topic_does_not_block_others() {
     });
 }
 
-/// As with `kubectl replace --force`: between two reconciliations, a new resource with the same name and spec replaces the
-/// former one.
+/// As with `kubectl replace --force`: between two reconciliations, a new resource with the same name and spec replaces
+/// the former one.
 #[test]
 fn a_recreated_resource_gets_its_own_status() {
     on_one_thread(async {
@@ -358,6 +383,7 @@ fn a_recreated_resource_gets_its_own_status() {
             |simulation: &Simulation| simulation.condition("kafkatopics", "again", "Ready")["status"] == "True";
         assert!(simulation.until(is_ready).await);
         simulation.settle().await.unwrap();
+
         simulation.delete("kafkatopics", "again");
         add(&simulation, "again");
         assert!(!is_ready(&simulation), "it's another one");
@@ -366,8 +392,8 @@ fn a_recreated_resource_gets_its_own_status() {
     });
 }
 
-/// Without its finalizer, a resource could be deleted before its topic. So the operator creates no topic, writes the reason
-/// to the status once, and continues with other topics.
+/// Without its finalizer, a resource could be deleted before its topic. So the operator creates no topic, writes the
+/// reason to the status once, and continues with other topics.
 #[test]
 fn a_topic_without_a_finalizer_is_reported_and_does_not_block_others() {
     on_one_thread(async {
@@ -378,8 +404,10 @@ fn a_topic_without_a_finalizer_is_reported_and_does_not_block_others() {
             topic["spec"]["deletionPolicy"] = json!("Delete");
         });
         with_mortal(&mut simulation, "good").await;
-        let says = |simulation: &Simulation| simulation.condition("kafkatopics", "loose", "Ready");
+
+        let ready = |simulation: &Simulation| simulation.condition("kafkatopics", "loose", "Ready");
         simulation.told_not_held("kafkatopics", "loose").await;
+
         simulation.edit("kafkatopics", "loose", |topic| {
             topic["spec"]["replicationFactor"] = json!(7);
         });
@@ -388,10 +416,11 @@ fn a_topic_without_a_finalizer_is_reported_and_does_not_block_others() {
             topic["spec"]["replicationFactor"] = json!(3);
         });
         assert!(!simulation.kafka.state().topics.contains_key("loose"));
+
         simulation.deny("kafkatopics", "loose", false);
         assert!(
             simulation
-                .until(|simulation| says(simulation)["status"] == "True")
+                .until(|simulation| ready(simulation)["status"] == "True")
                 .await
         );
         assert!(is_held(&simulation, "loose"));

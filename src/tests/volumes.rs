@@ -34,10 +34,12 @@ fn all(index: usize, size: &str) -> BTreeMap<String, String> {
 fn volumes_are_enlarged_without_a_restart() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
+
         disks(&simulation, &json!([{"size": "7Gi"}]));
         simulation.settle().await.unwrap();
         assert_eq!(sizes(&simulation), all(0, "7Gi"));
         assert!(simulation.disruptions().is_empty());
+
         disks(&simulation, &json!([{"size": "6Gi"}]));
         let refused =
             |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled")["status"] == "True";
@@ -47,8 +49,8 @@ fn volumes_are_enlarged_without_a_restart() {
     });
 }
 
-/// Some storage drivers can only enlarge a file system while no pod uses it. Kubernetes then waits for the next pod, and
-/// sets a condition on the PVC.
+/// Some storage drivers can only enlarge a file system while no pod uses it. Kubernetes then waits for the next pod,
+/// and sets a condition on the PVC.
 #[test]
 fn a_broker_restarts_if_its_file_system_cannot_grow_in_use() {
     on_one_thread(async {
@@ -62,6 +64,7 @@ fn a_broker_restarts_if_its_file_system_cannot_grow_in_use() {
             simulation.tick().await;
         }
         assert!(simulation.disruptions().is_empty());
+
         Simulation::pass_time(360);
         assert!(
             simulation
@@ -69,6 +72,7 @@ fn a_broker_restarts_if_its_file_system_cannot_grow_in_use() {
                 .await
         );
         simulation.settle().await.unwrap();
+
         Simulation::pass_time(360);
         simulation.stay_quiet().await.unwrap();
         assert_eq!(simulation.disruptions(), BTreeMap::from([(BROKERS[1].to_owned(), 1)]));
@@ -88,10 +92,12 @@ fn a_volume_that_somebody_else_has_enlarged_keeps_its_size() {
                 claim["spec"]["resources"]["requests"]["storage"] = json!(size);
             });
         };
+
         grow(&simulation, "9Gi");
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
         assert_eq!(sizes(&simulation)[&claim], "9Gi");
+
         simulation.edit(CLAIMS, &claim, |claim| {
             claim["metadata"]["labels"]["productionkafka.dev/pool"] = json!("elsewhere");
         });
@@ -99,6 +105,7 @@ fn a_volume_that_somebody_else_has_enlarged_keeps_its_size() {
         let repaired = simulation.get(CLAIMS, &claim).unwrap();
         assert_eq!(repaired["metadata"]["labels"]["productionkafka.dev/pool"], "brokers");
         assert_eq!(sizes(&simulation)[&claim], "9Gi");
+
         disks(&simulation, &json!([{"size": "8Gi"}]));
         simulation.settle().await.unwrap();
         let mut expected = all(0, "8Gi");
@@ -115,8 +122,10 @@ fn an_additional_volume_restarts_each_broker_once() {
         let mut simulation = Simulation::ready().await;
         let mut expected = sizes(&simulation);
         let size = expected.values().next().unwrap().clone();
+
         disks(&simulation, &json!([{"size": size}, {"size": "3Gi"}]));
         simulation.settle().await.unwrap();
+
         expected.extend(all(1, "3Gi"));
         assert_eq!(sizes(&simulation), expected);
         let once: BTreeMap<String, usize> = BROKERS.iter().map(|pod| ((*pod).to_owned(), 1)).collect();
@@ -171,27 +180,31 @@ fn volumes_of_another_class_are_replaced_broker_by_broker() {
         for _ in 0..20 {
             simulation.tick().await;
         }
+
         assert_eq!(begun(&simulation), 0);
         let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string();
         assert!(next.contains("payments-0 is under-replicated"), "{next}");
+
         simulation.kafka.state().lagging.clear();
         // The status must not claim that everything is done before it is.
-        let open = |simulation: &Simulation| {
+        let assert_reconciling = |simulation: &Simulation| {
             let reconciling = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling");
             assert_eq!(reconciling["status"], "True", "{reconciling}");
         };
         let first = simulation
             .until(|simulation| {
-                open(simulation);
+                assert_reconciling(simulation);
                 begun(simulation) == 1
             })
             .await;
         assert!(first);
+
         simulation.kafka.state().lagging.insert(100);
         for _ in 0..40 {
             simulation.tick().await;
         }
         assert_eq!(begun(&simulation), 1, "the second waits for the first one's replicas");
+
         simulation.kafka.state().lagging.clear();
         simulation.settle().await.unwrap();
         let claim = |pod: &&str| format!("data-0-{pod}-1");
@@ -220,8 +233,10 @@ fn naming_the_current_storage_class_restarts_nothing() {
             });
         }
         let size = sizes(&simulation).into_values().next().unwrap();
+
         disks(&simulation, &json!([{"size": size, "storageClassName": "standard"}]));
         simulation.settle().await.unwrap();
+
         assert!(simulation.disruptions().is_empty());
         assert_eq!(begun(&simulation), 0);
         simulation.stay_quiet().await.unwrap();
@@ -249,6 +264,7 @@ fn a_volume_can_be_removed_and_added_again() {
             }
             assert_eq!(mounted(&simulation), expected);
         }
+
         let thrice: BTreeMap<String, usize> = BROKERS.iter().map(|pod| ((*pod).to_owned(), 3)).collect();
         assert_eq!(simulation.disruptions(), thrice);
         simulation.stay_quiet().await.unwrap();
@@ -268,6 +284,7 @@ fn a_failed_volume_is_named_and_blocks_restarts_of_other_brokers() {
         for _ in 0..100 {
             simulation.tick().await;
         }
+
         let taken = simulation.disruptions();
         assert!(
             !taken.keys().any(|pod| pod.contains("brokers") && pod != BROKERS[1]),
@@ -282,6 +299,7 @@ fn a_failed_volume_is_named_and_blocks_restarts_of_other_brokers() {
             message.contains("/var/lib/kafka/data-0/kafka-log (claim data-0-orders-brokers-101-0)"),
             "{message}"
         );
+
         simulation.kafka.state().failed_disks.clear();
         simulation.settle().await.unwrap();
         simulation.assert_no_violations();
@@ -299,15 +317,18 @@ fn replaced_volumes_are_deleted_if_the_pool_says_so() {
         });
         simulation.settle().await.unwrap();
         assert!(simulation.disruptions().is_empty());
+
         disks(&simulation, &json!([{"size": "3Gi", "storageClassName": "fast"}]));
         let first = simulation.until(|simulation| begun(simulation) == 1).await;
         assert!(first);
+
         simulation.kafka.state().lagging.insert(100);
         for _ in 0..40 {
             simulation.tick().await;
         }
         let is_there = |simulation: &Simulation, pod: &str| simulation.get(CLAIMS, &format!("data-0-{pod}")).is_some();
         assert!(is_there(&simulation, BROKERS[0]), "its replicas aren't in sync yet");
+
         simulation.kafka.state().lagging.clear();
         simulation.settle().await.unwrap();
         let gone = |simulation: &Simulation| !BROKERS.iter().any(|pod| is_there(simulation, pod));
@@ -319,8 +340,8 @@ fn replaced_volumes_are_deleted_if_the_pool_says_so() {
     });
 }
 
-/// A volume is lost before it was replaced by one of another class. The broker gets the new one immediately, and the former
-/// one isn't recreated.
+/// A volume is lost before it was replaced by one of another class. The broker gets the new one immediately, and the
+/// former one isn't recreated.
 #[test]
 fn a_volume_that_is_lost_before_its_replacement_is_replaced_immediately() {
     on_one_thread(async {
@@ -332,10 +353,12 @@ fn a_volume_that_is_lost_before_its_replacement_is_replaced_immediately() {
             simulation.tick().await;
         }
         assert_eq!(begun(&simulation), 0);
+
         simulation.delete(CLAIMS, &format!("data-0-{}", BROKERS[2]));
         simulation.delete("pods", BROKERS[2]);
         let begins = simulation.until(|simulation| begun(simulation) == 1).await;
         assert!(begins);
+
         simulation.kafka.state().lagging.clear();
         simulation.settle().await.unwrap();
         let claim = |pod: &&str| format!("data-0-{pod}-1");
@@ -358,6 +381,7 @@ fn the_last_replica_in_sync_keeps_its_volume_if_its_pod_ends() {
         |simulation| simulation.end_process(BROKERS[0]),
         |simulation| simulation.delete("pods", BROKERS[0]),
     ];
+
     for end in ends {
         on_one_thread(async {
             let mut simulation = Simulation::ready().await;
@@ -367,11 +391,13 @@ fn the_last_replica_in_sync_keeps_its_volume_if_its_pod_ends() {
             let new = format!("data-0-{}-1", BROKERS[0]);
             let begun = |simulation: &Simulation| simulation.get(CLAIMS, &new).is_some();
             assert!(simulation.until(begun).await, "its turn is given");
+
             simulation.kafka.state().lagging.extend([101, 102]);
             for _ in 0..5 {
                 simulation.tick().await;
             }
             simulation.deny("pods", BROKERS[0], false);
+
             end(&simulation);
             for _ in 0..40 {
                 simulation.tick().await;
@@ -379,6 +405,7 @@ fn the_last_replica_in_sync_keeps_its_volume_if_its_pod_ends() {
             let data = format!("data-0-{}", BROKERS[0]);
             assert_eq!(mounted_by(&simulation, BROKERS[0]), [data]);
             assert!(simulation.kafka.brokers_up().contains(&100));
+
             simulation.kafka.state().lagging.clear();
             simulation.settle().await.unwrap();
             assert_eq!(mounted_by(&simulation, BROKERS[0]), [new]);
@@ -395,6 +422,7 @@ fn a_lost_volume_does_not_replace_the_other_volume_of_its_broker() {
         let size = sizes(&simulation).into_values().next().unwrap();
         disks(&simulation, &json!([{"size": size}, {"size": "3Gi"}]));
         simulation.settle().await.unwrap();
+
         storage_class(&simulation, "fast");
         simulation.kafka.state().lagging.insert(101);
         let fast = |size: &str| json!({"size": size, "storageClassName": "fast"});
@@ -402,6 +430,7 @@ fn a_lost_volume_does_not_replace_the_other_volume_of_its_broker() {
         for _ in 0..10 {
             simulation.tick().await;
         }
+
         let [first, second] = [0, 1].map(|index| format!("data-{index}-{}", BROKERS[0]));
         simulation.delete(CLAIMS, &second);
         simulation.delete("pods", BROKERS[0]);
@@ -414,6 +443,7 @@ fn a_lost_volume_does_not_replace_the_other_volume_of_its_broker() {
             "{:?}",
             mounted_by(&simulation, BROKERS[0])
         );
+
         simulation.kafka.state().lagging.clear();
         simulation.settle().await.unwrap();
         let expected = [format!("{first}-1"), format!("{second}-1")];
@@ -430,10 +460,12 @@ fn a_capacity_forecast_survives_a_restart_of_the_operator() {
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["status"]["capacity"]["daysUntilFull"] = json!(5);
         });
+
         simulation.kill();
         for _ in 0..10 {
             simulation.tick().await;
         }
+
         let sufficient = simulation.condition(CLUSTER.0, CLUSTER.1, "CapacitySufficient");
         assert_eq!(sufficient["reason"], "VolumeFillsUp", "{sufficient}");
         let cluster = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
@@ -442,8 +474,8 @@ fn a_capacity_forecast_survives_a_restart_of_the_operator() {
     });
 }
 
-/// The StorageClass of a new cluster creates no volumes. The PVCs contain no data, so the resource can be corrected, even to
-/// a smaller size. Kubernetes would reject a change to these PVCs.
+/// The StorageClass of a new cluster creates no volumes. The PVCs contain no data, so the resource can be corrected,
+/// even to a smaller size. Kubernetes would reject a change to these PVCs.
 #[test]
 fn pvcs_without_a_volume_can_be_corrected() {
     on_one_thread(async {
@@ -461,11 +493,13 @@ fn pvcs_without_a_volume_can_be_corrected() {
                 }
             });
         };
+
         volumes(&simulation, &json!({"size": "100Ti", "storageClassName": "broken"}));
         for _ in 0..20 {
             simulation.tick().await;
         }
         assert_eq!(simulation.kafka.processes().len(), 0);
+
         volumes(&simulation, &json!({"size": "2Gi", "storageClassName": "standard"}));
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
@@ -479,15 +513,18 @@ fn no_volume_is_deleted_if_the_same_edit_sets_retain() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         storage_class(&simulation, "fast");
-        let (mut deletes, mut retains) = (simulation.file(), simulation.file());
+        let mut deletes = simulation.file();
+        let mut retains = simulation.file();
         deletes["spec"]["nodePools"][1]["replicas"] = json!(4);
         deletes["spec"]["nodePools"][1]["storage"]["reclaim"] = json!("Delete");
         retains["spec"]["nodePools"][1]["storage"]["volumes"][0]["storageClassName"] = json!("fast");
+
         for file in [deletes, retains] {
             simulation.apply(&file);
             simulation.settle().await.unwrap();
         }
         simulation.stay_quiet().await.unwrap();
+
         assert_eq!(begun(&simulation), 3);
         let is_kept = |id| {
             simulation

@@ -26,7 +26,7 @@ const EDITS: [(&str, Edit); 5] = [
 
 /// Replaces the hashes in names, which depend on content that isn't tested here.
 fn without_hashes(write: &str) -> String {
-    let is_hash = |part: &str| part.len() == 10 && part.chars().all(|one| one.is_ascii_hexdigit());
+    let is_hash = |part: &str| part.len() == 10 && part.chars().all(|letter| letter.is_ascii_hexdigit());
     let parts = write.split('-').map(|part| if is_hash(part) { "HASH" } else { part });
     parts.collect::<Vec<_>>().join("-")
 }
@@ -35,6 +35,7 @@ async fn life() -> String {
     let mut simulation = Simulation::new(None);
     simulation.create();
     simulation.settle().await.unwrap();
+
     let mut lines = vec!["# a new cluster".to_owned()];
     let mut seen = 0;
     for (what, edit) in EDITS {
@@ -42,10 +43,12 @@ async fn life() -> String {
         seen += writes.len();
         lines.extend(writes.iter().map(|write| without_hashes(write)));
         lines.push(format!("# {what}"));
+
         Simulation::pass_time(60);
         simulation.edit(CLUSTER.0, CLUSTER.1, edit);
         simulation.settle().await.unwrap();
     }
+
     let writes = simulation.trace().split_off(seen);
     lines.extend(writes.iter().map(|write| without_hashes(write)));
     simulation.assert_no_violations();

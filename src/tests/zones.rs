@@ -1,5 +1,5 @@
-//! Zones of Kafka nodes in the simulation. An existing node stays in the zone of its volume, and only new nodes are spread
-//! across zones.
+//! Zones of Kafka nodes in the simulation. An existing node stays in the zone of its volume, and only new nodes are
+//! spread across zones.
 
 use super::simulation::{CLUSTER, Simulation, on_one_thread};
 use serde_json::{Value, json};
@@ -32,9 +32,11 @@ fn racks_that_are_enabled_later_match_the_volumes() {
         rack(&simulation, &Value::Null);
         simulation.settle().await.unwrap();
         assert_eq!(racks(&simulation), set(&[]));
+
         rack(&simulation, &json!({"topologyKey": "topology.kubernetes.io/zone"}));
         simulation.settle().await.unwrap();
         assert_eq!(racks(&simulation), set(&["a"]));
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["nodePools"][1]["replicas"] = json!(4);
         });
@@ -53,6 +55,7 @@ fn immediately_bound_volumes_determine_the_zone() {
     on_one_thread(async {
         let mut simulation = Simulation::new(None);
         simulation.api.state().binds_in = Some("b".into());
+
         simulation.create();
         simulation.settle().await.unwrap();
         assert_eq!(racks(&simulation), set(&["b"]));
@@ -68,6 +71,7 @@ fn no_kafka_node_gets_a_zone_in_which_no_pod_can_run() {
         let mut simulation = Simulation::new(None);
         let taint = json!({"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"});
         simulation.edit("nodes", "c", |node| node["spec"]["taints"] = json!([taint]));
+
         simulation.create();
         simulation.settle().await.unwrap();
         assert_eq!(racks(&simulation), set(&["a", "b"]));
@@ -84,8 +88,10 @@ fn a_new_topology_key_renames_the_racks_of_existing_nodes() {
             });
         }
         let before = simulation.kafka.racks();
+
         rack(&simulation, &json!({"topologyKey": "example.com/hall"}));
         simulation.settle().await.unwrap();
+
         let expected: BTreeMap<i32, String> = before
             .into_iter()
             .map(|(id, zone)| (id, format!("hall-{zone}")))
@@ -108,8 +114,10 @@ fn a_zone_without_kubernetes_nodes_is_accepted() {
         for _ in 0..30 {
             simulation.tick().await;
         }
+
         let pod = simulation.get("pods", "orders-brokers-102-0").unwrap();
         assert_eq!(pod["status"]["phase"], "Pending");
+
         simulation.put_like("nodes", "a", "d");
         simulation.edit("nodes", "d", |node| {
             node["metadata"]["labels"] = json!({"topology.kubernetes.io/zone": "d"});
