@@ -18,8 +18,10 @@ fn hibernation_does_not_spread_a_revision_that_fails() {
     on_one_thread(async {
         let mut simulation = halted().await;
         assert!(hibernate(&mut simulation).await);
+
         wake(&simulation);
         ticks(&mut simulation, 60).await;
+
         let all = CONTROLLERS.iter().chain(&BROKERS);
         let failing = all.filter(|pod| image(&simulation, pod) == BAD_IMAGE).count();
         assert!(failing <= 1, "{failing} pods have the image; {}", told(&simulation));
@@ -34,33 +36,39 @@ fn a_cluster_wakes_although_its_machines_are_gone() {
     on_one_thread(async {
         let mut simulation = Simulation::new(None);
         for node in ["a", "b", "c"] {
-            simulation.edit("nodes", node, |one| one["metadata"]["labels"][RACK] = json!(node));
+            simulation.edit("nodes", node, |object| object["metadata"]["labels"][RACK] = json!(node));
         }
         simulation.create();
         spec(&simulation, |spec| {
             spec["highAvailability"]["rack"]["topologyKey"] = json!(RACK);
         });
         simulation.settle().await.unwrap();
+
         assert!(hibernate(&mut simulation).await);
         for node in ["a", "b", "c"] {
             simulation.delete("nodes", node);
         }
+
         wake(&simulation);
         ticks(&mut simulation, 200).await;
+
         assert_eq!(simulation.pod_uids().len(), 6, "{}", told(&simulation));
     });
 }
 
-/// No pod protects the PVCs of a hibernated cluster. If they are deleted, the status must not say that all data is kept.
+/// No pod protects the PVCs of a hibernated cluster. If they are deleted, the status must not say that all data is
+/// kept.
 #[test]
 fn a_hibernated_cluster_reports_lost_volumes() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         assert!(hibernate(&mut simulation).await);
+
         for pod in BROKERS {
             simulation.delete(CLAIMS, &format!("data-0-{pod}"));
         }
         ticks(&mut simulation, 40).await;
+
         let ready = says(&simulation, "Ready");
         let is_there = simulation.get(CLAIMS, &format!("data-0-{}", BROKERS[0])).is_some();
         assert_eq!((&ready["reason"], is_there), (&json!("VolumesLost"), false), "{ready}");
@@ -79,14 +87,17 @@ fn a_cluster_hibernates_while_a_broker_is_removed() {
                 .await
         );
         simulation.settle().await.unwrap();
+
         spec(&simulation, |spec| spec["nodePools"][1]["replicas"] = json!(3));
         let is_drained = |simulation: &Simulation| {
             let identity = simulation.get("configmaps", "orders-identity").unwrap();
             identity["data"]["identity.json"].to_string().contains("drained")
         };
         assert!(simulation.until(is_drained).await);
+
         let is_hibernated = hibernate(&mut simulation).await;
         let running = simulation.kafka.brokers_up();
+
         assert!(is_hibernated, "brokers {running:?} run; {}", told(&simulation));
     });
 }
@@ -96,6 +107,7 @@ fn hibernation_does_not_count_as_soak() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().supports = Some(33);
+
         spec(&simulation, |spec| {
             spec["version"] = json!("4.4.0");
             spec["upgrade"] = json!({"finalize": "Automatic", "soak": "24h"});
@@ -105,12 +117,15 @@ fn hibernation_does_not_count_as_soak() {
                 .until(|simulation| status(simulation)["upgrade"]["next"].is_string())
                 .await
         );
+
         Simulation::pass_time(DAY / 2);
         assert!(hibernate(&mut simulation).await);
         Simulation::pass_time(2 * DAY);
+
         wake(&simulation);
         ticks(&mut simulation, 60).await;
         assert_eq!(status(&simulation)["metadataVersion"], 30);
+
         Simulation::pass_time(DAY / 2);
         assert!(
             simulation

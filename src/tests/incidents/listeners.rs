@@ -57,6 +57,7 @@ fn the_former_address_of_a_listener_works_until_clients_have_had_the_new_one() {
             2,
         ),
     ];
+
     for (exposure, listeners, restarts) in changes {
         on_one_thread(async {
             let mut simulation = Simulation::new(None);
@@ -67,12 +68,14 @@ fn the_former_address_of_a_listener_works_until_clients_have_had_the_new_one() {
             });
             simulation.settle().await.unwrap();
             let former = address(&simulation);
+
             spec(&simulation, |spec| {
                 spec["maintenance"]["paused"] = json!(true);
                 spec["listeners"] = listeners.clone();
             });
             connect(&mut simulation, &former, 20).await;
             assert_eq!(address(&simulation), former, "{listeners}: no broker has the new one");
+
             spec(&simulation, |spec| spec["maintenance"]["paused"] = json!(false));
             connect(&mut simulation, &former, 90).await;
             let new = address(&simulation);
@@ -82,6 +85,7 @@ fn the_former_address_of_a_listener_works_until_clients_have_had_the_new_one() {
                 "{listeners}: {}",
                 told(&simulation)
             );
+
             Simulation::pass_time(3_600);
             connect(&mut simulation, &new, 90).await;
             assert_eq!(status(&simulation)["nextAction"], "nothing to do", "{listeners}");
@@ -90,6 +94,7 @@ fn the_former_address_of_a_listener_works_until_clients_have_had_the_new_one() {
                 BROKERS.map(|pod| (pod.to_owned(), restarts)).into(),
                 "{listeners}"
             );
+
             let ports = &simulation.get("services", "orders-scram-bootstrap").unwrap_or_default()["spec"]["ports"];
             assert!(ports[1].is_null(), "{listeners}: {ports}");
             simulation.assert_no_violations();
@@ -102,6 +107,7 @@ fn the_former_address_stays_while_a_rejected_user_has_it() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let former = address(&simulation);
+
         simulation.edit("kafkausers", "payments-app", |user| {
             user["spec"]["acls"][0]["hosts"] = json!(["10.0.0.0/8"]);
         });
@@ -109,6 +115,7 @@ fn the_former_address_stays_while_a_rejected_user_has_it() {
         connect(&mut simulation, &former, 90).await;
         Simulation::pass_time(DAY);
         connect(&mut simulation, &former, 20).await;
+
         assert!(
             status(&simulation)["nextAction"]
                 .to_string()

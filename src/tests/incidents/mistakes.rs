@@ -7,12 +7,15 @@ use super::*;
 fn an_invalid_annotation_does_not_stop_reconciliation() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
+
         annotate(&simulation, "productionkafka.dev/rebalance", "now");
         ticks(&mut simulation, 5).await;
         assert_eq!(says(&simulation, "Stalled")["status"], "True");
+
         simulation.delete("services", "orders-nodes");
         simulation.kafka.state().lagging.insert(101);
         ticks(&mut simulation, 100).await;
+
         let budget = simulation.get("poddisruptionbudgets", "orders-brokers").unwrap();
         let is_repaired = simulation.get("services", "orders-nodes").is_some();
         assert_eq!(
@@ -24,8 +27,8 @@ fn an_invalid_annotation_does_not_stop_reconciliation() {
     });
 }
 
-/// A version that can't read the metadata must be rejected, also while Kafka doesn't answer, and for a resource that adopts
-/// the cluster.
+/// A version that can't read the metadata must be rejected, also while Kafka doesn't answer, and for a resource that
+/// adopts the cluster.
 #[test]
 fn a_downgrade_is_rejected_although_kafka_does_not_answer() {
     let mut found = Vec::new();
@@ -42,6 +45,7 @@ fn a_downgrade_is_rejected_although_kafka_does_not_answer() {
                 simulation.kafka.state().cut_off = false;
                 ticks(&mut simulation, 60).await;
             }
+
             let all = CONTROLLERS.iter().chain(&BROKERS);
             let old = all.filter(|pod| image(&simulation, pod).contains("4.2.2")).count();
             if old > 0 {
@@ -49,11 +53,12 @@ fn a_downgrade_is_rejected_although_kafka_does_not_answer() {
             }
         });
     }
+
     assert!(found.is_empty(), "{found:#?}");
 }
 
-/// A second resource for the topic `payments` is rejected. It must stay so while the operator has no memory for the first
-/// one: its retention would delete the records.
+/// A second resource for the topic `payments` is rejected. It must stay so while the operator has no memory for the
+/// first one: its retention would delete the records.
 #[test]
 fn a_rejected_topic_does_not_take_over_from_an_ignored_one() {
     on_one_thread(async {
@@ -63,10 +68,13 @@ fn a_rejected_topic_does_not_take_over_from_an_ignored_one() {
             "spec": {"cluster": "orders", "topicName": "payments", "partitions": 6, "config": {"retention.ms": "1000"}},
         });
         simulation.put("kafkatopics", "copy", copy);
+
         let reason = |simulation: &Simulation| simulation.condition("kafkatopics", "copy", "Ready")["reason"].clone();
         assert!(simulation.until(|simulation| reason(simulation) == "NameTaken").await);
+
         restart_short_of_memory(&mut simulation, "kafkatopics");
         ticks(&mut simulation, 20).await;
+
         let config = simulation.kafka.state().topics["payments"].config.clone();
         assert_eq!(
             config.get("retention.ms"),
@@ -83,6 +91,7 @@ async fn outgrown() -> Simulation {
     simulation.kill();
     simulation.memory = Some(2 << 20);
     ticks(&mut simulation, 5).await;
+
     spec(&simulation, |spec| spec["nodePools"][1]["replicas"] = json!(20));
     let is_reported = |simulation: &Simulation| {
         says(simulation, "Stalled")["message"]
@@ -98,10 +107,12 @@ async fn outgrown() -> Simulation {
 fn pods_of_an_outgrown_cluster_are_restarted() {
     on_one_thread(async {
         let mut simulation = outgrown().await;
+
         simulation.edit("pods", BROKERS[0], |pod| {
             pod["metadata"]["annotations"]["productionkafka.dev/restart"] = json!("please");
         });
         ticks(&mut simulation, 100).await;
+
         assert_eq!(simulation.taken(), [BROKERS[0]], "{}", told(&simulation));
     });
 }
@@ -110,11 +121,14 @@ fn pods_of_an_outgrown_cluster_are_restarted() {
 fn an_outgrown_cluster_is_repaired_by_a_new_process() {
     on_one_thread(async {
         let mut simulation = outgrown().await;
+
         simulation.kill();
         simulation.delete("services", "orders-nodes");
         ticks(&mut simulation, 20).await;
+
         assert!(simulation.get("services", "orders-nodes").is_some());
         assert_eq!(simulation.pod_uids().len(), 6);
+
         spec(&simulation, |spec| spec["nodePools"][1]["replicas"] = json!(3));
         simulation.settle().await.unwrap();
     });
@@ -125,6 +139,7 @@ fn a_new_resource_leaves_a_topic_alone_while_another_one_cannot_be_read() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.kill();
+
         let mut copy = simulation.get("kafkatopics", "payments").unwrap();
         copy = json!({"apiVersion": copy["apiVersion"], "kind": copy["kind"], "metadata": {}, "spec": copy["spec"]});
         copy["spec"]["topicName"] = json!("payments");
@@ -133,7 +148,9 @@ fn a_new_resource_leaves_a_topic_alone_while_another_one_cannot_be_read() {
         simulation.edit("kafkatopics", "payments", |topic| {
             topic["spec"]["deletionPolicy"] = json!("OfTheFuture");
         });
+
         ticks(&mut simulation, 20).await;
+
         assert_eq!(
             simulation.condition("kafkatopics", "copy", "Ready")["reason"],
             "OwnerUnknown"
@@ -156,10 +173,12 @@ fn conditions_about_kafka_are_unknown_without_a_spec_to_work_with() {
             .find(|(_, name)| name.contains("accepted"))
             .unwrap();
         simulation.delete("configmaps", &accepted);
+
         spec(&simulation, |spec| {
             spec["highAvailability"]["replicationFactor"] = json!(9);
         });
         ticks(&mut simulation, 5).await;
+
         for kind in ["FullyReplicated", "QuorumHealthy"] {
             assert_eq!(says(&simulation, kind)["status"], "Unknown", "{kind}");
         }

@@ -42,8 +42,8 @@ fn says(simulation: &Simulation, kind: &str) -> Value {
 /// One line for people who read a failed test.
 fn told(simulation: &Simulation) -> String {
     let conditions = ["Ready", "Reconciling", "Stalled", "FullyReplicated"].map(|kind| {
-        let one = says(simulation, kind);
-        format!("{kind}={} {}", one["status"], one["reason"])
+        let condition = says(simulation, kind);
+        format!("{kind}={} {}", condition["status"], condition["reason"])
     });
     format!("{} | next {}", conditions.join("; "), status(simulation)["nextAction"])
 }
@@ -91,8 +91,10 @@ pub(super) async fn created_again(simulation: &mut Simulation, between: impl FnO
     let mut resource = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
     simulation.delete(CLUSTER.0, CLUSTER.1);
     ticks(simulation, 10).await;
+
     between(simulation, &mut resource["spec"]);
     ticks(simulation, 10).await;
+
     let again = json!({
         "apiVersion": resource["apiVersion"], "kind": resource["kind"], "metadata": {}, "spec": resource["spec"],
     });
@@ -119,14 +121,17 @@ pub(super) fn restart_short_of_memory(simulation: &mut Simulation, plural: &str)
         ),
         _ => ("KafkaTopic", json!({"cluster": "other", "partitions": 1})),
     };
+
     Simulation::pass_time(60);
     for number in 0..510 {
         let annotations = json!({"productionkafka.dev/note": "x".repeat(if number < 500 { 8_000 } else { 1 })});
         let object = json!({
-            "apiVersion": "productionkafka.dev/v1alpha1", "kind": kind, "metadata": {"annotations": annotations}, "spec": spec,
+            "apiVersion": "productionkafka.dev/v1alpha1", "kind": kind,
+            "metadata": {"annotations": annotations}, "spec": spec,
         });
         simulation.put(plural, &format!("filler-{number:03}"), object);
     }
+
     simulation.kill();
     simulation.memory = Some(4 << 20);
 }

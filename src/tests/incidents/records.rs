@@ -37,6 +37,7 @@ fn the_last_leader_waits_with_an_empty_or_older_volume_also_if_it_starts_first()
             wait_for(&mut simulation, "FewerRecords").await;
             brokers::elect(&simulation.kafka);
             wait_for(&mut simulation, "nothing to do").await;
+
             assert_eq!(
                 simulation
                     .kafka

@@ -2,9 +2,9 @@
 
 use super::*;
 
-/// The brokers' PVCs are restored from snapshots. With `WaitForFirstConsumer` they aren't bound until a pod uses them. They
-/// have data all the same, also if they are larger than the resource says or of another class: the brokers must start on
-/// them, or the resource must be rejected.
+/// The brokers' PVCs are restored from snapshots. With `WaitForFirstConsumer` they aren't bound until a pod uses them.
+/// They have data all the same, also if they are larger than the resource says or of another class: the brokers must
+/// start on them, or the resource must be rejected.
 #[test]
 fn restored_pvcs_that_are_not_bound_yet_are_not_replaced_by_empty_ones() {
     let mut found = Vec::new();
@@ -12,6 +12,7 @@ fn restored_pvcs_that_are_not_bound_yet_are_not_replaced_by_empty_ones() {
         on_one_thread(async {
             let mut simulation = Simulation::ready().await;
             add_fast_class(&simulation);
+
             created_again(&mut simulation, |simulation, spec| {
                 for pod in BROKERS {
                     simulation.edit(CLAIMS, &format!("data-0-{pod}"), |claim| {
@@ -32,12 +33,14 @@ fn restored_pvcs_that_are_not_bound_yet_are_not_replaced_by_empty_ones() {
                 }
             })
             .await;
+
             let used: Vec<String> = BROKERS.iter().flat_map(|pod| claims(&simulation, pod)).collect();
             if used.iter().any(|claim| !claim.ends_with("-0")) {
                 found.push(format!("{case}: the brokers run on {used:?}; {}", told(&simulation)));
             }
         });
     }
+
     assert!(found.is_empty(), "{found:#?}");
 }
 
@@ -62,22 +65,27 @@ fn a_failed_eviction_leaves_no_empty_volume_in_the_template() {
             let number = |simulation: &Simulation| simulation.trace().iter().position(|call| *call == eviction);
             let mut undisturbed = with_another_class().await;
             assert!(undisturbed.until(|simulation| number(simulation).is_some()).await);
+
             let mut simulation = with_another_class().await;
             simulation.arm_fault((number(&undisturbed).unwrap() + 1, fault));
             assert!(simulation.until(|simulation| number(simulation).is_some()).await);
+
             simulation.kafka.state().lagging.extend([101, 102]);
             ticks(&mut simulation, 40).await;
             let data = [format!("data-0-{}", BROKERS[0])];
             assert_eq!(claims(&simulation, BROKERS[0]), data, "the guards hold the restart");
+
             let held = status(&simulation)["nextAction"].clone();
             simulation.delete("pods", BROKERS[0]);
             ticks(&mut simulation, 10).await;
+
             let now = claims(&simulation, BROKERS[0]);
             if now != data {
                 found.push(format!("{fault:?}: it runs on {now:?}; before: {held}"));
             }
         });
     }
+
     assert!(found.is_empty(), "{found:#?}");
 }
 
@@ -91,10 +99,12 @@ fn a_stateful_set_that_is_created_again_gets_the_volume_with_the_records() {
             simulation.get(CLAIMS, &format!("data-0-{}-1", BROKERS[0])).is_some(),
             "the new volume is assigned"
         );
+
         simulation.kafka.state().lagging.extend([101, 102]);
         simulation.kill();
         simulation.delete("statefulsets", "orders-brokers-100");
         ticks(&mut simulation, 20).await;
+
         assert_eq!(claims(&simulation, BROKERS[0]), [format!("data-0-{}", BROKERS[0])]);
     });
 }
@@ -105,6 +115,7 @@ fn a_failing_broker_that_is_being_decommissioned_gets_its_corrected_template() {
         let mut simulation = Simulation::ready().await;
         spec(&simulation, |spec| spec["nodePools"][1]["replicas"] = json!(4));
         simulation.settle().await.unwrap();
+
         simulation
             .kafka
             .state()
@@ -113,10 +124,12 @@ fn a_failing_broker_that_is_being_decommissioned_gets_its_corrected_template() {
         simulation.crash_loop("orders-brokers-103-0");
         spec(&simulation, |spec| spec["nodePools"][1]["replicas"] = json!(3));
         ticks(&mut simulation, 20).await;
+
         spec(&simulation, |spec| {
             spec["nodePools"][1]["resources"]["limits"]["memory"] = json!("2Gi");
         });
         ticks(&mut simulation, 20).await;
+
         let pod = simulation.get("pods", "orders-brokers-103-0").unwrap();
         assert_eq!(
             pod["spec"]["containers"][0]["resources"]["limits"]["memory"],
@@ -138,6 +151,7 @@ fn topics_of_kafka_itself_follow_the_replication_factor() {
                 .map(Vec::len)
                 .collect()
         };
+
         for topic in ["__consumer_offsets", "__transaction_state", "unmanaged"] {
             simulation
                 .kafka
@@ -149,6 +163,7 @@ fn topics_of_kafka_itself_follow_the_replication_factor() {
             ["__consumer_offsets", "__transaction_state", "unmanaged"].map(|topic| factors(&simulation, topic)),
             [[3, 3], [3, 3], [1, 1]]
         );
+
         simulation.kafka.state().topics.remove("unmanaged");
         simulation.edit("kafkatopics", "payments", |topic| {
             topic["spec"]["replicationFactor"] = json!(2);
@@ -158,6 +173,7 @@ fn topics_of_kafka_itself_follow_the_replication_factor() {
                 json!({"replicationFactor": 2, "minInSyncReplicas": 1, "rack": spec["highAvailability"]["rack"]});
             spec["nodePools"][1]["replicas"] = json!(2);
         });
+
         assert!(
             simulation
                 .until(|simulation| simulation.get("pods", BROKERS[2]).is_none())

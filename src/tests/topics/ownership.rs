@@ -28,7 +28,8 @@ fn is_as_before(simulation: &Simulation, name: &str, before: &str) {
 
 fn put(simulation: &Simulation, name: &str, spec: &Value) {
     let mut object = json!({
-        "apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {}, "spec": {"cluster": "orders"},
+        "apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaTopic",
+        "metadata": {}, "spec": {"cluster": "orders"},
     });
     let fields = object["spec"].as_object_mut().unwrap();
     fields.extend(spec.as_object().unwrap().clone());
@@ -60,22 +61,26 @@ fn deleting_a_rejected_resource_changes_nothing_in_kafka() {
             json!({"topicName": "ledger", "partitions": 1}),
             json!({"topicName": "ledger", "partitions": 2, "replicationFactor": 7}),
         ];
+
         for spec in rejected {
             put(&simulation, "rejected", &spec);
             simulation.edit("kafkatopics", "rejected", |topic| {
                 topic["spec"]["deletionPolicy"] = json!("Delete");
                 topic["spec"]["config"] = json!({"retention.ms": "1000"});
             });
+
             assert!(
                 simulation
                     .until(|simulation| says(simulation, "rejected", "Stalled"))
                     .await
             );
             assert!(simulation.until(|simulation| is_held(simulation, "rejected")).await);
+
             simulation.kill();
             until_gone(&mut simulation, "rejected").await;
             is_as_before(&simulation, "ledger", &before);
         }
+
         simulation.assert_no_violations();
     });
 }
@@ -85,14 +90,17 @@ fn settings_that_a_resource_never_set_are_kept() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let before = with_existing(&simulation, "ledger");
+
         put(&simulation, "ledger", &json!({"partitions": 2}));
         until_ready(&mut simulation, "ledger").await;
         is_as_before(&simulation, "ledger", &before);
+
         let status = simulation.get("kafkatopics", "ledger").unwrap()["status"].clone();
         assert_eq!(
             status["otherConfig"],
             json!({"cleanup.policy": "compact", "retention.ms": "-1"})
         );
+
         for process in ["the same", "a new"] {
             simulation.edit("kafkatopics", "ledger", |topic| {
                 topic["spec"]["config"] = json!({"retention.ms": "1000", "max.message.bytes": "2000"});
@@ -101,10 +109,12 @@ fn settings_that_a_resource_never_set_are_kept() {
             if process == "a new" {
                 simulation.kill();
             }
+
             simulation.edit("kafkatopics", "ledger", |topic| {
                 topic["spec"]["config"] = json!({});
             });
             until_ready(&mut simulation, "ledger").await;
+
             let config = simulation.kafka.state().topics["ledger"].config.clone();
             assert_eq!(
                 config,
@@ -112,13 +122,15 @@ fn settings_that_a_resource_never_set_are_kept() {
                 "{process} process removes what the resource has set, and nothing else"
             );
         }
+
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
         simulation.assert_no_violations();
     });
 }
 
-/// A resource gets a new name in Git: one is created and the other deleted, in any order and with any delay of the watches.
+/// A resource gets a new name in Git: one is created and the other deleted, in any order and with any delay of the
+/// watches.
 #[test]
 fn a_topic_is_kept_if_another_resource_names_it() {
     for is_late in [false, true] {
@@ -127,6 +139,7 @@ fn a_topic_is_kept_if_another_resource_names_it() {
             with_mortal(&mut simulation, "old").await;
             let before = format!("{:?}", simulation.kafka.state().topics["old"]);
             let renamed = json!({"topicName": "old", "partitions": 6, "deletionPolicy": "Delete"});
+
             if is_late {
                 delete(&simulation, "old");
                 simulation.hear();
@@ -148,12 +161,14 @@ fn a_topic_is_kept_if_another_resource_names_it() {
                 );
                 delete(&simulation, "old");
             }
+
             assert!(simulation.until(|simulation| !is_held(simulation, "old")).await);
             until_ready(&mut simulation, "renamed").await;
             let id = |text: &str| text.split(", replicas").next().unwrap().to_owned();
             let now = format!("{:?}", simulation.kafka.state().topics["old"]);
             assert_eq!(id(&now), id(&before), "the same topic, late: {is_late}");
             simulation.assert_no_violations();
+
             simulation.kafka.state().may_go.insert("old".into());
             until_gone(&mut simulation, "renamed").await;
             assert!(
@@ -175,8 +190,10 @@ fn a_topic_that_somebody_recreated_is_not_deleted_with_the_resource() {
             if is_killed {
                 simulation.kill();
             }
+
             let before = with_existing(&simulation, "again");
             until_gone(&mut simulation, "again").await;
+
             is_as_before(&simulation, "again", &before);
             simulation.assert_no_violations();
         });
@@ -200,10 +217,12 @@ fn an_upgrade_of_the_operator_changes_no_topic_and_keeps_its_ownership() {
             with_mortal(&mut simulation, name).await;
         }
         simulation.settle().await.unwrap();
+
         simulation.kill();
         for name in ["settled", "edited", "leaving", "payments"] {
             as_released(&simulation, name);
         }
+
         let before = simulation.writes();
         simulation.settle().await.unwrap();
         let written = simulation.trace().split_off(before);
@@ -216,6 +235,7 @@ fn an_upgrade_of_the_operator_changes_no_topic_and_keeps_its_ownership() {
         }
         simulation.edit("kafkatopics", "edited", |topic| topic["spec"]["config"] = json!({}));
         delete(&simulation, "leaving");
+
         until_ready(&mut simulation, "edited").await;
         assert!(simulation.kafka.state().topics["edited"].config.is_empty());
         assert!(simulation.until(|simulation| !is_held(simulation, "leaving")).await);
@@ -234,8 +254,10 @@ fn a_topic_is_deleted_even_if_its_resource_is_deleted_immediately() {
         simulation.edit("kafkatopics", "brief", |topic| {
             topic["spec"]["deletionPolicy"] = json!("Delete");
         });
+
         let is_created = |simulation: &Simulation| simulation.kafka.state().topics.contains_key("brief");
         assert!(simulation.until(is_created).await);
+
         until_gone(&mut simulation, "brief").await;
         assert!(!is_created(&simulation));
         simulation.assert_no_violations();

@@ -1,4 +1,5 @@
-//! Users that an earlier release accepted: a rule that was added later only causes a warning, until the user asks for more.
+//! Users that an earlier release accepted: a rule that was added later only causes a warning, until the user asks for
+//! more.
 
 use super::{put, rights_of, told, topic, until_ready, until_rejected};
 use crate::kafka::ScramMechanism;
@@ -35,12 +36,15 @@ fn existing_users_keep_a_reserved_name() {
             .iter()
             .enumerate()
         {
-            let (old, new) = (format!("old-{number}"), format!("new-{number}"));
+            let old = format!("old-{number}");
+            let new = format!("new-{number}");
             put(&simulation, &new, &external(name));
             until_rejected(&mut simulation, &new, "Invalid").await;
             simulation.delete("kafkausers", &new);
+
             simulation.put("kafkausers", &old, accepted(&external(name)));
             until_ready(&mut simulation, &old).await;
+
             simulation.edit("kafkausers", &old, |user| {
                 user["spec"]["acls"][0]["operations"] = json!(["Write"]);
             });
@@ -51,12 +55,14 @@ fn existing_users_keep_a_reserved_name() {
             );
             assert!(told(&simulation, &old).contains(name), "{}", told(&simulation, &old));
         }
+
         for name in ["CN=kafka-node,O=productionkafka", "CN=kafka-acl-sync,O=productionkafka"] {
             simulation.put("kafkausers", "super", accepted(&external(name)));
             until_rejected(&mut simulation, "super", "Invalid").await;
             simulation.delete("kafkausers", "super");
             simulation.tick().await;
         }
+
         simulation.settle().await.unwrap();
         simulation.assert_no_violations();
     });
@@ -75,12 +81,14 @@ fn existing_users_keep_acls_above_the_limit_but_get_no_more() {
             rule["hosts"] = json!(hosts);
             rule
         };
+
         let mut spec = external("many");
         spec["acls"] = json!((0..32).map(rule).collect::<Vec<_>>());
         simulation.put("kafkausers", "many", accepted(&spec));
         let has_all = |simulation: &Simulation| rights_of(simulation, "User:many").len() == 5_120;
         assert!(simulation.until(has_all).await, "{}", told(&simulation, "many"));
         simulation.settle().await.unwrap();
+
         simulation.kill();
         simulation.edit("kafkausers", "many", |user| {
             user["spec"]["quotas"] = json!({"requestPercentage": 50});
@@ -91,16 +99,19 @@ fn existing_users_keep_acls_above_the_limit_but_get_no_more() {
             "{}",
             told(&simulation, "many")
         );
+
         simulation.edit("kafkausers", "many", |user| {
             user["spec"]["acls"].as_array_mut().unwrap().push(rule(32));
         });
         until_rejected(&mut simulation, "many", "Invalid").await;
+
         simulation.kill();
         for _ in 0..40 {
             simulation.tick().await;
         }
         until_rejected(&mut simulation, "many", "Invalid").await;
         assert_eq!(rights_of(&simulation, "User:many").len(), 5_120);
+
         simulation.assert_no_violations();
     });
 }
@@ -111,6 +122,7 @@ fn a_password_for_the_principal_of_a_node_is_reported() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let reason = |simulation: &Simulation| simulation.condition(CLUSTER.0, CLUSTER.1, "Secure")["reason"].clone();
+
         let of_node = ("CN=kafka-node,O=productionkafka".to_owned(), ScramMechanism::Sha512);
         let stored = simulation.kafka.state().scram.values().next().unwrap().clone();
         simulation.kafka.state().scram.insert(of_node.clone(), stored);
@@ -121,6 +133,7 @@ fn a_password_for_the_principal_of_a_node_is_reported() {
         );
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
+
         simulation.kafka.state().scram.remove(&of_node);
         assert!(
             simulation
@@ -138,12 +151,15 @@ fn a_reserved_label_of_a_secret_is_rejected_for_new_users_only() {
         let mut simulation = Simulation::ready().await;
         let mut spec = external("labelled");
         spec["secret"] = json!({"labels": {"productionkafka.dev/cluster": "other"}});
+
         put(&simulation, "new", &spec);
         until_rejected(&mut simulation, "new", "Invalid").await;
         simulation.delete("kafkausers", "new");
+
         simulation.put("kafkausers", "old", accepted(&spec));
         simulation.settle().await.unwrap();
         until_ready(&mut simulation, "old").await;
+
         let told = told(&simulation, "old");
         assert!(
             told.contains("spec.secret.labels[productionkafka.dev/cluster]"),

@@ -24,6 +24,7 @@ fn changed_acls_are_restored_and_those_of_unmanaged_principals_are_kept() {
         put(&simulation, "app", &json!({"acls": [topic("payments", &["Read"])]}));
         until_ready(&mut simulation, "app").await;
         let before = rights_of(&simulation, "User:app");
+
         {
             let mut kafka = simulation.kafka.state();
             kafka.acls.retain(|acl| acl.principal != "User:app");
@@ -31,11 +32,13 @@ fn changed_acls_are_restored_and_those_of_unmanaged_principals_are_kept() {
             kafka.acls.insert(binding("User:stranger", "payments"));
             kafka.scram.retain(|(user, _), _| user != "app");
         }
+
         let restored =
             simulation.until(|simulation| rights_of(simulation, "User:app") == before && is_ready(simulation, "app"));
         assert!(restored.await, "{:?}", rights_of(&simulation, "User:app"));
         assert_eq!(rights_of(&simulation, "User:stranger").len(), 1, "nobody manages it");
         assert!(simulation.kafka.state().scram.keys().any(|(user, _)| user == "app"));
+
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
         simulation.assert_no_violations();
@@ -55,9 +58,11 @@ fn acls_of_unmanaged_principals_are_pruned_only_when_all_users_are_readable() {
             user["spec"]["authentication"]["type"] = json!("Quantum");
         });
         let before = rights_of(&simulation, "User:payments-mtls");
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["security"] = json!({"authorization": {"prune": true}});
         });
+
         for restart in [false, true] {
             if restart {
                 simulation.kill();
@@ -71,6 +76,7 @@ fn acls_of_unmanaged_principals_are_pruned_only_when_all_users_are_readable() {
                 "its KafkaUser may be the unreadable one"
             );
         }
+
         simulation.edit("kafkausers", "payments-mtls", |user| {
             user["spec"]["authentication"]["type"] = json!("Mtls");
         });
@@ -85,6 +91,7 @@ fn acls_of_unmanaged_principals_are_pruned_only_when_all_users_are_readable() {
             1,
             "the Job's own right stays"
         );
+
         simulation.settle().await.unwrap();
         simulation.assert_no_violations();
     });
@@ -96,7 +103,8 @@ fn acls_and_quotas_are_applied_and_removed_with_the_user() {
         let mut simulation = Simulation::ready().await;
         let spec = json!({
             "roles": [{"type": "Producer", "topic": {"name": "payments"}}],
-            "acls": [{"resource": {"type": "Topic", "name": "payments"}, "operations": ["Delete"], "permission": "Deny", "hosts": ["10.0.0.1", "10.0.0.2"]}],
+            "acls": [{"resource": {"type": "Topic", "name": "payments"}, "operations": ["Delete"],
+                "permission": "Deny", "hosts": ["10.0.0.1", "10.0.0.2"]}],
             "quotas": {"producerByteRate": 1_048_576, "requestPercentage": 50},
         });
         put(&simulation, "app", &spec);
@@ -104,6 +112,7 @@ fn acls_and_quotas_are_applied_and_removed_with_the_user() {
             cluster["spec"]["defaultUserQuotas"] = json!({"consumerByteRate": 2_097_152});
         });
         until_ready(&mut simulation, "app").await;
+
         let expected = [
             "Deny Delete payments 10.0.0.1",
             "Deny Delete payments 10.0.0.2",
@@ -115,23 +124,32 @@ fn acls_and_quotas_are_applied_and_removed_with_the_user() {
         let mut wanted = expected.map(str::to_owned).to_vec();
         wanted.sort();
         assert_eq!(rights, wanted);
-        let of = |user| QuotaEntity {
+
+        let quota_entity = |user| QuotaEntity {
             user: Some(user),
             client_id: None,
         };
-        let own = of(QuotaName::Named("app".into()));
+        let own = quota_entity(QuotaName::Named("app".into()));
         assert_eq!(
             simulation.kafka.state().quotas[&own].get("producer_byte_rate"),
             Some(&1_048_576.0)
         );
-        let all = simulation.until(|simulation| simulation.kafka.state().quotas.contains_key(&of(QuotaName::Default)));
+        let all = simulation.until(|simulation| {
+            simulation
+                .kafka
+                .state()
+                .quotas
+                .contains_key(&quota_entity(QuotaName::Default))
+        });
         assert!(all.await);
+
         let status = simulation.get("kafkausers", "app").unwrap()["status"].clone();
         assert_eq!(status["aclCount"], 4, "{status}");
         assert!(
             status["acls"].to_string().contains("Allow Write Topic payments from *"),
             "{status}"
         );
+
         simulation.edit("kafkausers", "app", |user| {
             user["spec"]["quotas"] = json!({"producerByteRate": 1});
         });
@@ -143,6 +161,7 @@ fn acls_and_quotas_are_applied_and_removed_with_the_user() {
         assert!(changed.await);
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
+
         simulation.edit("kafkausers", "app", |user| {
             user["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
         });
@@ -152,6 +171,7 @@ fn acls_and_quotas_are_applied_and_removed_with_the_user() {
                 .is_none_or(|user| user["metadata"]["finalizers"].as_array().is_none_or(Vec::is_empty))
         });
         assert!(gone.await);
+
         assert!(rights_of(&simulation, "User:app").is_empty());
         assert!(!simulation.kafka.state().quotas.contains_key(&own));
         assert!(!simulation.kafka.state().scram.keys().any(|(user, _)| user == "app"));
@@ -167,26 +187,35 @@ fn a_rejected_user_keeps_its_acls() {
         put(&simulation, "app", &json!({"acls": [topic("payments", &["Read"])]}));
         until_ready(&mut simulation, "app").await;
         let before = rights_of(&simulation, "User:app");
+
         simulation.edit("kafkausers", "app", |user| {
-            user["spec"]["acls"][0] = json!({"resource": {"type": "Topic", "name": "payments"}, "operations": ["Write"], "hosts": ["10.0.0.0/8"]});
+            user["spec"]["acls"][0] = json!({"resource": {"type": "Topic", "name": "payments"},
+                "operations": ["Write"], "hosts": ["10.0.0.0/8"]});
         });
         put(
             &simulation,
             "thief",
-            &json!({"authentication": {"type": "External", "principalName": "app"}, "acls": [topic("secrets", &["All"])]}),
+            &json!({"authentication": {"type": "External", "principalName": "app"},
+                "acls": [topic("secrets", &["All"])]}),
         );
+
         for _ in 0..40 {
             simulation.tick().await;
             assert_eq!(rights_of(&simulation, "User:app"), before);
         }
-        let says = |name: &str| simulation.condition("kafkausers", name, "Stalled");
-        assert_eq!(says("app")["reason"], "Invalid", "{}", says("app"));
+
+        let stalled = |name: &str| simulation.condition("kafkausers", name, "Stalled");
+        assert_eq!(stalled("app")["reason"], "Invalid", "{}", stalled("app"));
         assert!(
-            says("app")["message"].as_str().unwrap().contains("spec.acls[0].hosts"),
+            stalled("app")["message"]
+                .as_str()
+                .unwrap()
+                .contains("spec.acls[0].hosts"),
             "{}",
-            says("app")
+            stalled("app")
         );
-        assert_eq!(says("thief")["reason"], "NameTaken", "{}", says("thief"));
+        assert_eq!(stalled("thief")["reason"], "NameTaken", "{}", stalled("thief"));
+
         simulation.edit("kafkausers", "thief", |user| {
             user["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
         });
@@ -198,11 +227,12 @@ fn a_rejected_user_keeps_its_acls() {
                 "the thief's end takes nothing of another's"
             );
         }
+
         let thief = simulation.get("kafkausers", "thief");
         let held = thief.is_some_and(|thief| {
             thief["metadata"]["finalizers"]
                 .as_array()
-                .is_some_and(|all| !all.is_empty())
+                .is_some_and(|finalizers| !finalizers.is_empty())
         });
         assert!(!held, "it isn't held for what another has");
         simulation.assert_no_violations();
@@ -217,6 +247,7 @@ fn an_external_user_gets_acls_but_no_credentials() {
             "acls": [topic("payments", &["Read"])], "quotas": {"consumerByteRate": 1}});
         put(&simulation, "app", &spec);
         until_ready(&mut simulation, "app").await;
+
         assert_eq!(
             rights_of(&simulation, "User:billing@EXAMPLE.ORG"),
             ["Allow Read payments *"]
@@ -229,8 +260,8 @@ fn an_external_user_gets_acls_but_no_credentials() {
     });
 }
 
-/// Without its finalizer, a resource could be deleted before its ACLs and credentials. So the operator creates none, writes
-/// the reason to the status, and continues with other users.
+/// Without its finalizer, a resource could be deleted before its ACLs and credentials. So the operator creates none,
+/// writes the reason to the status, and continues with other users.
 #[test]
 fn a_user_without_a_finalizer_is_reported_and_does_not_block_others() {
     on_one_thread(async {
@@ -238,8 +269,10 @@ fn a_user_without_a_finalizer_is_reported_and_does_not_block_others() {
         simulation.deny("kafkausers", "loose", true);
         put(&simulation, "loose", &json!({"acls": [topic("payments", &["Read"])]}));
         put(&simulation, "good", &json!({"acls": [topic("payments", &["Read"])]}));
+
         until_ready(&mut simulation, "good").await;
         simulation.told_not_held("kafkausers", "loose").await;
+
         let hosts = |simulation: &Simulation, hosts: &[&str]| {
             simulation.edit("kafkausers", "loose", |user| {
                 user["spec"]["acls"][0]["hosts"] = json!(hosts);
@@ -249,6 +282,7 @@ fn a_user_without_a_finalizer_is_reported_and_does_not_block_others() {
         simulation.told_not_held("kafkausers", "loose").await;
         hosts(&simulation, &["*"]);
         assert!(rights_of(&simulation, "User:loose").is_empty());
+
         simulation.deny("kafkausers", "loose", false);
         until_ready(&mut simulation, "loose").await;
         simulation.assert_no_violations();

@@ -1,5 +1,5 @@
-//! An application that has read its Secret once and keeps using it. Tests check whether it can log in to Kafka and has its
-//! ACLs.
+//! An application that has read its Secret once and keeps using it. Tests check whether it can log in to Kafka and has
+//! its ACLs.
 
 use crate::kafka::views::ScramMechanism;
 use crate::pki;
@@ -19,6 +19,7 @@ impl Application {
         let mut texts = secrets::texts(&secret);
         texts.remove("rotation.json");
         texts.remove("password.next");
+
         Some(Self {
             name: name.to_owned(),
             texts,
@@ -34,12 +35,14 @@ impl Application {
         if let Some(certificate) = self.texts.get("user.crt") {
             return Some(format!("User:{}", pki::inspect(certificate).unwrap().subject_cn));
         }
+
         let properties = self.text("client.properties");
         let mechanism = if properties.contains("sasl.mechanism=SCRAM-SHA-256") {
             ScramMechanism::Sha256
         } else {
             ScramMechanism::Sha512
         };
+
         let kafka = simulation.kafka.state();
         let opens = secrets::opens_by(&kafka, mechanism, &self.name, self.text("password"));
         opens.then(|| format!("User:{}", self.name))

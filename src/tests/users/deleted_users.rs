@@ -4,7 +4,7 @@ use super::{is_ready, put, rights_of, topic, until_ready};
 use crate::tests::simulation::{Simulation, clock, on_one_thread};
 use serde_json::json;
 
-const MANY: usize = 50;
+const USER_COUNT: usize = 50;
 
 fn name(number: usize) -> String {
     format!("app-{number}")
@@ -13,39 +13,44 @@ fn name(number: usize) -> String {
 /// Half of the users have passwords, the others certificates.
 async fn with_many_users() -> Simulation {
     let mut simulation = Simulation::ready().await;
-    for number in 0..MANY {
+    for number in 0..USER_COUNT {
         let kind = if number % 2 == 0 { "ScramSha512" } else { "Mtls" };
         let spec = json!({"authentication": {"type": kind}, "acls": [topic("payments", &["Read"])]});
         put(&simulation, &name(number), &spec);
     }
-    let all = |simulation: &Simulation| (0..MANY).all(|number| is_ready(simulation, &name(number)));
-    assert!(simulation.until(all).await);
+
+    let all_ready = |simulation: &Simulation| (0..USER_COUNT).all(|number| is_ready(simulation, &name(number)));
+    assert!(simulation.until(all_ready).await);
     simulation
 }
 
 fn have_access(simulation: &Simulation) -> usize {
-    let with_acls = (0..MANY).filter(|number| !rights_of(simulation, &format!("User:app-{number}")).is_empty());
-    let kafka = with_acls.count();
+    let with_acls = (0..USER_COUNT).filter(|number| !rights_of(simulation, &format!("User:app-{number}")).is_empty());
+    let acl_count = with_acls.count();
     let state = simulation.kafka.state();
-    kafka + state.scram.keys().filter(|(user, _)| user.starts_with("app-")).count()
+    acl_count + state.scram.keys().filter(|(user, _)| user.starts_with("app-")).count()
 }
 
 #[test]
 fn deleted_users_lose_their_access_in_one_reconciliation() {
     on_one_thread(async {
         let mut simulation = with_many_users().await;
-        assert_eq!(have_access(&simulation), MANY + MANY / 2);
+        assert_eq!(have_access(&simulation), USER_COUNT + USER_COUNT / 2);
+
         let before = simulation.trace().len();
-        for number in 0..MANY {
+        for number in 0..USER_COUNT {
             simulation.delete("kafkausers", &name(number));
         }
         simulation.tick().await;
         assert_eq!(have_access(&simulation), 0);
+
         simulation.tick().await;
-        assert!((0..MANY).all(|number| simulation.get("kafkausers", &name(number)).is_none()));
+        assert!((0..USER_COUNT).all(|number| simulation.get("kafkausers", &name(number)).is_none()));
+
         let trace = simulation.trace().split_off(before);
         let jobs = trace.iter().filter(|call| call.starts_with("PATCH jobs/"));
         assert_eq!(jobs.count(), 0, "no pod has to start for it");
+
         simulation.settle().await.unwrap();
         simulation.assert_no_violations();
     });
@@ -65,12 +70,14 @@ fn a_user_that_is_deleted_during_its_acl_job_keeps_no_acls() {
             for _ in 0..ticks {
                 simulation.tick().await;
             }
+
             simulation.delete("kafkausers", "app");
             assert!(
                 simulation
                     .until(|simulation| simulation.get("kafkausers", "app").is_none())
                     .await
             );
+
             simulation.settle().await.unwrap();
             assert!(
                 rights_of(&simulation, "User:app").is_empty(),
@@ -91,11 +98,13 @@ fn a_new_user_does_not_wait_for_the_acl_job_of_others() {
             simulation.work_without_kubernetes(6).await;
             assert_eq!(simulation.running_jobs(), count + 1);
         }
+
         simulation.edit("kafkausers", "first", |user| {
             user["spec"]["acls"] = json!([topic("payments", &["Write"])]);
         });
         simulation.work_without_kubernetes(6).await;
         assert_eq!(simulation.running_jobs(), 2, "two Jobs never change the same user");
+
         until_ready(&mut simulation, "first").await;
         until_ready(&mut simulation, "second").await;
         assert_eq!(rights_of(&simulation, "User:first"), ["Allow Write payments *"]);
@@ -111,10 +120,12 @@ fn a_restarted_operator_starts_no_job_beside_unknown_ones() {
         let spec = json!({"acls": [topic("payments", &["Read"])]});
         put(&simulation, "first", &spec);
         simulation.work_without_kubernetes(6).await;
+
         simulation.kill();
         put(&simulation, "second", &spec);
         simulation.work_without_kubernetes(6).await;
         assert_eq!(simulation.running_jobs(), 1);
+
         until_ready(&mut simulation, "second").await;
         simulation.settle().await.unwrap();
         simulation.assert_no_violations();
@@ -127,11 +138,13 @@ fn users_whose_keys_take_several_reconciliations_get_their_certificates() {
         let mut simulation = Simulation::ready().await;
         clock::slow_keys();
         simulation.kill();
+
         for number in 0..5 {
             put(&simulation, &name(number), &json!({"authentication": {"type": "Mtls"}}));
         }
-        let all = |simulation: &Simulation| (0..5).all(|number| is_ready(simulation, &name(number)));
-        assert!(simulation.until(all).await);
+
+        let all_ready = |simulation: &Simulation| (0..5).all(|number| is_ready(simulation, &name(number)));
+        assert!(simulation.until(all_ready).await);
         simulation.settle().await.unwrap();
         simulation.assert_no_violations();
     });
@@ -148,9 +161,11 @@ fn a_user_is_ready_before_its_job_has_ended_and_that_job_cannot_undo_its_deletio
                 simulation.work_without_kubernetes(1).await;
             }
         }
+
         let is_ready =
             |simulation: &Simulation| simulation.condition("kafkausers", "twin", "Ready")["status"] == "True";
         assert!(!is_ready(&simulation));
+
         let mut acls = simulation.kafka.state().acls.clone();
         acls.retain(|acl| acl.principal == "User:payments-app");
         for mut acl in acls {
@@ -160,9 +175,11 @@ fn a_user_is_ready_before_its_job_has_ended_and_that_job_cannot_undo_its_deletio
         simulation.work_without_kubernetes(2).await;
         assert_eq!(simulation.running_jobs(), 1);
         assert!(is_ready(&simulation));
+
         simulation.delete("kafkausers", "twin");
         simulation.work_without_kubernetes(2).await;
         simulation.settle().await.unwrap();
+
         assert!(simulation.get("kafkausers", "twin").is_none());
         assert!(
             simulation

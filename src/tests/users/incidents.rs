@@ -16,8 +16,8 @@ fn user(kind: &str) -> Value {
 }
 
 fn many_acls() -> Value {
-    let one = |number: usize| topic(&format!("shop-{number:0240}"), &["Read"]);
-    (0..250).map(one).collect()
+    let read_rule = |number: usize| topic(&format!("shop-{number:0240}"), &["Read"]);
+    (0..250).map(read_rule).collect()
 }
 
 fn rotate(simulation: &Simulation, name: &str) {
@@ -31,6 +31,7 @@ async fn rotated() -> (Simulation, Application) {
     let mut simulation = Simulation::ready().await;
     put(&simulation, "shop", &user("Mtls"));
     until_ready(&mut simulation, "shop").await;
+
     rotate(&simulation, "shop");
     assert!(
         simulation
@@ -38,6 +39,7 @@ async fn rotated() -> (Simulation, Application) {
             .await
     );
     simulation.settle().await.unwrap();
+
     let application = Application::start(&simulation, "shop").unwrap();
     assert_eq!(application.principal(&simulation).unwrap(), "User:shop~2");
     assert!(application.works(&simulation, &[READS.to_owned()]));
@@ -50,6 +52,7 @@ async fn reject_and_restart(simulation: &mut Simulation) {
         user["spec"]["acls"][0]["hosts"] = json!(["10.0.0.0/8"]);
     });
     until_rejected(simulation, "shop", "Invalid").await;
+
     simulation.kill();
     ticks(simulation, 40).await;
 }
@@ -64,6 +67,7 @@ fn a_restart_of_the_operator_takes_no_acls_from_a_rotated_certificate() {
             put(&simulation, &format!("app-{number}"), &spec);
         }
         simulation.settle().await.unwrap();
+
         simulation.kill();
         let mut locked_out = Vec::new();
         for tick in 0..40 {
@@ -72,6 +76,7 @@ fn a_restart_of_the_operator_takes_no_acls_from_a_rotated_certificate() {
                 locked_out.push(tick);
             }
         }
+
         assert!(locked_out.is_empty(), "it has no ACLs in the ticks {locked_out:?}");
     });
 }
@@ -83,10 +88,12 @@ fn the_last_certificate_of_a_rejected_user_is_recorded() {
         let (mut simulation, old) = rotated().await;
         reject_and_restart(&mut simulation).await;
         let reported = simulation.get("kafkausers", "shop").unwrap()["status"]["principal"].clone();
+
         until_deleted(&mut simulation, "shop").await;
         ticks(&mut simulation, 5).await;
         put(&simulation, "shop", &user("Mtls"));
         until_ready(&mut simulation, "shop").await;
+
         assert!(
             old.works(&simulation, &[]),
             "the old certificate may {:?}; the status had the principal {reported}",
@@ -98,6 +105,7 @@ fn the_last_certificate_of_a_rejected_user_is_recorded() {
 /// Deletes a user while the pod of its ACL Job hasn't started yet. Then the pod runs.
 async fn delete_before_its_job_runs(simulation: &mut Simulation, name: &str) {
     assert_eq!(simulation.running_jobs(), 1);
+
     simulation.delete("kafkausers", name);
     simulation.work_without_kubernetes(6).await;
     assert!(
@@ -108,8 +116,8 @@ async fn delete_before_its_job_runs(simulation: &mut Simulation, name: &str) {
     ticks(simulation, 100).await;
 }
 
-/// The API server creates an ACL Job, but its answer is lost. A user that is deleted before the Job has run must keep no ACLs:
-/// its certificate is still valid.
+/// The API server creates an ACL Job, but its answer is lost. A user that is deleted before the Job has run must keep
+/// no ACLs: its certificate is still valid.
 #[test]
 fn a_job_whose_creation_was_not_confirmed_gives_a_deleted_user_no_acls() {
     on_one_thread(async {
@@ -117,9 +125,11 @@ fn a_job_whose_creation_was_not_confirmed_gives_a_deleted_user_no_acls() {
             let trace = simulation.trace();
             trace.iter().rposition(|call| call.starts_with("PATCH jobs/")).unwrap()
         };
+
         let mut undisturbed = Simulation::ready().await;
         put(&undisturbed, "shop", &user("Mtls"));
         undisturbed.work_without_kubernetes(6).await;
+
         let mut simulation = Simulation::ready().await;
         simulation.arm_fault((last_job(&undisturbed) + 1, Fault::LoseAnswer));
         put(&simulation, "shop", &user("Mtls"));
@@ -128,13 +138,14 @@ fn a_job_whose_creation_was_not_confirmed_gives_a_deleted_user_no_acls() {
             Application::start(&simulation, "shop").is_some(),
             "it has a certificate"
         );
+
         delete_before_its_job_runs(&mut simulation, "shop").await;
         assert_eq!(rights_of(&simulation, "User:shop"), [""; 0]);
     });
 }
 
-/// A second resource with the same `principalName` was rejected. The first one is deleted because its password has leaked.
-/// That password must stop working, at the latest when no resource is left.
+/// A second resource with the same `principalName` was rejected. The first one is deleted because its password has
+/// leaked. That password must stop working, at the latest when no resource is left.
 #[test]
 fn a_rejected_twin_does_not_keep_the_password_of_a_deleted_user() {
     let mut found = Vec::new();
@@ -144,24 +155,29 @@ fn a_rejected_twin_does_not_keep_the_password_of_a_deleted_user() {
             put(&simulation, "shop", &user("ScramSha512"));
             until_ready(&mut simulation, "shop").await;
             let leaked = Application::start(&simulation, "shop").unwrap();
+
             let mut twin = user(kind);
             twin["authentication"]["principalName"] = json!("shop");
             put(&simulation, "twin", &twin);
             until_rejected(&mut simulation, "twin", "NameTaken").await;
+
             until_deleted(&mut simulation, "shop").await;
             ticks(&mut simulation, 40).await;
             let reason = simulation.condition("kafkausers", "twin", "Ready")["reason"].clone();
             let before = leaked.works(&simulation, &[READS.to_owned()]);
+
             until_deleted(&mut simulation, "twin").await;
             ticks(&mut simulation, 40).await;
             if leaked.principal(&simulation).is_some() {
                 let rights = rights_of(&simulation, "User:shop");
                 found.push(format!(
-                    "{kind} twin says {reason}, the password works: {before}; without any resource it logs in and may {rights:?}"
+                    "{kind} twin says {reason}, the password works: {before}; \
+                     without any resource it logs in and may {rights:?}"
                 ));
             }
         });
     }
+
     assert!(found.is_empty(), "{found:#?}");
 }
 
@@ -173,10 +189,12 @@ fn two_twins_do_not_keep_the_password_of_a_deleted_user() {
         put(&simulation, "shop", &user("ScramSha512"));
         until_ready(&mut simulation, "shop").await;
         let leaked = Application::start(&simulation, "shop").unwrap();
+
         let mut twin = user("ScramSha512");
         twin["authentication"]["principalName"] = json!("shop");
         put(&simulation, "first-twin", &twin);
         until_rejected(&mut simulation, "first-twin", "NameTaken").await;
+
         simulation.put(
             "secrets",
             "brought",
@@ -185,6 +203,7 @@ fn two_twins_do_not_keep_the_password_of_a_deleted_user() {
         twin["authentication"]["passwordFrom"] = json!({"secretName": "brought", "key": "password"});
         put(&simulation, "second-twin", &twin);
         until_rejected(&mut simulation, "second-twin", "NameTaken").await;
+
         until_deleted(&mut simulation, "shop").await;
         assert_eq!(leaked.principal(&simulation), None);
         until_ready(&mut simulation, "first-twin").await;
@@ -201,26 +220,30 @@ fn a_rotation_that_is_requested_during_another_one_follows_it() {
             });
             ticks(&mut simulation, count).await;
         }
+
         let user = simulation.get("kafkausers", "payments-mtls").unwrap();
         assert_eq!(user["status"]["principal"], "User:payments-mtls~3");
     });
 }
 
-/// A running operator puts a deleted Secret back with its password. One that has restarted can't, but it must not replace the
-/// password that applications use without a request.
+/// A running operator puts a deleted Secret back with its password. One that has restarted can't, but it must not
+/// replace the password that applications use without a request.
 #[test]
 fn a_lost_secret_does_not_replace_the_password_unasked() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let application = Application::start(&simulation, "payments-app").unwrap();
+
         simulation.kill();
         simulation.delete("secrets", "payments-app-kafka-credentials");
         ticks(&mut simulation, 20).await;
+
         assert!(
             application.principal(&simulation).is_some(),
             "the application can't log in; the user says: {}",
             told(&simulation, "payments-app")
         );
+
         rotate(&simulation, "payments-app");
         until_ready(&mut simulation, "payments-app").await;
         assert!(
@@ -241,9 +264,11 @@ fn an_edit_over_the_limit_is_reported_and_the_user_can_be_deleted() {
         put(&simulation, "shop", &user("ScramSha512"));
         until_ready(&mut simulation, "shop").await;
         let application = Application::start(&simulation, "shop").unwrap();
+
         restart_short_of_memory(&mut simulation, "kafkausers");
         ticks(&mut simulation, 5).await;
         until_ready(&mut simulation, "shop").await;
+
         simulation.edit("kafkausers", "shop", |user| user["spec"]["acls"] = many_acls());
         until_rejected(&mut simulation, "shop", OVER_LIMIT).await;
         simulation.kill();
@@ -252,6 +277,7 @@ fn an_edit_over_the_limit_is_reported_and_the_user_can_be_deleted() {
             application.works(&simulation, &[READS.to_owned()]),
             "it keeps what it has"
         );
+
         until_deleted(&mut simulation, "shop").await;
         assert_eq!(
             (
@@ -278,9 +304,11 @@ fn a_job_that_prepares_a_rotation_gives_a_deleted_user_no_acls() {
         let mut simulation = Simulation::ready().await;
         put(&simulation, "shop", &user("Mtls"));
         simulation.settle().await.unwrap();
+
         rotate(&simulation, "shop");
         simulation.work_without_kubernetes(3).await;
         delete_before_its_job_runs(&mut simulation, "shop").await;
+
         assert_eq!(rights_of(&simulation, "User:shop~2"), [""; 0]);
     });
 }
@@ -289,9 +317,11 @@ fn a_job_that_prepares_a_rotation_gives_a_deleted_user_no_acls() {
 fn the_certificate_of_a_user_that_was_deleted_without_its_cluster_is_recorded() {
     on_one_thread(async {
         let (mut simulation, old) = rotated().await;
+
         created_again(&mut simulation, |simulation, _| simulation.delete("kafkausers", "shop")).await;
         put(&simulation, "shop", &user("Mtls"));
         simulation.settle().await.unwrap();
+
         assert!(
             old.works(&simulation, &[]),
             "{:?}",
@@ -305,14 +335,17 @@ fn the_record_of_deleted_users_is_restored() {
     on_one_thread(async {
         let (mut simulation, _) = rotated().await;
         until_deleted(&mut simulation, "shop").await;
+
         let record = |simulation: &Simulation| {
             simulation
                 .get("configmaps", "orders-former-users")
                 .map(|map| map["data"].clone())
         };
         let before = record(&simulation).unwrap();
+
         simulation.delete("configmaps", "orders-former-users");
         ticks(&mut simulation, 15).await;
+
         assert_eq!(record(&simulation), Some(before));
     });
 }
@@ -324,6 +357,7 @@ fn a_new_password_from_a_secret_works_with_sha_512_at_once() {
         let reference =
             json!({"type": "ScramSha512", "passwordFrom": {"secretName": "shop-password", "key": "password"}});
         put(&simulation, "shop", &json!({"authentication": reference}));
+
         for password in [
             "first-password-0123456789",
             "second-password-0123456789",
@@ -351,6 +385,7 @@ fn an_application_that_reads_only_the_password_survives_every_rotation() {
                 user["spec"]["authentication"]["rotation"] =
                     json!({"request": request, "overlap": "40s", "keepMechanism": true});
             });
+
             let mut locked_out = 0;
             for _ in 0..70 {
                 simulation.tick().await;
@@ -361,6 +396,7 @@ fn an_application_that_reads_only_the_password_survives_every_rotation() {
                 );
                 locked_out += usize::from(!started.opens_by(&simulation, ScramMechanism::Sha512));
             }
+
             assert!(
                 locked_out <= 5,
                 "only while the brokers get the new password: {locked_out} ticks"

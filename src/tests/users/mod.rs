@@ -66,12 +66,12 @@ async fn until_ready(simulation: &mut Simulation, name: &str) {
 
 /// Waits until the current generation of the user is rejected for this reason.
 async fn until_rejected(simulation: &mut Simulation, name: &str, reason: &str) {
-    let says = |simulation: &Simulation| {
+    let is_rejected = |simulation: &Simulation| {
         let user = simulation.get("kafkausers", name).unwrap();
         let stalled = simulation.condition("kafkausers", name, "Stalled");
         stalled["reason"] == reason && stalled["observedGeneration"] == user["metadata"]["generation"]
     };
-    let rejected = simulation.until(says).await;
+    let rejected = simulation.until(is_rejected).await;
     assert!(rejected, "{}", simulation.condition("kafkausers", name, "Stalled"));
 }
 

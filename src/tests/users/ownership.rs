@@ -13,7 +13,7 @@ use crate::tests::simulation::{CLUSTER, Simulation, on_one_thread, secrets};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-const OLD: &str = "Winter2023!";
+const OLD_PASSWORD: &str = "Winter2023!";
 
 fn quota_of(name: &str) -> QuotaEntity {
     QuotaEntity {
@@ -27,9 +27,10 @@ fn with_existing(simulation: &Simulation, name: &str, mechanisms: &[ScramMechani
     let mut kafka = simulation.kafka.state();
     for mechanism in mechanisms {
         let salt = scram::random_salt().unwrap();
-        let stored = scram::credential(*mechanism, name, &Secret::new(OLD), salt, 4096).unwrap();
+        let stored = scram::credential(*mechanism, name, &Secret::new(OLD_PASSWORD), salt, 4096).unwrap();
         kafka.scram.insert((name.to_owned(), *mechanism), stored);
     }
+
     kafka.acls.insert(AclBinding {
         principal: format!("User:{name}"),
         resource_type: AclResourceType::Topic,
@@ -39,12 +40,14 @@ fn with_existing(simulation: &Simulation, name: &str, mechanisms: &[ScramMechani
         permission: AclPermission::Allow,
         host: "*".into(),
     });
+
     let quotas = BTreeMap::from([
         ("producer_byte_rate".to_owned(), 7.0),
         ("request_percentage".to_owned(), 5.0),
     ]);
     kafka.quotas.insert(quota_of(name), quotas);
     drop(kafka);
+
     all_of(simulation, name)
 }
 
@@ -57,7 +60,7 @@ fn all_of(simulation: &Simulation, name: &str) -> String {
 }
 
 fn lets_in(simulation: &Simulation, name: &str, mechanism: ScramMechanism) -> bool {
-    secrets::opens_by(&simulation.kafka.state(), mechanism, name, OLD)
+    secrets::opens_by(&simulation.kafka.state(), mechanism, name, OLD_PASSWORD)
 }
 
 async fn until_gone(simulation: &mut Simulation, name: &str) {
@@ -87,10 +90,12 @@ fn deleting_a_rejected_user_changes_nothing_in_kafka() {
             (json!({"acls": [topic("payments", &["Write"])]}), "PasswordUnknown"),
             (json!({"acls": network}), "Invalid"),
         ];
+
         for (spec, reason) in rejected {
             put(&simulation, "billing", &spec);
             until_rejected(&mut simulation, "billing", reason).await;
             assert_eq!(all_of(&simulation, "billing"), before, "{reason}");
+
             simulation.kill();
             until_gone(&mut simulation, "billing").await;
             for _ in 0..40 {
@@ -98,6 +103,7 @@ fn deleting_a_rejected_user_changes_nothing_in_kafka() {
             }
             assert_eq!(all_of(&simulation, "billing"), before, "{reason}");
         }
+
         simulation.assert_no_violations();
     });
 }
@@ -108,13 +114,15 @@ fn a_user_keeps_its_name_and_password_and_the_acls_and_quotas_of_others() {
         let mut simulation = Simulation::ready().await;
         let both = [ScramMechanism::Sha256, ScramMechanism::Sha512];
         with_existing(&simulation, "Orders_App", &both);
-        simulation.put("secrets", "brought-along", password_of("orders-app", OLD));
+        simulation.put("secrets", "brought-along", password_of("orders-app", OLD_PASSWORD));
+
         let mut authentication = with_password();
         authentication["principalName"] = json!("Orders_App");
         let spec = json!({"authentication": authentication, "acls": [topic("payments", &["Read"])],
             "quotas": {"requestPercentage": 50}});
         put(&simulation, "orders-app", &spec);
         until_ready(&mut simulation, "orders-app").await;
+
         for mechanism in both {
             assert!(lets_in(&simulation, "Orders_App", mechanism), "{mechanism:?}");
         }
@@ -128,6 +136,7 @@ fn a_user_keeps_its_name_and_password_and_the_acls_and_quotas_of_others() {
             json!(["Allow Read on Literal Topic by-hand from *"])
         );
         assert_eq!(status["otherQuotas"], json!(["producer_byte_rate"]));
+
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
         assert_eq!(rights_of(&simulation, "User:Orders_App"), rights, "a minute later, too");
@@ -141,8 +150,8 @@ fn a_user_keeps_its_name_and_password_and_the_acls_and_quotas_of_others() {
     });
 }
 
-/// An external user's credentials belong to somebody else. The guard's credential keeps those of all other users from being
-/// lost.
+/// An external user's credentials belong to somebody else. The guard's credential keeps those of all other users from
+/// being lost.
 #[test]
 fn deleting_an_external_user_deletes_no_credentials() {
     on_one_thread(async {
@@ -151,6 +160,7 @@ fn deleting_an_external_user_deletes_no_credentials() {
         let names = |simulation: &Simulation| simulation.kafka.state().scram.keys().cloned().collect::<Vec<_>>();
         let before = names(&simulation);
         assert!(before.contains(&(GUARD.to_owned(), ScramMechanism::Sha512)));
+
         for principal in ["billing", GUARD] {
             let authentication = json!({"type": "External", "principalName": principal});
             let spec =
@@ -160,6 +170,7 @@ fn deleting_an_external_user_deletes_no_credentials() {
             until_deleted(&mut simulation, "external").await;
             assert_eq!(names(&simulation), before, "after the end of {principal}");
         }
+
         simulation.assert_no_violations();
     });
 }
@@ -172,6 +183,7 @@ fn acls_that_others_have_set_are_pruned_if_the_cluster_says_so() {
         put(&simulation, "billing", &json!({"acls": [topic("payments", &["Read"])]}));
         until_ready(&mut simulation, "billing").await;
         assert_eq!(rights_of(&simulation, "User:billing").len(), 2);
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["security"] = json!({"authorization": {"prune": true}});
         });
@@ -187,20 +199,24 @@ fn an_unknown_password_is_replaced_only_on_request() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         with_existing(&simulation, "billing", &[ScramMechanism::Sha512]);
+
         let rotation = |request: &str| json!({"request": request, "overlap": "60s"});
         let authentication = json!({"type": "ScramSha512", "rotation": rotation("from Git")});
         put(&simulation, "billing", &json!({"authentication": authentication}));
         until_rejected(&mut simulation, "billing", "PasswordUnknown").await;
+
         let advice = simulation.condition("kafkausers", "billing", "Stalled")["message"].to_string();
         assert!(
             advice.contains("passwordFrom") && advice.contains("rotation.request"),
             "{advice}"
         );
+
         simulation.kill();
         for _ in 0..40 {
             simulation.tick().await;
             assert!(lets_in(&simulation, "billing", ScramMechanism::Sha512));
         }
+
         simulation.edit("kafkausers", "billing", |user| {
             user["spec"]["authentication"]["rotation"] = rotation("a new one");
         });
@@ -210,6 +226,7 @@ fn an_unknown_password_is_replaced_only_on_request() {
         };
         assert!(simulation.until(works).await);
         assert!(lets_in(&simulation, "billing", ScramMechanism::Sha512), "it overlaps");
+
         for _ in 0..60 {
             simulation.tick().await;
             assert!(works(&simulation));
@@ -218,6 +235,7 @@ fn an_unknown_password_is_replaced_only_on_request() {
             !lets_in(&simulation, "billing", ScramMechanism::Sha512),
             "the overlap is over"
         );
+
         until_ready(&mut simulation, "billing").await;
         simulation.assert_no_violations();
     });
@@ -231,14 +249,17 @@ fn a_secret_from_a_backup_keeps_its_password() {
         put(&simulation, "billing", &json!({"acls": [topic("payments", &["Read"])]}));
         until_ready(&mut simulation, "billing").await;
         let application = Application::start(&simulation, "billing").unwrap();
-        let (user, secret) = ("kafkausers", "billing-kafka-credentials");
+        let user = "kafkausers";
+        let secret = "billing-kafka-credentials";
         let saved = simulation.get("secrets", secret).unwrap();
+
         for is_cut_off in [false, true] {
             simulation.kill();
             simulation.edit(user, "billing", |user| user["metadata"]["finalizers"] = json!([]));
             simulation.delete(user, "billing");
             simulation.tick_without_operator();
             assert!(simulation.get("secrets", secret).is_none(), "it goes with its owner");
+
             simulation.kafka.state().cut_off = is_cut_off;
             put(&simulation, "billing", &json!({"acls": [topic("payments", &["Read"])]}));
             simulation.put("secrets", secret, saved.clone());
@@ -246,11 +267,13 @@ fn a_secret_from_a_backup_keeps_its_password() {
             for _ in 0..10 {
                 simulation.tick().await;
             }
+
             simulation.kafka.state().cut_off = false;
             until_ready(&mut simulation, "billing").await;
             assert_eq!(Application::start(&simulation, "billing").as_ref(), Some(&application));
             assert!(application.principal(&simulation).is_some());
         }
+
         simulation.assert_no_violations();
     });
 }
@@ -263,18 +286,21 @@ fn an_upgrade_of_the_operator_changes_no_user_in_kafka() {
         put(&simulation, "billing", &json!({"acls": [topic("payments", &["Read"])]}));
         until_ready(&mut simulation, "billing").await;
         simulation.settle().await.unwrap();
+
         simulation.kill();
         for name in ["billing", "payments-app", "payments-mtls"] {
             simulation.edit("kafkausers", name, |user| {
                 user["status"].as_object_mut().unwrap().remove("applied").unwrap();
             });
         }
+
         let before = simulation.writes();
         simulation.settle().await.unwrap();
         let written = simulation.trace().split_off(before);
         let is_of_kafka = |call: &String| call.starts_with("kafka ") || call.contains("jobs/");
         assert!(!written.iter().any(is_of_kafka), "{written:?}");
         simulation.stay_quiet().await.unwrap();
+
         until_gone(&mut simulation, "billing").await;
         assert!(rights_of(&simulation, "User:billing").is_empty());
         assert!(!simulation.kafka.state().scram.keys().any(|(user, _)| user == "billing"));

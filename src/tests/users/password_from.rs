@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 const PASSWORD: &str = "password-of-the-payroll-database";
 
 fn user() -> Value {
-    json!({"authentication": {"type": "ScramSha512", "passwordFrom": {"secretName": "payroll"}, "rotation": {"overlap": "10s"}}})
+    json!({"authentication": {"type": "ScramSha512", "passwordFrom": {"secretName": "payroll"},
+        "rotation": {"overlap": "10s"}}})
 }
 
 fn password(simulation: &Simulation, name: &str) -> String {
@@ -24,6 +25,7 @@ fn a_secret_for_another_user_is_not_used_and_its_content_is_not_revealed() {
         until_rejected(&mut simulation, "team-a", "PasswordUnusable").await;
         let absent = told(&simulation, "team-a");
         assert!(absent.contains("productionkafka.dev/password-of: team-a"), "{absent}");
+
         let with = |path: &str, value: Value| {
             let mut secret = password_of("team-a", PASSWORD);
             *secret.pointer_mut(path).unwrap() = value;
@@ -43,12 +45,14 @@ fn a_secret_for_another_user_is_not_used_and_its_content_is_not_revealed() {
             token,
             labelled,
         ];
+
         for secret in others {
             let shown = secret["metadata"].to_string();
             simulation.put("secrets", "payroll", secret);
             for _ in 0..40 {
                 simulation.tick().await;
             }
+
             assert_eq!(told(&simulation, "team-a"), absent, "{shown}");
             assert!(
                 simulation.get("secrets", "team-a-kafka-credentials").is_none(),
@@ -56,6 +60,7 @@ fn a_secret_for_another_user_is_not_used_and_its_content_is_not_revealed() {
             );
             simulation.delete("secrets", "payroll");
         }
+
         let mut shared = password_of("team-b, team-a", PASSWORD);
         shared["type"] = json!("kubernetes.io/basic-auth");
         simulation.put("secrets", "payroll", shared);
@@ -74,6 +79,7 @@ fn a_reference_to_a_secret_without_the_annotation_works_until_it_is_edited() {
         put(&simulation, "team-a", &user());
         until_ready(&mut simulation, "team-a").await;
         simulation.settle().await.unwrap();
+
         simulation.kill();
         simulation.edit("kafkausers", "team-a", |user| {
             user["status"].as_object_mut().unwrap().remove("applied").unwrap();
@@ -84,6 +90,7 @@ fn a_reference_to_a_secret_without_the_annotation_works_until_it_is_edited() {
             secret
         };
         simulation.put("secrets", "payroll", unnamed(PASSWORD));
+
         let application = Application::start(&simulation, "team-a").unwrap();
         let warns =
             |simulation: &Simulation| told(simulation, "team-a").contains("productionkafka.dev/password-of: team-a");
@@ -109,11 +116,13 @@ fn a_reference_to_a_secret_without_the_annotation_works_until_it_is_edited() {
             user["spec"]["authentication"]["passwordFrom"]["secretName"] = json!("vault");
         });
         until_rejected(&mut simulation, "team-a", "PasswordUnusable").await;
+
         simulation.edit("kafkausers", "team-a", |user| {
             user["spec"]["authentication"]["passwordFrom"]["secretName"] = json!("payroll");
         });
         until_rejected(&mut simulation, "team-a", "PasswordUnusable").await;
         assert!(follows(&simulation), "it keeps its password");
+
         // The owner of the Secret can add the annotation, and remove it again.
         simulation.put(
             "secrets",
@@ -122,6 +131,7 @@ fn a_reference_to_a_secret_without_the_annotation_works_until_it_is_edited() {
         );
         until_ready(&mut simulation, "team-a").await;
         assert!(!warns(&simulation));
+
         simulation.put("secrets", "payroll", unnamed("a-third-password-of-the-payroll"));
         until_rejected(&mut simulation, "team-a", "PasswordUnusable").await;
         simulation.assert_no_violations();

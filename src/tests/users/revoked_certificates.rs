@@ -33,8 +33,10 @@ fn a_new_user_gives_an_old_certificate_no_acls() {
             if round == 1 {
                 simulation.kill();
             }
+
             put(&simulation, "app", &user("Mtls"));
             until_ready(&mut simulation, "app").await;
+
             let new = Application::start(&simulation, "app").unwrap();
             assert!(new.works(&simulation, &["Allow Read payments *".to_owned()]));
             for application in &old {
@@ -44,10 +46,12 @@ fn a_new_user_gives_an_old_certificate_no_acls() {
                     application.principal(&simulation)
                 );
             }
+
             simulation.settle().await.unwrap();
             simulation.stay_quiet().await.unwrap();
             until_deleted(&mut simulation, "app").await;
         }
+
         simulation.assert_no_violations();
     });
 }
@@ -71,19 +75,23 @@ fn a_kill_of_the_operator_gives_an_old_certificate_no_acls() {
         until_ready(&mut simulation, "app").await;
         simulation
     };
+
     let writes = on_one_thread(async {
         let mut simulation = ready().await;
         let before = simulation.writes();
         again(&mut simulation).await;
         before + 1..=simulation.writes()
     });
+
     for fault in [Fault::KillBefore, Fault::KillUnanswered, Fault::KillAfter] {
         for write in writes.clone().step_by(stride(3)) {
             on_one_thread(async {
                 let mut simulation = ready().await;
                 let old = Application::start(&simulation, "app").unwrap();
+
                 simulation.arm_fault((write, fault));
                 again(&mut simulation).await;
+
                 assert!(may_nothing(&simulation, &old), "{fault:?} at write {write}");
                 simulation.assert_no_violations();
             });
@@ -99,11 +107,13 @@ fn a_lost_secret_gives_an_old_certificate_no_acls() {
         put(&simulation, "app", &user("Mtls"));
         until_ready(&mut simulation, "app").await;
         let old = Application::start(&simulation, "app").unwrap();
+
         simulation.edit("kafkausers", "app", |user| {
             user["spec"]["authentication"]["rotation"] = json!({"request": "1", "overlap": "2s"});
         });
         assert!(simulation.until(|simulation| may_nothing(simulation, &old)).await);
         simulation.settle().await.unwrap();
+
         simulation.kill();
         simulation.delete("secrets", "app-kafka-credentials");
         assert!(
@@ -112,6 +122,7 @@ fn a_lost_secret_gives_an_old_certificate_no_acls() {
                 .await
         );
         simulation.settle().await.unwrap();
+
         let new = Application::start(&simulation, "app").unwrap();
         assert!(new.works(&simulation, &["Allow Read payments *".to_owned()]));
         assert!(may_nothing(&simulation, &old));
@@ -128,6 +139,7 @@ fn a_user_with_another_authentication_type_waits_until_the_old_certificate_expir
         let mut external = user("External");
         external["authentication"]["principalName"] = json!("app");
         put(&simulation, "other", &external);
+
         until_rejected(&mut simulation, "app", "NameTaken").await;
         let says = told(&simulation, "app");
         assert!(
@@ -138,6 +150,7 @@ fn a_user_with_another_authentication_type_waits_until_the_old_certificate_expir
             simulation.tick().await;
             assert!(may_nothing(&simulation, &old));
         }
+
         // An administrator knows that nobody else has the key, and removes the entry.
         simulation.edit("configmaps", "orders-former-users", |map| {
             map["data"].as_object_mut().unwrap().remove("app").unwrap();

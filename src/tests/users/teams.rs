@@ -32,7 +32,8 @@ async fn minutes(simulation: &mut Simulation) {
 async fn shared() -> Simulation {
     let mut simulation = Simulation::ready().await;
     edit(&simulation, |spec| {
-        (spec["teams"], spec["defaultUserQuotas"]) = (table()["teams"].take(), json!({"producerByteRate": 1_000_000}));
+        spec["teams"] = table()["teams"].take();
+        spec["defaultUserQuotas"] = json!({"producerByteRate": 1_000_000});
     });
     for (team, name) in [("shop", "shop.carts"), ("bank", "bank.accounts")] {
         put(
@@ -55,6 +56,7 @@ async fn shared() -> Simulation {
             &json!({"acls": acls, "authentication": {"type": "Mtls"}}),
         );
     }
+
     minutes(&mut simulation).await;
     for team in ["shop", "bank"] {
         until_ready(&mut simulation, &format!("{team}/app")).await;
@@ -78,13 +80,16 @@ fn has_topic(simulation: &Simulation, name: &str) -> bool {
 #[test]
 fn no_attempt_to_reach_the_other_team_changes_kafka() {
     on_one_thread(async {
-        let (mut simulation, table) = (shared().await, table());
+        let mut simulation = shared().await;
+        let table = table();
         let kafka = |simulation: &Simulation| {
             let state = simulation.kafka.state();
             format!("{:?}", (&state.acls, &state.scram, &state.topics))
         };
-        let (before, attempts) = (kafka(&simulation), table["attempts"].as_array().unwrap());
+        let before = kafka(&simulation);
+        let attempts = table["attempts"].as_array().unwrap();
         let name = |attempt: &Value| format!("shop/{}", attempt["name"].as_str().unwrap());
+
         for attempt in attempts {
             put(
                 &simulation,
@@ -93,9 +98,11 @@ fn no_attempt_to_reach_the_other_team_changes_kafka() {
                 &attempt["spec"],
             );
         }
+
         minutes(&mut simulation).await;
         simulation.stay_quiet().await.unwrap();
         assert_eq!(kafka(&simulation), before);
+
         for attempt in attempts {
             let plural = attempt["kind"].as_str().unwrap().to_lowercase() + "s";
             let stalled = simulation.condition(&plural, &name(attempt), "Stalled");
@@ -103,13 +110,15 @@ fn no_attempt_to_reach_the_other_team_changes_kafka() {
                 stalled["status"] == "True" && stalled.to_string().contains(attempt["says"].as_str().unwrap()),
                 "{attempt}: {stalled}"
             );
+
             // A team can give its resource the operator's finalizer.
-            simulation.edit(&plural, &name(attempt), |one| {
-                one["metadata"]["finalizers"] =
+            simulation.edit(&plural, &name(attempt), |resource| {
+                resource["metadata"]["finalizers"] =
                     json!([format!("productionkafka.dev/{}", &plural[5..plural.len() - 1])]);
             });
             simulation.delete(&plural, &name(attempt));
         }
+
         minutes(&mut simulation).await;
         assert_eq!(kafka(&simulation), before);
         assert!(
@@ -127,9 +136,11 @@ fn a_removed_team_loses_its_access_but_no_topic_and_returns_with_its_password() 
             simulation.get("secrets", "shop/app-kafka-credentials").unwrap()["data"]["password"].take()
         };
         let before = password(&simulation);
+
         edit(&simulation, |spec| spec["teams"] = json!([spec["teams"][1]]));
         simulation.delete("kafkatopics", "shop/main");
         minutes(&mut simulation).await;
+
         until_rejected(&mut simulation, "shop/app", "NotAllowed").await;
         assert!(has_topic(&simulation, "shop.carts") && simulation.get("kafkatopics", "shop/main").is_none());
         assert!(
@@ -154,6 +165,7 @@ fn a_removed_team_loses_its_access_but_no_topic_and_returns_with_its_password() 
         put(&simulation, "KafkaTopic", "shop/bank.accounts", &json!({}));
         simulation.delete("kafkatopics", "bank/main");
         minutes(&mut simulation).await;
+
         assert_eq!(password(&simulation), before);
         assert_eq!(
             ["User:shop-app", "User:shop-mtls", "User:shop-mtls~2"].map(|name| rights_of(&simulation, name).len()),
@@ -174,8 +186,10 @@ fn an_invalid_spec_does_not_keep_what_the_owner_takes_away() {
             user["spec"]["acls"][0]["hosts"] = json!(["a name"]);
         });
         until_rejected(&mut simulation, "shop/app", "Invalid").await;
+
         edit(&simulation, |spec| spec["teams"][0]["readableTopics"] = json!([]));
         minutes(&mut simulation).await;
+
         for name in ["User:shop-app", "User:shop-mtls"] {
             assert_eq!(rights_of(&simulation, name), ["Allow Write shop.carts *"]);
         }
@@ -196,8 +210,10 @@ fn a_team_cannot_adopt_a_user_that_may_do_more() {
             .clone();
         acl.principal = "User:shop-old".into();
         simulation.kafka.state().acls.extend([acl]);
+
         put(&simulation, "KafkaUser", "shop/shop-old", &json!({}));
         minutes(&mut simulation).await;
+
         assert!(told(&simulation, "shop/shop-old").contains("existing user"));
         assert!(simulation.get("secrets", "shop/shop-old-kafka-credentials").is_none());
         assert_eq!(rights_of(&simulation, "User:shop-old").len(), 1);
@@ -210,10 +226,13 @@ fn invalid_teams_are_rejected_and_the_former_ones_stay() {
         let mut simulation = shared().await;
         edit(&simulation, |spec| {
             spec["security"]["authorization"]["superUsers"] = json!(["User:root"]);
-            spec["teams"][0] = json!({"namespace": "other", "topicPrefixes": ["bank_x"], "groupPrefixes": ["con"], "userPrefixes": ["ro"], "listeners": ["none"]});
+            spec["teams"][0] = json!({"namespace": "other", "topicPrefixes": ["bank_x"], "groupPrefixes": ["con"],
+                "userPrefixes": ["ro"], "listeners": ["none"]});
         });
+
         simulation.kill();
         minutes(&mut simulation).await;
+
         let stalled = simulation
             .condition("productionkafkas", "orders", "Stalled")
             .to_string();
@@ -237,18 +256,16 @@ fn stalled_users_and_an_edited_secret_keep_no_other_team_waiting() {
             state["iterations"] = json!(1);
             secret["data"]["rotation.json"] = secrets::encoded(&state.to_string());
         });
+
         for index in 0..420 {
-            put(
-                &simulation,
-                "KafkaUser",
-                &format!("bank/bank-{index}"),
-                &if index < 210 {
-                    json!({"listener": "none"})
-                } else {
-                    json!({"roles": [{"type": "Admin"}]})
-                },
-            );
+            let spec = if index < 210 {
+                json!({"listener": "none"})
+            } else {
+                json!({"roles": [{"type": "Admin"}]})
+            };
+            put(&simulation, "KafkaUser", &format!("bank/bank-{index}"), &spec);
         }
+
         simulation.kill();
         put(&simulation, "KafkaUser", "shop/shop-new", &json!({}));
         until_ready(&mut simulation, "shop/shop-new").await;
@@ -259,12 +276,14 @@ fn stalled_users_and_an_edited_secret_keep_no_other_team_waiting() {
 fn removing_the_finalizer_does_not_keep_the_access() {
     on_one_thread(async {
         let mut simulation = shared().await;
+
         simulation.kill();
         edit(&simulation, |spec| spec["teams"] = json!([]));
         simulation.edit("kafkausers", "shop/app", |user| {
             user["metadata"]["finalizers"] = json!([]);
         });
         minutes(&mut simulation).await;
+
         assert!(rights_of(&simulation, "User:shop-app").is_empty());
         simulation.stay_quiet().await.unwrap();
     });
@@ -277,6 +296,7 @@ fn a_stalled_user_cannot_write_to_a_mirrored_topic() {
         simulation.edit("kafkausers", "shop/app", |user| {
             user["spec"]["roles"] = json!([{"type": "Admin"}]);
         });
+
         let source = json!({"bootstrapServers": ["east:9092"], "tls": "Disabled", "authentication": {"type": "None"}});
         simulation.put_spec(
             "KafkaMirror",
@@ -284,6 +304,7 @@ fn a_stalled_user_cannot_write_to_a_mirrored_topic() {
             &json!({"cluster": "orders", "source": source, "topics": [{"name": "shop.carts"}]}),
         );
         minutes(&mut simulation).await;
+
         assert!(rights_of(&simulation, "User:shop-app").contains(&"Deny Write shop.carts *".to_owned()));
     });
 }

@@ -48,7 +48,8 @@ pub const WRONG: &[Case] = &[
             (BROKERS, "roles: [Controller]\n    replicas: 3"),
             (
                 "  highAvailability:",
-                "  - {name: others, roles: [Broker], replicas: 3, storage: {volumes: [{size: 1Gi}]}}\n  highAvailability:",
+                "  - {name: others, roles: [Broker], replicas: 3, \
+                 storage: {volumes: [{size: 1Gi}]}}\n  highAvailability:",
             ),
         ],
         &[("spec.nodePools[brokers].roles", "broker 100 of the pool holds data")],
@@ -120,9 +121,11 @@ fn fixed_disks() -> ValidationFacts {
     for claim in facts.claims.iter_mut().filter(|claim| claim.name.contains("brokers")) {
         claim.class = Some("fixed".into());
     }
+
     let disks = facts.state.iter_mut().flat_map(|state| state.disks.range_mut(100..));
     for disk in disks.flat_map(|(_, disks)| &mut disks.disks) {
         disk.class = Some("fixed".into());
     }
+
     facts
 }

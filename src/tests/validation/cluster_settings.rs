@@ -172,7 +172,8 @@ pub const WRONG: &[Case] = &[
         "super users",
         &[(
             LISTENERS,
-            "  security: {authorization: {superUsers: ['User:*', alice, 'User:a;User:b', 'User:ANONYMOUS', 'User:fine']}}\n  listeners:\n",
+            "  security: {authorization: {superUsers: ['User:*', alice, 'User:a;User:b', 'User:ANONYMOUS', \
+             'User:fine']}}\n  listeners:\n",
         )],
         &[
             ("superUsers", "\"User:*\""),
@@ -235,7 +236,8 @@ pub const WRONG: &[Case] = &[
         "levels of loggers that nobody may set",
         &[(
             LISTENERS,
-            "  logging: {loggers: {kafka.authorizer.logger: ERROR, 'a b': DEBUG, org..apache: INFO, kafka.network.RequestChannel$: INFO}}\n  listeners:\n",
+            "  logging: {loggers: {kafka.authorizer.logger: ERROR, 'a b': DEBUG, org..apache: INFO, \
+             kafka.network.RequestChannel$: INFO}}\n  listeners:\n",
         )],
         &[
             ("spec.logging.loggers[a b]", "isn't the name of a logger"),
@@ -251,11 +253,15 @@ pub const WRONG: &[Case] = &[
         &[
             (
                 "{name: scram, port: 9094,",
-                "{name: scram, port: 9094, exposure: {type: NodePort, nodePort: {domain: 'a b', annotations: {'a b': c}}},",
+                "{name: scram, port: 9094, exposure: {type: NodePort, nodePort: {domain: 'a b', \
+                 annotations: {'a b': c}}},",
             ),
             (
                 "{name: mtls, port: 9095,",
-                "{name: gate, port: 9097, exposure: {type: LoadBalancer, loadBalancer: {domain: example.com}}, authentication: {type: Mtls}}\n  - {name: edge, port: 9098, exposure: {type: LoadBalancer, loadBalancer: {domain: example.com}}, authentication: {type: Mtls}}\n  - {name: mtls, port: 9095, exposure: {type: NodePort, nodePort: {domain: example.com, addressType: Hostname}},",
+                "{name: gate, port: 9097, exposure: {type: LoadBalancer, loadBalancer: {domain: example.com}}, \
+                 authentication: {type: Mtls}}\n  - {name: edge, port: 9098, exposure: {type: LoadBalancer, \
+                 loadBalancer: {domain: example.com}}, authentication: {type: Mtls}}\n  - {name: mtls, port: 9095, \
+                 exposure: {type: NodePort, nodePort: {domain: example.com, addressType: Hostname}},",
             ),
         ],
         &[

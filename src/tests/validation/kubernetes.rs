@@ -7,7 +7,9 @@ pub const WRONG: &[Case] = &[
         "tolerations that no taint matches",
         &[(
             BROKER_DISKS,
-            "storage: {volumes: [{size: 2Gi}]}\n    template: {tolerations: [{key: dedicated, operator: Equals, value: kafka}, {operator: Equal, value: x}, {key: a, operator: Exists, value: b}, {key: a, effect: Never}, {key: a, tolerationSeconds: 3}]}",
+            "storage: {volumes: [{size: 2Gi}]}\n    template: {tolerations: [{key: dedicated, operator: Equals, \
+             value: kafka}, {operator: Equal, value: x}, {key: a, operator: Exists, value: b}, \
+             {key: a, effect: Never}, {key: a, tolerationSeconds: 3}]}",
         )],
         &[
             (
@@ -32,11 +34,14 @@ pub const WRONG: &[Case] = &[
         "an affinity that says nothing",
         &[(
             BROKER_DISKS,
-            "storage: {volumes: [{size: 2Gi}]}\n    template: {priorityClassName: High, affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 0, preference: {matchExpressions: [{key: disk, operator: In, values: []}]}}]}}}",
+            "storage: {volumes: [{size: 2Gi}]}\n    template: {priorityClassName: High, \
+             affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 0, \
+             preference: {matchExpressions: [{key: disk, operator: In, values: []}]}}]}}}",
         )],
         &[
             (
-                "template.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].values",
+                "template.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.\
+                 matchExpressions[0].values",
                 "name at least one value",
             ),
             (
@@ -50,7 +55,9 @@ pub const WRONG: &[Case] = &[
         "peers that select nobody",
         &[(
             SCRAM,
-            "{name: scram, port: 9094, authentication: {type: ScramSha512}, allowedPeers: [{podSelector: {matchExpressions: [{key: app, operator: In}]}}, {ipBlock: {cidr: 192.0.2.0}}]}",
+            "{name: scram, port: 9094, authentication: {type: ScramSha512}, \
+             allowedPeers: [{podSelector: {matchExpressions: [{key: app, operator: In}]}}, \
+             {ipBlock: {cidr: 192.0.2.0}}]}",
         )],
         &[
             ("spec.listeners[scram].allowedPeers[1].ipBlock", "isn't a network"),
@@ -64,7 +71,8 @@ pub const WRONG: &[Case] = &[
         "settings that Kafka doesn't take",
         &[(
             LISTENERS,
-            "  tuning: {config: {num.partitions: abc, num.partition: '6'}, jvm: {options: [-Dmy.password=hunter2]}}\n  listeners:\n",
+            "  tuning: {config: {num.partitions: abc, num.partition: '6'}, \
+             jvm: {options: [-Dmy.password=hunter2]}}\n  listeners:\n",
         )],
         &[
             ("spec.tuning.config[num.partition]", "is num.partitions meant?"),
@@ -76,7 +84,9 @@ pub const WRONG: &[Case] = &[
         "options and settings that weaken",
         &[(
             LISTENERS,
-            "  tuning: {config: {connections.max.reauth.ms: '-1', group.consumer.assignors: com.example.Mine}, jvm: {options: [-Djavax.net.debug=all, -DLog4jContextSelector=evil, '-Xlog:gc:file=/tmp/x', '-XX:+ManagementServer']}}\n  listeners:\n",
+            "  tuning: {config: {connections.max.reauth.ms: '-1', group.consumer.assignors: com.example.Mine}, \
+             jvm: {options: [-Djavax.net.debug=all, -DLog4jContextSelector=evil, '-Xlog:gc:file=/tmp/x', \
+             '-XX:+ManagementServer']}}\n  listeners:\n",
         )],
         &[
             ("options[-Djavax.net.debug=all]", "passwords included"),
@@ -115,7 +125,8 @@ pub const WRONG: &[Case] = &[
         "a workload that nobody can count",
         &[(
             LISTENERS,
-            "  capacity: {workload: {messagesPerSecond: 1000000000000, messageBytes: 1Pi, retention: 30d}}\n  listeners:\n",
+            "  capacity: {workload: {messagesPerSecond: 1000000000000, messageBytes: 1Pi, \
+             retention: 30d}}\n  listeners:\n",
         )],
         &[("spec.capacity.workload", "more than can be counted")],
     ),
@@ -138,12 +149,15 @@ fn a_new_rule_rejects_only_what_an_edit_changes() {
         }),
         ..facts()
     };
+
     let mut same = edited(odd);
     same.spec.tuning.jvm.heap = "256m".into();
     assert!(validate(&same, &facts).is_ok());
     assert_eq!(validate::tolerated(&same.spec, &facts).len(), 1);
+
     same.spec.tuning.config.insert("num.partition".into(), "7".into());
     assert!(validate(&same, &facts).is_ok(), "the same thing is wrong with it");
+
     same.spec.tuning.config.insert("num.partitions".into(), "x".into());
     let findings = validate(&same, &facts).unwrap_err();
     assert_eq!(findings.0.len(), 1, "{findings:?}");
@@ -154,9 +168,10 @@ fn a_new_rule_rejects_only_what_an_edit_changes() {
 fn an_existing_jvm_option_only_causes_a_warning() {
     let with = |options: &[&str]| {
         let mut resource = edited(&[]);
-        resource.spec.tuning.jvm.options = options.iter().map(|one| (*one).to_owned()).collect();
+        resource.spec.tuning.jvm.options = options.iter().map(|option| (*option).to_owned()).collect();
         resource
     };
+
     let running = with(&["-Dx=y", "-Xlog:gc:gc.log"]);
     let facts = ValidationFacts {
         accepted: Some(AcceptedSpec {
@@ -165,11 +180,14 @@ fn an_existing_jvm_option_only_causes_a_warning() {
         }),
         ..facts()
     };
+
     assert!(validate(&running, &facts).is_ok());
     assert_eq!(validate::tolerated(&running.spec, &facts).len(), 2);
+
     let findings = validate(&with(&["-Dx=y", "-Dx=z"]), &facts).unwrap_err();
     assert_eq!(findings.0.len(), 1, "{findings:?}");
     assert_eq!(findings.0[0].path, "spec.tuning.jvm.options[-Dx=z]");
+
     let telling = with(&["-Djavax.net.debug=all"]);
     let facts = ValidationFacts {
         accepted: Some(AcceptedSpec {
@@ -199,7 +217,8 @@ fn unusual_but_valid_settings_are_accepted() {
             "a proxy and hosts without it",
             &[(
                 LISTENERS,
-                "  tuning: {jvm: {options: [-Dhttps.proxyHost=proxy.example.com, '-Dhttp.nonProxyHosts=localhost|*.svc']}}\n  listeners:\n",
+                "  tuning: {jvm: {options: [-Dhttps.proxyHost=proxy.example.com, \
+                 '-Dhttp.nonProxyHosts=localhost|*.svc']}}\n  listeners:\n",
             )],
             facts,
         ),

@@ -1,5 +1,5 @@
-//! Mistakes in a resource, and the findings for them. Each mistake must cause exactly its findings, with the path of the
-//! field and a message that says what to do.
+//! Mistakes in a resource, and the findings for them. Each mistake must cause exactly its findings, with the path of
+//! the field and a message that says what to do.
 
 mod changes;
 mod cluster_settings;
@@ -67,6 +67,7 @@ fn existing() -> ValidationFacts {
         capacity: None,
         request: None,
     };
+
     ValidationFacts {
         claims: cluster.nodes(&state).into_iter().map(claim).collect(),
         existing: cluster.nodes(&state).into_iter().map(node).collect(),
@@ -96,11 +97,9 @@ fn identity() -> ClusterState {
 
 fn no_default_class() -> ValidationFacts {
     let mut facts = facts();
-    facts
-        .storage_classes
-        .iter_mut()
-        .flatten()
-        .for_each(|class| class.default = false);
+    for class in facts.storage_classes.iter_mut().flatten() {
+        class.default = false;
+    }
     facts
 }
 
@@ -164,6 +163,7 @@ fn each_mistake_causes_exactly_its_findings() {
             Ok(_) => Vec::new(),
             Err(findings) => findings.0,
         };
+
         let fits = found.len() == case.findings.len()
             && found
                 .iter()
@@ -173,6 +173,7 @@ fn each_mistake_causes_exactly_its_findings() {
             missed.push(format!("{}: {found:#?}", case.name));
         }
     }
+
     assert!(missed.is_empty(), "{}", missed.join("\n"));
 }
 
@@ -250,7 +251,9 @@ fn valid_settings_are_accepted() {
             "keys, flushes and options",
             &[(
                 LISTENERS,
-                "  tuning: {flush: {acknowledgeCost: true}, config: {log.flush.interval.ms: '1000', num.partitions: '6', log.retention.ms: '1', log.flush.offset.checkpoint.interval.ms: '1'}, jvm: {heap: 256m, options: ['-XX:+UseZGC', -Duser.timezone=UTC]}}\n  listeners:\n",
+                "  tuning: {flush: {acknowledgeCost: true}, config: {log.flush.interval.ms: '1000', \
+                 num.partitions: '6', log.retention.ms: '1', log.flush.offset.checkpoint.interval.ms: '1'}, \
+                 jvm: {heap: 256m, options: ['-XX:+UseZGC', -Duser.timezone=UTC]}}\n  listeners:\n",
             )],
             facts,
         ),
@@ -258,7 +261,8 @@ fn valid_settings_are_accepted() {
             "a pool with labels",
             &[(
                 BROKER_DISKS,
-                "storage: {volumes: [{size: 2Gi}]}\n    template: {labels: {example.com/Team: A_b.c-1, empty: ''}, annotations: {Example.com/note: any text}}",
+                "storage: {volumes: [{size: 2Gi}]}\n    template: {labels: {example.com/Team: A_b.c-1, empty: ''}, \
+                 annotations: {Example.com/note: any text}}",
             )],
             facts,
         ),
@@ -271,6 +275,7 @@ fn valid_settings_are_accepted() {
             facts,
         ),
     ];
+
     accepted(fine);
 }
 
@@ -302,11 +307,13 @@ fn brokers_can_be_added_and_removed() {
             "requests by annotation",
             &[(
                 "name: orders,",
-                "name: orders, annotations: {productionkafka.dev/rebalance: '2026-11-23T12:00:00Z', productionkafka.dev/rebalance-throttle: 20Mi},",
+                "name: orders, annotations: {productionkafka.dev/rebalance: '2026-11-23T12:00:00Z', \
+                 productionkafka.dev/rebalance-throttle: 20Mi},",
             )],
             existing,
         ),
     ];
+
     accepted(fine);
 }
 

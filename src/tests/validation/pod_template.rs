@@ -16,7 +16,9 @@ pub const WRONG: &[Case] = &[
     case(
         "variables that load code or tell a secret",
         template!(
-            "{env: [{name: JAVA_TOOL_OPTIONS, value: -javaagent:x}, {name: LD_PRELOAD, value: x}, {name: DB_PASSWORD, value: x}, {name: TOKEN_FILE, value: /x}, {name: a-b, value: x}, {name: TZ, value: UTC}, {name: TZ, value: UTC}]}"
+            "{env: [{name: JAVA_TOOL_OPTIONS, value: -javaagent:x}, {name: LD_PRELOAD, value: x}, \
+             {name: DB_PASSWORD, value: x}, {name: TOKEN_FILE, value: /x}, {name: a-b, value: x}, \
+             {name: TZ, value: UTC}, {name: TZ, value: UTC}]}"
         ),
         &[
             ("brokers].template.env[JAVA_TOOL_OPTIONS]", "tuning.jvm.options"),
@@ -29,7 +31,8 @@ pub const WRONG: &[Case] = &[
     case(
         "volumes that nobody can use",
         template!(
-            "{volumes: [{name: tls, emptyDir: {}}, {name: idle, emptyDir: {}}, {name: both, emptyDir: {}, configMap: {name: a}}], volumeMounts: [{name: both, mountPath: /mnt/a}, {name: none, mountPath: /mnt/b}]}"
+            "{volumes: [{name: tls, emptyDir: {}}, {name: idle, emptyDir: {}}, {name: both, emptyDir: {}, \
+             configMap: {name: a}}], volumeMounts: [{name: both, mountPath: /mnt/a}, {name: none, mountPath: /mnt/b}]}"
         ),
         &[
             ("template.volumes[tls]", "one of the operator's volumes"),
@@ -41,7 +44,9 @@ pub const WRONG: &[Case] = &[
     case(
         "directories that are taken",
         template!(
-            "{volumes: [{name: a, emptyDir: {}}], volumeMounts: [{name: a, mountPath: /etc/kafka/tls}, {name: a, mountPath: /etc}, {name: a, mountPath: /opt/kafka/libs}, {name: a, mountPath: mnt}, {name: a, mountPath: /mnt/../tmp}, {name: a, mountPath: /mnt/a}, {name: a, mountPath: /mnt/a/b}]}"
+            "{volumes: [{name: a, emptyDir: {}}], volumeMounts: [{name: a, mountPath: /etc/kafka/tls}, \
+             {name: a, mountPath: /etc}, {name: a, mountPath: /opt/kafka/libs}, {name: a, mountPath: mnt}, \
+             {name: a, mountPath: /mnt/../tmp}, {name: a, mountPath: /mnt/a}, {name: a, mountPath: /mnt/a/b}]}"
         ),
         &[
             ("volumeMounts[/etc/kafka/tls]", "would hide files"),
@@ -55,7 +60,9 @@ pub const WRONG: &[Case] = &[
     case(
         "Secrets that can't be mounted",
         template!(
-            "{volumes: [{name: a, secret: {secretName: none}}, {name: b, secret: {secretName: orders-clients-ca}}, {name: c, secret: {secretName: half, items: [{key: x, path: x}]}}], volumeMounts: [{name: a, mountPath: /mnt/a}, {name: b, mountPath: /mnt/b}, {name: c, mountPath: /mnt/c}]}"
+            "{volumes: [{name: a, secret: {secretName: none}}, {name: b, secret: {secretName: orders-clients-ca}}, \
+             {name: c, secret: {secretName: half, items: [{key: x, path: x}]}}], \
+             volumeMounts: [{name: a, mountPath: /mnt/a}, {name: b, mountPath: /mnt/b}, {name: c, mountPath: /mnt/c}]}"
         ),
         &[
             ("template.volumes[a].secret", "Secret none doesn't exist"),
@@ -66,7 +73,10 @@ pub const WRONG: &[Case] = &[
     case(
         "constraints that Kubernetes doesn't take",
         template!(
-            "{topologySpreadConstraints: [{maxSkew: 0, topologyKey: zone, whenUnsatisfiable: Never}, {maxSkew: 1, topologyKey: 'a b', whenUnsatisfiable: DoNotSchedule}, {maxSkew: 2, topologyKey: zone, whenUnsatisfiable: Never}], schedulerName: My_Scheduler, terminationGracePeriodSeconds: 30}"
+            "{topologySpreadConstraints: [{maxSkew: 0, topologyKey: zone, whenUnsatisfiable: Never}, \
+             {maxSkew: 1, topologyKey: 'a b', whenUnsatisfiable: DoNotSchedule}, \
+             {maxSkew: 2, topologyKey: zone, whenUnsatisfiable: Never}], \
+             schedulerName: My_Scheduler, terminationGracePeriodSeconds: 30}"
         ),
         &[
             ("topologySpreadConstraints[0].maxSkew", "at least 1"),
@@ -81,7 +91,8 @@ pub const WRONG: &[Case] = &[
     case(
         "names that aren't resolved",
         template!(
-            "{hostAliases: [{ip: 192.0.2, hostnames: ['a b']}, {ip: '2001:db8::1'}], dnsConfig: {searches: [a_b], options: [{name: ndots, value: '1'}, {value: x}]}}"
+            "{hostAliases: [{ip: 192.0.2, hostnames: ['a b']}, {ip: '2001:db8::1'}], dnsConfig: {searches: [a_b], \
+             options: [{name: ndots, value: '1'}, {value: x}]}}"
         ),
         &[
             ("template.hostAliases[0].ip", "isn't an IP address"),
@@ -97,7 +108,8 @@ pub const WRONG: &[Case] = &[
         &[
             (
                 BROKER_DISKS,
-                "storage: {volumes: [{size: 2Gi}], persistentVolumeClaims: {labels: {productionkafka.dev/pool: x}, annotations: {volume.kubernetes.io/selected-node: x, backup: daily}}}",
+                "storage: {volumes: [{size: 2Gi}], persistentVolumeClaims: {labels: {productionkafka.dev/pool: x}, \
+                 annotations: {volume.kubernetes.io/selected-node: x, backup: daily}}}",
             ),
             (
                 LISTENERS,
@@ -121,7 +133,8 @@ pub const WRONG: &[Case] = &[
         "a JVM that doesn't suit the pool",
         &[(
             BROKER_DISKS,
-            "storage: {volumes: [{size: 2Gi}]}\n    jvm: {heap: 4g, options: ['-javaagent:/x.jar', '-Dx=y', -Dmy.token=1, '-XX:+UseZGC']}",
+            "storage: {volumes: [{size: 2Gi}]}\n    jvm: {heap: 4g, options: ['-javaagent:/x.jar', '-Dx=y', \
+             -Dmy.token=1, '-XX:+UseZGC']}",
         )],
         &[
             ("spec.nodePools[brokers].jvm.heap", "4g doesn't fit"),

@@ -138,7 +138,8 @@ pub const WRONG: &[Case] = &[
         "requests that can't be read",
         &[(
             "name: orders,",
-            "name: orders, annotations: {productionkafka.dev/rebalance: now, productionkafka.dev/rebalance-throttle: 1Ki},",
+            "name: orders, annotations: {productionkafka.dev/rebalance: now, \
+             productionkafka.dev/rebalance-throttle: 1Ki},",
         )],
         &[
             ("metadata.annotations[productionkafka.dev/rebalance]", "isn't a time"),
@@ -202,7 +203,8 @@ pub const WRONG: &[Case] = &[
         "a limit that's no quantity",
         &[(
             BROKER_MEMORY,
-            "storage: {volumes: [{size: 2Gi}]}\n    resources: {requests: {cpu: 50m}, limits: {cpu: many, memory: 768Mi}}",
+            "storage: {volumes: [{size: 2Gi}]}\n    resources: {requests: {cpu: 50m}, \
+             limits: {cpu: many, memory: 768Mi}}",
         )],
         &[(
             "spec.nodePools[brokers].resources.limits.cpu",
@@ -252,7 +254,8 @@ pub const WRONG: &[Case] = &[
         "a label of the operator",
         &[(
             BROKER_DISKS,
-            "storage: {volumes: [{size: 2Gi}]}\n    template: {labels: {app.kubernetes.io/name: mine, productionkafka.dev/cluster: other}}",
+            "storage: {volumes: [{size: 2Gi}]}\n    template: {labels: {app.kubernetes.io/name: mine, \
+             productionkafka.dev/cluster: other}}",
         )],
         &[
             (
@@ -266,7 +269,8 @@ pub const WRONG: &[Case] = &[
         "an annotation that loosens the pod",
         &[(
             BROKER_DISKS,
-            "storage: {volumes: [{size: 2Gi}]}\n    template: {annotations: {container.apparmor.security.beta.kubernetes.io/kafka: unconfined}}",
+            "storage: {volumes: [{size: 2Gi}]}\n    template: {annotations: \
+             {container.apparmor.security.beta.kubernetes.io/kafka: unconfined}}",
         )],
         &[(
             "template.annotations[container.apparmor.security.beta.kubernetes.io/kafka]",

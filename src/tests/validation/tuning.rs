@@ -18,7 +18,8 @@ pub const WRONG: &[Case] = &[
         "buffers that fit only one by one",
         &[(
             LISTENERS,
-            "  tuning: {config: {log.cleaner.dedupe.buffer.size: '100000000', log.cleaner.io.buffer.size: '40000000'}}\n  listeners:\n",
+            "  tuning: {config: {log.cleaner.dedupe.buffer.size: '100000000', \
+             log.cleaner.io.buffer.size: '40000000'}}\n  listeners:\n",
         )],
         &[(
             "config[log.cleaner.dedupe.buffer.size]",
@@ -29,7 +30,8 @@ pub const WRONG: &[Case] = &[
         "keys of the operator",
         &[(
             LISTENERS,
-            "  tuning: {config: {node.id: '1', log.dirs: /tmp, min.insync.replicas: '1', default.replication.factor: '1', auto.create.topics.enable: 'true'}}\n  listeners:\n",
+            "  tuning: {config: {node.id: '1', log.dirs: /tmp, min.insync.replicas: '1', \
+             default.replication.factor: '1', auto.create.topics.enable: 'true'}}\n  listeners:\n",
         )],
         &[
             (
@@ -49,7 +51,9 @@ pub const WRONG: &[Case] = &[
         "families of the operator",
         &[(
             LISTENERS,
-            "  tuning: {config: {listener.name.scram.ssl.client.auth: none, sasl.jaas.config: x, ssl.enabled.protocols: TLSv1, authorizer.class.name: x, super.users: 'User:*', controller.quorum.voters: x}}\n  listeners:\n",
+            "  tuning: {config: {listener.name.scram.ssl.client.auth: none, sasl.jaas.config: x, \
+             ssl.enabled.protocols: TLSv1, authorizer.class.name: x, super.users: 'User:*', \
+             controller.quorum.voters: x}}\n  listeners:\n",
         )],
         &[
             ("config[authorizer.class.name]", "belongs to the operator"),
@@ -64,7 +68,8 @@ pub const WRONG: &[Case] = &[
         "keys that load code",
         &[(
             LISTENERS,
-            "  tuning: {config: {metric.reporters: evil.Reporter, create.topic.policy.class.name: evil.Policy, client.quota.callback.class: evil.Quota}}\n  listeners:\n",
+            "  tuning: {config: {metric.reporters: evil.Reporter, create.topic.policy.class.name: evil.Policy, \
+             client.quota.callback.class: evil.Quota}}\n  listeners:\n",
         )],
         &[
             ("config[client.quota.callback.class]", "loads code"),
@@ -92,7 +97,8 @@ pub const WRONG: &[Case] = &[
         "flushes nobody acknowledged",
         &[(
             LISTENERS,
-            "  tuning: {config: {log.flush.interval.messages: '10000', log.flush.scheduler.interval.ms: '1000'}}\n  listeners:\n",
+            "  tuning: {config: {log.flush.interval.messages: '10000', \
+             log.flush.scheduler.interval.ms: '1000'}}\n  listeners:\n",
         )],
         &[
             ("config[log.flush.interval.messages]", "tuning.flush.acknowledgeCost"),
@@ -103,7 +109,8 @@ pub const WRONG: &[Case] = &[
         "no key, no value",
         &[(
             LISTENERS,
-            "  tuning: {config: {'Log Dirs': x, num.io.threads: '${env:HOME}', num.network.threads: \"1\\nnode.id=7\"}}\n  listeners:\n",
+            "  tuning: {config: {'Log Dirs': x, num.io.threads: '${env:HOME}', \
+             num.network.threads: \"1\\nnode.id=7\"}}\n  listeners:\n",
         )],
         &[
             ("config[Log Dirs]", "isn't a Kafka key"),
@@ -115,7 +122,8 @@ pub const WRONG: &[Case] = &[
         "JVM options that run code",
         &[(
             LISTENERS,
-            "  tuning: {jvm: {options: ['-javaagent:/x.jar', '-XX:OnOutOfMemoryError=id', '-Xrunhprof', '-XX:Flags=/tmp/x']}}\n  listeners:\n",
+            "  tuning: {jvm: {options: ['-javaagent:/x.jar', '-XX:OnOutOfMemoryError=id', '-Xrunhprof', \
+             '-XX:Flags=/tmp/x']}}\n  listeners:\n",
         )],
         &[
             (
@@ -131,7 +139,8 @@ pub const WRONG: &[Case] = &[
         "JVM options that undo safety",
         &[(
             LISTENERS,
-            "  tuning: {jvm: {options: [-Dorg.apache.kafka.automatic.config.providers=all, -Dcom.sun.management.jmxremote.port=1, -Dlog4j2.configurationFile=http://x]}}\n  listeners:\n",
+            "  tuning: {jvm: {options: [-Dorg.apache.kafka.automatic.config.providers=all, \
+             -Dcom.sun.management.jmxremote.port=1, -Dlog4j2.configurationFile=http://x]}}\n  listeners:\n",
         )],
         &[
             ("options[-Dorg.apache.kafka", "undoes a safety setting"),

@@ -12,7 +12,8 @@ pub const WRONG: &[Case] = &[
         "one authority for all",
         &[(
             LISTENERS,
-            "  security: {tls: {clusterAuthority: {secretName: ca}, clientsAuthority: {secretName: ca}}}\n  listeners:\n",
+            "  security: {tls: {clusterAuthority: {secretName: ca}, \
+             clientsAuthority: {secretName: ca}}}\n  listeners:\n",
         )],
         &[(
             "spec.security.tls.clientsAuthority.secretName",
@@ -23,7 +24,8 @@ pub const WRONG: &[Case] = &[
         "a domain that isn't one",
         &[(
             SCRAM,
-            "{name: scram, port: 9094, exposure: {type: Gateway, gateway: {name: edge, domain: 'kafka.*'}}, authentication: {type: ScramSha512}}",
+            "{name: scram, port: 9094, exposure: {type: Gateway, gateway: {name: edge, domain: 'kafka.*'}}, \
+             authentication: {type: ScramSha512}}",
         )],
         &[("spec.listeners[scram].exposure.gateway.domain", "isn't a DNS name")],
     ),
@@ -80,7 +82,8 @@ pub const WRONG: &[Case] = &[
         "Kerberos from elsewhere",
         &[(
             SCRAM,
-            "{name: scram, port: 9094, exposure: {type: LoadBalancer}, authentication: {type: Kerberos, kerberos: {secretName: whole, realm: A}}}",
+            "{name: scram, port: 9094, exposure: {type: LoadBalancer}, \
+             authentication: {type: Kerberos, kerberos: {secretName: whole, realm: A}}}",
         )],
         &[("spec.listeners[scram].exposure.type", "is Internal alone with Kerberos")],
     ),
@@ -110,7 +113,8 @@ pub const WRONG: &[Case] = &[
         "source ranges",
         &[(
             SCRAM,
-            "{name: scram, port: 9094, exposure: {type: LoadBalancer, loadBalancer: {sourceRanges: [office]}}, authentication: {type: ScramSha512}}",
+            "{name: scram, port: 9094, exposure: {type: LoadBalancer, loadBalancer: {sourceRanges: [office]}}, \
+             authentication: {type: ScramSha512}}",
         )],
         &[(
             "spec.listeners[scram].exposure.loadBalancer.sourceRanges",
@@ -121,7 +125,8 @@ pub const WRONG: &[Case] = &[
         "kernel settings",
         &[(
             LISTENERS,
-            "  tuning: {os: {sysctls: {net.core.somaxconn: '4096', net.ipv4.tcp_rmem: 'a lot', net.ipv4.tcp_wmem: '4096 65536 67108864'}, requireMaxMapCount: 1}}\n  listeners:\n",
+            "  tuning: {os: {sysctls: {net.core.somaxconn: '4096', net.ipv4.tcp_rmem: 'a lot', \
+             net.ipv4.tcp_wmem: '4096 65536 67108864'}, requireMaxMapCount: 1}}\n  listeners:\n",
         )],
         &[
             (
@@ -136,7 +141,8 @@ pub const WRONG: &[Case] = &[
         "workload",
         &[(
             LISTENERS,
-            "  capacity: {workload: {messagesPerSecond: 0, messageBytes: many, retention: 0d, headroom: much, producerPartitionThroughput: '0'}, broker: {networkThroughput: fast}}\n  listeners:\n",
+            "  capacity: {workload: {messagesPerSecond: 0, messageBytes: many, retention: 0d, headroom: much, \
+             producerPartitionThroughput: '0'}, broker: {networkThroughput: fast}}\n  listeners:\n",
         )],
         &[
             ("spec.capacity.workload.messageBytes", "isn't a number of bytes"),
@@ -154,7 +160,8 @@ pub const WRONG: &[Case] = &[
         "maintenance",
         &[(
             LISTENERS,
-            "  maintenance: {paused: true, deletionProtection: true, windows: [{cron: '0 0 * * *', duration: 1h, timeZone: UTC}, {cron: '0 0 * *', duration: 1h, timeZone: Mars/Base}]}\n  listeners:\n",
+            "  maintenance: {paused: true, deletionProtection: true, windows: [{cron: '0 0 * * *', duration: 1h, \
+             timeZone: UTC}, {cron: '0 0 * *', duration: 1h, timeZone: Mars/Base}]}\n  listeners:\n",
         )],
         &[
             ("spec.maintenance.deletionProtection", "without admission policies"),
