@@ -49,6 +49,7 @@ fn stored(batches: &[(Vec<Record>, Compression)], aborted: &[(i64, i64)]) -> Log
         };
         RecordBatchEncoder::encode(&mut bytes, records, &options).unwrap();
     }
+
     let aborted = aborted.iter().map(|(producer, first)| AbortedTransaction {
         producer: *producer,
         first: *first,
@@ -96,13 +97,13 @@ fn written(extract: &Extract) -> Vec<Record> {
 }
 
 fn content(records: &[Record]) -> Vec<impl PartialEq + std::fmt::Debug + use<>> {
-    let content = |it: &Record| {
+    let content = |record: &Record| {
         (
-            it.offset,
-            it.timestamp,
-            it.key.clone(),
-            it.value.clone(),
-            it.headers.clone(),
+            record.offset,
+            record.timestamp,
+            record.key.clone(),
+            record.value.clone(),
+            record.headers.clone(),
         )
     };
     records.iter().map(content).collect()
@@ -115,12 +116,14 @@ fn records_are_copied_without_a_change() {
         for (size, batches) in [(5, 2), (2, 1)] {
             let chunks: Vec<_> = all.chunks(size).map(|chunk| (chunk.to_vec(), compression)).collect();
             let extract = from(&stored(&chunks, &[]), 13);
+
             let next = LogPosition {
                 offset: 20,
                 epoch: Some(3),
             };
             assert_eq!((extract.next, extract.batches.len()), (next, batches));
             assert_eq!(content(&written(&extract)), content(&all[3..]));
+
             let origin = Origin {
                 producer: Producer { id: 7, epoch: 2 },
                 sequence: 5,
@@ -138,13 +141,16 @@ fn records_are_copied_without_a_change() {
 }
 
 proptest! {
-    /// Three producers write and end transactions in any order. Kafka lists the aborted ones in the order of their ends.
+    /// Three producers write and end transactions in any order. Kafka lists the aborted ones in the order of their
+    /// ends.
     #[test]
     fn only_committed_records_are_copied_however_transactions_overlap(
         steps in proptest::collection::vec((0_usize..3, 0_u8..4), 1..60),
         start in 0_i64..20,
     ) {
-        let (mut log, mut aborted, mut committed) = (Vec::new(), Vec::new(), Vec::new());
+        let mut log = Vec::new();
+        let mut aborted = Vec::new();
+        let mut committed = Vec::new();
         let mut open: [Vec<i64>; 3] = Default::default();
         let ends = (0..3).map(|producer| (producer, 0));
         for (offset, (index, action)) in (0_i64..).zip(steps.into_iter().chain(ends)) {
@@ -154,6 +160,7 @@ proptest! {
                 log.push((vec![record(offset, producer, false)], Compression::None));
                 continue;
             }
+
             let records = std::mem::take(&mut open[index]);
             log.push((vec![marker(offset, producer, action == 1)], Compression::None));
             if action == 1 {
@@ -162,10 +169,12 @@ proptest! {
                 aborted.push((producer, records.first().copied().unwrap_or(offset)));
             }
         }
+
         committed.retain(|offset| *offset >= start);
         committed.sort_unstable();
         let end = i64::try_from(log.len()).unwrap();
         log.retain(|(records, _)| records[0].offset >= start);
+
         let extract = from(&stored(&log, &aborted), start);
         let copied: Vec<i64> = written(&extract).iter().map(|record| record.offset).collect();
         prop_assert_eq!((copied, extract.next.offset), (committed, end.max(start)));
@@ -179,10 +188,16 @@ fn no_batch_is_larger_than_the_copy_accepts_unless_it_has_one_record() {
         .zip(sizes)
         .map(|(offset, size)| (vec![sized(offset, size)], Compression::None));
     let part = stored(&batches.collect::<Vec<_>>(), &[]);
+
     for batch in [1024 * 1024, 65_000] {
         let extract = extract(&part, LogPosition::at(0), Sizes { batch, ..SIZES });
         assert_eq!(written(&extract).len(), sizes.len());
-        assert!(extract.batches.iter().all(|one| one.size() <= batch || one.count == 1));
+        assert!(
+            extract
+                .batches
+                .iter()
+                .all(|copied| copied.size() <= batch || copied.count == 1)
+        );
     }
 }
 
@@ -202,11 +217,13 @@ fn small_batches_of_all_compressions_become_one() {
 fn memory_does_not_grow_with_the_ratio_of_compression() {
     let all: Vec<Record> = (0..200).map(|offset| sized(offset, 200_000)).collect();
     let part = stored(&[(all, Compression::Zstd)], &[]);
+
     for start in [0, 1] {
         let mut next = 0;
         let used = allocation_counter::measure(|| next = from(&part, start).next.offset);
         assert!(next > start && used.bytes_max < 4_000_000, "{next}, {used:?}");
     }
+
     let small = Sizes { record: 1_000, ..SIZES };
     let too_large = extract(&part, LogPosition::at(1), small).unreadable;
     assert!(matches!(too_large, Some(Unreadable::TooLarge { last: 199, .. })));
@@ -227,9 +244,11 @@ fn an_incomplete_batch_waits_and_a_damaged_one_ends_the_records() {
         );
         (written(&extract).len(), extract.next.offset, extract.unreadable)
     };
+
     let mut bytes = whole.records.to_vec();
     assert_eq!(with(&bytes[..bytes.len() - 1]), (1, 1, None));
     assert_eq!(with(&bytes[..20]), (0, 0, None));
+
     *bytes.last_mut().unwrap() ^= 1;
     assert_eq!(with(&bytes), (1, 1, Some(Unreadable::Damaged { last: 1 })));
 }
@@ -241,8 +260,11 @@ fn message(offset: i64, attributes: u8, value: &[u8]) -> Vec<u8> {
     checked.put_i32(-1);
     checked.put_i32(value.len().try_into().unwrap());
     checked.put_slice(value);
-    let (mut bytes, mut checksum) = (Vec::new(), flate2::Crc::new());
+
+    let mut checksum = flate2::Crc::new();
     checksum.update(&checked);
+
+    let mut bytes = Vec::new();
     bytes.put_i64(offset);
     bytes.put_i32((checked.len() + 4).try_into().unwrap());
     bytes.put_u32(checksum.sum());
@@ -257,10 +279,11 @@ fn records_of_format_1_are_converted() {
         records: [message(9, 0, b"a"), message(13, 1, &inner)].concat().into(),
         ..stored(&[], &[])
     };
+
     let records = written(&from(&part, 9));
     let records: Vec<_> = records
         .iter()
-        .map(|it| (it.offset, it.timestamp, it.value.as_ref().unwrap()[0]))
+        .map(|record| (record.offset, record.timestamp, record.value.as_ref().unwrap()[0]))
         .collect();
     assert_eq!(
         records,

@@ -50,7 +50,9 @@ async fn controllers_are_asked_for_the_quorum_until_the_leader_answers() {
         brokers: Vec::new(),
         controllers: vec![follower.endpoint(Some(0), HOST), leader.endpoint(Some(1), HOST)],
     });
+
     let view = client.describe_quorum(Target::Controllers).await.unwrap();
+
     assert_eq!(
         (view.leader_id, view.leader_epoch, view.high_watermark),
         (Some(1), 5, Some(41))
@@ -59,8 +61,10 @@ async fn controllers_are_asked_for_the_quorum_until_the_leader_answers() {
     assert_eq!((voter.id, voter.directory_id.as_str()), (1, "ASNFZ4mrze8BI0VniavN7w"));
     assert_eq!((voter.last_fetch_ms, voter.last_caught_up_ms), (None, Some(1_000)));
     assert_eq!(view.observers[0].directory_id, "AAAAAAAAAAAAAAAAAAAAAA");
+
     client.describe_quorum(Target::Controllers).await.unwrap();
     assert_eq!(follower.asked::<DescribeQuorumRequest>().len(), 1);
+
     let error = client.describe_quorum(Target::Brokers).await.unwrap_err();
     assert!(
         matches!(
@@ -103,19 +107,22 @@ async fn a_brokers_configuration_is_requested_from_that_broker() {
         ConfigResource::Broker(100),
         ConfigResource::ClusterDefault,
     ];
+
     let described = client.describe_configs(asked).await.unwrap();
-    let by = |resource: ConfigResource| described[&resource].as_ref().unwrap()[0].value.clone().unwrap();
-    assert_eq!(by(ConfigResource::Broker(100)), "100");
-    assert_eq!(by(ConfigResource::Broker(101)), "101");
+
+    let answered_by = |resource: ConfigResource| described[&resource].as_ref().unwrap()[0].value.clone().unwrap();
+    assert_eq!(answered_by(ConfigResource::Broker(100)), "100");
+    assert_eq!(answered_by(ConfigResource::Broker(101)), "101");
     assert_eq!(
-        by(ConfigResource::ClusterDefault),
-        by(ConfigResource::Topic("payments".to_owned()))
+        answered_by(ConfigResource::ClusterDefault),
+        answered_by(ConfigResource::Topic("payments".to_owned()))
     );
     let sources: Vec<_> = described
         .values()
         .map(|entries| entries.as_ref().unwrap()[0].source)
         .collect();
     assert_eq!(sources, [ConfigSource::StaticBroker; 4]);
+
     let error = client
         .describe_configs(vec![ConfigResource::Broker(7)])
         .await
@@ -153,7 +160,9 @@ async fn partitions_without_a_leader_and_topics_with_errors_are_reported() {
         ]))
     });
     let broker = ScriptedBroker::plain(script).await;
+
     let view = client_of(&broker).partitions().await.unwrap();
+
     let expected = PartitionState {
         topic: "payments".to_owned(),
         topic_id: TopicId(Uuid::from_u128(7)),
@@ -186,8 +195,11 @@ async fn topics_are_deleted_by_id_and_never_by_name() {
         Step::Reply(DeleteTopicsResponse::default().with_responses(results.collect()))
     });
     let broker = ScriptedBroker::plain(script).await;
-    let (deleted, unknown) = (TopicId(Uuid::from_u128(1)), TopicId(Uuid::from_u128(2)));
+    let deleted = TopicId(Uuid::from_u128(1));
+    let unknown = TopicId(Uuid::from_u128(2));
+
     let outcomes = client_of(&broker).delete_topics(vec![deleted, unknown]).await.unwrap();
+
     assert_eq!(outcomes[&deleted], Ok(()));
     assert_eq!(
         outcomes[&unknown].as_ref().unwrap_err().code,
@@ -218,11 +230,13 @@ async fn each_acl_gets_its_own_outcome() {
     });
     let broker = ScriptedBroker::plain(script).await;
     let bindings = vec![binding("c"), binding("b"), binding("a")];
+
     let outcomes = client_of(&broker).create_acls(bindings).await.unwrap();
+
     let refused: Vec<_> = outcomes
         .iter()
-        .filter(|(_, it)| it.is_err())
-        .map(|(it, _)| it.resource_name.as_str())
+        .filter(|(_, outcome)| outcome.is_err())
+        .map(|(acl, _)| acl.resource_name.as_str())
         .collect();
     assert_eq!((outcomes.len(), refused), (3, vec!["b"]));
 }
@@ -242,7 +256,9 @@ async fn a_voter_change_needs_a_valid_directory_id() {
         };
         client.add_raft_voter(Target::Brokers, "TEgxAmaTT0OrL3bKwUBMwg".to_owned(), voter, Vec::new())
     };
+
     add("ASNFZ4mrze8BI0VniavN7w").await.unwrap();
+
     let error = add("too-short").await.unwrap_err();
     assert!(
         matches!(
@@ -262,8 +278,10 @@ async fn endpoints_can_be_replaced() {
     let new = ScriptedBroker::plain(answers_cluster()).await;
     let client = client_of(&old);
     client.describe_cluster(false).await.unwrap();
+
     client.set_endpoints(brokers(vec![new.endpoint(Some(100), HOST)]));
     client.describe_cluster(false).await.unwrap();
+
     assert_eq!(
         (
             old.asked::<DescribeClusterRequest>().len(),

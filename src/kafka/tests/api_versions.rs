@@ -8,7 +8,9 @@ use super::*;
 #[tokio::test]
 async fn highest_common_version_is_used() {
     let broker = ScriptedBroker::plain(answers_cluster()).await;
+
     let view = client_of(&broker).describe_cluster(true).await.unwrap();
+
     assert_eq!(broker.asked::<ApiVersionsRequest>(), [4]);
     assert_eq!(broker.asked::<DescribeClusterRequest>(), [2]);
     assert_eq!(view.cluster_id, "TEgxAmaTT0OrL3bKwUBMwg");
@@ -16,7 +18,7 @@ async fn highest_common_version_is_used() {
     let fenced: Vec<_> = view
         .brokers
         .iter()
-        .map(|it| (it.id, it.fenced, it.rack.as_deref()))
+        .map(|state| (state.id, state.fenced, state.rack.as_deref()))
         .collect();
     assert_eq!(fenced, [(100, false, Some("a")), (101, true, None)]);
 }
@@ -39,6 +41,7 @@ async fn api_versions_falls_back_to_a_version_that_the_node_supports() {
 async fn a_request_without_a_common_version_is_an_unsupported_api() {
     let script = answers_cluster().offering::<DescribeClusterRequest>(9, 12);
     let broker = ScriptedBroker::plain(script).await;
+
     let error = client_of(&broker).describe_cluster(false).await.unwrap_err();
     assert!(
         matches!(
@@ -50,6 +53,7 @@ async fn a_request_without_a_common_version_is_an_unsupported_api() {
         ),
         "{error:?}"
     );
+
     let error = client_of(&broker).partitions().await.unwrap_err();
     assert!(
         matches!(error, KafkaError::UnsupportedApi { api: "Metadata", .. }),
@@ -64,6 +68,7 @@ async fn versions_with_the_old_encoding_are_not_used() {
         .on::<MetadataRequest>(|_, _| Step::Silence)
         .offering::<MetadataRequest>(0, 8);
     let broker = ScriptedBroker::plain(script).await;
+
     let error = client_of(&broker).partitions().await.unwrap_err();
     assert!(matches!(error, KafkaError::UnsupportedApi { .. }), "{error:?}");
 }
@@ -72,6 +77,7 @@ async fn versions_with_the_old_encoding_are_not_used() {
 async fn asking_an_old_node_for_fenced_brokers_is_an_error() {
     let script = answers_cluster().offering::<DescribeClusterRequest>(0, 1);
     let broker = ScriptedBroker::plain(script).await;
+
     let error = client_of(&broker).describe_cluster(true).await.unwrap_err();
     let unencodable = ProtocolFault::Unencodable { version: 1 };
     assert!(
@@ -89,12 +95,14 @@ async fn finalized_features_are_read_again_on_each_call() {
     )
     .await;
     let client = client_of(&broker);
+
     let features = client.describe_features(Target::Brokers).await.unwrap();
     assert_eq!(features.finalized["metadata.version"], 30);
     assert_eq!(
         (features.finalized["kraft.version"], features.finalized_epoch),
         (1, Some(7))
     );
+
     client.describe_features(Target::Brokers).await.unwrap();
     assert_eq!(broker.asked::<ApiVersionsRequest>(), [4, 4, 4]);
 }

@@ -27,6 +27,7 @@ async fn static_and_dynamic_values_can_be_distinguished() {
             resource.configuration_keys,
             Some(vec![words("num.io.threads"), words("node.id")])
         );
+
         let synonym = |source, value| {
             DescribeConfigsSynonym::default()
                 .with_name(words("num.io.threads"))
@@ -49,6 +50,7 @@ async fn static_and_dynamic_values_can_be_distinguished() {
             .with_configs(vec![threads, node]);
         Step::Reply(DescribeConfigsResponse::default().with_results(vec![result]))
     });
+
     let broker = ScriptedBroker::plain(script).await;
     let other = ScriptedBroker::plain(Script::new()).await;
     let client = plain(brokers(vec![
@@ -60,12 +62,14 @@ async fn static_and_dynamic_values_can_be_distinguished() {
         synonyms: true,
     };
     let resource = ConfigResource::Broker(101);
+
     let described = client.query_configs(vec![resource.clone()], query).await.unwrap();
+
     let entries = described[&resource].as_ref().unwrap();
     let sources: Vec<_> = entries[0]
         .synonyms
         .iter()
-        .map(|it| (it.source, it.value.as_deref()))
+        .map(|synonym| (synonym.source, synonym.value.as_deref()))
         .collect();
     let expected = [
         (ConfigSource::DynamicBroker, Some("16")),
@@ -87,6 +91,7 @@ async fn min_isr_of_many_topics_is_read_with_one_request() {
                 "t8" => Some(words("many")),
                 _ => Some(words("2")),
             };
+
             let entry = DescribeConfigsResourceResult::default()
                 .with_name(words("min.insync.replicas"))
                 .with_value(value);
@@ -105,7 +110,9 @@ async fn min_isr_of_many_topics_is_read_with_one_request() {
     });
     let broker = ScriptedBroker::plain(script).await;
     let topics = (0..1000).map(|number| format!("t{number}")).collect();
+
     let described = client_of(&broker).min_in_sync_replicas(topics).await.unwrap();
+
     assert_eq!(broker.asked::<DescribeConfigsRequest>().len(), 1);
     let code = |topic: &str| described[topic].as_ref().map_err(|error| error.code).copied();
     assert_eq!((described.len(), code("t0")), (1000, Ok(2)));
@@ -126,7 +133,9 @@ async fn controllers_are_asked_on_their_own_listeners() {
         brokers: vec![broker.endpoint(Some(100), HOST)],
         controllers: vec![controller.endpoint(Some(0), HOST)],
     });
+
     let view = client.describe_controllers(Target::Controllers).await.unwrap();
+
     assert_eq!(view.brokers.len(), 2);
     assert_eq!(broker.connections(), 0);
 }
@@ -139,7 +148,9 @@ async fn an_old_controller_is_not_asked_for_brokers_instead_of_controllers() {
         brokers: Vec::new(),
         controllers: vec![controller.endpoint(Some(0), HOST)],
     });
+
     let error = client.describe_controllers(Target::Controllers).await.unwrap_err();
+
     let unencodable = ProtocolFault::Unencodable { version: 0 };
     assert!(
         matches!(&error, KafkaError::Protocol { what, .. } if *what == unencodable),
@@ -169,7 +180,9 @@ async fn configuration_changes_for_a_stopped_broker_go_to_a_controller() {
             name: "cordoned.log.dirs".to_owned(),
         }],
     };
+
     let outcomes = client.incremental_alter_configs(vec![change], false).await.unwrap();
+
     assert_eq!(outcomes, Outcomes::from([(ConfigResource::Broker(101), Ok(()))]));
     assert_eq!(controller.asked::<IncrementalAlterConfigsRequest>().len(), 1);
     assert_eq!(broker.connections(), 0);
@@ -186,6 +199,7 @@ async fn log_levels_of_a_controller_are_read_and_set_at_its_own_listener() {
                 (resource.resource_type, resource.resource_name.as_str()),
                 (LOGGERS, "0")
             );
+
             let root = DescribeConfigsResourceResult::default()
                 .with_name(words("root"))
                 .with_value(Some(words("INFO")))
@@ -204,20 +218,24 @@ async fn log_levels_of_a_controller_are_read_and_set_at_its_own_listener() {
             );
             assert_eq!(resource.configs[0].name, words("root"));
             assert_eq!(resource.configs[0].value, Some(words("DEBUG")));
+
             let result = AlterConfigsResourceResponse::default()
                 .with_resource_type(LOGGERS)
                 .with_resource_name(words("0"));
             Step::Reply(IncrementalAlterConfigsResponse::default().with_responses(vec![result]))
         });
+
     let controller = ScriptedBroker::plain(script).await;
     let client = plain(Endpoints {
         brokers: Vec::new(),
         controllers: vec![controller.endpoint(Some(0), HOST)],
     });
     let node = Target::Controller(0);
+
     let described = client.describe_loggers(node).await.unwrap();
     let entries = described[&ConfigResource::Loggers(0)].as_ref().unwrap();
     assert_eq!(entries[0].value.as_deref(), Some("INFO"));
+
     let levels = BTreeMap::from([("root".to_owned(), "DEBUG".to_owned())]);
     let outcomes = client.alter_loggers(node, levels).await.unwrap();
     assert_eq!(outcomes, Outcomes::from([(ConfigResource::Loggers(0), Ok(()))]));

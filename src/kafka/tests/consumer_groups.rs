@@ -47,6 +47,7 @@ async fn committed_offsets_are_read_from_the_coordinators_without_share_groups()
             let asked: Vec<&str> = request.groups.iter().map(|group| group.group_id.as_str()).collect();
             assert_eq!(asked, ["app", "new"]);
             assert!(request.groups.iter().all(|group| group.topics.is_none()));
+
             let partitions = vec![offset(0, 7), offset(1, -1)];
             let topics = OffsetFetchResponseTopics::default()
                 .with_name(topic())
@@ -62,15 +63,15 @@ async fn committed_offsets_are_read_from_the_coordinators_without_share_groups()
     let refusing = Script::new().on::<ListGroupsRequest>(|_, _| {
         Step::Reply(ListGroupsResponse::default().with_error_code(ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0))
     });
-    let (coordinator, refusing) = (
-        ScriptedBroker::plain(coordinator).await,
-        ScriptedBroker::plain(refusing).await,
-    );
+    let coordinator = ScriptedBroker::plain(coordinator).await;
+    let refusing = ScriptedBroker::plain(refusing).await;
     let client = plain(brokers(vec![
         coordinator.endpoint(Some(100), HOST),
         refusing.endpoint(Some(101), HOST),
     ]));
+
     let offsets = client.committed_offsets(vec![100, 101, 7]).await.unwrap();
+
     let app = BTreeMap::from([(TopicPartition::new("payments", 0), 7)]);
     assert_eq!(offsets, BTreeMap::from([("app".to_owned(), app)]));
 }
@@ -80,13 +81,17 @@ async fn end_offsets_are_read_from_the_leaders_and_missing_for_moved_partitions(
     let leader = Script::new().on::<ListOffsetsRequest>(|request, _| {
         let asked = &request.topics[0].partitions;
         assert!(asked.iter().all(|partition| partition.timestamp == -1));
-        let one = |index: i32, code: i16, end: i64| {
+
+        let end_offset = |index: i32, code: i16, end: i64| {
             ListOffsetsPartitionResponse::default()
                 .with_partition_index(index)
                 .with_error_code(code)
                 .with_offset(end)
         };
-        let partitions = vec![one(0, 0, 12), one(1, ErrorCode::NOT_LEADER_OR_FOLLOWER.0, -1)];
+        let partitions = vec![
+            end_offset(0, 0, 12),
+            end_offset(1, ErrorCode::NOT_LEADER_OR_FOLLOWER.0, -1),
+        ];
         let topics = ListOffsetsTopicResponse::default()
             .with_name(topic())
             .with_partitions(partitions);
@@ -96,6 +101,8 @@ async fn end_offsets_are_read_from_the_leaders_and_missing_for_moved_partitions(
     let client = plain(brokers(vec![leader.endpoint(Some(100), HOST)]));
     let both = vec![TopicPartition::new("payments", 0), TopicPartition::new("payments", 1)];
     let elsewhere = vec![TopicPartition::new("other", 0)];
+
     let offsets = client.end_offsets([(100, both), (7, elsewhere)].into()).await.unwrap();
+
     assert_eq!(offsets, BTreeMap::from([(TopicPartition::new("payments", 0), 12)]));
 }

@@ -17,7 +17,8 @@ fn name(topic: &'static str) -> TopicName {
     TopicName(StrBytes::from_static_str(topic))
 }
 
-/// A page with one partition of `payments` on brokers 100 and 101. Its only in-sync replica is the broker that answered.
+/// A page with one partition of `payments` on brokers 100 and 101. Its only in-sync replica is the broker that
+/// answered.
 fn page(partition: i32, answered_by: i32, next: Option<i32>) -> DescribeTopicPartitionsResponse {
     let partition = DescribeTopicPartitionsResponsePartition::default()
         .with_partition_index(partition)
@@ -37,6 +38,7 @@ fn page(partition: i32, answered_by: i32, next: Option<i32>) -> DescribeTopicPar
             .with_topic_name(name("payments"))
             .with_partition_index(next)
     });
+
     DescribeTopicPartitionsResponse::default()
         .with_topics(vec![refused, topic])
         .with_next_cursor(next)
@@ -54,14 +56,17 @@ fn pages(answered_by: i32) -> impl Fn(DescribeTopicPartitionsRequest, usize) -> 
     move |request, _| {
         assert!(request.topics.is_empty());
         let first = begins(request.cursor.as_ref());
-        Step::Reply(page(first, answered_by, Some(first + 1).filter(|next| *next < 3)))
+        let next = (first + 1 < 3).then_some(first + 1);
+        Step::Reply(page(first, answered_by, next))
     }
 }
 
 #[tokio::test]
 async fn all_pages_are_read() {
     let broker = ScriptedBroker::plain(Script::new().on(pages(100))).await;
+
     let view = client_of(&broker).partitions_with_elr().await.unwrap();
+
     let expected = |partition| PartitionState {
         topic: "payments".to_owned(),
         topic_id: TopicId::default(),
@@ -88,8 +93,14 @@ async fn if_a_broker_fails_between_pages_all_are_read_from_another() {
     let dying = ScriptedBroker::plain(dying).await;
     let live = ScriptedBroker::plain(Script::new().on(pages(101))).await;
     let endpoints = vec![dying.endpoint(Some(100), HOST), live.endpoint(Some(101), HOST)];
+
     let view = plain(brokers(endpoints)).partitions_with_elr().await.unwrap();
-    let sources: Vec<_> = view.partitions.iter().map(|it| (it.partition, it.isr[0])).collect();
+
+    let sources: Vec<_> = view
+        .partitions
+        .iter()
+        .map(|state| (state.partition, state.isr[0]))
+        .collect();
     assert_eq!(sources, [(0, 101), (1, 101), (2, 101)]);
 }
 
@@ -99,7 +110,9 @@ async fn a_repeated_cursor_is_an_error_and_not_an_endless_loop() {
         Step::Reply(page(begins(request.cursor.as_ref()), 100, Some(1)))
     });
     let broker = ScriptedBroker::plain(stuck).await;
+
     let error = client_of(&broker).partitions_with_elr().await.unwrap_err();
+
     let fault = ProtocolFault::Page("payments-1".to_owned());
     assert!(
         matches!(&error, KafkaError::Protocol { what, .. } if *what == fault),
@@ -118,6 +131,8 @@ async fn an_old_broker_is_asked_for_its_metadata_instead() {
         Step::Reply(MetadataResponse::default().with_topics(vec![topic]))
     });
     let broker = ScriptedBroker::plain(script).await;
+
     let view = client_of(&broker).partitions_with_elr().await.unwrap();
+
     assert_eq!((view.partitions.len(), view.partitions[0].elr.clone()), (1, None));
 }

@@ -24,7 +24,9 @@ async fn a_timeout_error_names_the_request() {
         ..quick()
     };
     let client = KafkaClient::new(Transport::Plain, brokers(vec![broker.endpoint(None, HOST)]), options);
+
     let error = client.describe_cluster(false).await.unwrap_err();
+
     let KafkaError::Timeout { api, after, last } = &error else {
         panic!("{error:?}")
     };
@@ -44,8 +46,10 @@ async fn after_a_timeout_another_node_gets_the_request() {
         silent.endpoint(Some(100), HOST),
         live.endpoint(Some(101), HOST),
     ]));
+
     client.describe_cluster(false).await.unwrap();
     client.describe_cluster(false).await.unwrap();
+
     assert_eq!(
         silent.asked::<DescribeClusterRequest>().len(),
         1,
@@ -61,10 +65,13 @@ async fn a_closed_connection_is_opened_again() {
     });
     let broker = ScriptedBroker::plain(script).await;
     let client = client_of(&broker);
+
     client.describe_cluster(false).await.unwrap();
     assert_eq!(broker.connections(), 1);
+
     client.describe_cluster(false).await.unwrap();
     assert_eq!(broker.connections(), 2);
+
     client.describe_cluster(false).await.unwrap();
     assert_eq!(broker.connections(), 2, "a live connection is used again");
 }
@@ -90,7 +97,9 @@ async fn a_request_is_repeated_after_not_controller() {
     let script = Script::new()
         .on::<CreateTopicsRequest>(|_, nth| topic_result(if nth == 0 { ErrorCode::NOT_CONTROLLER.0 } else { 0 }));
     let broker = ScriptedBroker::plain(script).await;
+
     let outcomes = client_of(&broker).create_topics(payments(), false).await.unwrap();
+
     assert_eq!(outcomes, Outcomes::from([("payments".to_owned(), Ok(()))]));
     assert_eq!(broker.asked::<CreateTopicsRequest>().len(), 2);
 }
@@ -116,6 +125,7 @@ async fn a_rejected_topic_is_an_outcome_with_the_reason() {
             (topic.num_partitions, topic.replication_factor, topic.configs.len()),
             (6, 3, 1)
         );
+
         let result = CreatableTopicResult::default()
             .with_name(topic.name.clone())
             .with_error_code(ErrorCode::INVALID_REPLICATION_FACTOR.0)
@@ -123,7 +133,9 @@ async fn a_rejected_topic_is_an_outcome_with_the_reason() {
         Step::Reply(CreateTopicsResponse::default().with_topics(vec![result]))
     });
     let broker = ScriptedBroker::plain(script).await;
+
     let outcomes = client_of(&broker).create_topics(payments(), true).await.unwrap();
+
     let error = outcomes["payments"].as_ref().unwrap_err();
     assert_eq!(error.code, ErrorCode::INVALID_REPLICATION_FACTOR);
     assert_eq!(error.to_string(), "InvalidReplicationFactor (38): only 1 broker");
@@ -159,7 +171,9 @@ async fn the_api_versions_response_is_limited_to_64_kib() {
         script.feature(&format!("feature-{index}"), 1)
     });
     let broker = ScriptedBroker::plain(script).await;
+
     let error = client_of(&broker).describe_cluster(false).await.unwrap_err();
+
     let ProtocolFault::FrameLength { limit, .. } = fault_of(&error) else {
         panic!("{error:?}")
     };
@@ -192,13 +206,16 @@ async fn large_responses_of_all_clusters_share_one_memory_limit() {
         };
         KafkaClient::within(std::sync::Arc::clone(&budget), Transport::Plain, endpoints, options)
     };
+
     let stalls = Script::new().on::<DescribeClusterRequest>(|_, _| Step::FrameLength(100_000));
     let stalls = ScriptedBroker::plain(stalls).await;
     let answers = Script::new()
         .on::<DescribeClusterRequest>(|_, _| Step::Reply(large()))
         .on::<MetadataRequest>(|_, _| Step::Reply(MetadataResponse::default()));
     let answers = ScriptedBroker::plain(answers).await;
-    let (stalled, other) = (client(&stalls, 1_500), client(&answers, 600));
+    let stalled = client(&stalls, 1_500);
+    let other = client(&answers, 600);
+
     let waits = async {
         tokio::time::sleep(Duration::from_millis(300)).await;
         let error = other.describe_cluster(false).await.unwrap_err();
@@ -215,6 +232,7 @@ async fn large_responses_of_all_clusters_share_one_memory_limit() {
         matches!(ended, Err(KafkaError::Timeout { .. } | KafkaError::Disconnected { .. })),
         "{ended:?}"
     );
+
     drop(stalled);
     let view = other.describe_cluster(false).await.expect("the memory is free again");
     assert_eq!(view.brokers.len(), 2);
@@ -227,8 +245,10 @@ async fn a_request_is_not_repeated_after_an_invalid_response() {
         .on::<MetadataRequest>(|_, _| Step::Reply(MetadataResponse::default()));
     let bad = ScriptedBroker::plain(script).await;
     let client = client_of(&bad);
+
     let first = client.describe_cluster(false).await.unwrap_err();
     let second = client.describe_cluster(false).await.unwrap_err();
+
     assert_eq!(first.to_string(), second.to_string(), "what is reported stays the same");
     assert_eq!(bad.asked::<DescribeClusterRequest>().len(), 1);
     client.partitions().await.expect("other requests go on");
@@ -238,6 +258,7 @@ async fn a_request_is_not_repeated_after_an_invalid_response() {
         .describe_cluster(false)
         .await
         .expect("other clusters are asked");
+
     let both = plain(brokers(vec![
         bad.endpoint(Some(100), HOST),
         good.endpoint(Some(101), HOST),
@@ -252,6 +273,7 @@ async fn a_request_is_not_repeated_after_an_invalid_response() {
 async fn an_undecodable_response_is_a_protocol_error() {
     let script = Script::new().on::<DescribeClusterRequest>(|_, _| Step::Garbage(vec![0, 1, 2]));
     let broker = ScriptedBroker::plain(script).await;
+
     let error = client_of(&broker).describe_cluster(false).await.unwrap_err();
     assert!(
         matches!(
@@ -274,6 +296,7 @@ async fn responses_on_one_connection_may_arrive_out_of_order() {
     let broker = ScriptedBroker::plain(script).await;
     let client = client_of(&broker);
     let order = std::sync::Mutex::new(Vec::new());
+
     let first = async {
         client.describe_cluster(false).await.unwrap();
         order.lock().unwrap().push("cluster");
@@ -283,6 +306,7 @@ async fn responses_on_one_connection_may_arrive_out_of_order() {
         order.lock().unwrap().push("partitions");
     };
     tokio::join!(first, second);
+
     assert_eq!(*order.lock().unwrap(), ["partitions", "cluster"]);
     assert_eq!(broker.connections(), 1);
 }
@@ -298,9 +322,11 @@ async fn a_throttled_connection_pauses_as_long_as_the_broker_asks() {
         ..quick()
     };
     let client = KafkaClient::new(Transport::Plain, brokers(vec![broker.endpoint(None, HOST)]), options);
+
     client.describe_cluster(false).await.unwrap();
     let answered = tokio::time::Instant::now();
     client.describe_cluster(false).await.unwrap();
+
     assert!(
         answered.elapsed() >= Duration::from_secs(30),
         "rested {:?}",
@@ -318,6 +344,7 @@ async fn callers_of_an_unreachable_node_share_one_connection_attempt() {
             accepted.lock().unwrap().push(socket);
         }
     };
+
     let options = ClientOptions {
         dial_timeout: Duration::from_millis(300),
         retries: 0,
@@ -329,21 +356,25 @@ async fn callers_of_an_unreachable_node_share_one_connection_attempt() {
         server_name: HOST.to_owned(),
     };
     let client = KafkaClient::new(Transport::Plain, brokers(vec![endpoint]), options);
+
     let calls = futures::future::join_all((0..4).map(|_| client.describe_cluster(false)));
     let results = tokio::select! {
         results = calls => results,
         () = accepting => panic!("the listener ended"),
     };
+
     let timeouts = results
         .iter()
-        .filter(|it| matches!(it, Err(KafkaError::Timeout { api: "ApiVersions", .. })));
+        .filter(|result| matches!(result, Err(KafkaError::Timeout { api: "ApiVersions", .. })));
     assert_eq!((timeouts.count(), accepted.lock().unwrap().len()), (4, 1));
 }
 
 #[test]
 fn a_certificate_error_is_not_retried() {
     let source = std::sync::Arc::new(std::io::Error::new(std::io::ErrorKind::InvalidData, "UnknownIssuer"));
-    let (address, server_name) = ("10.0.0.1:9091".to_owned(), HOST.to_owned());
+    let address = "10.0.0.1:9091".to_owned();
+    let server_name = HOST.to_owned();
+
     assert!(
         !KafkaError::Tls {
             address,
@@ -365,9 +396,11 @@ async fn a_voter_change_is_not_repeated_after_any_response() {
         id: 3,
         directory_id: "TEgxAmaTT0OrL3bKwUBMwg".to_owned(),
     };
+
     let order = client_of(&broker)
         .remove_raft_voter(Target::Brokers, "TEgxAmaTT0OrL3bKwUBMwg".to_owned(), voter)
         .await;
+
     assert_eq!(order.unwrap_err().code(), Some(ErrorCode::NOT_LEADER_OR_FOLLOWER));
     assert_eq!(broker.asked::<RemoveRaftVoterRequest>().len(), 1);
 }
@@ -383,11 +416,13 @@ async fn requests_that_are_unsafe_to_repeat_are_sent_only_once() {
         assert!(!error.is_certainly_not_done(), "{error:?}");
         assert_eq!(broker.asked::<R>().len(), 1, "{error:?}");
     }
+
     let voter = || VoterKey {
         id: 3,
         directory_id: "TEgxAmaTT0OrL3bKwUBMwg".to_owned(),
     };
     let cluster = || "TEgxAmaTT0OrL3bKwUBMwg".to_owned();
+
     asked_once::<CreatePartitionsRequest, _>(async |client| {
         let more = NewPartitions {
             topic: "payments".to_owned(),

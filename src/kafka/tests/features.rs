@@ -26,13 +26,20 @@ async fn the_request_contains_level_direction_and_dry_run() {
         let asked: Vec<_> = request
             .feature_updates
             .iter()
-            .map(|it| (it.feature.to_string(), it.max_version_level, it.upgrade_type))
+            .map(|update| {
+                (
+                    update.feature.to_string(),
+                    update.max_version_level,
+                    update.upgrade_type,
+                )
+            })
             .collect();
         let expected = [("a", 30, 1), ("b", 1, 2), ("c", 0, 3)];
         assert_eq!(
             asked,
             expected.map(|(name, level, kind)| (name.to_owned(), level, kind))
         );
+
         Step::Reply(UpdateFeaturesResponse::default())
     });
     let broker = ScriptedBroker::plain(script).await;
@@ -41,7 +48,9 @@ async fn the_request_contains_level_direction_and_dry_run() {
         to("b", 1, FeatureUpgrade::SafeDowngrade),
         to("c", 0, FeatureUpgrade::UnsafeDowngrade),
     ];
+
     let outcomes = client_of(&broker).update_features(changes, true).await.unwrap();
+
     assert_eq!((outcomes.len(), outcomes["a"].is_ok()), (3, true));
     assert_eq!(broker.asked::<UpdateFeaturesRequest>(), [2]);
 }
@@ -66,7 +75,9 @@ async fn a_rejected_level_is_an_outcome_in_every_version() {
             })
             .offering::<UpdateFeaturesRequest>(0, version);
         let broker = ScriptedBroker::plain(script).await;
+
         let outcomes = client_of(&broker).update_features(metadata(), false).await.unwrap();
+
         let error = outcomes["metadata.version"].as_ref().unwrap_err();
         assert_eq!(error.code, ErrorCode::INVALID_UPDATE_VERSION);
         assert!(error.to_string().contains("broker 100"), "{error}");
@@ -79,6 +90,7 @@ async fn a_rejection_of_the_whole_request_is_an_error() {
         Step::Reply(UpdateFeaturesResponse::default().with_error_code(ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0))
     });
     let broker = ScriptedBroker::plain(script).await;
+
     let error = client_of(&broker).update_features(metadata(), false).await.unwrap_err();
     assert_eq!(error.code(), Some(ErrorCode::CLUSTER_AUTHORIZATION_FAILED));
 }
@@ -94,6 +106,7 @@ async fn an_old_broker_never_gets_a_dry_run() {
     let broker = ScriptedBroker::plain(script).await;
     let client = client_of(&broker);
     let lower = vec![to("metadata.version", 29, FeatureUpgrade::SafeDowngrade)];
+
     let error = client.update_features(lower.clone(), true).await.unwrap_err();
     let unencodable = ProtocolFault::Unencodable { version: 0 };
     assert!(
@@ -101,6 +114,7 @@ async fn an_old_broker_never_gets_a_dry_run() {
         "{error:?}"
     );
     assert!(broker.asked::<UpdateFeaturesRequest>().is_empty());
+
     assert!(client.update_features(lower, false).await.unwrap()["metadata.version"].is_ok());
 }
 
@@ -113,6 +127,7 @@ async fn a_missing_result_for_a_feature_is_an_error() {
         })
         .offering::<UpdateFeaturesRequest>(0, 1);
     let broker = ScriptedBroker::plain(script).await;
+
     let error = client_of(&broker).update_features(metadata(), false).await.unwrap_err();
     assert!(matches!(error, KafkaError::Protocol { .. }), "{error:?}");
 }
@@ -127,6 +142,7 @@ async fn a_feature_change_is_not_repeated_if_its_result_is_unknown() {
         Script::new().on::<UpdateFeaturesRequest>(|_, _| Step::Silence),
         Script::new().on::<UpdateFeaturesRequest>(times_out),
     ];
+
     for script in scripts {
         let broker = ScriptedBroker::plain(script).await;
         let error = client_of(&broker).update_features(metadata(), false).await.unwrap_err();

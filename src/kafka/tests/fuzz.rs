@@ -18,6 +18,7 @@ where
     for version in versions.min..=versions.max {
         let mut good = BytesMut::new();
         let _ = Response::<A>::default().encode(&mut good, version);
+
         for seed in 0..rounds(300) {
             let mut dice = Dice::new(seed * 31 + u64::from(version.unsigned_abs()));
             let bytes = if dice.roll(2) == 0 {
@@ -25,6 +26,7 @@ where
             } else {
                 dice.bytes(200)
             };
+
             if let Some(answer) = answer::read::<A::Request>(Bytes::from(bytes), version) {
                 read += 1;
                 let _ = A::throttle_ms(&answer);
@@ -32,6 +34,7 @@ where
             }
         }
     }
+
     read
 }
 
@@ -46,6 +49,7 @@ fn damaged_responses_do_not_crash_the_client() {
         feed(&users),
         feed(&moving),
     ];
+
     assert!(
         read.iter().all(|read| *read > 0),
         "{read:?} were readable: too rough to say anything"

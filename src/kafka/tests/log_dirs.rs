@@ -48,19 +48,23 @@ async fn an_unreachable_broker_does_not_fail_the_log_dirs_of_others() {
     let older = Script::new()
         .on::<DescribeLogDirsRequest>(|_, _| Step::Reply(dirs()))
         .offering::<DescribeLogDirsRequest>(1, 3);
-    let (newest, older) = (ScriptedBroker::plain(newest).await, ScriptedBroker::plain(older).await);
+    let newest = ScriptedBroker::plain(newest).await;
+    let older = ScriptedBroker::plain(older).await;
     let client = plain(brokers(vec![
         newest.endpoint(Some(100), HOST),
         older.endpoint(Some(101), HOST),
     ]));
+
     let mut described = client.describe_log_dirs(vec![100, 101, 7, 100]).await.unwrap();
+
     assert!(matches!(
         described.remove(&7),
         Some(Err(KafkaError::NoEndpoint {
             target: Target::Node(7)
         }))
     ));
-    let of = |id: i32| described[&id].as_ref().unwrap();
+
+    let dirs_of = |id: i32| described[&id].as_ref().unwrap();
     let replica = LogDirReplica {
         partition: TopicPartition::new("payments", 4),
         size_bytes: 1 << 40,
@@ -74,9 +78,15 @@ async fn an_unreachable_broker_does_not_fail_the_log_dirs_of_others() {
         usable_bytes: Some(1 << 39),
         replicas: vec![replica],
     };
-    assert_eq!(of(100)[0], whole);
-    assert_eq!((of(101)[0].total_bytes, of(101)[0].usable_bytes), (None, None));
-    assert_eq!(of(101)[1].error.as_ref().unwrap().code, ErrorCode::KAFKA_STORAGE_ERROR);
+    assert_eq!(dirs_of(100)[0], whole);
+    assert_eq!(
+        (dirs_of(101)[0].total_bytes, dirs_of(101)[0].usable_bytes),
+        (None, None)
+    );
+    assert_eq!(
+        dirs_of(101)[1].error.as_ref().unwrap().code,
+        ErrorCode::KAFKA_STORAGE_ERROR
+    );
     assert_eq!(
         (
             newest.asked::<DescribeLogDirsRequest>(),
@@ -95,9 +105,11 @@ async fn replicas_move_between_log_dirs_of_one_broker() {
             .map(|dir| (dir.path.to_string(), dir.topics[0].partitions.clone()))
             .collect();
         assert_eq!(asked, [(FIRST.to_owned(), vec![2]), (SECOND.to_owned(), vec![0, 1])]);
+
         if nth == 0 {
             return Step::Hangup;
         }
+
         let results = [0, 1, 2].map(|partition| {
             let refused = if partition == 1 {
                 ErrorCode::LOG_DIR_NOT_FOUND.0
@@ -113,6 +125,7 @@ async fn replicas_move_between_log_dirs_of_one_broker() {
             .with_partitions(results.to_vec());
         Step::Reply(AlterReplicaLogDirsResponse::default().with_results(vec![topic]))
     });
+
     let broker = ScriptedBroker::plain(script).await;
     let other = ScriptedBroker::plain(Script::new()).await;
     let client = plain(brokers(vec![
@@ -125,7 +138,9 @@ async fn replicas_move_between_log_dirs_of_one_broker() {
         (id(1), SECOND.to_owned()),
         (id(2), FIRST.to_owned()),
     ];
+
     let outcomes = client.alter_replica_log_dirs(100, moves.into()).await.unwrap();
+
     assert_eq!(
         outcomes[&id(1)].as_ref().unwrap_err().code,
         ErrorCode::LOG_DIR_NOT_FOUND

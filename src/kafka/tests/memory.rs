@@ -15,19 +15,19 @@ use crate::kafka::{AclFilter, ConfigQuery, QuotaFilter, answer, wire};
 use crate::tests::mutate::{Dice, rounds};
 
 /// Memory allowed for each byte of a response, including the values that are read from it.
-const PER_BYTE: usize = 32;
+const MEMORY_PER_BYTE: usize = 32;
 /// Memory allowed for each item. A count reserves memory for its items before the first one is read; if they don't
 /// come, that memory is never touched.
-const ITEM: usize = 256;
+const MEMORY_PER_ITEM: usize = 256;
 /// Memory allowed for any response, however small it is.
-const FREE: usize = 256 * 1024;
+const BASE_MEMORY: usize = 256 * 1024;
 
 /// Memory allowed for the largest response to a request.
-const MOST: usize = 112 * 1024 * 1024;
+const MAX_MEMORY: usize = 112 * 1024 * 1024;
 
 /// Items in the one long list of a response: the normal number, and the most that a list may have.
-const SOME: usize = 1_000;
-const ALL: usize = PARTITIONS - 1;
+const NORMAL_ITEMS: usize = 1_000;
+const MAX_ITEMS: usize = PARTITIONS - 1;
 
 /// A buffer that makes up the values that a decoder reads, and records them. So each decoder writes its own responses,
 /// in a shape that it accepts.
@@ -64,6 +64,7 @@ impl Author {
             Some(after) => self.others[after % self.others.len()],
         };
         self.numbers += 1;
+
         while number >= 0x80 {
             self.number.push_back(0x80 | u8::try_from(number & 0x7f).unwrap());
             number >>= 7;
@@ -157,6 +158,7 @@ fn written<R: Request>(seed: u64, items: usize) -> Bytes {
     let mut dice = Dice::new(seed);
     let mut author = Author::new(&mut dice, items);
     drop(R::Response::decode(&mut author, <R as Message>::VERSIONS.max));
+
     if dice.roll(4) == 0 {
         return Bytes::from(dice.mutated(&author.written));
     }
@@ -178,27 +180,31 @@ fn cost<A: Api>(api: &A, body: Bytes) -> (usize, bool) {
 /// Reads many responses and returns how many could be decoded. None may take more memory than allowed, not even the
 /// worst one in its largest size.
 fn read<A: Api>(api: impl Fn() -> A) -> usize {
-    let (mut read, mut worst) = (0, (0, 0));
+    let mut read = 0;
+    let mut worst = (0, 0);
     for seed in 0..rounds(120) {
-        let body = written::<A::Request>(seed, SOME);
+        let body = written::<A::Request>(seed, NORMAL_ITEMS);
         let length = body.len();
         let (taken, whole) = cost(&api(), body);
-        let allowed = FREE + length * PER_BYTE + length.min(PARTITIONS) * ITEM;
+        let allowed = BASE_MEMORY + length * MEMORY_PER_BYTE + length.min(PARTITIONS) * MEMORY_PER_ITEM;
         assert!(taken <= allowed, "{}: {taken} bytes for {length}, seed {seed}", A::NAME);
+
         if whole {
             read += 1;
             worst = worst.max((taken, seed));
         }
     }
+
     // The same shape in its largest size.
     let (_, seed) = worst;
     let largest = sizes::largest::<A::Request>();
-    let items = ALL.min(SOME * largest / written::<A::Request>(seed, SOME).len());
+    let items = MAX_ITEMS.min(NORMAL_ITEMS * largest / written::<A::Request>(seed, NORMAL_ITEMS).len());
     let body = written::<A::Request>(seed, items);
     let length = body.len();
     let (taken, _) = cost(&api(), body);
+
     println!("{}: {taken} bytes for {length}, seed {seed}", A::NAME);
-    assert!(taken <= MOST, "{}: {taken} bytes for {length}", A::NAME);
+    assert!(taken <= MAX_MEMORY, "{}: {taken} bytes for {length}", A::NAME);
     read
 }
 
@@ -243,26 +249,29 @@ fn no_response_takes_much_more_memory_than_its_bytes() {
         }),
         read(|| wire::registrations::UnregisterBroker { broker_id: 1 }),
     ];
+
     assert!(whole.iter().all(|whole| *whole > 0), "{whole:?} whole answers");
 }
 
 /// The most memory per byte that `decode` takes for a complete response, without the 64 KiB that any response may take.
-fn dearest(decode: impl Fn(Bytes) -> Option<ApiVersionsResponse>) -> usize {
-    let prices = (0..400).filter_map(|seed| {
-        let body = written::<ApiVersionsRequest>(seed, SOME);
-        let (length, mut whole) = (body.len(), false);
+fn max_memory_per_byte(decode: impl Fn(Bytes) -> Option<ApiVersionsResponse>) -> usize {
+    let ratios = (0..400).filter_map(|seed| {
+        let body = written::<ApiVersionsRequest>(seed, NORMAL_ITEMS);
+        let length = body.len();
+        let mut whole = false;
         let taken = peak(|| whole = decode(body).is_some());
         whole.then(|| taken.saturating_sub(64 * 1024) / length)
     });
-    prices.max().unwrap()
+    ratios.max().unwrap()
 }
 
 /// The measured responses contain APIs with an unknown field.
 #[test]
 fn too_many_unknown_fields_are_rejected_although_the_codec_accepts_them() {
     let version = <ApiVersionsRequest as Message>::VERSIONS.max;
-    let alone = dearest(|mut body| ApiVersionsResponse::decode(&mut body, version).ok());
-    let guarded = dearest(|body| answer::read::<ApiVersionsRequest>(body, version));
+    let alone = max_memory_per_byte(|mut body| ApiVersionsResponse::decode(&mut body, version).ok());
+    let guarded = max_memory_per_byte(|body| answer::read::<ApiVersionsRequest>(body, version));
+
     assert!(alone > 30, "{alone} times the bytes");
     assert!(guarded <= 16, "{guarded} times the bytes");
 }
@@ -273,6 +282,7 @@ fn a_long_name_is_not_copied_into_each_entry() {
     use kafka_protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
     use kafka_protocol::messages::{MetadataResponse, TopicName};
     use kafka_protocol::protocol::StrBytes;
+
     let topic = |name: usize, partitions: usize| {
         let topic = MetadataResponseTopic::default()
             .with_name(Some(TopicName(StrBytes::from_string("x".repeat(name)))))
@@ -282,6 +292,7 @@ fn a_long_name_is_not_copied_into_each_entry() {
             .read(answer)
             .map(|view| view.partitions.len())
     };
+
     assert_eq!(topic(249, 100_000).unwrap(), 100_000, "the largest cluster");
     assert!(topic(100_000, 1_000).is_err());
     assert!(topic(1, 1_000_000).is_err());

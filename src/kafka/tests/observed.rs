@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex};
 use super::*;
 
 #[derive(Default)]
-struct Told(Mutex<Vec<(&'static str, &'static str)>>);
+struct RecordedCalls(Mutex<Vec<(&'static str, &'static str)>>);
 
-impl Observer for Told {
+impl Observer for RecordedCalls {
     fn called(&self, api: &'static str, outcome: &'static str, _: Duration) {
         self.0.lock().unwrap().push((api, outcome));
     }
@@ -20,11 +20,13 @@ async fn the_observer_gets_each_call_with_its_outcome() {
         Step::Reply(DescribeClusterResponse::default().with_brokers(vec![broker]))
     }))
     .await;
-    let calls = Arc::new(Told::default());
+    let calls = Arc::new(RecordedCalls::default());
     let observer: Arc<dyn Observer> = Arc::clone(&calls) as Arc<dyn Observer>;
     let client = plain(brokers(vec![broker.endpoint(Some(100), HOST)])).observed(observer);
+
     client.describe_cluster(false).await.unwrap();
     client.describe_quorum(Target::Controllers).await.unwrap_err();
+
     assert_eq!(
         *calls.0.lock().unwrap(),
         [("DescribeCluster", "ok"), ("DescribeQuorum", "no_endpoint")]

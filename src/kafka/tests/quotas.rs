@@ -27,9 +27,9 @@ async fn quotas_are_requested_and_returned_by_entity() {
         let asked: Vec<_> = request
             .components
             .iter()
-            .map(|it| {
-                let wanted = it._match.as_ref().map(ToString::to_string);
-                (it.entity_type.to_string(), it.match_type, wanted)
+            .map(|component| {
+                let wanted = component._match.as_ref().map(ToString::to_string);
+                (component.entity_type.to_string(), component.match_type, wanted)
             })
             .collect();
         let expected = [
@@ -37,6 +37,7 @@ async fn quotas_are_requested_and_returned_by_entity() {
             ("client-id".to_owned(), 1, None),
         ];
         assert_eq!(asked, expected);
+
         let dimension = |kind: &'static str, name: Option<&'static str>| {
             EntityData::default()
                 .with_entity_type(StrBytes::from_static_str(kind))
@@ -55,13 +56,16 @@ async fn quotas_are_requested_and_returned_by_entity() {
             entry(vec![dimension("ip", Some("10.0.0.1"))]),
         ])))
     });
+
     let broker = ScriptedBroker::plain(script).await;
     let filter = QuotaFilter {
         user: Some(QuotaMatch::Is(billing())),
         client_id: Some(QuotaMatch::Is(QuotaName::Default)),
         strict: true,
     };
+
     let quotas = client_of(&broker).describe_client_quotas(filter).await.unwrap();
+
     let entity = QuotaEntity {
         user: Some(billing()),
         client_id: Some(QuotaName::Default),
@@ -74,10 +78,10 @@ async fn quotas_are_requested_and_returned_by_entity() {
 
 fn answered(request: &AlterClientQuotasRequest) -> AlterClientQuotasResponse {
     let entries = request.entries.iter().map(|entry| {
-        let entity = entry.entity.iter().map(|it| {
+        let entity = entry.entity.iter().map(|dimension| {
             AnsweredEntity::default()
-                .with_entity_type(it.entity_type.clone())
-                .with_entity_name(it.entity_name.clone())
+                .with_entity_type(dimension.entity_type.clone())
+                .with_entity_name(dimension.entity_name.clone())
         });
         let refused = entry.entity[0].entity_name.is_none();
         Answered::default()
@@ -101,11 +105,13 @@ async fn each_entity_gets_its_own_result_when_quotas_change() {
             ("producer_byte_rate".to_owned(), 5.0, false),
         ];
         assert_eq!(ops, expected);
+
         if nth == 0 {
             return Step::Hangup;
         }
         Step::Reply(answered(&request))
     });
+
     let broker = ScriptedBroker::plain(script).await;
     let change = |entity| QuotaChange {
         entity,
@@ -116,7 +122,9 @@ async fn each_entity_gets_its_own_result_when_quotas_change() {
         .into(),
     };
     let changes = vec![change(user(billing())), change(user(QuotaName::Default))];
+
     let outcomes = client_of(&broker).alter_client_quotas(changes, true).await.unwrap();
+
     assert!(outcomes[&user(billing())].is_ok());
     let refused = outcomes[&user(QuotaName::Default)].as_ref().unwrap_err();
     assert_eq!(refused.code, ErrorCode::INVALID_REQUEST);
@@ -135,6 +143,7 @@ async fn a_missing_result_for_an_entity_is_an_error() {
         entity: user(billing()),
         ops: [("producer_byte_rate".to_owned(), Some(5.0))].into(),
     };
+
     let error = client_of(&broker)
         .alter_client_quotas(vec![change], false)
         .await

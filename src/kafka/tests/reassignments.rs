@@ -56,12 +56,17 @@ async fn targets_and_cancellations_share_a_request_and_have_separate_results() {
         let asked: Vec<_> = request
             .topics
             .iter()
-            .flat_map(|topic| topic.partitions.iter().map(|it| (topic.name.to_string(), it)))
-            .map(|(topic, it)| {
-                let replicas = it.replicas.as_ref();
+            .flat_map(|topic| {
+                topic
+                    .partitions
+                    .iter()
+                    .map(|partition| (topic.name.to_string(), partition))
+            })
+            .map(|(topic, partition)| {
+                let replicas = partition.replicas.as_ref();
                 (
                     topic,
-                    it.partition_index,
+                    partition.partition_index,
                     replicas.map(|ids| ids.iter().map(|id| id.0).collect::<Vec<_>>()),
                 )
             })
@@ -72,13 +77,16 @@ async fn targets_and_cancellations_share_a_request_and_have_separate_results() {
             ("payments".to_owned(), 3, None),
         ];
         assert_eq!(asked, expected);
+
         Step::Reply(altered(&request, ErrorCode::NO_REASSIGNMENT_IN_PROGRESS.0))
     });
     let broker = ScriptedBroker::plain(script).await;
+
     let outcomes = client_of(&broker)
         .alter_partition_reassignments(targets(), false)
         .await
         .unwrap();
+
     let refused = outcomes[&id("payments", 3)].as_ref().unwrap_err();
     assert_eq!(refused.code, ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
     assert_eq!(outcomes.values().filter(|outcome| outcome.is_ok()).count(), 2);
@@ -91,10 +99,12 @@ async fn an_old_broker_gets_reassignments_without_the_replication_factor_check()
         .on::<AlterPartitionReassignmentsRequest>(|request, _| Step::Reply(altered(&request, 0)))
         .offering::<AlterPartitionReassignmentsRequest>(0, 0);
     let broker = ScriptedBroker::plain(script).await;
+
     let outcomes = client_of(&broker)
         .alter_partition_reassignments(targets(), false)
         .await
         .unwrap();
+
     assert_eq!(outcomes.len(), 3);
     assert_eq!(broker.asked::<AlterPartitionReassignmentsRequest>(), [0]);
 }
@@ -116,10 +126,12 @@ async fn a_reassignment_is_not_repeated_if_its_result_is_unknown() {
         let broker = ScriptedBroker::plain(script).await;
         let other = ScriptedBroker::plain(Script::new()).await;
         let endpoints = vec![broker.endpoint(Some(100), HOST), other.endpoint(Some(101), HOST)];
+
         let error = plain(brokers(endpoints))
             .alter_partition_reassignments(targets(), true)
             .await
             .unwrap_err();
+
         assert!(!error.is_certainly_not_done(), "{error:?}");
         assert_eq!(broker.asked::<AlterPartitionReassignmentsRequest>().len(), 1);
         assert_eq!(other.connections(), 0, "{error:?}");
@@ -137,6 +149,7 @@ async fn a_reassignment_is_repeated_after_not_controller() {
     });
     let broker = ScriptedBroker::plain(script).await;
     let client = client_of(&broker);
+
     client.alter_partition_reassignments(targets(), true).await.unwrap();
     assert_eq!(broker.asked::<AlterPartitionReassignmentsRequest>().len(), 2);
 }
@@ -146,10 +159,12 @@ async fn a_missing_result_for_a_partition_is_an_error() {
     let script = Script::new()
         .on::<AlterPartitionReassignmentsRequest>(|_, _| Step::Reply(AlterPartitionReassignmentsResponse::default()));
     let broker = ScriptedBroker::plain(script).await;
+
     let error = client_of(&broker)
         .alter_partition_reassignments(targets(), true)
         .await
         .unwrap_err();
+
     let missing = ProtocolFault::Missing("audit-1".to_owned());
     assert!(
         matches!(&error, KafkaError::Protocol { what, .. } if *what == missing),
@@ -164,6 +179,7 @@ async fn all_reassignments_in_progress_are_listed() {
         if nth == 0 {
             return Step::Hangup;
         }
+
         let ongoing = OngoingPartitionReassignment::default()
             .with_partition_index(2)
             .with_replicas(vec![BrokerId(102), BrokerId(101), BrokerId(100)])
@@ -175,7 +191,9 @@ async fn all_reassignments_in_progress_are_listed() {
         Step::Reply(ListPartitionReassignmentsResponse::default().with_topics(vec![topic]))
     });
     let broker = ScriptedBroker::plain(script).await;
+
     let ongoing = client_of(&broker).list_partition_reassignments().await.unwrap();
+
     let expected = Reassignment {
         replicas: vec![102, 101, 100],
         adding: vec![102],
@@ -210,10 +228,12 @@ async fn a_preferred_leader_that_leads_already_is_not_an_error() {
     });
     let broker = ScriptedBroker::plain(script).await;
     let partitions = (0..3).map(|partition| id("payments", partition)).collect();
+
     let outcomes = client_of(&broker)
         .elect_preferred_leaders(Some(partitions))
         .await
         .unwrap();
+
     assert!(outcomes[&id("payments", 0)].is_ok() && outcomes[&id("payments", 1)].is_ok());
     let refused = outcomes[&id("payments", 2)].as_ref().unwrap_err();
     assert_eq!(refused.code, ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE);
@@ -231,6 +251,7 @@ async fn elections_can_be_requested_for_all_partitions_or_for_none() {
     });
     let broker = ScriptedBroker::plain(script).await;
     let client = client_of(&broker);
+
     assert!(
         client
             .elect_preferred_leaders(Some(Vec::new()))
@@ -239,6 +260,7 @@ async fn elections_can_be_requested_for_all_partitions_or_for_none() {
             .is_empty()
     );
     assert_eq!(broker.connections(), 0);
+
     assert!(client.elect_preferred_leaders(None).await.unwrap().is_empty());
     assert_eq!(
         broker.asked::<ElectLeadersRequest>().len(),
@@ -258,15 +280,18 @@ async fn many_elections_are_requested_in_batches() {
             "{} partitions in one request",
             partitions.len()
         );
+
         let results: Vec<_> = partitions.iter().map(|partition| (*partition, ErrorCode(0))).collect();
         Step::Reply(elected(&results))
     });
     let broker = ScriptedBroker::plain(script).await;
     let partitions = (0..2500).map(|partition| id("payments", partition)).collect();
+
     let outcomes = client_of(&broker)
         .elect_preferred_leaders(Some(partitions))
         .await
         .unwrap();
+
     assert_eq!(outcomes.len(), 2500);
     assert_eq!(broker.asked::<ElectLeadersRequest>().len(), 3);
 }

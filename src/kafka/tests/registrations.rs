@@ -20,7 +20,9 @@ async fn a_controller_is_unregistered_by_its_id() {
         Step::Reply(UnregisterBrokerResponse::default().with_error_code(if right { 136 } else { 42 }))
     });
     let broker = ScriptedBroker::plain(script).await;
+
     let error = client_of(&broker).unregister_controller(4).await.unwrap_err();
+
     let KafkaError::Broker { error, .. } = error else {
         panic!("{error:?}")
     };
@@ -46,6 +48,7 @@ async fn a_controller_is_registered_with_its_listener_and_levels() {
         let right = said == "4 CONTROLLER://c4:9090 1 metadata.version 7-30";
         Step::Reply(ControllerRegistrationResponse::default().with_error_code(if right { 0 } else { 42 }))
     });
+
     let controller = ScriptedBroker::plain(script).await;
     let client = plain(Endpoints {
         brokers: Vec::new(),
@@ -60,5 +63,6 @@ async fn a_controller_is_registered_with_its_listener_and_levels() {
         }],
         features: [("metadata.version".to_owned(), FeatureLevels { min: 7, max: 30 })].into(),
     };
+
     client.register_controller(registration).await.unwrap();
 }

@@ -24,7 +24,9 @@ async fn an_empty_list_of_users_requests_all_users() {
         Step::Reply(DescribeUserScramCredentialsResponse::default().with_results(vec![user]))
     });
     let broker = ScriptedBroker::plain(script).await;
+
     let known = client_of(&broker).describe_user_scram(Vec::new()).await.unwrap();
-    let mechanisms: Vec<ScramMechanism> = known["app"].iter().map(|one| one.mechanism).collect();
+
+    let mechanisms: Vec<ScramMechanism> = known["app"].iter().map(|credential| credential.mechanism).collect();
     assert_eq!(mechanisms, [ScramMechanism::Sha512, ScramMechanism::Sha256]);
 }

@@ -23,10 +23,13 @@ async fn mutual_tls_verifies_the_host_name_and_not_the_address() {
 
 #[tokio::test]
 async fn a_server_certificate_of_another_ca_is_rejected() {
-    let (ours, theirs) = (TestCa::new(), TestCa::new());
+    let ours = TestCa::new();
+    let theirs = TestCa::new();
     let broker = ScriptedBroker::tls(answers_cluster(), theirs.server(&[HOST])).await;
     let client = over_tls(&theirs.client_trusting(&ours), broker.endpoint(Some(100), HOST));
+
     let error = client.describe_cluster(false).await.unwrap_err();
+
     let KafkaError::Tls { source, .. } = &error else {
         panic!("{error:?}")
     };
@@ -45,10 +48,12 @@ async fn a_server_certificate_for_another_name_is_rejected() {
         ca.server(&["orders-brokers-101-0.orders-nodes.kafka.svc"]),
     )
     .await;
+
     let error = over_tls(&ca.client(), broker.endpoint(Some(100), HOST))
         .describe_cluster(false)
         .await
         .unwrap_err();
+
     let KafkaError::Tls {
         source, server_name, ..
     } = &error
@@ -61,9 +66,11 @@ async fn a_server_certificate_for_another_name_is_rejected() {
 
 #[tokio::test]
 async fn the_server_rejects_a_client_certificate_of_another_ca() {
-    let (ours, theirs) = (TestCa::new(), TestCa::new());
+    let ours = TestCa::new();
+    let theirs = TestCa::new();
     let broker = ScriptedBroker::tls(answers_cluster(), ours.server(&[HOST])).await;
     let client = over_tls(&theirs.client_trusting(&ours), broker.endpoint(Some(100), HOST));
+
     client.describe_cluster(false).await.unwrap_err();
     assert!(broker.asked::<DescribeClusterRequest>().is_empty());
 }
@@ -92,6 +99,7 @@ fn an_identity_without_a_certificate_is_rejected() {
         ),
         "{error:?}"
     );
+
     let identity = ClientIdentity {
         ca: b"nonsense".to_vec(),
         ..TestCa::new().client()
