@@ -94,7 +94,9 @@ fn a_budget_allows_no_eviction_while_kafka_cannot_spare_a_node() {
             .map(|budget| budget.body["spec"]["maxUnavailable"].clone());
         allowed.collect()
     };
-    let (demo, combined) = (demo().cluster, combined().cluster);
+    let demo = demo().cluster;
+    let combined = combined().cluster;
+
     assert_eq!(allowed(&demo, false, true), [json!(1), json!(0)]);
     assert_eq!(allowed(&demo, true, false), [json!(0), json!(1)]);
     assert_eq!(allowed(&combined, true, false), [json!(0)]);
@@ -145,6 +147,7 @@ fn hibernation_changes_only_the_number_of_replicas() {
     let mut cluster = valid_cluster();
     cluster.maintenance.hibernated = true;
     let mut hibernated = World::of(cluster).children();
+
     for set in hibernated
         .iter_mut()
         .filter(|child| child.kind == ObjectKind::StatefulSet)
@@ -152,6 +155,7 @@ fn hibernation_changes_only_the_number_of_replicas() {
         assert_eq!(set.body["spec"]["replicas"], 0);
         set.body["spec"]["replicas"] = Value::from(1);
     }
+
     let texts = |children: Vec<DesiredObject>| -> Vec<String> {
         children
             .iter()

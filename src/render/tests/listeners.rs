@@ -46,10 +46,7 @@ fn pod_of<'a>(children: &'a [DesiredObject], set: &str) -> &'a Value {
 
 fn has(text: &str, lines: &[&str]) {
     for line in lines {
-        assert!(
-            text.lines().any(|addresses| addresses == *line),
-            "{line} isn't in\n{text}"
-        );
+        assert!(text.lines().any(|actual| actual == *line), "{line} isn't in\n{text}");
     }
 }
 
@@ -78,7 +75,9 @@ fn each_authentication_type_has_the_settings_that_kafka_needs() {
         listener("krb", 9098, ClientAuth::Kerberos(kerberos), internal),
     ]);
     world.addresses.listener_files = Some("0123456789".into());
+
     let children = world.children();
+
     let text = text_of(&children, "orders-brokers-100-config");
     has(
         &text,
@@ -86,10 +85,13 @@ fn each_authentication_type_has_the_settings_that_kafka_needs() {
             "listener.security.protocol.map=CONTROLLER:SSL,REPLICATION:SSL,KRB:SASL_SSL,OAUTH:SASL_SSL,PLAIN:SASL_SSL",
             "listener.name.plain.sasl.enabled.mechanisms=PLAIN",
             "listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER",
-            "listener.name.oauth.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required \
-             ssl.truststore.type=\"PEM\" ssl.truststore.location=\"/etc/kafka/oauth-oauth/ca.crt\" unsecuredLoginStringClaim_sub=\"nobody\";",
+            "listener.name.oauth.oauthbearer.sasl.jaas.config=\
+             org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required \
+             ssl.truststore.type=\"PEM\" ssl.truststore.location=\"/etc/kafka/oauth-oauth/ca.crt\" \
+             unsecuredLoginStringClaim_sub=\"nobody\";",
             "listener.name.oauth.oauthbearer.sasl.oauthbearer.expected.audience=kafka,orders",
-            "listener.name.oauth.oauthbearer.sasl.oauthbearer.jwt.validator.class=org.apache.kafka.common.security.oauthbearer.BrokerJwtValidator",
+            "listener.name.oauth.oauthbearer.sasl.oauthbearer.jwt.validator.class=org.apache.kafka.common.security.\
+             oauthbearer.BrokerJwtValidator",
             "listener.name.krb.sasl.enabled.mechanisms=GSSAPI",
             "listener.name.krb.sasl.kerberos.service.name=kafka",
         ],
@@ -98,6 +100,7 @@ fn each_authentication_type_has_the_settings_that_kafka_needs() {
         text.contains("principal=\"kafka/orders-brokers-100-0.orders-nodes.kafka.svc@EXAMPLE.ORG\""),
         "{text}"
     );
+
     let broker = pod_of(&children, "orders-brokers-100");
     let options = broker["containers"][0]["env"].to_string();
     for part in [
@@ -111,15 +114,18 @@ fn each_authentication_type_has_the_settings_that_kafka_needs() {
     ] {
         assert!(options.contains(part), "{part}: {options}");
     }
+
     let mounts = broker["containers"][0]["volumeMounts"].to_string();
     for place in ["/etc/kafka/listeners", "/etc/kafka/kerberos", "/etc/kafka/oauth-oauth"] {
         assert!(mounts.contains(place), "{place}: {mounts}");
     }
+
     let controller = pod_of(&children, "orders-controllers-0").to_string();
     assert!(
         !controller.contains("jaas.conf") && !controller.contains("krb5"),
         "controllers have no clients"
     );
+
     let egress = children
         .iter()
         .find(|child| child.name == "orders-brokers" && child.kind == ObjectKind::NetworkPolicy);
@@ -138,10 +144,12 @@ fn changed_plain_users_restart_brokers_only() {
     let revisions = |world: &World| {
         [100, 0].map(|id| world.template(id)["metadata"]["annotations"]["productionkafka.dev/revision"].clone())
     };
+
     world.addresses.listener_files = Some("one".into());
     let before = revisions(&world);
     world.addresses.listener_files = Some("other".into());
     let after = revisions(&world);
+
     assert_ne!(before[0], after[0]);
     assert_eq!(before[1], after[1]);
 }
@@ -164,6 +172,7 @@ fn brokers_advertise_exposed_listeners_once_their_address_is_known() {
     ];
     all[0].exposure = balancer;
     let mut world = world(all);
+
     let children = world.children();
     let text = text_of(&children, "orders-brokers-100-config");
     assert!(
@@ -176,11 +185,13 @@ fn brokers_advertise_exposed_listeners_once_their_address_is_known() {
         missing[&100].contains("Service orders-lb-100 a load balancer's address"),
         "{missing:?}"
     );
+
     let service = children.iter().find(|child| child.name == "orders-lb-100").unwrap();
     assert_eq!(service.body["spec"]["type"], "LoadBalancer");
     assert_eq!(service.body["spec"]["loadBalancerClass"], "example.com/edge");
     assert_eq!(service.body["spec"]["publishNotReadyAddresses"], true);
     assert_eq!(service.body["metadata"]["annotations"]["example.com/subnet"], "a");
+
     let address = |host: Option<&str>, port| ListenerAddress {
         host: host.map(str::to_owned),
         port,
@@ -196,35 +207,39 @@ fn brokers_advertise_exposed_listeners_once_their_address_is_known() {
             .insert(("np".into(), id), address(None, 31_000 + id));
     }
     assert!(world.addresses.missing(&world.cluster, &world.state).is_empty());
+
     let children = world.children();
     let text = text_of(&children, "orders-brokers-100-config");
     assert!(
         !text.contains("advertised.listeners"),
         "the machine is known where the pod starts"
     );
+
     let pod = pod_of(&children, "orders-brokers-100");
     let kafka = &pod["containers"][0];
     let advertised = kafka["env"]
         .as_array()
         .unwrap()
         .iter()
-        .find(|one| one["name"] == "PK_ADVERTISED_LISTENERS");
+        .find(|variable| variable["name"] == "PK_ADVERTISED_LISTENERS");
     let own = "orders-brokers-100-0.orders-nodes.kafka.svc";
     assert_eq!(
         advertised.unwrap()["value"],
         format!("REPLICATION://{own}:9091,LB://203.0.113.7:9096,NP://$(PK_MACHINE):31100")
     );
     assert!(kafka["command"].to_string().contains("--override"), "{kafka}");
+
     let env = kafka["env"].as_array().unwrap();
-    let at = |name: &str| env.iter().position(|one| one["name"] == name).unwrap();
+    let position = |name: &str| env.iter().position(|variable| variable["name"] == name).unwrap();
     assert!(
-        at("PK_MACHINE") < at("PK_ADVERTISED_LISTENERS"),
+        position("PK_MACHINE") < position("PK_ADVERTISED_LISTENERS"),
         "a reference is to a variable before"
     );
     assert_eq!(
-        env[at("PK_MACHINE")]["valueFrom"]["fieldRef"]["fieldPath"],
+        env[position("PK_MACHINE")]["valueFrom"]["fieldRef"]["fieldPath"],
         "status.hostIP"
     );
+
     by_name(&mut world);
 }
 
@@ -252,11 +267,14 @@ fn brokers_behind_node_ports_advertise_their_names() {
     let host = Some("broker-100.kafka.example.com".to_owned());
     let address = ListenerAddress { host, port: 31_100 };
     world.addresses.brokers.insert(("np".into(), 100), address);
+
     let children = world.children();
+
     let text = text_of(&children, "orders-brokers-100-config");
     assert!(text.contains(",NP://broker-100.kafka.example.com:31100\n"), "{text}");
     let pod = pod_of(&children, "orders-brokers-100").to_string();
     assert!(!pod.contains("PK_MACHINE") && !pod.contains("--override"), "{pod}");
+
     let annotations = |name: &str| {
         let service = children.iter().find(|child| child.name == name).unwrap();
         service.body["metadata"]["annotations"].clone()
@@ -292,6 +310,7 @@ fn each_node_port_advertises_its_own_type_of_address() {
             .brokers
             .insert((name.into(), 100), ListenerAddress { host: None, port });
     }
+
     let kafka = world.template(100)["spec"]["containers"][0].to_string();
     let expected = "A://$(PK_MACHINE):9097,B://$(PK_MACHINE_2):9098,C://{$(PK_MACHINE_2)/ExternalIP}:9099";
     assert!(

@@ -60,7 +60,11 @@ fn is_peer(rule: &Value, pod: &Peer, policy_namespace: &str) -> bool {
 
 fn opens(rule: &Value, side: &str, other: &Peer, (port, namespace): (i64, &str)) -> bool {
     let ports = rule["ports"].as_array();
-    let on_port = ports.is_none_or(|ports| ports.iter().any(|one| one["port"] == port && one["protocol"] == "TCP"));
+    let on_port = ports.is_none_or(|ports| {
+        ports
+            .iter()
+            .any(|entry| entry["port"] == port && entry["protocol"] == "TCP")
+    });
     let peers = rule[side].as_array();
     on_port && peers.is_none_or(|peers| peers.iter().any(|peer| is_peer(peer, other, namespace)))
 }
@@ -75,6 +79,7 @@ fn passes(policies: &[Value], direction: (&str, &str, &str), (own, other): (&Pee
         .filter(|policy| selects(&policy["spec"]["podSelector"], &own.labels))
         .filter(|policy| policy["spec"]["policyTypes"].as_array().unwrap().contains(&json!(kind)))
         .peekable();
+
     of_own.peek().is_none()
         || of_own.any(|policy| {
             let rules = policy["spec"][rules].as_array().into_iter().flatten();
@@ -115,11 +120,13 @@ fn judge(world: &World, others: &[Peer], needed: &[(&str, &str, i64)]) {
         },
     ];
     pods.extend(others.iter().cloned());
+
     let policies: Vec<Value> = children
         .iter()
         .filter(|child| child.kind == ObjectKind::NetworkPolicy)
         .map(|child| child.body.clone())
         .collect();
+
     let mut wrong = Vec::new();
     for from in &pods {
         for to in pods
@@ -134,6 +141,7 @@ fn judge(world: &World, others: &[Peer], needed: &[(&str, &str, i64)]) {
             }
         }
     }
+
     assert_eq!(wrong, Vec::<String>::new());
 }
 
@@ -180,13 +188,15 @@ fn only_the_needed_connections_are_allowed() {
 fn a_listener_with_allowed_peers_is_open_to_them_only() {
     let mut world = World::of(valid_cluster());
     let peers: Vec<crate::api::NetworkPeer> = serde_json::from_value(json!([
-        {"podSelector": {"matchLabels": {"app": "billing"}}, "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "elsewhere"}}},
+        {"podSelector": {"matchLabels": {"app": "billing"}},
+            "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "elsewhere"}}},
         {"podSelector": {"matchLabels": {"app": "shop"}}},
     ]))
     .unwrap();
     for listener in &mut world.cluster.listeners {
         listener.allowed_peers.clone_from(&peers);
     }
+
     let mut needed = INTERNAL.to_vec();
     for port in client_ports(&world) {
         needed.extend([
@@ -205,6 +215,7 @@ fn metrics_are_open_to_the_allowed_peers_of_monitoring_and_the_operator_only() {
     let mut world = World::of(valid_cluster());
     let peers = json!([{"podSelector": {"matchLabels": {"app": "prometheus"}}}]);
     world.cluster.metrics_peers = serde_json::from_value(peers).unwrap();
+
     let is_needed = |edge: &(&str, &str, i64)| edge.2 != 9404 || edge.0 == "operator";
     let mut needed: Vec<_> = INTERNAL.iter().copied().filter(is_needed).collect();
     for port in client_ports(&world) {
@@ -273,6 +284,7 @@ fn a_rule_matches_the_selector_of_the_controllers_service() {
     let rules = spec(ObjectKind::NetworkPolicy, "orders-nodes")["egress"]
         .as_array()
         .unwrap();
+
     assert!(rules.iter().any(|rule| opens(rule, "to", &service, (9090, "kafka"))));
 }
 
@@ -282,6 +294,7 @@ fn nodes_get_no_sidecars_unless_their_pool_asks_for_them() {
     let metadata = &world.template(100)["metadata"];
     assert_eq!(metadata["labels"][labels::ISTIO_SIDECAR], "false");
     assert_eq!(metadata["annotations"][labels::LINKERD_SIDECAR], "disabled");
+
     for pool in &mut world.cluster.pools {
         pool.template.labels.insert(labels::ISTIO_SIDECAR.into(), "true".into());
     }

@@ -112,7 +112,8 @@ fn complete() -> World {
     ];
     for (port, (name, settings)) in (9200..).zip(more) {
         let mut listener = listeners[1].clone();
-        (listener.name, listener.port) = (name.into(), port);
+        listener.name = name.into();
+        listener.port = port;
         listener.authentication = match name {
             "plain" => ClientAuth::Plain(serde_json::from_value(settings).unwrap()),
             "oauth" => ClientAuth::OAuth(serde_json::from_value(settings).unwrap()),
@@ -120,6 +121,7 @@ fn complete() -> World {
         };
         listeners.push(listener);
     }
+
     let address = ListenerAddress {
         host: None,
         port: 30_000,
@@ -143,6 +145,7 @@ fn nothing_of_the_operator_can_be_replaced() {
             "{path} isn't rejected: {findings:?}"
         );
     };
+
     let pod = complete().template(100)["spec"].take();
     let items = |value: &Value| value.as_array().cloned().unwrap();
     let mut seen = 0;
@@ -156,6 +159,7 @@ fn nothing_of_the_operator_can_be_replaced() {
         );
         seen += 1;
     }
+
     let init = items(&pod["initContainers"]);
     for container in items(&pod["containers"]).iter().chain(&init) {
         for mount in items(&container["volumeMounts"]) {
@@ -172,6 +176,7 @@ fn nothing_of_the_operator_can_be_replaced() {
                 refused(template, &format!("template.volumeMounts[{path}]"));
             }
         }
+
         for variable in container["env"].as_array().into_iter().flatten() {
             let name = variable["name"].as_str().unwrap();
             refused(
@@ -181,6 +186,7 @@ fn nothing_of_the_operator_can_be_replaced() {
             seen += 1;
         }
     }
+
     assert!(seen > 25, "{seen}");
 }
 
@@ -192,11 +198,15 @@ fn options_of_a_pool_are_added_and_replace_the_collector() {
     let flags = |id: i32| {
         let pod = world.template(id)["spec"].take();
         let variables = pod["containers"][0]["env"].as_array().unwrap().clone();
-        let options = variables
-            .into_iter()
-            .find(|one| one["name"].as_str().unwrap().ends_with("KAFKA_JVM_PERFORMANCE_OPTS"));
+        let options = variables.into_iter().find(|variable| {
+            variable["name"]
+                .as_str()
+                .unwrap()
+                .ends_with("KAFKA_JVM_PERFORMANCE_OPTS")
+        });
         options.unwrap()["value"].as_str().unwrap().to_owned()
     };
+
     assert!(
         flags(100).ends_with(" -Xss512k -XX:+UseSerialGC -Xss1m"),
         "{}",

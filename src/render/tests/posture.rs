@@ -26,10 +26,16 @@ fn both() -> Vec<DesiredObject> {
 /// Calls `visit` with each text in a JSON value and the path to it.
 fn leaves(value: &Value, path: &str, visit: &mut dyn FnMut(&str, &str)) {
     match value {
-        Value::Object(map) => map
-            .iter()
-            .for_each(|(key, value)| leaves(value, &format!("{path}/{key}"), visit)),
-        Value::Array(list) => list.iter().for_each(|value| leaves(value, path, visit)),
+        Value::Object(map) => {
+            for (key, value) in map {
+                leaves(value, &format!("{path}/{key}"), visit);
+            }
+        }
+        Value::Array(list) => {
+            for value in list {
+                leaves(value, path, visit);
+            }
+        }
         Value::String(text) => visit(path, text),
         _ => {}
     }
@@ -66,10 +72,12 @@ fn every_listener_has_a_tls_protocol_and_a_key() {
                 "/etc/kafka/server-tls/server.pem"
             };
             assert_eq!(properties[&format!("{prefix}ssl.keystore.location")], expected);
+
             let proves = properties.get(&format!("{prefix}ssl.client.auth")).map(String::as_str) == Some("required");
             let scram = properties.contains_key(&format!("{prefix}sasl.enabled.mechanisms"));
             assert!(proves != scram, "{name} must ask for a certificate or for SCRAM");
         }
+
         assert_eq!(properties["allow.everyone.if.no.acl.found"], "false");
         assert!(!properties.contains_key("min.insync.replicas"));
     }
@@ -108,11 +116,13 @@ fn no_secret_is_in_an_environment_variable_or_argument() {
                             "{name} from {source}"
                         );
                     }
+
                     let text = format!("{name}={}", variable["value"]).to_lowercase();
                     for word in ["password", "secret", "token", "begin ", "private"] {
                         assert!(!text.contains(word), "{text}");
                     }
                 }
+
                 let words = container["command"].to_string().to_lowercase();
                 assert!(!words.contains("password"), "{words}");
             }
@@ -129,6 +139,7 @@ fn only_identity_cas_and_volumes_survive_the_deletion_of_the_resource() {
     let is_disk = |child: &DesiredObject| child.kind == ObjectKind::PersistentVolumeClaim;
     let (disks, mut owned): (Vec<DesiredObject>, Vec<DesiredObject>) = world.children().into_iter().partition(is_disk);
     assert_eq!(disks.len(), 6);
+
     owned.extend(demo_acl_job());
     owned.push(cluster_ca_cert_secret(&world.cluster, &texts));
     owned.push(operator_tls_secret(&world.cluster, &texts));
@@ -146,6 +157,7 @@ fn only_identity_cas_and_volumes_survive_the_deletion_of_the_resource() {
         assert_eq!(reference["kind"], "ProductionKafka");
         assert_eq!(reference["controller"], true);
     }
+
     let kept = [
         identity_config_map(&world.cluster.names, &world.state),
         cluster_ca_secret(&world.cluster.names, &texts),
@@ -171,7 +183,9 @@ fn every_object_has_its_kind_name_and_cluster_label() {
             annotations: BTreeMap::from([("example.com/copy".to_owned(), "true".to_owned())]),
         },
     };
+
     let secret = credentials_secret(&user, &BTreeMap::from([("password".into(), "hunter2".into())]));
+
     assert_eq!(secret.name, "billing-kafka-credentials");
     assert_eq!(secret.body["metadata"]["annotations"]["example.com/copy"], "true");
     let labels = &secret.body["metadata"]["labels"];
@@ -185,6 +199,7 @@ fn every_object_has_its_kind_name_and_cluster_label() {
         !format!("{secret:?}").contains("aHVudGVyMg"),
         "Debug must not show a Secret"
     );
+
     for child in [demo().children(), demo_acl_job(), vec![secret]].concat() {
         assert_eq!(child.body["kind"], child.kind.as_str());
         assert_eq!(child.body["apiVersion"], child.kind.api_version());
@@ -210,11 +225,13 @@ fn selectors_match_exactly_the_intended_pods() {
         .into_iter()
         .chain([job.body["spec"]["template"]["metadata"]["labels"].clone()])
         .collect();
+
     let found = |selector: &Value| {
         let wanted = selector.as_object().unwrap();
         let selected = |pod: &&Value| wanted.iter().all(|(key, value)| pod[key] == *value);
         pods.iter().filter(selected).count()
     };
+
     for (name, kind, expected) in [
         ("orders-nodes", ObjectKind::Service, 6),
         ("orders-scram-bootstrap", ObjectKind::Service, 3),
@@ -247,6 +264,7 @@ fn a_pod_template_cannot_override_the_operators_labels() {
     let template = &mut world.cluster.pools[1].template;
     template.labels.insert(labels::CLUSTER.into(), "other".into());
     template.labels.insert("team".into(), "data".into());
+
     let all = world.template(100)["metadata"]["labels"].clone();
     assert_eq!(all[labels::CLUSTER], "orders");
     assert_eq!(all["team"], "data");
@@ -290,8 +308,8 @@ fn pods_mount_only_config_maps_that_are_rendered() {
         for pod in pod_specs(&children) {
             let volumes = pod["volumes"].as_array().unwrap().iter();
             for config in volumes.filter_map(|volume| volume["configMap"]["name"].as_str()) {
-                let is = |child: &DesiredObject| child.kind == ObjectKind::ConfigMap && child.name == config;
-                assert!(children.iter().any(is), "{config}");
+                let is_mounted = |child: &DesiredObject| child.kind == ObjectKind::ConfigMap && child.name == config;
+                assert!(children.iter().any(is_mounted), "{config}");
             }
         }
     }

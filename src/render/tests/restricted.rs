@@ -13,10 +13,12 @@ fn violations(pod: &Value) -> Vec<String> {
             found.push(what.to_owned());
         }
     };
+
     for field in ["hostNetwork", "hostPID", "hostIPC"] {
         must(pod[field] != json!(true), field);
     }
     must(pod["automountServiceAccountToken"] == json!(false), "token");
+
     for volume in pod["volumes"].as_array().unwrap() {
         let allowed = ["configMap", "secret", "emptyDir", "projected", "persistentVolumeClaim"];
         let sources: Vec<&String> = volume
@@ -25,14 +27,23 @@ fn violations(pod: &Value) -> Vec<String> {
             .keys()
             .filter(|key| *key != "name")
             .collect();
-        must(sources.iter().all(|s| allowed.contains(&s.as_str())), "volume type");
+        must(
+            sources.iter().all(|source| allowed.contains(&source.as_str())),
+            "volume type",
+        );
+
         let projected = volume["projected"]["sources"].as_array();
         let token = |source: &Value| source.get("serviceAccountToken").is_some();
-        must(!projected.is_some_and(|all| all.iter().any(token)), "projected token");
+        must(
+            !projected.is_some_and(|projections| projections.iter().any(token)),
+            "projected token",
+        );
     }
+
     let context = &pod["securityContext"];
     must(context["seLinuxOptions"].is_null(), "seLinuxOptions");
     must(context["sysctls"].is_null(), "sysctls");
+
     let inits = pod["initContainers"].as_array().cloned().unwrap_or_default();
     for container in inits.iter().chain(pod["containers"].as_array().unwrap()) {
         let own = &container["securityContext"];
@@ -44,6 +55,7 @@ fn violations(pod: &Value) -> Vec<String> {
             }
             .clone()
         };
+
         must(own["privileged"] != json!(true), "privileged");
         must(
             own["allowPrivilegeEscalation"] == json!(false),
@@ -59,12 +71,14 @@ fn violations(pod: &Value) -> Vec<String> {
             "seccompProfile",
         );
         must(own["readOnlyRootFilesystem"] == json!(true), "readOnlyRootFilesystem");
+
         let ports = container["ports"].as_array().cloned().unwrap_or_default();
         must(ports.iter().all(|port| port["hostPort"].is_null()), "hostPort");
         for amount in ["memory", "ephemeral-storage"] {
             must(!container["resources"]["limits"][amount].is_null(), amount);
         }
     }
+
     found
 }
 
@@ -74,6 +88,7 @@ fn every_pod_complies_with_the_restricted_standard() {
     all.extend(combined().children());
     all.extend(demo_acl_job());
     all.push(super::workers::rendered("", |_| {}).stateful_set);
+
     let pods = pod_specs(&all);
     assert_eq!(pods.len(), 9);
     for pod in pods {
@@ -137,9 +152,10 @@ fn the_check_finds_each_violation() {
         let mut bad = good.clone();
         let (parent, field) = pointer.rsplit_once('/').unwrap();
         bad.pointer_mut(parent).unwrap()[field] = value;
+
         let found = violations(&bad);
         assert!(
-            found.iter().all(|one| one == expected) && !found.is_empty(),
+            found.iter().all(|violation| violation == expected) && !found.is_empty(),
             "{pointer}: {found:?}"
         );
     }

@@ -14,6 +14,7 @@ pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> Worker
         .unwrap();
     let mut resource: KafkaConnect = crate::cli::yaml::from_str(example).unwrap();
     change(&mut resource);
+
     objects(
         &connect::workers(&resource, &demo().cluster, Some("operators")),
         "operator:1",
@@ -31,7 +32,7 @@ fn the_objects_of_two_workers() {
     let all: Vec<Value> = prerequisites
         .into_iter()
         .chain([stateful_set])
-        .map(|one| one.body)
+        .map(|object| object.body)
         .collect();
     insta::assert_snapshot!("workers", crate::cli::yaml::to_string(&all).unwrap());
 }
@@ -39,15 +40,14 @@ fn the_objects_of_two_workers() {
 #[test]
 fn workers_restart_only_for_what_they_read_at_their_start() {
     let before = rendered("a", |_| {}).revision;
-    assert_eq!(
-        before,
-        rendered("a", |it| (it.spec.pods.replicas, it.spec.egress, it.spec.roles) =
-            Default::default())
-        .revision
-    );
+    let reset = |connect: &mut KafkaConnect| {
+        (connect.spec.pods.replicas, connect.spec.egress, connect.spec.roles) = Default::default();
+    };
+
+    assert_eq!(before, rendered("a", reset).revision);
     assert_ne!(before, rendered("b", |_| {}).revision);
-    assert_ne!(before, rendered("a", |it| it.spec.config.clear()).revision);
-    assert_ne!(before, rendered("a", |it| it.spec.plugins.clear()).revision);
+    assert_ne!(before, rendered("a", |connect| connect.spec.config.clear()).revision);
+    assert_ne!(before, rendered("a", |connect| connect.spec.plugins.clear()).revision);
 }
 
 fn mirror() -> KafkaMirror {
@@ -58,18 +58,19 @@ fn mirror() -> KafkaMirror {
 
 #[test]
 fn the_fault_tests_give_mirror_maker_the_rendered_settings() {
-    let (mirror, cluster) = (mirror(), demo().cluster);
+    let mirror = mirror();
+    let cluster = demo().cluster;
     let workers = mirror_maker::workers(
         &mirror,
         mirror.spec.mirror_maker.as_ref().unwrap(),
         &cluster,
         "PREFIX".into(),
     );
+
     let map = objects(&workers, "operator:1", "").prerequisites.remove(0).body;
-    let (text, path) = (
-        map["data"]["worker.properties"].as_str().unwrap(),
-        concat!(env!("CARGO_MANIFEST_DIR"), "/e2e/mirror/worker.properties"),
-    );
+    let text = map["data"]["worker.properties"].as_str().unwrap();
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/e2e/mirror/worker.properties");
+
     if std::env::var("INSTA_UPDATE").as_deref() == Ok("always") {
         std::fs::write(path, text).unwrap();
     }
@@ -78,14 +79,15 @@ fn the_fault_tests_give_mirror_maker_the_rendered_settings() {
 
 #[test]
 fn a_password_of_the_source_stays_text_and_is_not_in_the_connector() {
-    let (mirror, cluster) = (mirror(), demo().cluster);
+    let mirror = mirror();
+    let cluster = demo().cluster;
     let files = json!({"ca.crt": "ca", "tls.crt": "c", "tls.key": "k", "username": "me\n", "password": "a\";\\\nb\n"});
-    let (files, group) = (
-        serde_json::from_value(files).unwrap(),
-        mirror_maker::group(&mirror, &cluster),
-    );
+    let files = serde_json::from_value(files).unwrap();
+    let group = mirror_maker::group(&mirror, &cluster);
+
     let logins = Logins::new(&mirror.spec.source, &files, &[], &files).unwrap();
     let secret: k8s_openapi::api::core::v1::Secret = serde_json::from_value(logins.secret(&group).body).unwrap();
+
     assert!(
         secret.data.unwrap()["source.cluster.sasl.jaas.config"]
             .0
