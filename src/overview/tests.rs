@@ -16,7 +16,7 @@ use tower::ServiceExt as _;
 
 fn resource(name: &str) -> Value {
     let mut all = situations::resources("kafka").unwrap().into_iter();
-    all.find(|one| one["metadata"]["name"] == name).unwrap()
+    all.find(|resource| resource["metadata"]["name"] == name).unwrap()
 }
 
 fn observed(resource: Value) -> Observed {
@@ -40,8 +40,11 @@ fn the_first_line_tells_the_situations_of_the_runbooks_apart() {
         .into_iter()
         .map(observed)
         .chain([Observed::OperatorDown]);
-    let (mut lines, mut told, mut runbooks) = (String::new(), BTreeSet::new(), BTreeSet::new());
+    let mut lines = String::new();
+    let mut told = BTreeSet::new();
+    let mut runbooks = BTreeSet::new();
     let healthy = observed(resource("orders"));
+
     for situation in situations {
         let all = overview(&[healthy.clone(), situation]);
         let worst = &all.items[0];
@@ -52,6 +55,7 @@ fn the_first_line_tells_the_situations_of_the_runbooks_apart() {
             "{lines}"
         );
     }
+
     assert_eq!(runbooks, Runbook::iter().collect());
     assert!(
         runbooks
@@ -68,6 +72,7 @@ fn a_name_selects_the_cluster_with_its_connectors_and_mirrors() {
             .map(resource)
             .map(observed),
     );
+
     all.retain(|entry| entry.name == "orders");
     assert_eq!(
         all.items.iter().map(|entry| &entry.name).collect::<Vec<_>>(),
@@ -101,7 +106,9 @@ fn markup_and_control_characters_stay_text() {
         overview,
         manual: &Manual::default(),
     };
+
     let pages = [page.render(None), page.render(Some(&page::id(&overview.items[0])))];
+
     assert!(
         pages
             .iter()
@@ -118,24 +125,26 @@ fn markup_and_control_characters_stay_text() {
 
 #[test]
 fn the_page_of_100_failing_brokers_and_200_connectors_is_below_100_kib() {
-    let (mut cluster, mut connector, message) = (resource("orders"), resource("shop"), "\"quoted\" words ".repeat(70));
+    let mut cluster = resource("orders");
+    let mut connector = resource("shop");
+    let message = "\"quoted\" words ".repeat(70);
     let mut node = cluster["status"]["nodes"][0].clone();
-    (
-        node["phase"],
-        node["message"],
-        connector["status"]["conditions"][0]["message"],
-    ) = (json!("Failing"), json!(message), json!(message));
+    node["phase"] = json!("Failing");
+    node["message"] = json!(message);
+    connector["status"]["conditions"][0]["message"] = json!(message);
     cluster["status"]["nodes"] = vec![node; 100].into();
     let all: Vec<Observed> = [cluster, resource("pipes")]
         .into_iter()
         .chain(vec![connector; 200])
         .map(observed)
         .collect();
+
     let html = Page {
         overview: &overview(&all),
         manual: &Manual::default(),
     }
     .render(Some("ProductionKafka/kafka/orders"));
+
     let bytes = [&html, page::STYLE, page::SCRIPT, page::ICON].concat().len();
     println!("{bytes} bytes");
     assert!(html.matches("<progress").count() == 100 && bytes <= 100 << 10);
@@ -153,6 +162,7 @@ async fn the_local_page_needs_its_host_name_and_its_token() {
         manual: Manual::default(),
     }
     .routes();
+
     for (method, host, path, code) in [
         ("GET", "127.0.0.1:7", "/secret/", 200),
         ("GET", "localhost:7", "/secret/page.css", 200),

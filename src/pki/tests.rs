@@ -52,6 +52,7 @@ fn with_certificate<T>(pem: &str, read: impl FnOnce(&x509_parser::certificate::X
 #[test]
 fn a_new_ca_may_sign_leaves_only() {
     let ca = authority();
+
     with_certificate(ca.cert_pem(), |certificate| {
         let constraints = certificate.basic_constraints().unwrap().unwrap();
         assert!(constraints.critical && constraints.value.ca);
@@ -61,6 +62,7 @@ fn a_new_ca_may_sign_leaves_only() {
         assert!(!usage.value.digital_signature());
         assert!(certificate.verify_signature(None).is_ok());
     });
+
     assert_eq!(ca.facts().not_before, "2026-11-23T11:00:00Z".parse().unwrap());
     assert_eq!(ca.facts().not_after, after(3650));
     assert_eq!(ca.facts().public_key, PublicKeyAlgorithm::EcdsaP256);
@@ -84,7 +86,9 @@ fn a_ca_of_every_key_algorithm_can_issue_leaves() {
 #[test]
 fn a_leaf_has_the_requested_contents_and_its_chain() {
     let ca = authority();
+
     let leaf = issue(&ca, &node_request(), now()).unwrap();
+
     let facts = inspect(&leaf.cert_pem).unwrap();
     assert_eq!(facts.subject_cn, "kafka-node");
     assert_eq!(facts.dns_names, node_request().dns_names);
@@ -108,6 +112,7 @@ fn organisation_comes_before_common_name_in_der() {
     let leaf = issue(&authority(), &node_request(), now()).unwrap();
     let subject = with_certificate(&leaf.cert_pem, |certificate| certificate.subject().to_string());
     assert_eq!(subject, "O=productionkafka, CN=kafka-node");
+
     let user = LeafRequest {
         organisation: None,
         common_name: "billing".into(),
@@ -130,6 +135,7 @@ fn a_leaf_names_its_issuer_key_and_is_not_a_ca() {
         now(),
     )
     .unwrap();
+
     let authority_key_id = with_certificate(ca.cert_pem(), |certificate| {
         certificate
             .iter_extensions()
@@ -149,6 +155,7 @@ fn a_leaf_names_its_issuer_key_and_is_not_a_ca() {
         assert_eq!(issuer_key_id, authority_key_id);
         assert!(!certificate.extended_key_usage().unwrap().unwrap().value.server_auth);
     });
+
     let error = CertificateAuthority::from_pem(&leaf.cert_pem, leaf.key_pem.expose()).unwrap_err();
     assert!(matches!(error, PkiError::NotAnAuthority { .. }), "{error}");
 }
@@ -158,15 +165,18 @@ fn a_leaf_never_outlives_its_ca() {
     let ca = authority();
     let leaf = issue(&ca, &node_request(), after(3600)).unwrap();
     assert_eq!(inspect(&leaf.cert_pem).unwrap().not_after, ca.facts().not_after);
+
     let error = issue(&ca, &node_request(), after(3651)).unwrap_err();
     assert!(matches!(error, PkiError::AuthorityExpired { .. }), "{error}");
 }
 
 #[test]
 fn unusable_input_is_reported_with_the_reason() {
-    let (ca, other) = (authority(), authority());
+    let ca = authority();
+    let other = authority();
     let load = |cert: &str, key: &str| CertificateAuthority::from_pem(cert, key).unwrap_err();
     let key = ca.key_pem().expose();
+
     assert!(matches!(load("", key), PkiError::NoCertificate));
     assert!(matches!(
         load("-----BEGIN CERTIFICATE-----\n!!\n-----END CERTIFICATE-----\n", key),
@@ -181,6 +191,7 @@ fn unusable_input_is_reported_with_the_reason() {
         load(ca.cert_pem(), other.key_pem().expose()),
         PkiError::AuthorityKeyMismatch { .. }
     ));
+
     let bad_name = LeafRequest {
         dns_names: vec!["grün.example".into()],
         ..node_request()
@@ -189,6 +200,7 @@ fn unusable_input_is_reported_with_the_reason() {
         issue(&ca, &bad_name, now()).unwrap_err(),
         PkiError::BadDnsName { .. }
     ));
+
     let unnamed = LeafRequest {
         common_name: String::new(),
         ..node_request()
@@ -197,6 +209,7 @@ fn unusable_input_is_reported_with_the_reason() {
         issue(&ca, &unnamed, now()).unwrap_err(),
         PkiError::EmptyCommonName
     ));
+
     let endless = AuthorityRequest {
         lifetime: DAY * 4_000_000,
         ..authority_request(KeyAlgorithm::EcdsaP256)
@@ -215,7 +228,8 @@ fn debug_output_hides_private_keys() {
 
 #[test]
 fn an_unusable_stored_leaf_is_replaced() {
-    let (ca, other) = (authority(), authority());
+    let ca = authority();
+    let other = authority();
     let leaf = issue(&ca, &node_request(), now()).unwrap();
     let foreign = issue(&other, &node_request(), now()).unwrap();
     let no_key = SecretPem::new("nothing");
@@ -228,6 +242,7 @@ fn an_unusable_stored_leaf_is_replaced() {
             now(),
         )
     };
+
     let table = [
         ("empty", decision("", &no_key), IssueReason::Unreadable),
         ("no key", decision(&leaf.cert_pem, &no_key), IssueReason::Unreadable),
@@ -247,6 +262,7 @@ fn an_unusable_stored_leaf_is_replaced() {
             IssueReason::Missing,
         ),
     ];
+
     for (case, decision, reason) in table {
         assert_eq!(decision, LeafDecision::Issue { reason }, "{case}");
     }
@@ -269,6 +285,7 @@ fn a_stored_leaf_with_other_contents_than_requested_is_replaced() {
     let replace = LeafDecision::Issue {
         reason: IssueReason::NamesChanged,
     };
+
     assert!(is_kept(decision(|wanted| wanted.dns_names.reverse())), "order of names");
     assert!(
         is_kept(decision(|wanted| wanted.lifetime = DAY * 90)),
@@ -320,6 +337,7 @@ fn a_stored_leaf_is_replaced_only_in_its_renewal_window() {
         ("the window is open for all", after(335), expiring),
         ("expired", after(400), expiring),
     ];
+
     for (case, now, expected) in table {
         let decision = decide(&ca, Some(existing), &node_request(), days(30), now);
         match expected {
@@ -335,7 +353,8 @@ fn leaves_issued_together_are_not_renewed_together() {
     let request = &node_request();
     let times = (0..20).map(|_| {
         let leaf = issue(&ca, request, now()).unwrap();
-        let (cert_pem, key_pem) = (leaf.cert_pem.as_str(), &leaf.key_pem);
+        let cert_pem = leaf.cert_pem.as_str();
+        let key_pem = &leaf.key_pem;
         let LeafDecision::Keep { until } =
             decide(&ca, Some(ExistingLeaf { cert_pem, key_pem }), request, days(30), now())
         else {
@@ -344,6 +363,7 @@ fn leaves_issued_together_are_not_renewed_together() {
         assert!((after(332)..=after(335)).contains(&until), "{until}");
         until
     });
+
     let times: std::collections::BTreeSet<_> = times.collect();
     assert!(times.len() > 15, "{times:?}");
 }
@@ -366,6 +386,7 @@ fn a_requested_renewal_happens_once_and_not_before_its_time() {
     let requested = LeafDecision::Issue {
         reason: IssueReason::Requested,
     };
+
     assert_eq!(decision(after(1), after(2)), requested);
     assert_eq!(decision(after(5), after(2)), LeafDecision::Keep { until: after(5) });
     let fraction = now() + jiff::SignedDuration::from_millis(300);
@@ -377,11 +398,13 @@ fn a_requested_renewal_happens_once_and_not_before_its_time() {
 fn a_leaf_that_is_put_into_use_late_is_renewed_halfway_through_its_lifetime() {
     let ca = authority();
     let leaf = issue(&ca, &node_request(), now()).unwrap();
-    let (cert_pem, key_pem) = (leaf.cert_pem.as_str(), &leaf.key_pem);
+    let cert_pem = leaf.cert_pem.as_str();
+    let key_pem = &leaf.key_pem;
     let renewal = Renewal {
         in_the_middle: true,
         ..days(30)
     };
+
     let decision = decide(
         &ca,
         Some(ExistingLeaf { cert_pem, key_pem }),
@@ -389,6 +412,7 @@ fn a_leaf_that_is_put_into_use_late_is_renewed_halfway_through_its_lifetime() {
         renewal,
         now(),
     );
+
     let until = after(182) + half_day();
     assert_eq!(decision, LeafDecision::Keep { until });
 }
@@ -401,6 +425,7 @@ fn a_renewed_leaf_is_not_renewed_again_at_once() {
         ("window longer than the lifetime", now(), 400, after(182) + half_day()),
         ("ends with its authority", after(3600), 100, after(3625)),
     ];
+
     for (case, at, before, until) in cases {
         let leaf = issue(&ca, &wanted, at).unwrap();
         let existing = Some(ExistingLeaf {
@@ -410,6 +435,7 @@ fn a_renewed_leaf_is_not_renewed_again_at_once() {
         let decision = decide(&ca, existing, &wanted, days(before), at);
         assert_eq!(decision, LeafDecision::Keep { until }, "{case}");
     }
+
     let last = issue(&ca, &wanted, after(3600)).unwrap();
     let existing = Some(ExistingLeaf {
         cert_pem: &last.cert_pem,

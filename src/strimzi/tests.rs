@@ -20,7 +20,7 @@ fn printed(documents: Value) -> String {
         .resources
         .values()
         .flatten()
-        .map(|one| yaml::to_string(one).unwrap())
+        .map(|resource| yaml::to_string(resource).unwrap())
         .collect();
     for copy in &import.secrets {
         lines.extend(copy.keys.iter().map(|copied| match &copied.from {
@@ -28,6 +28,7 @@ fn printed(documents: Value) -> String {
             Origin::Secret { name, key } => format!("Secret {}[{}] = {name}[{key}]", copy.name, copied.to),
         }));
     }
+
     [lines, import.report(Part::value_variants())].concat().join("\n")
 }
 
@@ -53,6 +54,7 @@ fn pointers(value: &Value, path: &str) -> Vec<String> {
         .flatten()
         .enumerate()
         .map(|(index, item)| (index.to_string(), item));
+
     fields
         .chain(items)
         .flat_map(|(name, inner)| pointers(inner, &format!("{path}/{name}")))
@@ -62,8 +64,10 @@ fn pointers(value: &Value, path: &str) -> Vec<String> {
 
 #[test]
 fn every_changed_value_and_every_unknown_field_shows_in_the_output() {
-    let (original, mut silent) = (documents(RUNNING), Vec::new());
+    let original = documents(RUNNING);
+    let mut silent = Vec::new();
     let before = printed(original.clone());
+
     for path in pointers(&original, "")
         .into_iter()
         .filter(|path| path.contains("/spec") && !path.contains("entityOperator"))
@@ -73,8 +77,11 @@ fn every_changed_value_and_every_unknown_field_shows_in_the_output() {
             Value::Object(fields) => drop(fields.insert("added".into(), json!("x"))),
             value => *value = json!("other"),
         }
-        silent.extend((printed(changed) == before).then_some(path));
+        if printed(changed) == before {
+            silent.push(path);
+        }
     }
+
     // The first has the same note for any version that doesn't run here. The second is only a position.
     assert_eq!(silent, ["/0/spec/kafka/version", "/1/spec/storage/volumes/0/id"]);
 }
@@ -96,17 +103,21 @@ fn a_value_of_any_type_in_any_place_affects_only_its_resource() {
 
 #[test]
 fn what_protects_data_and_access_is_kept() {
-    let private = json!({"externalBootstrapService": {"metadata": {"annotations": {"lb.example/internal": "true"}}}, "pod": {"priorityClassName": "high"}});
+    let private = json!({"externalBootstrapService": {"metadata": {"annotations": {"lb.example/internal": "true"}}},
+        "pod": {"priorityClassName": "high"}});
     let mut all = documents(RUNNING);
     let kafka = &mut all[0]["spec"]["kafka"];
-    (kafka["template"], kafka["listeners"][1]["type"]) = (private, json!("loadbalancer"));
+    kafka["template"] = private;
+    kafka["listeners"][1]["type"] = json!("loadbalancer");
     kafka["authorization"]["superUsers"] = json!(["audit", "CN=billing", "CN=root"]);
     kafka["config"]["log.message.timestamp.type"] = json!("LogAppendTime");
     all[1]["spec"]["template"] = json!({"kafkaContainer": {"env": [{"name": "TZ", "value": "UTC"}]}});
-    (all[1]["metadata"]["name"], all[1]["spec"]["jvmOptions"]) =
-        (json!("brokers-eu-central-1a"), json!({"-Xmx": "7g"}));
+    all[1]["metadata"]["name"] = json!("brokers-eu-central-1a");
+    all[1]["spec"]["jvmOptions"] = json!({"-Xmx": "7g"});
     all[2]["spec"]["config"]["cleanup.policy"] = json!(["compact"]);
+
     let text = printed(all);
+
     for wanted in [
         "lb.example/internal: ",
         "priorityClassName: high",

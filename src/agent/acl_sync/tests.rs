@@ -44,6 +44,7 @@ impl Store {
         if self.log.is_empty() || self.stale_describes == 0 {
             return self.acls.clone();
         }
+
         self.stale_describes -= 1;
         self.before.clone()
     }
@@ -71,8 +72,11 @@ fn describe(store: &Mutex<Store>) -> DescribeAclsResponse {
 
 /// A broker that rejects ACLs for the topic `forbidden`.
 fn script(store: &Arc<Mutex<Store>>) -> Script {
-    let (described, created, deleted) = (Arc::clone(store), Arc::clone(store), Arc::clone(store));
+    let described = Arc::clone(store);
+    let created = Arc::clone(store);
+    let deleted = Arc::clone(store);
     let code = |topic: &str| if topic == "forbidden" { 44 } else { 0 };
+
     Script::new()
         .on::<DescribeAclsRequest>(move |_, _| Step::Reply(describe(&described)))
         .on::<CreateAclsRequest>(move |request: CreateAclsRequest, _| {
@@ -109,6 +113,7 @@ fn script(store: &Arc<Mutex<Store>>) -> Script {
                     "*",
                     "exactly one binding"
                 );
+
                 store.log.push(format!("-{principal} {topic}"));
                 store.acls.remove(&(principal, topic));
                 DeleteAclsFilterResult::default()
@@ -128,11 +133,13 @@ impl Job {
     async fn new(store: &Arc<Mutex<Store>>) -> Self {
         let ca = TestCa::new();
         let broker = ScriptedBroker::tls(script(store), ca.server(&[HOST])).await;
+
         let dir = tempfile::tempdir().unwrap();
         let (chain, key) = ca.leaf(&["kafka-acl-sync"]);
         for (name, text) in [("tls.crt", chain), ("tls.key", key), ("ca.crt", ca.pem.clone())] {
             std::fs::write(dir.path().join(name), text).unwrap();
         }
+
         Self {
             dir,
             hash: None,
@@ -146,11 +153,12 @@ impl Job {
         let acls = self.dir.path().join("acls");
         std::fs::create_dir_all(acls.join("..data")).unwrap();
         for (index, principal) in managed.iter().enumerate() {
-            let own = grants.iter().filter(|(of, _)| of == principal);
+            let own = grants.iter().filter(|(grantee, _)| grantee == principal);
             let bindings: Vec<_> = own
                 .map(|(principal, topic)| {
                     serde_json::json!({
-                        "principal": principal, "resourceType": "Topic", "resourceName": topic, "patternType": "Literal",
+                        "principal": principal, "resourceType": "Topic", "resourceName": topic,
+                        "patternType": "Literal",
                         "operation": "Read", "permission": "Allow", "host": "*",
                     })
                 })
@@ -158,6 +166,7 @@ impl Job {
             let document = serde_json::json!({"managedPrincipals": [principal], "bindings": bindings});
             std::fs::write(acls.join(format!("{index}.json")), document.to_string()).unwrap();
         }
+
         let termination_log = self.dir.path().join("termination-log");
         let code = run(Args {
             bootstrap: vec![format!("{HOST}:{}", self.broker.port())],
@@ -168,6 +177,7 @@ impl Job {
             timeout: None,
         });
         let code = code.await;
+
         (
             code,
             serde_json::from_slice(&std::fs::read(termination_log).unwrap()).unwrap(),
@@ -188,9 +198,11 @@ async fn acls_are_created_before_others_are_deleted_and_unmanaged_principals_are
         ("User:else", "x"),
     ]);
     let job = Job::new(&store).await;
+
     let (code, report) = job
         .run(&["User:app", "User:gone"], &[("User:app", "kept"), ("User:app", "new")])
         .await;
+
     assert!(is_success(code), "{report:?}");
     assert_eq!((report.granted, report.revoked, report.unchanged), (1, 2, 1));
     assert_eq!(report.per_principal["User:gone"].revoked, 1);
@@ -207,6 +219,7 @@ async fn a_second_run_changes_nothing() {
     let store = Store::holding(&[]);
     let job = Job::new(&store).await;
     job.run(&["User:app"], &[("User:app", "new")]).await;
+
     let (code, report) = job.run(&["User:app"], &[("User:app", "new")]).await;
     assert!(is_success(code));
     assert_eq!(
@@ -225,9 +238,11 @@ async fn changed_documents_cannot_grant_permissions() {
     let mut job = Job::new(&store).await;
     let document = AclDocument::parse(br#"{"managedPrincipals":["User:app"],"bindings":[]}"#);
     job.hash = Some(document.unwrap().content_hash());
+
     let (code, report) = job.run(&["User:app"], &[("User:app", "orders")]).await;
     assert!(!is_success(code) && report.error.unwrap().contains("somebody has changed"));
     assert!(store.lock().unwrap().log.is_empty());
+
     let (code, report) = job.run(&["User:app"], &[]).await;
     assert!(is_success(code), "{report:?}");
 }
@@ -236,8 +251,10 @@ async fn changed_documents_cannot_grant_permissions() {
 async fn a_rejected_acl_fails_only_its_own_principal() {
     let store = Store::holding(&[("User:gone", "old")]);
     let job = Job::new(&store).await;
+
     let grants = [("User:app", "fine"), ("User:bad", "forbidden")];
     let (code, report) = job.run(&["User:app", "User:bad", "User:gone"], &grants).await;
+
     assert!(!is_success(code));
     assert_eq!((report.granted, report.revoked), (1, 1));
     assert_eq!(
@@ -253,6 +270,7 @@ async fn the_result_is_read_again_if_the_broker_lags_behind() {
     let store = Store::holding(&[]);
     store.lock().unwrap().stale_describes = 2;
     let job = Job::new(&store).await;
+
     let (code, report) = job.run(&["User:app"], &[("User:app", "new")]).await;
     assert!(is_success(code), "{report:?}");
     assert_eq!(store.lock().unwrap().stale_describes, 0);
@@ -273,7 +291,9 @@ async fn acls_that_are_missing_after_the_change_are_reported() {
     let client = KafkaClient::new(Transport::Plain, endpoints, ClientOptions::default());
     let text = br#"{"managedPrincipals":["User:app"],"bindings":[{"principal":"User:app","resourceType":"Topic",
         "resourceName":"new","patternType":"Literal","operation":"Read","permission":"Allow","host":"*"}]}"#;
+
     let report = synchronise(&client, &AclDocument::parse(text).unwrap()).await;
+
     assert_eq!(
         report.error.as_deref(),
         Some("after the change 1 ACLs are missing and 0 remain")
@@ -285,8 +305,10 @@ async fn acls_that_are_missing_after_the_change_are_reported() {
 async fn an_invalid_document_is_reported_in_the_result() {
     let store = Store::holding(&[]);
     let job = Job::new(&store).await;
+
     let (code, report) = job.run(&[], &[]).await;
     assert!(!is_success(code) && report.error.unwrap().contains("no ACL document"));
+
     let text = r#"{"managedPrincipals":[],"bindings":[{"principal":"User:app","resourceType":"Topic","resourceName":"new",
         "patternType":"Literal","operation":"Read","permission":"Allow","host":"*"}]}"#;
     std::fs::write(job.dir.path().join("acls/9.json"), text).unwrap();

@@ -92,6 +92,7 @@ fn each_probe_has_the_expected_result() {
         (Live, CONTROLLER, ProbeResult::Speaks, Yes),
         (Live, BROKER, cluster(Some(101), &[(100, true)]), Yes),
     ];
+
     for (kind, node, seen, expected) in cases {
         assert_eq!(judge(kind, node, &seen), expected, "{kind:?} {node:?} {seen:?}");
     }
@@ -101,6 +102,7 @@ fn each_probe_has_the_expected_result() {
 fn id_and_roles_are_read_from_server_properties() {
     let path = Path::new("server.properties");
     let parsed = |text: &str| Node::parse(path, text.as_bytes());
+
     assert_eq!(
         parsed("# node.id=7\nprocess.roles=broker\nnode.id=100\n").unwrap(),
         BROKER
@@ -108,6 +110,7 @@ fn id_and_roles_are_read_from_server_properties() {
     assert_eq!(parsed("node.id = 0\nprocess.roles = controller\n").unwrap(), CONTROLLER);
     let both = parsed("node.id=1\nprocess.roles=controller,broker").unwrap();
     assert!(both.broker && both.controller);
+
     for (text, missing) in [
         ("process.roles=broker", "node.id"),
         ("node.id=1", "process.roles"),
@@ -193,6 +196,7 @@ async fn a_node_with_a_certificate_for_another_name_fails_the_probe() {
     let client = client(&args, own(&args, format!("127.0.0.1:{}", broker.port())))
         .await
         .unwrap();
+
     let ProbeResult::Mute(why) = ask(&client, false).await else {
         panic!("must not pass")
     };
@@ -218,6 +222,7 @@ async fn missing_files_fail_readiness_but_not_liveness() {
         host: HOST.to_owned(),
     };
     let code = |code: ExitCode| format!("{code:?}");
+
     assert_eq!(code(run(args(Kind::Live)).await), code(ExitCode::SUCCESS));
     assert_eq!(code(run(args(Kind::Ready)).await), code(ExitCode::FAILURE));
 }
@@ -271,10 +276,12 @@ async fn the_leader_is_asked_whether_the_controller_follows() {
     let asked = client(&args, own(&args, format!("127.0.0.1:{}", follower.port())))
         .await
         .unwrap();
+
     let told = controller_role::role(&args, CONTROLLER, &asked, soon()).await.unwrap();
     let Role::Follows(view) = &told else { panic!("{told:?}") };
     assert_eq!(view.leader_id, Some(1));
     assert_eq!(controller_role::judge(CONTROLLER.id, &told), Verdict::Yes);
+
     drop(leader);
     let told = controller_role::role(&args, CONTROLLER, &asked, soon()).await.unwrap();
     assert_eq!(told, Role::Untold, "a leader that doesn't answer here may be well");
@@ -289,6 +296,7 @@ async fn a_controller_without_a_leader_is_detected() {
     let asked = client(&args, own(&args, format!("127.0.0.1:{}", alone.port())))
         .await
         .unwrap();
+
     assert_eq!(
         controller_role::role(&args, CONTROLLER, &asked, soon()).await.unwrap(),
         Role::Leaderless
@@ -301,6 +309,7 @@ async fn a_slow_controller_does_not_count_as_one_without_metadata() {
     let files = Files::new(&ca);
     let args = files.args(Kind::Ready);
     let without_metadata = || Step::Reply(DescribeClusterResponse::default().with_error_code(35));
+
     for (step, expected) in [
         (without_metadata as fn() -> Step<_>, Role::Mute),
         (|| Step::Silence, Role::Untold),
@@ -310,6 +319,7 @@ async fn a_slow_controller_does_not_count_as_one_without_metadata() {
         let asked = client(&args, own(&args, format!("127.0.0.1:{}", node.port())))
             .await
             .unwrap();
+
         assert_eq!(
             controller_role::role(&args, CONTROLLER, &asked, soon()).await.unwrap(),
             expected

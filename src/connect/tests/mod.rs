@@ -15,11 +15,13 @@ async fn each_change_is_one_request_with_the_name_escaped() {
     for _ in 0..8 {
         worker.respond(202, "");
     }
-    let (client, config) = (worker.client(), Config([("k".into(), "v".into())].into()));
+    let client = worker.client();
+    let config = Config([("k".into(), "v".into())].into());
     let offset = Offset {
         partition: json!({"file": "f"}),
         offset: json!(null),
     };
+
     client.create("a", &config, TargetState::Stopped).await.unwrap();
     client.set_offsets("a", &[offset]).await.unwrap();
     client.configure("a", &config).await.unwrap();
@@ -28,6 +30,7 @@ async fn each_change_is_one_request_with_the_name_escaped() {
     }
     client.restart_failed("a").await.unwrap();
     client.delete("a/offsets?x= ä").await.unwrap();
+
     let expected = [
         r#"POST /connectors {"config":{"k":"v"},"initial_state":"STOPPED","name":"a"}"#,
         r#"PATCH /connectors/a/offsets {"offsets":[{"offset":null,"partition":{"file":"f"}}]}"#,
@@ -53,11 +56,13 @@ async fn connectors_of_a_newer_worker_are_read_and_their_passwords_are_never_pri
     }});
     worker.respond(200, &listed.to_string());
     worker.respond(200, r#"{"a": {"info": {"config": "hunter2"}}}"#);
+
     let all = worker.client().connectors().await.unwrap();
     let task = &all["a"].tasks[0];
     assert_eq!(all["a"].instance.state, State::Unknown);
     assert_eq!((task.id, task.instance.state), (3, State::Failed));
     assert_eq!(task.instance.trace.as_deref(), Some("disk full"));
+
     let error = worker.client().connectors().await.unwrap_err();
     assert!(matches!(&error.failure, Failure::Unreadable(place) if place == "a.info.config"));
     assert!(!format!("{all:?} {error:?}").contains("hunter2"));
@@ -75,6 +80,7 @@ async fn validation_returns_only_the_settings_with_errors() {
         200,
         &json!({"configs": values.map(|value| json!({"value": value}))}).to_string(),
     );
+
     let problems = worker.client().validate("x.Y", &Config::default()).await.unwrap();
     assert_eq!(
         problems,
@@ -106,6 +112,7 @@ async fn time_and_size_of_a_response_are_limited() {
     worker.respond(200, &format!("{}{{}}", " ".repeat(LARGEST)));
     let error = worker.client().health().await.unwrap_err();
     assert!(matches!(error.failure, Failure::Connection(_)), "{error:?}");
+
     let tls = worker.ca.client().client_config().unwrap();
     let impatient = ConnectClient::new(worker.worker.clone(), tls, Duration::from_millis(50));
     assert!(matches!(
@@ -116,22 +123,29 @@ async fn time_and_size_of_a_response_are_limited() {
 
 #[tokio::test]
 async fn no_request_arrives_unless_both_sides_trust_each_other() {
-    let (worker, other) = (ScriptedWorker::start().await, TestCa::new());
+    let worker = ScriptedWorker::start().await;
+    let other = TestCa::new();
     worker.respond(200, "{}");
     let misnamed = Worker {
         host: "other.example".into(),
         ..worker.worker.clone()
     };
-    for (to, identity) in [
+
+    for (target, identity) in [
         (&worker.worker, worker.ca.client_trusting(&other)),
         (&worker.worker, other.client_trusting(&worker.ca)),
         (&misnamed, worker.ca.client()),
     ] {
-        let client = ConnectClient::new(to.clone(), identity.client_config().unwrap(), Duration::from_mins(5));
+        let client = ConnectClient::new(
+            target.clone(),
+            identity.client_config().unwrap(),
+            Duration::from_mins(5),
+        );
         assert!(matches!(
             client.health().await.unwrap_err().failure,
             Failure::Connection(_)
         ));
     }
+
     assert_eq!(worker.requests(), Vec::<String>::new());
 }

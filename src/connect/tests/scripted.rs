@@ -1,5 +1,5 @@
-//! A worker for tests. It requires a client certificate, gives the responses of a script in their order, and records the
-//! requests. When the script has ended, it doesn't respond.
+//! A worker for tests. It requires a client certificate, gives the responses of a script in their order, and records
+//! the requests. When the script has ended, it doesn't respond.
 
 use crate::connect::{ConnectClient, Worker};
 use crate::kafka::scripted::pki::TestCa;
@@ -34,8 +34,10 @@ struct Script {
 
 impl ScriptedWorker {
     pub async fn start() -> Self {
-        let (ca, script) = (TestCa::new(), Arc::default());
+        let ca = TestCa::new();
+        let script = Arc::default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+
         Self {
             worker: Worker {
                 host: HOST.into(),
@@ -84,9 +86,11 @@ async fn serve(listener: TcpListener, tls: TlsAcceptor, script: Arc<Mutex<Script
 async fn respond(request: Request<Incoming>, script: Arc<Mutex<Script>>) -> hyper::Result<Response<Full<Bytes>>> {
     let (head, body) = request.into_parts();
     assert_eq!(head.headers["host"], HOST);
+
     let body = body.collect().await?.to_bytes();
     let line = format!("{} {} {}", head.method, head.uri, String::from_utf8_lossy(&body));
     script.lock().unwrap().requests.push(line.trim_end().to_owned());
+
     let next = script.lock().unwrap().responses.pop_front();
     match next {
         Some(response) => Ok(response),

@@ -9,7 +9,9 @@ fn annotations_for_others_take_no_memory() {
             "example.com/notes": "long", "productionkafka.dev/restart": "2026-01-31T12:00:00Z",
         }}, "spec": {"cluster": "orders"}});
     let objects = ResourceCache::<KafkaTopic>::default();
+
     objects.event(&None, Event::Apply(serde_json::from_value(object).unwrap()));
+
     let kept = objects.get("kafka", "orders").unwrap();
     let names: Vec<_> = kept.annotations().keys().collect();
     assert_eq!(names, ["productionkafka.dev/restart"]);
@@ -32,11 +34,14 @@ fn a_namespace_with_too_many_resources_takes_no_memory_from_others() {
         let object = json!({"metadata": metadata, "spec": {"cluster": "orders", "config": config}});
         serde_json::from_value(object).unwrap()
     };
+
     let objects = ResourceCache::<KafkaTopic>::new(MemoryLimit(Some(1 << 20)));
     let add = |object| objects.event(&None, Event::Apply(object));
+
     let many: Vec<_> = (0..100)
         .map(|number| add(named("many", &format!("t{number}"), 1)))
         .collect();
+
     assert_eq!(many[0], Some(RowState::Current));
     assert!(
         matches!(many[99], Some(RowState::OverLimit(2_000..6_000))),
@@ -72,11 +77,13 @@ fn what_cannot_be_read_keeps_its_last_form_until_it_goes() {
     let objects = ResourceCache::<KafkaTopic>::default();
     let good = json!({"cluster": "orders", "partitions": 3});
     let bad = json!({"cluster": {"of": "the future"}});
+
     objects.event(&None, Event::Apply(topic("known", &good)));
     objects.event(&None, Event::Apply(topic("known", &bad)));
     objects.event(&None, Event::Apply(topic("new", &bad)));
     assert_eq!(objects.get("kafka", "known").unwrap().spec.partitions, Some(3));
     assert_eq!((objects.get("kafka", "new"), objects.unreadable()), (None, 2));
+
     objects.event(&None, Event::Init);
     objects.event(&None, Event::InitApply(topic("known", &bad)));
     objects.event(&None, Event::InitApply(topic("new", &good)));
@@ -87,6 +94,7 @@ fn what_cannot_be_read_keeps_its_last_form_until_it_goes() {
     );
     assert!(objects.get("kafka", "new").is_some());
     assert_eq!(objects.unreadable(), 1);
+
     objects.event(&None, Event::Delete(topic("known", &bad)));
     assert_eq!((objects.get("kafka", "known"), objects.unreadable()), (None, 0));
 }
@@ -107,6 +115,7 @@ fn sized(name: &str, settings: usize, observed: Option<i64>) -> DeserializeGuard
 #[test]
 fn applied_resources_are_kept_whatever_a_list_has_before_them() {
     let objects = ResourceCache::<KafkaTopic>::new(MemoryLimit(Some(1 << 20)));
+
     objects.event(&None, Event::Init);
     for number in 0..50 {
         objects.event(&None, Event::InitApply(sized(&format!("a{number}"), 2, None)));
@@ -114,12 +123,12 @@ fn applied_resources_are_kept_whatever_a_list_has_before_them() {
     objects.event(&None, Event::InitApply(sized("running", 10, Some(2))));
     objects.event(&None, Event::InitApply(sized("x-edited", 60, Some(1))));
     objects.event(&None, Event::InitDone);
-    let (running, edited) = (
-        objects.get("kafka", "running").unwrap(),
-        objects.get("kafka", "x-edited").unwrap(),
-    );
+
+    let running = objects.get("kafka", "running").unwrap();
+    let edited = objects.get("kafka", "x-edited").unwrap();
     assert_eq!((running.spec.config.len(), over_limit(running.as_ref())), (10, None));
     assert!(edited.spec.config.is_empty() && over_limit(edited.as_ref()).is_some());
+
     assert!(
         objects.in_use() <= objects.limit.bytes,
         "new resources give their room back"
@@ -136,6 +145,7 @@ fn a_selection_says_what_was_missing_when_it_was_taken() {
     let before = objects.select("kafka", |_| true);
     objects.event(&None, Event::Apply(topic("new", &json!({"cluster": "orders"}))));
     let after = objects.select("kafka", |_| true);
+
     assert_eq!((before.objects.len(), before.completeness), (0, Completeness::Unknown));
     assert_eq!((after.objects.len(), after.completeness), (1, Completeness::Complete));
 }

@@ -92,13 +92,14 @@ fn the_valid_resource_passes_validation() {
 fn a_summary_is_limited_and_says_how_many_findings_are_left_out() {
     let findings = Findings(
         (0..50)
-            .map(|n| Finding {
-                path: format!("spec.f{n}"),
+            .map(|number| Finding {
+                path: format!("spec.f{number}"),
                 message: "x".repeat(60),
                 awaited: false,
             })
             .collect(),
     );
+
     let text = findings.summary(500);
     assert!(text.len() <= 500 && text.contains("and 4"), "{text}");
 }

@@ -75,7 +75,8 @@ impl Server {
             state.version += 1;
             let lease = json!({
                 "metadata": {"name": "productionkafka", "resourceVersion": state.version.to_string(), "uid": "1"},
-                "spec": {"holderIdentity": holder, "leaseDurationSeconds": 1, "renewTime": "2001-01-01T00:00:00.000000Z"},
+                "spec": {"holderIdentity": holder, "leaseDurationSeconds": 1,
+                    "renewTime": "2001-01-01T00:00:00.000000Z"},
             });
             state.lease = Some(serde_json::from_value(lease).unwrap());
         });
@@ -90,10 +91,12 @@ impl Server {
             path == collection || path == format!("{collection}/productionkafka") || announcing,
             "{path}"
         );
+
         let body = request.into_body().collect().await?.to_bytes();
         if self.with(|state| state.fault == Fault::Hang) {
             std::future::pending::<()>().await;
         }
+
         let (status, answer) = self.with(|state| {
             if announcing {
                 state.announce(&method, &body)
@@ -115,9 +118,11 @@ impl State {
             self.announced = Some(first);
             self.version += 1;
         }
+
         if self.announced.is_none() {
             return failure(StatusCode::NOT_FOUND, "NotFound");
         }
+
         if *method == Method::PATCH {
             let patch: Value = serde_json::from_slice(body).unwrap();
             let based_on = &patch["metadata"]["resourceVersion"];
@@ -128,6 +133,7 @@ impl State {
             self.announced = Some(name.as_str().unwrap().to_owned());
             self.version += 1;
         }
+
         let metadata = json!({"name": "productionkafka-leader", "resourceVersion": self.version.to_string(),
             "annotations": {"productionkafka.dev/leader": self.announced}});
         (
@@ -144,11 +150,13 @@ impl State {
                 None => failure(StatusCode::NOT_FOUND, "NotFound"),
             };
         }
+
         match self.fault {
             Fault::Refuse => return failure(StatusCode::INTERNAL_SERVER_ERROR, "InternalError"),
             Fault::Interleave => self.version += 1,
             Fault::None | Fault::Hang => {}
         }
+
         let mut lease: Lease = serde_json::from_slice(body).unwrap();
         let current = self.lease.as_mut().map(|lease| {
             lease.metadata.resource_version = Some(self.version.to_string());
@@ -163,6 +171,7 @@ impl State {
             ("POST" | "PUT", _) => {}
             (other, _) => panic!("{other}"),
         }
+
         self.version += 1;
         lease.metadata.resource_version = Some(self.version.to_string());
         lease
@@ -225,13 +234,16 @@ async fn a_released_lease_is_taken_over_as_a_transition() {
     let fence = first.fence();
     let (stop, stopped) = Shutdown::manual();
     let holding = tokio::spawn(first.hold(async move { stopped.requested().await }));
+
     let (_trigger, shutdown) = Shutdown::manual();
     let second = candidate(&server, "b");
     let waiting = tokio::spawn(async move { second.acquire(&shutdown).await });
+
     // Longer than the lease duration, so the second candidate waited only because of renewals.
     tokio::time::sleep(Duration::from_millis(2400)).await;
     assert!(!waiting.is_finished());
     assert!(fence.is_valid());
+
     stop.request();
     assert_eq!(within(holding).await.unwrap(), Outcome::Released);
     assert!(!fence.is_valid());
@@ -255,11 +267,13 @@ async fn release_clears_the_holder() {
 async fn a_release_is_retried_after_a_conflict() {
     let server = Server::default();
     let leadership = leader(&server, "a").await;
+
     server.set(Fault::Interleave);
     let releasing = tokio::spawn(leadership.hold(std::future::ready(())));
     while server.with(|state| !state.requests.contains(&Method::PUT)) {
         tokio::task::yield_now().await;
     }
+
     server.set(Fault::None);
     assert_eq!(within(releasing).await.unwrap(), Outcome::Released);
     assert_eq!(server.holder().as_deref(), Some(""));
@@ -269,6 +283,7 @@ async fn a_release_is_retried_after_a_conflict() {
 async fn a_lease_of_another_holder_is_not_released() {
     let server = Server::default();
     let leadership = leader(&server, "a").await;
+
     server.put_record("b");
     within(leadership.hold(std::future::ready(()))).await;
     assert_eq!(server.holder().as_deref(), Some("b"));
@@ -278,6 +293,7 @@ async fn a_lease_of_another_holder_is_not_released() {
 async fn a_dead_holder_is_replaced_after_its_lease_duration_on_the_local_clock() {
     let server = Server::default();
     server.put_record("dead");
+
     let started = Instant::now();
     // `renewTime` is decades ago: a candidate that compared it with its own clock would take over at once.
     let leadership = leader(&server, "a").await;
@@ -291,6 +307,7 @@ async fn a_conflict_on_the_write_means_not_leader() {
     let server = Server::default();
     server.put_record("");
     server.set(Fault::Interleave);
+
     let (trigger, shutdown) = Shutdown::manual();
     let waiting = {
         let candidate = candidate(&server, "a");
@@ -302,6 +319,7 @@ async fn a_conflict_on_the_write_means_not_leader() {
         server.with(|state| state.requests.contains(&Method::PUT)),
         "it must have tried"
     );
+
     trigger.request();
     assert!(matches!(within(waiting).await.unwrap(), Err(LeaseError::ShuttingDown)));
     assert_eq!(server.holder().as_deref(), Some(""));
@@ -328,8 +346,10 @@ async fn only_one_of_many_candidates_leads() {
             })
         })
         .collect();
+
     tokio::time::sleep(Duration::from_millis(300)).await;
     trigger.request();
+
     let mut leaders = 0;
     for task in tasks {
         leaders += u32::from(within(task).await.unwrap().is_ok());
@@ -343,6 +363,7 @@ async fn renewals_that_fail_for_too_long_lose_the_lease() {
         let server = Server::default();
         let leadership = leader(&server, "a").await;
         let fence = leadership.fence();
+
         server.set(fault);
         assert_eq!(
             within(leadership.hold(std::future::pending())).await,
@@ -364,11 +385,13 @@ async fn a_short_fault_does_not_lose_the_lease() {
         let server = Server::default();
         let leadership = leader(&server, "a").await;
         let fence = leadership.fence();
+
         server.set(fault);
         let holding = tokio::spawn(leadership.hold(std::future::pending()));
         tokio::time::sleep(Duration::from_millis(120)).await;
         server.set(Fault::None);
         tokio::time::sleep(Duration::from_millis(1500)).await;
+
         assert!(!holding.is_finished() && fence.is_valid(), "{fault:?}");
         holding.abort();
     }
@@ -378,6 +401,7 @@ async fn a_short_fault_does_not_lose_the_lease() {
 async fn a_leader_stops_when_the_lease_names_another_holder() {
     let server = Server::default();
     let leadership = leader(&server, "a").await;
+
     server.put_record("b");
     assert_eq!(within(leadership.hold(std::future::pending())).await, Outcome::Lost);
     assert_eq!(server.holder().as_deref(), Some("b"));
@@ -388,9 +412,11 @@ async fn a_deleted_lease_is_created_again() {
     let server = Server::default();
     let leadership = leader(&server, "a").await;
     let fence = leadership.fence();
+
     server.with(|state| state.lease = None);
     let holding = tokio::spawn(leadership.hold(std::future::pending()));
     tokio::time::sleep(Duration::from_millis(1500)).await;
+
     assert!(!holding.is_finished() && fence.is_valid());
     assert_eq!(server.holder().as_deref(), Some("a"));
     holding.abort();
@@ -402,11 +428,13 @@ async fn the_fence_closes_by_itself_before_the_lease_ends() {
     let started = Instant::now();
     let leadership = leader(&server, "a").await;
     let fence = leadership.fence();
+
     // No renewal happens, as in a process whose runtime is blocked.
     while fence.is_valid() {
         assert!(started.elapsed() < Duration::from_secs(10));
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
+
     assert!(
         started.elapsed() >= Duration::from_millis(1800),
         "{:?}",
@@ -420,9 +448,11 @@ async fn a_steady_leader_sends_one_request_per_renewal() {
     let server = Server::default();
     let leadership = leader(&server, "a").await;
     server.with(|state| state.requests.clear());
+
     let holding = tokio::spawn(leadership.hold(std::future::pending()));
     tokio::time::sleep(Duration::from_millis(300)).await;
     holding.abort();
+
     let requests = server.with(|state| state.requests.clone());
     assert!(
         requests.len() >= 2 && requests.iter().all(|method| *method == Method::PUT),
@@ -434,6 +464,7 @@ async fn a_steady_leader_sends_one_request_per_renewal() {
 fn an_unsafe_configuration_is_rejected() {
     let safe = LeaseConfig::new("operators", "productionkafka", "me");
     assert!(safe.check().is_ok());
+
     let secs = Duration::from_secs;
     let table = [
         (
@@ -479,6 +510,7 @@ fn an_unsafe_configuration_is_rejected() {
             },
         ),
     ];
+
     for (case, config) in table {
         assert!(config.check().is_err(), "{case}");
     }

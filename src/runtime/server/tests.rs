@@ -15,6 +15,7 @@ async fn get(health: &Health, path: &str) -> (StatusCode, Option<String>, String
         .oneshot(Request::get(path).body(Body::empty()).unwrap())
         .await
         .unwrap();
+
     let content_type = response
         .headers()
         .get(header::CONTENT_TYPE)
@@ -28,12 +29,14 @@ async fn get(health: &Health, path: &str) -> (StatusCode, Option<String>, String
 async fn liveness_follows_the_heartbeat() {
     let health = Health::default();
     assert_eq!(get(&health, "/healthz").await.0, StatusCode::OK);
+
     let never_late = health.heartbeat("lease", Duration::from_hours(1));
     let always_late = health.heartbeat("watch", Duration::ZERO);
     let (status, _, body) = get(&health, "/healthz").await;
     assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE);
     assert!(body.starts_with("watch: no progress for "), "{body}");
     assert!(!body.contains("lease"), "{body}");
+
     never_late.beat();
     always_late.beat();
 }
@@ -44,6 +47,7 @@ async fn a_beat_makes_a_stale_heartbeat_fresh() {
     let heartbeat = health.heartbeat("watch", Duration::from_millis(200));
     tokio::time::sleep(Duration::from_millis(250)).await;
     assert_eq!(health.failing_liveness().len(), 1);
+
     heartbeat.beat();
     assert!(health.failing_liveness().is_empty());
 }
@@ -51,7 +55,9 @@ async fn a_beat_makes_a_stale_heartbeat_fresh() {
 #[tokio::test]
 async fn readiness_needs_every_gate() {
     let health = Health::default();
-    let (caches, crds) = (health.readiness_gate("caches"), health.readiness_gate("crds"));
+    let caches = health.readiness_gate("caches");
+    let crds = health.readiness_gate("crds");
+
     caches.set(true);
     let (status, _, body) = get(&health, "/readyz").await;
     assert_eq!(
@@ -59,8 +65,10 @@ async fn readiness_needs_every_gate() {
         (StatusCode::SERVICE_UNAVAILABLE, "crds: not ready\n")
     );
     assert_eq!(get(&health, "/healthz").await.0, StatusCode::OK);
+
     crds.set(true);
     assert_eq!(get(&health, "/readyz").await.0, StatusCode::OK);
+
     caches.set(false);
     assert_eq!(get(&health, "/readyz").await.0, StatusCode::SERVICE_UNAVAILABLE);
 }
@@ -84,6 +92,7 @@ async fn the_server_stops_on_request() {
     let server = AdminServer::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
     let taken = AdminServer::bind(server.local_addr().unwrap()).await.unwrap_err();
     assert!(matches!(taken, ServerError::Bind { .. }), "{taken}");
+
     let (trigger, shutdown) = Shutdown::manual();
     let running = tokio::spawn(server.serve(Health::default(), Metrics::new("1"), shutdown));
     trigger.request();
@@ -100,6 +109,7 @@ async fn unfinished_requests_do_not_block_other_clients() {
     let address = server.local_addr().unwrap();
     let (trigger, shutdown) = Shutdown::manual();
     let running = tokio::spawn(server.serve(Health::default(), Metrics::new("1"), shutdown));
+
     let mut held = Vec::new();
     for _ in 0..4 * CONNECTIONS {
         let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
@@ -108,11 +118,14 @@ async fn unfinished_requests_do_not_block_other_clients() {
         let _ = stream.write_all(&[b'x'; 8_000]).await;
         held.push(stream);
     }
+
     let answer = text(&address.to_string(), "/healthz", Duration::from_secs(4)).await;
     assert_eq!(answer.as_deref(), Some("ok\n"));
+
     let mut oldest = held.remove(0);
     let closed = tokio::time::timeout(Duration::from_secs(4), oldest.read(&mut [0; 64])).await;
     assert!(closed.is_ok(), "the oldest connection is still open");
+
     trigger.request();
     running.await.unwrap();
 }

@@ -25,7 +25,7 @@ fn set(ids: &[i32]) -> VotersRecord {
     VotersRecord::default().with_voters(ids.iter().copied().map(voter).collect())
 }
 
-fn of(ids: &[i32], end: i64, epoch: i32) -> Vec<u8> {
+fn voters_batch(ids: &[i32], end: i64, epoch: i32) -> Vec<u8> {
     let seen = LogSummary {
         end,
         epoch,
@@ -55,6 +55,7 @@ fn data(offset: i64, epoch: i32) -> Vec<u8> {
         version: 2,
         compression: Compression::None,
     };
+
     let mut bytes = BytesMut::new();
     RecordBatchEncoder::encode(&mut bytes, &[record(offset), record(offset + 1)], &options).unwrap();
     bytes.to_vec()
@@ -93,6 +94,7 @@ impl Log {
             fs::metadata(&path).unwrap().len(),
             "nothing else is in the file"
         );
+
         let voters = seen.voters.unwrap_or_default().voters;
         (
             seen.end,
@@ -107,9 +109,10 @@ const SECOND: &str = "00000000000000000003.log";
 
 #[test]
 fn the_newest_set_of_voters_is_reduced_to_this_controller() {
-    let first = [of(&[0, 1, 2], 0, 1), data(1, 1)].concat();
-    let second = [data(3, 4), of(&[1, 2, 3], 5, 4), data(6, 4)].concat();
+    let first = [voters_batch(&[0, 1, 2], 0, 1), data(1, 1)].concat();
+    let second = [data(3, 4), voters_batch(&[1, 2, 3], 5, 4), data(6, 4)].concat();
     let log = Log::of(&[(FIRST, first.clone()), (SECOND, second.clone())]);
+
     assert_eq!(log.make(8).unwrap(), Outcome::Done);
     assert_eq!(log.read(SECOND), (9, 7, vec![2]));
     assert_eq!(fs::read(log.0.path().join(FIRST)).unwrap(), first);
@@ -117,6 +120,7 @@ fn the_newest_set_of_voters_is_reduced_to_this_controller() {
         fs::read(log.0.path().join(SECOND)).unwrap().starts_with(&second),
         "nothing is taken away"
     );
+
     assert_eq!(log.make(8).unwrap(), Outcome::Already);
     assert_eq!(log.read(SECOND), (9, 7, vec![2]));
 }
@@ -124,23 +128,28 @@ fn the_newest_set_of_voters_is_reduced_to_this_controller() {
 #[test]
 fn the_set_of_voters_is_read_from_the_newest_snapshot_if_the_log_has_none() {
     let log = Log::of(&[
-        ("00000000000000000002-0000000001.checkpoint", of(&[2, 5], 0, 0)),
+        (
+            "00000000000000000002-0000000001.checkpoint",
+            voters_batch(&[2, 5], 0, 0),
+        ),
         (
             "00000000000000000003-0000000001.checkpoint",
-            [of(&[0, 1, 2], 0, 0), data(1, 0)].concat(),
+            [voters_batch(&[0, 1, 2], 0, 0), data(1, 0)].concat(),
         ),
         (SECOND, data(3, 4)),
     ]);
+
     assert_eq!(log.make(5).unwrap(), Outcome::Done);
     assert_eq!(log.read(SECOND), (6, 7, vec![2]));
 }
 
 #[test]
 fn damaged_data_after_the_last_valid_batch_is_removed() {
-    let whole = [of(&[0, 1, 2], 0, 1), data(1, 1)].concat();
+    let whole = [voters_batch(&[0, 1, 2], 0, 1), data(1, 1)].concat();
     let torn = data(3, 1);
     let mut flipped = data(3, 1);
     *flipped.last_mut().unwrap() ^= 1;
+
     for tail in [torn[..40].to_vec(), torn[..7].to_vec(), vec![0; 200], flipped] {
         let log = Log::of(&[(FIRST, [whole.clone(), tail].concat())]);
         assert_eq!(log.make(3).unwrap(), Outcome::Done);
@@ -150,8 +159,8 @@ fn damaged_data_after_the_last_valid_batch_is_removed() {
 
 #[test]
 fn nothing_is_written_unless_the_log_is_the_one_that_the_user_decided_for() {
-    let whole = [of(&[0, 1, 2], 0, 1), data(1, 1)].concat();
-    let others = [of(&[0, 1, 3], 0, 1), data(1, 1)].concat();
+    let whole = [voters_batch(&[0, 1, 2], 0, 1), data(1, 1)].concat();
+    let others = [voters_batch(&[0, 1, 3], 0, 1), data(1, 1)].concat();
     let cases = [
         (whole.clone(), 2, "ends at offset 3, and it was decided for 2"),
         (whole, 4, "ends at offset 3, and it was decided for 4"),
@@ -162,11 +171,13 @@ fn nothing_is_written_unless_the_log_is_the_one_that_the_user_decided_for() {
         ),
         (data(0, 1), 2, "no set of voters"),
     ];
+
     for (bytes, log_end, says) in cases {
         let log = Log::of(&[(FIRST, bytes.clone())]);
         let error = log.make(log_end).unwrap_err().to_string();
         assert!(error.contains(says), "{error}");
         assert_eq!(fs::read(log.0.path().join(FIRST)).unwrap(), bytes);
     }
+
     assert!(Log::of(&[]).make(0).unwrap_err().to_string().contains("has no log"));
 }

@@ -57,6 +57,7 @@ fn full() -> Preview {
         restart("orders-brokers-104-0", 104, &["configuration"], delay()),
     ]);
     together.warnings = vec!["unavailable during the restart: single-0".into()];
+
     Preview {
         objects: vec![
             object_of(
@@ -137,6 +138,7 @@ fn what_holds_is_told_with_the_pod_that_waits() {
         why: "wait: broker 101 isn't in sync yet: payments-3".into(),
     }];
     plan.notes = vec!["Secrets can't be read from here, so renewed certificates aren't listed".into()];
+
     insta::assert_snapshot!(text(&plan), @r"
     kafka/orders: 3 restarts, held
     restarts, in this order:
@@ -150,6 +152,7 @@ fn what_holds_is_told_with_the_pod_that_waits() {
       Secrets can't be read from here, so renewed certificates aren't listed
     ");
     assert_eq!(super::code(plan.verdict()), 3);
+
     // A blocker that doesn't delay anything is shown, but doesn't change the verdict.
     plan.restarts.clear();
     assert_eq!(plan.verdict(), Verdict::Nothing);
@@ -166,6 +169,7 @@ fn findings_block_everything() {
         problem("spec.version", "Kafka 4.0.0 isn't in this operator's catalogue"),
         problem("spec.nodePools[brokers].replicas", "too few"),
     ];
+
     insta::assert_snapshot!(text(&plan), @r"
     kafka/orders: 2 findings
     invalid, so nothing of it is applied:

@@ -32,6 +32,7 @@ async fn a_leader_is_announced_before_it_acts() {
     let server = server();
     let first = leads(&server, "a").await;
     assert_eq!(announced(&server), "a");
+
     within(first.hold(std::future::ready(()))).await;
     leads(&server, "b").await;
     assert_eq!(announced(&server), "b");
@@ -62,6 +63,7 @@ async fn a_process_that_lost_the_lease_does_not_announce_itself() {
         election.attempt().await.unwrap(),
         super::election::Attempt::Leading { .. }
     ));
+
     server.put_record("b");
     election.announce().await;
     assert_eq!(announced(&server), "");
@@ -74,9 +76,11 @@ async fn a_failed_announcement_is_retried_and_does_not_end_leadership() {
     let server = Server::default();
     let leadership = leads(&server, "a").await;
     let fence = leadership.fence();
+
     let holding = tokio::spawn(leadership.hold(std::future::pending()));
     tokio::time::sleep(Duration::from_millis(300)).await;
     assert!(fence.is_valid() && server.with(|state| state.looks) >= 2);
+
     server.with(|state| state.announced = Some(String::new()));
     within(async {
         while announced(&server) != "a" {
@@ -84,6 +88,7 @@ async fn a_failed_announcement_is_retried_and_does_not_end_leadership() {
         }
     })
     .await;
+
     let looks = server.with(|state| state.looks);
     tokio::time::sleep(Duration::from_millis(300)).await;
     assert_eq!(server.with(|state| state.looks), looks, "once it's told, it rests");
@@ -100,10 +105,12 @@ async fn a_removed_annotation_is_written_again_within_a_minute() {
         super::election::Attempt::Leading { .. }
     ));
     election.announce().await;
+
     wiped();
     tokio::time::advance(Duration::from_secs(59)).await;
     election.announce().await;
     assert_eq!(announced(&server), "", "looked at too often");
+
     tokio::time::advance(Duration::from_secs(1)).await;
     election.announce().await;
     assert_eq!(announced(&server), "a");
