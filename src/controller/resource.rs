@@ -6,6 +6,7 @@ use crate::api::{Condition, ConditionType, conditions};
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::model::names::ClusterKey;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::CommonReason;
 use std::fmt::Debug;
 use std::time::Duration;
 
@@ -13,9 +14,9 @@ use std::time::Duration;
 impl From<&ReconcileError> for ReadyState {
     fn from(error: &ReconcileError) -> Self {
         if error.is_rejection() || error.category() == ErrorCategory::Foreign {
-            return Self::refused("Rejected", &error.chain());
+            return Self::refused(CommonReason::Rejected, &error.chain());
         }
-        Self::waiting("Failed", &error.chain())
+        Self::waiting(CommonReason::Failed, &error.chain())
     }
 }
 
@@ -30,11 +31,11 @@ pub fn owner_unknown() -> ReadyState {
     let message = "this exists in Kafka already, and may belong to a resource of this namespace that this version of \
                    the operator can't read (its log names it): correct or delete that resource, or upgrade the \
                    operator";
-    ReadyState::waiting("OwnerUnknown", message)
+    ReadyState::waiting(CommonReason::OwnerUnknown, message)
 }
 
 /// Reason of a resource whose cluster is hibernated.
-pub const HIBERNATED: &str = "ClusterHibernated";
+pub const HIBERNATED: &str = CommonReason::ClusterHibernated.into_str();
 
 /// Why no broker of a cluster answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,15 +59,15 @@ impl Absence {
         let name = &key.name;
         let (reason, message) = match self {
             Self::NotFound => (
-                "ClusterNotReady",
+                CommonReason::ClusterNotReady,
                 format!("there is no ProductionKafka {name} in namespace {}", key.namespace),
             ),
             Self::Unreachable => (
-                "ClusterNotReady",
+                CommonReason::ClusterNotReady,
                 format!("no broker of ProductionKafka {name} answers yet"),
             ),
             Self::Hibernated => (
-                HIBERNATED,
+                CommonReason::ClusterHibernated,
                 format!("ProductionKafka {name} is hibernated; the resource is applied once the cluster runs again"),
             ),
         };
@@ -84,7 +85,7 @@ impl Absence {
                     "ProductionKafka {} is hibernated; everything that Kafka has for this resource is kept",
                     key.name
                 ))
-                .with_reason(HIBERNATED),
+                .with_reason(CommonReason::ClusterHibernated),
             ),
             Self::NotFound => {
                 let state = self.waiting(key);
@@ -151,7 +152,7 @@ pub fn after_finalizer(written: &Result<(), ReconcileError>, requeue: &mut Reque
         Err(problem) => {
             requeue.wait(SOON);
             return Some(ReadyState::waiting(
-                "NotHeld",
+                CommonReason::NotHeld,
                 &format!("can't set the finalizer: {}", problem.chain()),
             ));
         }

@@ -17,6 +17,7 @@ pub mod log_levels;
 pub mod quorum;
 pub mod quotas;
 pub mod ready_state;
+pub mod reasons;
 pub mod reassignment;
 pub mod revoked_certificates;
 pub mod rolling_update;

@@ -1,12 +1,13 @@
 //! The state of a topic, user or other resource of a cluster, and its conditions.
 
+use super::reasons::CommonReason;
 use crate::api::conditions::{condition, merge};
 use crate::api::metadata::over_limit;
 use crate::api::{Condition, ConditionStatus, ConditionType};
 use crate::model::validate::findings::Findings;
 use kube::ResourceExt;
 
-/// State of a resource, as its conditions report it.
+/// State of a resource, as its conditions report it. The reason comes from an enum in `planner::reasons`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReadyState {
     stage: Stage,
@@ -25,25 +26,25 @@ impl ReadyState {
     pub fn ready(message: &str) -> Self {
         Self {
             stage: Stage::Ready,
-            reason: "Ready",
+            reason: CommonReason::Ready.into(),
             message: message.to_owned(),
         }
     }
 
     /// The resource waits for something else.
-    pub fn waiting(reason: &'static str, message: &str) -> Self {
+    pub fn waiting(reason: impl Into<&'static str>, message: &str) -> Self {
         Self {
             stage: Stage::Waiting,
-            reason,
+            reason: reason.into(),
             message: message.to_owned(),
         }
     }
 
     /// The resource can't be applied until somebody corrects it.
-    pub fn refused(reason: &'static str, message: &str) -> Self {
+    pub fn refused(reason: impl Into<&'static str>, message: &str) -> Self {
         Self {
             stage: Stage::Refused,
-            reason,
+            reason: reason.into(),
             message: message.to_owned(),
         }
     }
@@ -52,18 +53,26 @@ impl ReadyState {
     pub fn check(findings: &Findings) -> Result<(), Self> {
         match findings.0.as_slice() {
             [] => Ok(()),
-            _ if findings.are_awaited() => Err(Self::waiting("SecretMissing", &findings.summary(2_000))),
-            _ => Err(Self::refused("InvalidSpec", &findings.summary(2_000))),
+            _ if findings.are_awaited() => Err(Self::waiting(CommonReason::SecretMissing, &findings.summary(2_000))),
+            _ => Err(Self::refused(CommonReason::InvalidSpec, &findings.summary(2_000))),
         }
     }
 
     #[must_use]
-    pub fn with_reason(self, reason: &'static str) -> Self {
-        Self { reason, ..self }
+    pub fn with_reason(self, reason: impl Into<&'static str>) -> Self {
+        Self {
+            reason: reason.into(),
+            ..self
+        }
     }
 
     pub const fn reason(&self) -> &'static str {
         self.reason
+    }
+
+    pub fn has_reason(&self, reason: impl Into<&'static str>) -> bool {
+        let reason: &'static str = reason.into();
+        self.reason == reason
     }
 
     pub fn message(&self) -> &str {
@@ -99,7 +108,7 @@ impl ReadyState {
 }
 
 /// Reason of a resource that is over the limit of its namespace.
-pub const OVER_LIMIT: &str = "OperatorMemoryExhausted";
+pub const OVER_LIMIT: &str = CommonReason::OperatorMemoryExhausted.into_str();
 
 /// The state of a stub.
 pub fn of_stub(resource: &impl ResourceExt) -> Option<ReadyState> {

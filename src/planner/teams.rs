@@ -4,11 +4,10 @@
 
 use super::acl::bindings;
 use super::ready_state::ReadyState;
+use super::reasons::CommonReason;
 use crate::api::{KafkaTopic, KafkaUser, Pattern, Quotas, Team, TeamResource};
 use crate::kafka::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
 use crate::model::names::ClusterKey;
-
-const NOT_ALLOWED: &str = "NotAllowed";
 
 pub fn team_of<'a>(resource: &impl TeamResource, teams: &'a [Team]) -> Option<&'a Team> {
     let namespace = resource.team()?;
@@ -22,7 +21,7 @@ pub fn is_within(name: &str, prefixes: &[String]) -> bool {
 fn rejection(resource: &impl TeamResource, problem: &str) -> ReadyState {
     let cluster = ClusterKey::named_by(resource);
     ReadyState::refused(
-        NOT_ALLOWED,
+        CommonReason::NotAllowed,
         &format!(
             "{problem}: correct it, or ask the owner of ProductionKafka {}/{}",
             cluster.namespace, cluster.name

@@ -2,6 +2,7 @@
 //! state is reported. Pure.
 
 use super::ready_state::{self, ReadyState};
+use super::reasons::TopicReason;
 use super::topic_config;
 use crate::api::TeamResource;
 use crate::api::settings::LONGEST_VALUE;
@@ -87,7 +88,7 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
 
     if is_internal(&name) {
         let message = format!("spec.topicName: {name} is a topic of Kafka itself: choose another name");
-        return Some(ReadyState::refused("InternalTopic", &message));
+        return Some(ReadyState::refused(TopicReason::InternalTopic, &message));
     }
 
     let other = owners.get(&name).filter(|owner| owner.full_name() != topic.full_name());
@@ -97,7 +98,7 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
              KafkaTopic {0} is deleted",
             other.full_name()
         );
-        return Some(ReadyState::refused("NameTaken", &message));
+        return Some(ReadyState::refused(TopicReason::NameTaken, &message));
     }
 
     if let Some(ready_state) = ready_state::of_stub(topic) {
@@ -111,7 +112,7 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
             "spec.config[{key:.60}]: the name of a setting can have at most {LONGEST_KEY} characters, and its value \
              {LONGEST_VALUE}"
         );
-        return Some(ReadyState::refused("Invalid", &message));
+        return Some(ReadyState::refused(TopicReason::Invalid, &message));
     }
 
     if wanted > cluster.brokers() {
@@ -119,7 +120,7 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
             "spec.replicationFactor: {wanted} replicas need as many brokers, there are {}",
             cluster.brokers()
         );
-        return Some(ReadyState::refused("TooFewBrokers", &message));
+        return Some(ReadyState::refused(TopicReason::TooFewBrokers, &message));
     }
 
     None
@@ -165,7 +166,7 @@ pub fn next_step(
 
     let Some(config) = &found.config else {
         return Step::Report(ReadyState::waiting(
-            "NotObserved",
+            TopicReason::NotObserved,
             "Kafka doesn't describe the topic yet",
         ));
     };
@@ -184,7 +185,7 @@ pub fn next_step(
             "the replication factor goes from {is} to {wanted}: see status.rebalance of ProductionKafka {}",
             topic.spec.cluster
         );
-        return Step::InPlace(ReadyState::waiting("Reassigning", &message));
+        return Step::InPlace(ReadyState::waiting(TopicReason::Reassigning, &message));
     }
 
     let kept = if topic_config::others(&topic.spec.config, config).next().is_some() {
@@ -212,7 +213,7 @@ pub fn fewer_partitions(topic: &KafkaTopic, found: &ExistingTopic) -> Option<Rea
          {count} or more, or remove the field",
         name_of(topic)
     );
-    Some(ReadyState::refused("FewerPartitions", &message))
+    Some(ReadyState::refused(TopicReason::FewerPartitions, &message))
 }
 
 /// The replication factor in the spec, if the topic has a different one. Without one in the spec, the topic keeps the

@@ -11,14 +11,15 @@ use crate::k8s::resource_status::write_status;
 use crate::model::names::ClusterKey;
 use crate::model::quantities;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::BackupReason;
 use crate::runtime::metrics::{BackupGauges, BackupLabels};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 
 /// A backup is behind after two intervals and these seconds: the next round may take a whole interval.
 const BEHIND_MARGIN_SECONDS: i64 = 60;
-const FAILED: &str = "BackupFailed";
-const BEHIND: &str = "Behind";
+const FAILED: &str = BackupReason::BackupFailed.into_str();
+const BEHIND: &str = BackupReason::Behind.into_str();
 
 pub fn set_gauges(context: &Context, cluster: &ClusterKey, backup: &str, gauges: &BackupGauges) {
     let labels = BackupLabels {
@@ -55,10 +56,14 @@ pub async fn write(
 
     let loss = reports.iter().flat_map(|report| &report.losses).max();
     let (is_complete, reason, message) = match (loss, state.reason()) {
-        (Some(loss), _) => (ConditionStatus::False, "RecordsLost", loss.text.as_str()),
+        (Some(loss), _) => (
+            ConditionStatus::False,
+            BackupReason::RecordsLost.into_str(),
+            loss.text.as_str(),
+        ),
         _ if state.is_ready() => (
             ConditionStatus::True,
-            "Complete",
+            BackupReason::Complete.into_str(),
             "everything before completeUntil is in the bucket",
         ),
         (None, FAILED | BEHIND) => (ConditionStatus::False, state.reason(), state.message()),
@@ -116,20 +121,20 @@ fn state(workload: &Workload<'_>, reports: &[BackupReport], interval: i64, now: 
         .iter()
         .find_map(|report| Some((report.is_stalled, report.problems.first()?)))
     {
-        Some((true, problem)) => return ReadyState::refused("InvalidStorage", problem),
-        Some((false, problem)) => return ReadyState::waiting(FAILED, problem),
+        Some((true, problem)) => return ReadyState::refused(BackupReason::InvalidStorage, problem),
+        Some((false, problem)) => return ReadyState::waiting(BackupReason::BackupFailed, problem),
         None => {}
     }
 
     let advice = "if this lasts, check that its pods run and that no transaction stays open, or raise spec.replicas";
     match reports.first().and_then(|report| report.complete_until) {
         None => ReadyState::waiting(
-            BEHIND,
+            BackupReason::Behind,
             &format!("wait: the backup hasn't reached the end of every partition yet; {advice}"),
         ),
         Some(until) if now.duration_since(until).as_secs() > 2 * interval + BEHIND_MARGIN_SECONDS => {
             ReadyState::waiting(
-                BEHIND,
+                BackupReason::Behind,
                 &format!("the backup is only complete until {until:.0}; {advice}"),
             )
         }

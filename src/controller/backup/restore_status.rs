@@ -8,6 +8,7 @@ use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::resource_status::write_status;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::RestoreReason;
 
 pub async fn write(
     context: &Context,
@@ -30,11 +31,11 @@ pub async fn write(
             ReadyState::ready("the dry run has ended: read the status, and set spec.dryRun to false to restore")
         }
         (RestorePhase::Restoring, _) => ReadyState::waiting(
-            "Restoring",
+            RestoreReason::Restoring,
             "wait: records are being restored; keep their producers and consumers stopped",
         ),
         (RestorePhase::Blocked, _) => ReadyState::waiting(
-            "RestoreBlocked",
+            RestoreReason::RestoreBlocked,
             status.problems.first().map_or("see the log of its pod", String::as_str),
         ),
     };
@@ -92,18 +93,20 @@ async fn store(
     let (is_complete, reason, message) = match (status.phase, status.problems.first()) {
         (Some(RestorePhase::Succeeded), None) => (
             ConditionStatus::True,
-            "Complete",
+            RestoreReason::Complete,
             "all records and positions of that moment were restored",
         ),
-        (Some(RestorePhase::Succeeded), Some(gap)) => (ConditionStatus::False, "RecordsMissing", gap.as_str()),
-        _ => (ConditionStatus::False, "NotRestored", state.message()),
+        (Some(RestorePhase::Succeeded), Some(gap)) => {
+            (ConditionStatus::False, RestoreReason::RecordsMissing, gap.as_str())
+        }
+        _ => (ConditionStatus::False, RestoreReason::NotRestored, state.message()),
     };
     let complete = merge(
         Some(&old.conditions),
         vec![condition(
             ConditionType::Complete,
             is_complete,
-            reason,
+            reason.into_str(),
             message,
             generation,
         )],

@@ -14,6 +14,7 @@ use crate::model::validate::findings::Findings;
 use crate::planner::cluster::certificates::desired::of_helper;
 use crate::planner::cluster::certificates::keys::StoredLeaf;
 use crate::planner::ready_state::{self, ReadyState};
+use crate::planner::reasons::CommonReason;
 use crate::render::backup::{
     BackupInput, {self as render},
 };
@@ -136,7 +137,7 @@ impl<'a> Workload<'a> {
     ) -> Observation<R> {
         let mut running = self.apply(context, handle, cache).await;
         if let Some(failure) = Pods::observe(context, &self.group, &self.reference).await.failure() {
-            running = running.and(Err(ReadyState::waiting("PodFailed", &failure)));
+            running = running.and(Err(ReadyState::waiting(CommonReason::PodFailed, &failure)));
         }
 
         let mut reports = Vec::new();
@@ -151,7 +152,7 @@ impl<'a> Workload<'a> {
                     );
                     return running
                         .err()
-                        .unwrap_or_else(|| ReadyState::waiting("Failed", &message))
+                        .unwrap_or_else(|| ReadyState::waiting(CommonReason::Failed, &message))
                         .into();
                 }
             }
@@ -185,8 +186,12 @@ impl<'a> Workload<'a> {
         let wanted = of_helper(cluster, self.principal.common_name(), &name);
         let leaf =
             certificates::helper_leaf(context, cluster, &handle.certs, &wanted, cache.certificate.take()).await?;
-        let leaf =
-            leaf.ok_or_else(|| ReadyState::waiting("Starting", "wait: the certificate of the pods isn't issued yet"))?;
+        let leaf = leaf.ok_or_else(|| {
+            ReadyState::waiting(
+                CommonReason::Starting,
+                "wait: the certificate of the pods isn't issued yet",
+            )
+        })?;
         let files = leaf
             .data
             .0
@@ -218,7 +223,7 @@ impl<'a> Workload<'a> {
     pub fn starting(&self, pod: usize) -> ReadyState {
         let name = &self.group.name;
         ReadyState::waiting(
-            "Starting",
+            CommonReason::Starting,
             &format!(
                 "wait: pod {name}-{pod} hasn't reported yet; if this lasts, see its log and the events of StatefulSet \
                  {name}"

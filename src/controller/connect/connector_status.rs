@@ -13,6 +13,7 @@ use crate::k8s::{bulk, resource_status};
 use crate::model::names::ClusterKey;
 use crate::model::validate::findings::Findings;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::ConnectorReason;
 use crate::runtime::metrics::{ConnectorGauges, ConnectorLabels};
 use http::StatusCode;
 use jiff::Timestamp;
@@ -23,8 +24,7 @@ use std::sync::Arc;
 const MAX_LISTED_TASKS: usize = 20;
 /// Of these, only the first ones have their error. Tasks usually fail for the same reason.
 const MAX_LISTED_ERRORS: usize = 3;
-const APPLYING: &str = "Applying";
-const TASK_FAILED: &str = "TaskFailed";
+const TASK_FAILED: &str = ConnectorReason::TaskFailed.into_str();
 
 /// Texts in a plugin's error, and what to check then.
 const HINTS: [(&[&str], &str); 2] = [
@@ -61,7 +61,7 @@ pub fn refused(refusal: &Refusal, action: &Action, secrets: &Secrets) -> ReadySt
     };
     let invalid = |why: String| {
         ReadyState::refused(
-            "InvalidConfig",
+            ConnectorReason::InvalidConfig,
             &with_hint(format!("the settings are rejected, so nothing was changed: {why}")),
         )
     };
@@ -83,7 +83,7 @@ pub fn refused(refusal: &Refusal, action: &Action, secrets: &Secrets) -> ReadySt
                 message,
             } => invalid(redacted(message)),
             _ => ReadyState::waiting(
-                "RequestFailed",
+                ConnectorReason::RequestFailed,
                 &with_hint(format!("retry: {}", redacted(&error.explain()))),
             ),
         },
@@ -126,7 +126,7 @@ impl Report {
 
     /// Whether the next seconds should bring news.
     pub fn is_changing(&self) -> bool {
-        self.ready.reason() == APPLYING
+        self.ready.has_reason(ConnectorReason::Applying)
     }
 }
 
@@ -166,7 +166,12 @@ impl ObservedConnector<'_> {
     fn check(&self, target: TargetState) -> Result<(), ReadyState> {
         let config = self.config.as_ref().map_err(Clone::clone)?;
         let history = self.history;
-        let applying = || ReadyState::waiting(APPLYING, "wait: the workers validate and apply the spec");
+        let applying = || {
+            ReadyState::waiting(
+                ConnectorReason::Applying,
+                "wait: the workers validate and apply the spec",
+            )
+        };
 
         let Some(live) = self.live.filter(|live| live.config == *config) else {
             return Err(history
@@ -197,7 +202,7 @@ impl ObservedConnector<'_> {
                 self.state_of(other),
                 other.pod()
             );
-            return Err(ReadyState::waiting(APPLYING, &message));
+            return Err(ReadyState::waiting(ConnectorReason::Applying, &message));
         }
 
         if target == TargetState::Running && live.tasks.is_empty() {
@@ -205,12 +210,12 @@ impl ObservedConnector<'_> {
                 "wait: the connector has no tasks; if this lasts, see the log of worker {:.63}",
                 live.instance.pod()
             );
-            return Err(ReadyState::waiting(APPLYING, &message));
+            return Err(ReadyState::waiting(ConnectorReason::Applying, &message));
         }
 
         if history.is_on_probation(self.now) {
             return Err(ReadyState::waiting(
-                "Restarted",
+                ConnectorReason::Restarted,
                 "wait: failed tasks were restarted, and must keep running",
             ));
         }
@@ -228,7 +233,7 @@ impl ObservedConnector<'_> {
         };
 
         ReadyState::waiting(
-            TASK_FAILED,
+            ConnectorReason::TaskFailed,
             &format!("{what} has failed on worker {:.63}: {why}; {then}", failed.pod()),
         )
     }

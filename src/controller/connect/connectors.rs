@@ -18,6 +18,7 @@ use crate::model::connect::ConnectNames;
 use crate::model::names::ClusterKey;
 use crate::model::validate::workers as validate;
 use crate::planner::ready_state::{self, ReadyState};
+use crate::planner::reasons::ConnectorReason;
 use kube::{Api, ResourceExt};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -239,11 +240,9 @@ impl Observation<'_> {
         );
 
         // Workers that are being replaced may bring it.
-        let state = if self.is_settled {
-            ReadyState::refused
-        } else {
-            ReadyState::waiting
-        };
-        Err(state("UnknownClass", &message))
+        if !self.is_settled {
+            return Err(ReadyState::waiting(ConnectorReason::UnknownClass, &message));
+        }
+        Err(ReadyState::refused(ConnectorReason::UnknownClass, &message))
     }
 }

@@ -15,6 +15,7 @@ use crate::model::names::{self, ClusterKey};
 use crate::model::validate::workers as validate;
 use crate::model::{Cluster, ports};
 use crate::planner::ready_state::{self, ReadyState};
+use crate::planner::reasons::{ConnectReason, ConnectorReason};
 use crate::render::workers::{Group, connect as render};
 use kube::{Resource, ResourceExt};
 use std::sync::Arc;
@@ -38,7 +39,7 @@ pub async fn reconcile(
     let Some(connect) = connect.filter(|connect| connect.metadata.deletion_timestamp.is_none()) else {
         worker_status::remove_gauges(context, key);
         let state = ReadyState::waiting(
-            "ConnectNotReady",
+            ConnectorReason::ConnectNotReady,
             &format!("there is no KafkaConnect {} in this namespace", key.name),
         );
         let written = connectors::report_unknown(context, key, &state, cache).await;
@@ -129,7 +130,7 @@ impl Reconciliation<'_> {
             (Err(state), ..) => state,
             _ if self.connect.spec.pods.replicas == 0 => ReadyState::ready("nothing to do: spec.replicas is 0"),
             (_, Err(state), _) => state.clone(),
-            (.., Some(problem)) => ReadyState::waiting("ConnectorNotDeleted", problem),
+            (.., Some(problem)) => ReadyState::waiting(ConnectReason::ConnectorNotDeleted, problem),
             _ => ReadyState::ready("nothing to do"),
         };
         if !state.is_ready() && !state.is_refused() {
@@ -178,7 +179,7 @@ impl Reconciliation<'_> {
             .is_some_and(|secrets| secrets.contains_key(&credentials));
         if !has_credentials {
             return Err(ReadyState::waiting(
-                "UserNotReady",
+                ConnectReason::UserNotReady,
                 &format!("wait: Secret {credentials} doesn't exist yet"),
             ));
         }
@@ -242,6 +243,7 @@ impl Reconciliation<'_> {
             }
         }
 
-        Err(ReadyState::waiting("ConnectNotReady", &why))
+        // The connectors report this state, too.
+        Err(ReadyState::waiting(ConnectReason::ConnectNotReady, &why))
     }
 }

@@ -7,6 +7,7 @@ use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::model::{ClientAuth, Cluster};
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::ConnectReason;
 use crate::render::labels::CONNECT;
 use crate::render::workers::Group;
 use crate::render::workers::connect::acls;
@@ -92,12 +93,12 @@ fn check_owner(user: &KafkaUser, group: &Group) -> Result<(), ReadyState> {
         let message = format!(
             "KafkaUser {name} exists already, and the workers need that name: give this KafkaConnect another name"
         );
-        return Err(ReadyState::refused("UserTaken", &message));
+        return Err(ReadyState::refused(ConnectReason::UserTaken, &message));
     }
 
     if user.metadata.deletion_timestamp.is_some() {
         return Err(ReadyState::waiting(
-            "UserNotReady",
+            ConnectReason::UserNotReady,
             &format!("wait: KafkaUser {name} is being deleted, and is then created again"),
         ));
     }
@@ -120,7 +121,7 @@ fn authentication(cluster: &Cluster) -> Result<UserAuthenticationType, ReadyStat
     best.map(|(_, method)| method).ok_or_else(|| {
         let name = &cluster.names.cluster;
         ReadyState::refused(
-            "NoListener",
+            ConnectReason::NoListener,
             &format!("ProductionKafka {name} has no listener with ScramSha512 or Mtls: add one for the workers"),
         )
     })
@@ -143,7 +144,7 @@ fn state(user: &KafkaUser) -> ReadyState {
     let message = format!("the workers' KafkaUser {} isn't ready: {why}", user.name_any());
 
     if ready.is_some() && crate::api::conditions::is_true(&status.conditions, ConditionType::Stalled) {
-        return ReadyState::refused("UserNotReady", &message);
+        return ReadyState::refused(ConnectReason::UserNotReady, &message);
     }
-    ReadyState::waiting("UserNotReady", &message)
+    ReadyState::waiting(ConnectReason::UserNotReady, &message)
 }

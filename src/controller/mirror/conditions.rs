@@ -7,14 +7,15 @@ use crate::api::{
     Condition, ConditionType, KafkaMirror, MirrorAuthenticationType, MirrorRole, MirrorSource, MirrorTls,
 };
 use crate::model::quantities;
+use crate::planner::reasons::MirrorReason;
 use jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 
 /// Status, reason and message.
-type Verdict<'a> = (ConditionStatus, &'static str, &'a str);
+type Verdict<'a> = (ConditionStatus, MirrorReason, &'a str);
 
 const NOT_CHECKED: NotKnown = (
-    "NotChecked",
+    MirrorReason::NotChecked,
     "the mirror hasn't checked all topics, settings and consumer groups; see the condition Ready",
 );
 
@@ -38,7 +39,7 @@ pub fn of(mirror: &KafkaMirror, old: &[Condition], seen: &MirrorSnapshot, now: T
 
     let of_verdicts = verdicts
         .into_iter()
-        .map(|(kind, (status, reason, message))| condition(kind, status, reason, message, generation));
+        .map(|(kind, (status, reason, message))| condition(kind, status, reason.into_str(), message, generation));
     let mut conditions = seen.state.conditions(old, generation, now);
     conditions.extend(merge(Some(old), of_verdicts.collect(), now));
     conditions
@@ -47,7 +48,7 @@ pub fn of(mirror: &KafkaMirror, old: &[Condition], seen: &MirrorSnapshot, now: T
 fn caught_up(mirror: &KafkaMirror, seen: &MirrorSnapshot, now: Timestamp) -> Verdict<'static> {
     if seen.is_drill() {
         let text = "nothing is copied during a drill; to end it, set spec.role: Standby";
-        return (False, "Drill", text);
+        return (False, MirrorReason::Drill, text);
     }
 
     let tolerated = quantities::duration(&mirror.spec.tolerated_delay).unwrap_or(Duration::from_secs(30));
@@ -56,16 +57,16 @@ fn caught_up(mirror: &KafkaMirror, seen: &MirrorSnapshot, now: Timestamp) -> Ver
     match seen.report.as_ref().map(|report| report.complete_until) {
         Some(None) => {
             let text = "a partition isn't complete up to any known time; see problems and behind";
-            (False, "Behind", text)
+            (False, MirrorReason::Behind, text)
         }
         Some(Some(until)) if now.duration_since(until) > tolerated => {
             let text = "records are missing that are older than spec.toleratedDelay; see completeUntil and behind";
-            (False, "Behind", text)
+            (False, MirrorReason::Behind, text)
         }
         _ => {
             let text = "the copies are complete up to spec.toleratedDelay before now";
             match seen.current(mirror, now) {
-                Ok(_) => (True, "CaughtUp", text),
+                Ok(_) => (True, MirrorReason::CaughtUp, text),
                 Err(why) => unknown(why),
             }
         }
@@ -75,11 +76,15 @@ fn caught_up(mirror: &KafkaMirror, seen: &MirrorSnapshot, now: Timestamp) -> Ver
 fn complete<'a>(mirror: &KafkaMirror, seen: &'a MirrorSnapshot, now: Timestamp) -> Verdict<'a> {
     if seen.problem_count() > 0 {
         let first = seen.described_problems().next();
-        return (False, "Incomplete", first.map_or("see problems", String::as_str));
+        return (
+            False,
+            MirrorReason::Incomplete,
+            first.map_or("see problems", String::as_str),
+        );
     }
 
     match seen.current(mirror, now) {
-        Ok(report) if report.checked => (True, "Complete", "nothing is missing"),
+        Ok(report) if report.checked => (True, MirrorReason::Complete, "nothing is missing"),
         Ok(_) => unknown(NOT_CHECKED),
         Err(why) => unknown(why),
     }
@@ -88,8 +93,12 @@ fn complete<'a>(mirror: &KafkaMirror, seen: &'a MirrorSnapshot, now: Timestamp) 
 fn switch_ready<'a>(mirror: &KafkaMirror, seen: &'a MirrorSnapshot, now: Timestamp) -> Verdict<'a> {
     let report = seen.current(mirror, now);
     match report.map(|report| (report.blocks_switch.as_deref(), report.checked)) {
-        Ok((Some(problem), _)) => (False, "Blocked", problem),
-        Ok((None, true)) => (True, "SwitchReady", "nothing blocks a planned switch to this cluster"),
+        Ok((Some(problem), _)) => (False, MirrorReason::Blocked, problem),
+        Ok((None, true)) => (
+            True,
+            MirrorReason::SwitchReady,
+            "nothing blocks a planned switch to this cluster",
+        ),
         Ok((None, false)) => unknown(NOT_CHECKED),
         Err(why) => unknown(why),
     }
@@ -100,22 +109,26 @@ fn secure(source: &MirrorSource) -> Verdict<'static> {
     let is_anonymous = source.authentication.kind == MirrorAuthenticationType::None;
 
     match (is_plaintext, is_anonymous) {
-        (false, false) => (True, "Secure", "the mirror logs in to the other cluster over TLS"),
+        (false, false) => (
+            True,
+            MirrorReason::Secure,
+            "the mirror logs in to the other cluster over TLS",
+        ),
         (true, false) => (
             False,
-            "TlsDisabled",
+            MirrorReason::TlsDisabled,
             "spec.source.tls is Disabled: records and credentials cross the network unencrypted; use a listener with \
              TLS",
         ),
         (false, true) => (
             False,
-            "NoAuthentication",
+            MirrorReason::NoAuthentication,
             "spec.source.authentication.type is None: whoever reaches the other cluster can read its records; use a \
              listener with a login",
         ),
         (true, true) => (
             False,
-            "TlsDisabled",
+            MirrorReason::TlsDisabled,
             "spec.source.tls is Disabled and spec.source.authentication.type is None: records cross the network \
              unencrypted, and whoever reaches the other cluster can read them; use a listener with TLS and a login",
         ),

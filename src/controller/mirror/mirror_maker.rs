@@ -12,6 +12,7 @@ use crate::mirror::settings::{self, WorkerSettings};
 use crate::model::validate::workers as validate;
 use crate::model::{Cluster, ports};
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::MirrorReason;
 use crate::render::ObjectKind;
 use crate::render::mirror::WORKERS;
 use crate::render::workers::Group;
@@ -69,7 +70,7 @@ pub async fn apply(
     let problem = match &logins {
         Ok(logins) => run(context, input, spec, logins, cached).await.err(),
         Err(key) => Some(ReadyState::refused(
-            "SecretIncomplete",
+            MirrorReason::SecretIncomplete,
             &format!("the Secret in spec.source.authentication has no key {key}: add it"),
         )),
     };

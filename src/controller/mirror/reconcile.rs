@@ -21,6 +21,7 @@ use crate::mirror::roles::State;
 use crate::model::names::ClusterKey;
 use crate::model::principals::MIRROR;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::{CommonReason, MirrorReason};
 use crate::planner::topic::name_of;
 use crate::render::ObjectKind;
 use crate::render::mirror::{
@@ -174,14 +175,14 @@ async fn observe(
     cached: &mut MirrorCache,
 ) -> MirrorSnapshot {
     if let Some(message) = &owner.rejection {
-        return MirrorSnapshot::waiting(ReadyState::refused("TopicTaken", message));
+        return MirrorSnapshot::waiting(ReadyState::refused(MirrorReason::TopicTaken, message));
     }
     let Some(handle) = cluster else {
         return MirrorSnapshot::waiting(Absence::of(context, key).waiting(key));
     };
 
     let seen = reconcile_mirror(context, handle, &owner.mirror, cached).await;
-    seen.unwrap_or_else(|error| MirrorSnapshot::waiting(ReadyState::waiting("Failed", &error.chain())))
+    seen.unwrap_or_else(|error| MirrorSnapshot::waiting(ReadyState::waiting(CommonReason::Failed, &error.chain())))
 }
 
 async fn reconcile_mirror(
@@ -204,14 +205,14 @@ async fn reconcile_mirror(
         let writers = writers(context, handle, mirror).await?;
         if !writers.is_empty() {
             let text = format!("wait: Kafka is about to reject writes of {}", first_few(&writers));
-            let state = ReadyState::waiting("Closing", &text);
+            let state = ReadyState::waiting(MirrorReason::Closing, &text);
             return Ok(MirrorSnapshot::waiting_for_acls(report, MirrorWrites::Closing, state));
         }
     }
 
     let Some(serial) = certificate::ensure(context, handle, mirror, cached).await? else {
         return Ok(MirrorSnapshot::waiting(ReadyState::waiting(
-            "Preparing",
+            MirrorReason::Preparing,
             "the certificate of the mirror's pod isn't issued yet",
         )));
     };
@@ -262,7 +263,7 @@ async fn with_writes(
         let denied = still_denied(context, handle, mirror).await?;
         if !denied.is_empty() {
             let text = format!("wait: Kafka is about to accept writes of {}", first_few(&denied));
-            let state = ReadyState::waiting("Opening", &text);
+            let state = ReadyState::waiting(MirrorReason::Opening, &text);
             return Ok(MirrorSnapshot::waiting_for_acls(report, MirrorWrites::Opening, state));
         }
     }
@@ -303,7 +304,7 @@ async fn source_secret(
     let Some(found) = request::get(context, &ObjectKey::new(ObjectKind::Secret, &namespace, secret)).await? else {
         let message =
             format!("{field}: there's no Secret {secret}: create it with the credentials for the other cluster");
-        return Ok(Err(ReadyState::waiting("SecretMissing", &message)));
+        return Ok(Err(ReadyState::waiting(CommonReason::SecretMissing, &message)));
     };
 
     let allowed = found.annotations().get(CREDENTIALS_OF);
@@ -313,7 +314,7 @@ async fn source_secret(
             "{field}: Secret {secret} doesn't allow this mirror to use it: run `kubectl -n {namespace} annotate secret \
              {secret} {CREDENTIALS_OF}={name}`"
         );
-        return Ok(Err(ReadyState::refused("SecretNotAllowed", &message)));
+        return Ok(Err(ReadyState::refused(MirrorReason::SecretNotAllowed, &message)));
     }
 
     Ok(Ok(SecretData::decoded(&found.data)))

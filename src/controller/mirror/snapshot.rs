@@ -6,18 +6,18 @@ use crate::mirror::report::Report;
 use crate::mirror::roles::State;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::MirrorReason;
 use jiff::Timestamp;
 use std::time::Duration;
 
 /// A mirror reports every few seconds.
 const MAX_REPORT_AGE: Duration = Duration::from_secs(45);
 
-/// Reason and message while the last report is for an earlier spec.
-const RESTARTING: &str = "Restarting";
+/// The message while the last report is for an earlier spec.
 const RESTARTING_MESSAGE: &str = "wait: the mirror's pod restarts with new settings";
 
 /// Reason and message of a condition that is `Unknown`.
-pub type NotKnown = (&'static str, &'static str);
+pub type NotKnown = (MirrorReason, &'static str);
 
 /// Whether a time in a report is recent. The pod's clock may be a little ahead of the operator's.
 pub fn is_recent(at: Option<Timestamp>, now: Timestamp) -> bool {
@@ -68,7 +68,7 @@ impl MirrorSnapshot {
             );
             return Self {
                 report,
-                state: ReadyState::waiting("PodNotRunning", &text),
+                state: ReadyState::waiting(MirrorReason::PodNotRunning, &text),
                 phase: Some(MirrorPhase::Preparing),
                 writes: None,
                 problems: Vec::new(),
@@ -86,10 +86,10 @@ impl MirrorSnapshot {
         let is_outdated = |report: &Report| !report.revision.uid.is_empty() && report.revision != revision(mirror);
         let state = match phase {
             _ if is_settled && report.as_ref().is_some_and(is_outdated) => {
-                ReadyState::waiting(RESTARTING, RESTARTING_MESSAGE)
+                ReadyState::waiting(MirrorReason::Restarting, RESTARTING_MESSAGE)
             }
             _ if is_settled => ReadyState::ready(&text),
-            MirrorPhase::Replaced => ReadyState::refused("Replaced", &text),
+            MirrorPhase::Replaced => ReadyState::refused(MirrorReason::Replaced, &text),
             phase => ReadyState::waiting(reason(phase), &text),
         };
 
@@ -106,14 +106,14 @@ impl MirrorSnapshot {
     pub fn current(&self, mirror: &KafkaMirror, now: Timestamp) -> Result<&Report, NotKnown> {
         match &self.report {
             None => Err((
-                "NoReport",
+                MirrorReason::NoReport,
                 "there's no report of the mirror's pod; see the condition Ready",
             )),
             Some(report) if !is_recent(report.at, now) => Err((
-                "PodSilent",
+                MirrorReason::PodSilent,
                 "the mirror's pod has stopped reporting; see the condition Ready",
             )),
-            Some(report) if report.revision != revision(mirror) => Err((RESTARTING, RESTARTING_MESSAGE)),
+            Some(report) if report.revision != revision(mirror) => Err((MirrorReason::Restarting, RESTARTING_MESSAGE)),
             Some(report) => Ok(report),
         }
     }
@@ -142,7 +142,7 @@ impl MirrorSnapshot {
 
     /// Whether the role changes, so that somebody may be waiting.
     pub fn is_changing(&self, mirror: &KafkaMirror) -> bool {
-        if self.writes == Some(MirrorWrites::Closing) || self.state.reason() == RESTARTING {
+        if self.writes == Some(MirrorWrites::Closing) || self.state.has_reason(MirrorReason::Restarting) {
             return true;
         }
 
@@ -157,14 +157,14 @@ impl MirrorSnapshot {
     }
 }
 
-const fn reason(phase: MirrorPhase) -> &'static str {
+const fn reason(phase: MirrorPhase) -> MirrorReason {
     match phase {
-        MirrorPhase::Preparing => "Preparing",
-        MirrorPhase::CatchingUp => "CatchingUp",
-        MirrorPhase::Mirroring => "Mirroring",
-        MirrorPhase::WaitingForSource => "WaitingForSource",
-        MirrorPhase::Promoting => "Promoting",
-        MirrorPhase::Primary => "Primary",
-        MirrorPhase::Replaced => "Replaced",
+        MirrorPhase::Preparing => MirrorReason::Preparing,
+        MirrorPhase::CatchingUp => MirrorReason::CatchingUp,
+        MirrorPhase::Mirroring => MirrorReason::Mirroring,
+        MirrorPhase::WaitingForSource => MirrorReason::WaitingForSource,
+        MirrorPhase::Promoting => MirrorReason::Promoting,
+        MirrorPhase::Primary => MirrorReason::Primary,
+        MirrorPhase::Replaced => MirrorReason::Replaced,
     }
 }

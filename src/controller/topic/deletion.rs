@@ -18,6 +18,7 @@ use crate::kafka::errors::ErrorCode;
 use crate::kafka::internal_topics::is_internal;
 use crate::model::names::ClusterKey;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::TopicReason;
 use crate::planner::teams;
 use crate::planner::topic::{self, FINALIZER, has_finalizer, name_of};
 use kube::ResourceExt;
@@ -194,7 +195,7 @@ async fn delete(
                      spec.deletionPolicy to Orphan",
                     name_of(topic)
                 );
-                let ready_state = ReadyState::refused("KafkaRefused", &message);
+                let ready_state = ReadyState::refused(TopicReason::KafkaRefused, &message);
                 super::status::write(
                     reconciliation.context,
                     topic,

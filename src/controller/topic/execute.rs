@@ -16,6 +16,7 @@ use crate::kafka::errors::{BrokerError, ErrorCode};
 use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::model::backoff::{backoff, is_waiting};
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::TopicReason;
 use crate::planner::topic::{self, Owners, Step};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -48,14 +49,14 @@ struct Outcome {
     /// Beginning of the error message.
     what: &'static str,
     /// Reason of the condition until Kafka reports the change.
-    doing: &'static str,
+    doing: TopicReason,
     edits: Vec<ConfigOp>,
     /// This change created the topic.
     is_new: bool,
 }
 
 impl Outcome {
-    fn new(name: String, result: Result<(), BrokerError>, what: &'static str, doing: &'static str) -> Self {
+    fn new(name: String, result: Result<(), BrokerError>, what: &'static str, doing: TopicReason) -> Self {
         Self {
             name,
             result,
@@ -91,7 +92,7 @@ impl Steps {
                 // The broker that reports partitions may not know a topic yet that the controller has created. Creating
                 // the topic again then fails, because it exists.
                 let result = result.or_else(accept_existing);
-                let outcome = Outcome::new(name, result, "create topic", "Creating");
+                let outcome = Outcome::new(name, result, "create topic", TopicReason::Creating);
                 outcomes.push(Outcome {
                     edits,
                     is_new,
@@ -103,7 +104,12 @@ impl Steps {
         if !self.partitions.is_empty() {
             let added = admin.create_partitions(self.partitions, false).await;
             for (name, result) in added.map_err(in_kafka("add partitions"))? {
-                outcomes.push(Outcome::new(name, result, "add partitions to", "AddingPartitions"));
+                outcomes.push(Outcome::new(
+                    name,
+                    result,
+                    "add partitions to",
+                    TopicReason::AddingPartitions,
+                ));
             }
         }
 
@@ -113,7 +119,7 @@ impl Steps {
             for ConfigChange { resource, ops } in self.configure {
                 let result = changed.remove(&resource).unwrap_or(Ok(()));
                 if let ConfigResource::Topic(name) = resource {
-                    let outcome = Outcome::new(name, result, "configure topic", "Configuring");
+                    let outcome = Outcome::new(name, result, "configure topic", TopicReason::Configuring);
                     outcomes.push(Outcome { edits: ops, ..outcome });
                 }
             }
@@ -220,7 +226,10 @@ fn next_step(
     let refused =
         refused.filter(|refused| refused.generation == generation && is_waiting(refused.retry, LONGEST_RETRY, now));
     if let Some(refused) = refused {
-        return Some(Step::Report(ReadyState::refused("KafkaRefused", &refused.problem)));
+        return Some(Step::Report(ReadyState::refused(
+            TopicReason::KafkaRefused,
+            &refused.problem,
+        )));
     }
 
     if !learnt && cached.asked {
@@ -235,7 +244,7 @@ fn next_step(
             "topic {} is being deleted with an earlier KafkaTopic; it's created again afterwards",
             topic::name_of(topic)
         );
-        return Some(Step::Report(ReadyState::waiting("Deleting", &message)));
+        return Some(Step::Report(ReadyState::waiting(TopicReason::Deleting, &message)));
     }
 
     let applied = reconciliation.cache.applied(topic).config;
@@ -302,7 +311,7 @@ fn note_outcome(reconciliation: &mut Reconciliation<'_>, topic: &KafkaTopic, out
         retry: now.checked_add(wait).unwrap_or(now),
     });
 
-    Some(ReadyState::refused("KafkaRefused", &problem))
+    Some(ReadyState::refused(TopicReason::KafkaRefused, &problem))
 }
 
 /// The topic's name, and the settings with which it's created.

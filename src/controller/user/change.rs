@@ -12,6 +12,7 @@ use crate::kafka::QuotaChange;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::quotas as quota;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::UserReason;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
@@ -58,7 +59,10 @@ pub(super) async fn change_kafka(
     for (name, problem) in scram_result?.into_iter().chain(quota_result?) {
         let base = name.split('~').next().unwrap_or(&name);
         if let Some(resource) = resources.get(&name).or_else(|| resources.get(base)) {
-            ready_states.insert(resource.clone(), ReadyState::waiting("KafkaRefused", &problem));
+            ready_states.insert(
+                resource.clone(),
+                ReadyState::waiting(UserReason::KafkaRefused, &problem),
+            );
         }
     }
 

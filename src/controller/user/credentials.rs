@@ -18,6 +18,7 @@ use crate::kafka::{ScramCredential, ScramMechanism};
 use crate::model::{ClientAuth, ClusterNames, quantities};
 use crate::planner::credential_rotation::{Facts, Phase, Rotation, principal_name};
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::UserReason;
 use crate::planner::scram_password;
 use crate::render::{self, ClientCredentials, UserOwner};
 use crate::secret::SecretData;
@@ -141,7 +142,7 @@ pub async fn decide(
             "not every broker of cluster {} has the listener for this user yet; see its status",
             user.spec.cluster
         );
-        return Ok(Err(ReadyState::waiting("ListenerNotReady", &message)));
+        return Ok(Err(ReadyState::waiting(UserReason::ListenerNotReady, &message)));
     };
 
     let is_in_use = seen.has_password(user);
@@ -152,11 +153,11 @@ pub async fn decide(
             let is_old = (is_in_use && own.is_none()) || seen.is_adopted(user) || own.is_some_and(|own| own.has(&text));
             if let Some(problem) = scram_password::problem(&text, is_old || is_imported) {
                 let problem = format!("{of} {problem}");
-                return Ok(Err(ReadyState::refused("PasswordUnusable", &problem)));
+                return Ok(Err(ReadyState::refused(UserReason::PasswordUnusable, &problem)));
             }
             Some(text)
         }
-        Source::Missing(problem) => return Ok(Err(ReadyState::refused("PasswordUnusable", &problem))),
+        Source::Missing(problem) => return Ok(Err(ReadyState::refused(UserReason::PasswordUnusable, &problem))),
     };
     if is_in_use && gathered.own.is_none() && source.is_none() && !requests_new_password(user) {
         return Ok(Err(unknown_password(user)));
@@ -176,7 +177,7 @@ pub async fn decide(
         _ => Some(with_password(context, user, gathered.own, source, seen)?),
     };
     let (Some(own), Some(authority)) = (own, handle.authorities(listener)) else {
-        let ready_state = ReadyState::waiting("AuthorityLost", &handle.certs.ca_problems().join("; "));
+        let ready_state = ReadyState::waiting(UserReason::AuthorityLost, &handle.certs.ca_problems().join("; "));
         return Ok(Err(ready_state));
     };
 
@@ -197,7 +198,7 @@ fn without_listener(user: &KafkaUser) -> ReadyState {
             "cluster {cluster} has no listener with authentication {kind:?}: add one or choose another authentication"
         ),
     };
-    ReadyState::refused("NoListener", &message)
+    ReadyState::refused(UserReason::NoListener, &message)
 }
 
 /// Rejects a user whose password in Kafka is unknown. Applications use that password, so it's replaced only if somebody
@@ -209,7 +210,7 @@ fn unknown_password(user: &KafkaUser) -> ReadyState {
          spec.authentication.rotation.request",
         name_of(user)
     );
-    ReadyState::refused(PASSWORD_UNKNOWN, &message)
+    ReadyState::refused(UserReason::PasswordUnknown, &message)
 }
 
 /// Whether somebody has asked for a new password after the status reported that the old one is unknown.
@@ -385,7 +386,7 @@ fn draw_iterations(context: &Context, is_generated: bool, taken: &[u32]) -> Resu
 async fn certificate(
     context: &Context,
     ClusterUser { handle, user }: ClusterUser<'_>,
-    deleted: Option<u32>,
+    deleted_generation: Option<u32>,
     own: Option<StoredCredentials>,
     in_place_since: Option<Timestamp>,
 ) -> Result<Option<StoredCredentials>, ReconcileError> {
@@ -455,6 +456,3 @@ fn texts(
     );
     files
 }
-
-/// Reason of a user that has a password in Kafka which the resource doesn't know.
-pub const PASSWORD_UNKNOWN: &str = "PasswordUnknown";

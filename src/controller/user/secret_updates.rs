@@ -21,6 +21,7 @@ use crate::model::names;
 use crate::planner::cluster::snapshot::users::SecretsReport;
 use crate::planner::credential_rotation::Phase;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::UserReason;
 use crate::render::{self, ObjectKind};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap};
@@ -329,7 +330,7 @@ fn note_secret(
             let text = error.chain();
             tracing::warn!(user = name, error = text, "can't store the credentials of a user");
             cached.failed(error.first_retry(), reconciliation.context.now());
-            ready_states.insert(name.clone(), ReadyState::waiting("CredentialsFailed", &text));
+            ready_states.insert(name.clone(), ReadyState::waiting(UserReason::CredentialsFailed, &text));
         }
     }
 

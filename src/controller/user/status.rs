@@ -1,7 +1,7 @@
 //! The status of a `KafkaUser`: its state, the ACLs that follow from its spec, and the progress of a rotation.
 
 use super::cache::{UserCache, UsersCache, changes};
-use super::credentials::{self, PASSWORD_UNKNOWN};
+use super::credentials;
 use super::foreign_access::was_applied;
 use super::password_from;
 use super::principals::{bindings_of, name_of, principal};
@@ -17,14 +17,13 @@ use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{bindings, line};
 use crate::planner::credential_rotation::Phase;
 use crate::planner::ready_state::{self, ReadyState};
+use crate::planner::reasons::UserReason;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Reason of a user whose ACLs aren't in Kafka yet.
-const PENDING: &str = "AccessRightsPending";
 /// Most ACLs that the status lists.
 const MAX_LISTED_ACLS: usize = 50;
 
@@ -41,14 +40,20 @@ pub fn grants(cache: &UsersCache, user: &KafkaUser, cached: &UserCache) -> Ready
     };
 
     match cache.known.failure(missing) {
-        Some(failure) => ReadyState::waiting("AccessRightsFailed", &format!("{}; it's tried again", failure.why)),
+        Some(failure) => ReadyState::waiting(
+            UserReason::AccessRightsFailed,
+            &format!("{}; it's tried again", failure.why),
+        ),
         None => awaited(cache, missing),
     }
 }
 
 /// State of a user while its ACLs are being written to Kafka.
 pub fn pending() -> ReadyState {
-    ReadyState::waiting(PENDING, "an ACL Job is writing the ACLs to Kafka")
+    ReadyState::waiting(
+        UserReason::AccessRightsPending,
+        "an ACL Job is writing the ACLs to Kafka",
+    )
 }
 
 /// The same, with the reason if the pod of the ACL Job doesn't start.
@@ -60,7 +65,7 @@ fn awaited(cache: &UsersCache, missing: &PrincipalAcls) -> ReadyState {
     };
 
     ReadyState::waiting(
-        PENDING,
+        UserReason::AccessRightsPending,
         &format!(
             "the pod of ACL Job {}, which writes the ACLs to Kafka, doesn't start: {why}",
             job.name
@@ -136,7 +141,10 @@ fn changed_statuses(
 
         let ready_state = given.unwrap_or_else(|| grants(reconciliation.cache, user, cached));
         // The status of a new user already reports that its ACLs aren't in Kafka yet.
-        if reconciliation.requeue.again.is_zero() && ready_state.reason() == PENDING && !was_ready(user) {
+        if reconciliation.requeue.again.is_zero()
+            && ready_state.has_reason(UserReason::AccessRightsPending)
+            && !was_ready(user)
+        {
             reconciliation.requeue.wait(Duration::ZERO);
             continue;
         }
@@ -259,7 +267,7 @@ fn known_request(user: &KafkaUser, has_password: bool, ready_state: &ReadyState)
     }
 
     let known = user.status.as_ref().and_then(|status| status.known_request.clone());
-    if known.is_none() && ready_state.reason() == PASSWORD_UNKNOWN {
+    if known.is_none() && ready_state.has_reason(UserReason::PasswordUnknown) {
         return Some(credentials::request(user).unwrap_or_default().to_owned());
     }
     known

@@ -9,6 +9,7 @@ use super::principals::{has_finalizer, name_of};
 use super::reconciliation::Reconciliation;
 use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::{CommonReason, UserReason};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -16,7 +17,11 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 const MAX_ATTEMPTS: u32 = 3;
 
 /// Reasons of `Ready` with which a user may wait for any time.
-const LONG_WAITS: [&str; 3] = ["OwnerUnknown", "ListenerNotReady", "AuthorityLost"];
+const LONG_WAITS: [&str; 3] = [
+    CommonReason::OwnerUnknown.into_str(),
+    UserReason::ListenerNotReady.into_str(),
+    UserReason::AuthorityLost.into_str(),
+];
 
 /// Notes which users have to wait until the access of a deleted one is revoked.
 pub(super) fn note_predecessors(reconciliation: &mut Reconciliation<'_>) {
@@ -88,7 +93,9 @@ fn can_take_over(user: &KafkaUser, cached: &UserCache, former: &KafkaUser) -> bo
     let authentication = &user.spec.authentication;
     let has_password = authentication.password_from.is_some() || cached.own.is_some();
     // One that has only waited for its name is checked once it gets that.
-    let is_valid = cached.rejection.is_none_or(|reason| reason == "NameTaken");
+    let is_valid = cached
+        .rejection
+        .is_none_or(|reason| reason == UserReason::NameTaken.into_str());
 
     authentication.kind == former.spec.authentication.kind
         && (has_password || authentication.kind != UserAuthenticationType::ScramSha512)

@@ -12,6 +12,7 @@ use crate::model::principals::{self, ACL_JOB, MIRROR, Principals};
 use crate::model::validate::metadata;
 use crate::model::{Findings, quantities};
 use crate::planner::ready_state::{self, ReadyState};
+use crate::planner::reasons::UserReason;
 use jiff::Timestamp;
 use kube::ResourceExt;
 use std::collections::{HashMap, HashSet};
@@ -130,7 +131,7 @@ fn judge(
             "the access of the deleted KafkaUser {deleted} is being revoked; then this resource manages {}",
             name_of(user)
         );
-        return Some(Finding::Refused(ReadyState::waiting("NameTaken", &message)));
+        return Some(Finding::Refused(ReadyState::waiting(UserReason::NameTaken, &message)));
     }
 
     let newer = check_newer_rules(user, staying, users);
@@ -144,7 +145,7 @@ fn judge(
 }
 
 fn invalid(problem: &str) -> Finding {
-    Finding::Refused(ReadyState::refused("Invalid", problem))
+    Finding::Refused(ReadyState::refused(UserReason::Invalid, problem))
 }
 
 /// Rejects a user because an older resource manages the same user in Kafka.
@@ -154,7 +155,7 @@ fn taken(user: &KafkaUser, other: &KafkaUser) -> ReadyState {
         other.full_name(),
         name_of(user)
     );
-    ReadyState::refused("NameTaken", &message)
+    ReadyState::refused(UserReason::NameTaken, &message)
 }
 
 /// Rejects a user because a deleted user's certificate has its name: Kafka would give the user's ACLs to that
@@ -168,7 +169,7 @@ fn of_certificate(user: &KafkaUser, until: Timestamp, handle: &ClusterHandle) ->
         name.split('~').next().unwrap_or(&name),
         handle.cluster.names.former_users()
     );
-    ReadyState::refused("NameTaken", &message)
+    ReadyState::refused(UserReason::NameTaken, &message)
 }
 
 /// Checks the rules that version 0.1.0 didn't have. An edit can't change a user's name, so a user that was applied had

@@ -5,6 +5,7 @@ use crate::controller::context::Context;
 use crate::controller::lost_pod;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::CommonReason;
 use crate::render::workers::Group;
 use k8s_openapi::api::core::v1::ObjectReference;
 
@@ -47,16 +48,16 @@ impl Pods {
 
     /// Succeeds if exactly this many workers are ready with this revision.
     pub fn check(&self, group: &Group, replicas: i32, revision: &str) -> Result<(), ReadyState> {
-        let waiting = |reason, message: String| Err(ReadyState::waiting(reason, &message));
+        let waiting = |reason: CommonReason, message: String| Err(ReadyState::waiting(reason, &message));
         if let Some(failure) = self.failure() {
-            return waiting("WorkerFailed", failure);
+            return waiting(CommonReason::WorkerFailed, failure);
         }
 
         let wanted: Vec<String> = (0..replicas).map(|number| group.pod(number)).collect();
         if let Some(name) = wanted.iter().find(|name| self.all.iter().all(|pod| pod.name != **name)) {
             let set = &group.name;
             return waiting(
-                "WorkersNotReady",
+                CommonReason::WorkersNotReady,
                 format!(
                     "wait: Kubernetes hasn't created pod {name}; if this lasts, see the events of StatefulSet {set}"
                 ),
@@ -65,7 +66,7 @@ impl Pods {
 
         if let Some(KafkaPod { name, .. }) = self.all.iter().find(|pod| !pod.ready && !pod.terminating) {
             return waiting(
-                "WorkersNotReady",
+                CommonReason::WorkersNotReady,
                 format!("wait: worker {name} isn't ready; if this lasts, see its log"),
             );
         }
@@ -74,9 +75,10 @@ impl Pods {
             pod.terminating || pod.revision.as_deref() != Some(revision) || !wanted.contains(&pod.name)
         };
         match self.all.iter().rfind(is_outdated) {
-            Some(KafkaPod { name, .. }) => {
-                waiting("Updating", format!("wait: worker {name} is being restarted or removed"))
-            }
+            Some(KafkaPod { name, .. }) => waiting(
+                CommonReason::Updating,
+                format!("wait: worker {name} is being restarted or removed"),
+            ),
             None => Ok(()),
         }
     }
