@@ -1,5 +1,6 @@
 //! `crd`: prints the custom resource definitions, which are generated from the Rust types.
 
+mod reasons;
 mod reference;
 
 use super::flags::ManifestFlag;
@@ -9,7 +10,7 @@ use crate::api::{
 };
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::CustomResourceExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Arguments of `crd`.
 #[derive(Debug, clap::Args)]
@@ -20,6 +21,9 @@ pub struct Args {
     /// Write every field as a page in Markdown instead.
     #[arg(long, value_name = "FILE", conflicts_with = "dir")]
     reference: Option<PathBuf>,
+    /// Write the reasons of conditions as a page in Markdown instead.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["dir", "reference"])]
+    reasons: Option<PathBuf>,
     #[command(flatten)]
     output: ManifestFlag,
 }
@@ -67,10 +71,10 @@ fn document(crd: &CustomResourceDefinition) -> Result<(String, String), yaml::Ya
 /// Prints or writes the definitions.
 pub fn run(args: &Args) -> Result<(), CrdError> {
     if let Some(path) = &args.reference {
-        return std::fs::write(path, reference()).map_err(|source| CrdError::Write {
-            path: path.clone(),
-            source,
-        });
+        return write_file(path, &reference());
+    }
+    if let Some(path) = &args.reasons {
+        return write_file(path, &reasons::markdown());
     }
 
     let Some(dir) = &args.dir else {
@@ -78,8 +82,14 @@ pub fn run(args: &Args) -> Result<(), CrdError> {
     };
 
     for (name, text) in definitions()? {
-        let path = dir.join(name);
-        std::fs::write(&path, text).map_err(|source| CrdError::Write { path, source })?;
+        write_file(&dir.join(name), &text)?;
     }
     Ok(())
+}
+
+fn write_file(path: &Path, text: &str) -> Result<(), CrdError> {
+    std::fs::write(path, text).map_err(|source| CrdError::Write {
+        path: path.to_owned(),
+        source,
+    })
 }
