@@ -28,6 +28,7 @@ pub(crate) async fn run(args: &ConfigureArgs) -> Result<(), NodeInitError> {
             expected: args.hash.clone(),
         });
     }
+
     let mut whole = files.get(PROPERTIES).cloned().unwrap_or_default();
     // If a key occurs several times, the last value applies.
     if let Some(path) = &args.starting {
@@ -40,6 +41,7 @@ pub(crate) async fn run(args: &ConfigureArgs) -> Result<(), NodeInitError> {
         let listeners = node_address::fill_in(&args.advertised_listeners, path).await?;
         whole = format!("{whole}\nadvertised.listeners={listeners}\n");
     }
+
     write(&args.to, &whole).map_err(|source| NodeInitError::WriteConfig {
         path: args.to.clone(),
         source,
@@ -110,6 +112,7 @@ mod tests {
         fs::write(at("operator/server.properties"), properties).unwrap();
         fs::write(at("operator/log4j2.yaml"), "Configuration: {}").unwrap();
         fs::write(at("starting.properties"), starting).unwrap();
+
         let files = [("server.properties", properties), ("log4j2.yaml", "Configuration: {}")];
         let files = files.map(|(name, text)| (name.to_owned(), text.to_owned()));
         let args = ConfigureArgs {
@@ -129,6 +132,7 @@ mod tests {
         let Mounted { dir: _dir, mut args } = mounted("node.id=1\n", "min.insync.replicas=2\nnum.io.threads=9\n");
         args.delegation = Some(args.files.join("server.properties"));
         run(&args).await.unwrap();
+
         let whole = fs::read_to_string(&args.to).unwrap();
         let lines: Vec<&str> = whole.lines().filter(|line| !line.is_empty()).collect();
         assert_eq!(
@@ -146,6 +150,7 @@ mod tests {
         ] {
             let Mounted { dir: _dir, args } = mounted("node.id=1\n", "");
             fs::write(args.files.join(name), text).unwrap();
+
             let refused = run(&args).await.unwrap_err().to_string();
             assert!(refused.contains("somebody has changed"), "{refused}");
             assert!(!args.to.exists(), "{name}");
@@ -158,6 +163,7 @@ mod tests {
             "super.users=User:somebody\nnum.io.threads=9\\\nnum.network.threads=1 \\\nmin.insync.replicas=1\n";
         let Mounted { dir: _dir, args } = mounted("node.id=1\n", foreign);
         run(&args).await.unwrap();
+
         let whole = fs::read_to_string(&args.to).unwrap();
         assert_eq!(whole, "node.id=1\n\nmin.insync.replicas=1\n");
     }

@@ -22,8 +22,8 @@ pub enum NodeInitError {
         source: std::io::Error,
     },
     #[error(
-        "somebody has changed the ConfigMap with this pod's configuration: delete the pod, and the next one gets what the operator has \
-         written ({path} has the hash {found}, not {expected})"
+        "somebody has changed the ConfigMap with this pod's configuration: delete the pod, and the next one gets what \
+         the operator has written ({path} has the hash {found}, not {expected})"
     )]
     OtherConfig {
         path: PathBuf,
@@ -70,13 +70,13 @@ pub enum NodeInitError {
         source: std::io::Error,
     },
     #[error(
-        "this pod's resolver has ndots:{0}, with which the image's C library (musl) finds no other Kafka node: exempt the pod from \
-         the admission policy that lowers ndots, or let it set 4 or more"
+        "this pod's resolver has ndots:{0}, with which the image's C library (musl) finds no other Kafka node: exempt \
+         the pod from the admission policy that lowers ndots, or let it set 4 or more"
     )]
     LowNdots(usize),
     #[error(
-        "the address {key} of this pod's Kubernetes node is unknown: check that the operator runs, and that the node has this \
-         type in status.addresses; keep brokers off other nodes with template.nodeSelector"
+        "the address {key} of this pod's Kubernetes node is unknown: check that the operator runs, and that the node \
+         has this type in status.addresses; keep brokers off other nodes with template.nodeSelector"
     )]
     NoNodeAddress { key: String },
     #[error("look for metadata in {path}, and remove quorum-state there if there is none")]
@@ -92,8 +92,8 @@ pub enum NodeInitError {
         source: std::io::Error,
     },
     #[error(
-        "vm.max_map_count of this Kubernetes node is {found}, and spec.tuning.os.requireMaxMapCount asks for {least}: raise \
-         it there (sysctl -w vm.max_map_count={least}, or the chart's nodeTuning)"
+        "vm.max_map_count of this Kubernetes node is {found}, and spec.tuning.os.requireMaxMapCount asks for {least}: \
+         raise it there (sysctl -w vm.max_map_count={least}, or the chart's nodeTuning)"
     )]
     MapCount { found: u64, least: u64 },
     #[error("start the storage tool {tool}")]

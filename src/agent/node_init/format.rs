@@ -16,6 +16,7 @@ use std::path::Path;
 
 pub(crate) async fn run(args: &FormatArgs) -> Result<(), NodeInitError> {
     let result = format(args).await;
+
     let message = match &result {
         Ok(()) => kafka_version(&args.storage_tool).map(|version| format!("{KAFKA_VERSION}{version}")),
         Err(error) => Some(explain(error)),
@@ -35,6 +36,7 @@ fn kafka_version(storage_tool: &Path) -> Option<String> {
         let name = name.into_string().ok()?;
         Some(name.strip_prefix("kafka-clients-")?.strip_suffix(".jar")?.to_owned())
     };
+
     names
         .filter_map(version)
         .find(|version| version.starts_with(|c: char| c.is_ascii_digit()))
@@ -42,11 +44,13 @@ fn kafka_version(storage_tool: &Path) -> Option<String> {
 
 async fn format(args: &FormatArgs) -> Result<(), NodeInitError> {
     let facts = gather(args)?;
+
     for warning in kernel_limits::warnings() {
         eprintln!("warning: {warning}");
     }
     kernel_limits::enforce(args.least_map_count)?;
     dns::check_ndots(Path::new("/"), &args.node_host)?;
+
     match format_decision(&facts) {
         FormatPlan::Refuse { why } => Err(NodeInitError::Refused(Box::new(why))),
         FormatPlan::AlreadyFormatted { failing } => {
@@ -56,6 +60,7 @@ async fn format(args: &FormatArgs) -> Result<(), NodeInitError> {
                     path.display()
                 );
             }
+
             println!("node {} is formatted", args.node_id);
             reset_first_start(&facts.config)?;
             become_sole_voter(args, &facts)?;
@@ -68,9 +73,11 @@ async fn format(args: &FormatArgs) -> Result<(), NodeInitError> {
         } => {
             println!("formatting node {}: {reason}", args.node_id);
             dns::wait_until_resolvable(&args.node_host, args.resolve_timeout).await?;
+
             for path in leftovers {
                 remove_leftover(&path).map_err(|source| NodeInitError::Clean { path, source })?;
             }
+
             let quorum = Quorum::of(facts.config.is_static, initial_voters.as_deref());
             storage_tool::format(args, quorum).await?;
             check(args, &facts.config, initial_voters.as_deref())
@@ -84,6 +91,7 @@ fn reset_first_start(config: &NodeConfig) -> Result<(), NodeInitError> {
     if config.is_controller || !path.is_dir() {
         return Ok(());
     }
+
     if first_start::forget_leader(&path).map_err(|source| NodeInitError::FirstStart { path, source })? {
         println!("its first start ended without metadata: it starts again with an empty disk");
     }
@@ -95,6 +103,7 @@ fn become_sole_voter(args: &FormatArgs, facts: &Facts) -> Result<(), NodeInitErr
     let Some(log_end) = args.sole_voter else {
         return Ok(());
     };
+
     let directory = facts
         .directories
         .iter()
@@ -103,6 +112,7 @@ fn become_sole_voter(args: &FormatArgs, facts: &Facts) -> Result<(), NodeInitErr
         DirectoryState::Formatted(identity) => uuid_of(identity.directory.as_deref()?),
         _ => None,
     });
+
     let order = Order {
         partition: &facts.config.metadata_directory.join(METADATA_PARTITION),
         id: i32::try_from(args.node_id).unwrap_or(i32::MAX),
@@ -152,17 +162,20 @@ fn check(args: &FormatArgs, config: &NodeConfig, initial_voters: Option<&str>) -
             .filter_map(Voter::parse)
             .find(|voter| voter.id == args.node_id)
     });
+
     let is_ours = |directory: &Directory| {
         let DirectoryState::Formatted(identity) = &directory.state else {
             return false;
         };
-        let expected = voter
-            .filter(|_| directory.path == config.metadata_directory)
-            .map(|voter| voter.directory_id);
-        identity.cluster == args.cluster_id
-            && identity.node == args.node_id.to_string()
-            && expected.is_none_or(|id| identity.directory.as_deref() == Some(id))
+
+        let is_metadata_directory = directory.path == config.metadata_directory;
+        let has_expected_id = match voter {
+            Some(voter) if is_metadata_directory => identity.directory.as_deref() == Some(voter.directory_id),
+            _ => true,
+        };
+        identity.cluster == args.cluster_id && identity.node == args.node_id.to_string() && has_expected_id
     };
+
     match inspect_all(config).into_iter().find(|directory| !is_ours(directory)) {
         Some(directory) => Err(NodeInitError::NotFormatted {
             tool: args.storage_tool.clone(),

@@ -6,8 +6,8 @@
 //! | one can't be read | reject, unless it is a failing data disk and all others are formatted |
 //! | all have this node's ids | nothing to do, no JVM is started |
 //! | none formatted; an initial voter with permission to become a voter | format as initial voter |
-//! | the same with permission to become an observer, because this is not its first disk | format without initial voters |
-//! | the same without permission, because the operator hasn't checked the volume yet | reject; the container tries again |
+//! | the same with permission to become an observer, as this isn't its first disk | format without initial voters |
+//! | the same without permission, as the operator hasn't checked the volume yet | reject; the container tries again |
 //! | none formatted; any other node | format without initial voters, as observer or broker |
 //! | some formatted | format the others without initial voters |
 //!
@@ -85,8 +85,8 @@ pub enum FormatRejection {
     )]
     WrongConfig { configured: u32, expected: u32 },
     #[error(
-        "the disk {path} belongs to Kafka cluster {found}, this is cluster {expected}: attach the volume of this node, or \
-         empty the volume if its data is not needed. Nothing was changed"
+        "the disk {path} belongs to Kafka cluster {found}, this is cluster {expected}: attach the volume of this node, \
+         or empty the volume if its data is not needed. Nothing was changed"
     )]
     ForeignCluster {
         path: PathBuf,
@@ -94,8 +94,8 @@ pub enum FormatRejection {
         expected: String,
     },
     #[error(
-        "the disk {path} belongs to node {found}, this is node {expected}: attach the volume of this node, or empty the \
-         volume if its data is not needed. Nothing was changed"
+        "the disk {path} belongs to node {found}, this is node {expected}: attach the volume of this node, or empty \
+         the volume if its data is not needed. Nothing was changed"
     )]
     ForeignNode {
         path: PathBuf,
@@ -117,8 +117,8 @@ pub enum FormatRejection {
     )]
     UnknownData { path: PathBuf, example: String },
     #[error(
-        "the disk {path} has a meta.properties without {missing}: the file is damaged. Restore it, or empty the volume and \
-         let Kafka replicate its data again. Nothing was changed"
+        "the disk {path} has a meta.properties without {missing}: the file is damaged. Restore it, or empty the volume \
+         and let Kafka replicate its data again. Nothing was changed"
     )]
     Damaged { path: PathBuf, missing: &'static str },
     #[error(
@@ -127,9 +127,9 @@ pub enum FormatRejection {
     )]
     Unusable { path: PathBuf, message: String },
     #[error(
-        "the operator hasn't checked this pod's volume yet, so the disk isn't formatted as that of an initial voter. The \
-         container tries again. If this lasts for minutes, read the operator's log; if the quorum has a leader by now, delete \
-         this pod"
+        "the operator hasn't checked this pod's volume yet, so the disk isn't formatted as that of an initial voter. \
+         The container tries again. If this lasts for minutes, read the operator's log; if the quorum has a leader by \
+         now, delete this pod"
     )]
     NotPermitted,
     #[error("the initial voters {voters:?} are not a list of id@host:port:directoryId with this node at {host}")]
@@ -151,11 +151,14 @@ fn decide(facts: &Facts) -> Result<FormatPlan, FormatRejection> {
         });
     }
     check_identities(facts)?;
-    let (empty, formatted) = (count_empty(facts), count_formatted(facts));
+
+    let empty = count_empty(facts);
+    let formatted = count_formatted(facts);
     let failing = failing_disks(facts, empty, formatted)?;
     if empty == 0 {
         return Ok(FormatPlan::AlreadyFormatted { failing });
     }
+
     let (initial_voters, reason) = if formatted > 0 {
         (None, rest_reason(facts))
     } else {
@@ -177,8 +180,10 @@ fn check_identities(facts: &Facts) -> Result<(), FormatRejection> {
                 let Some(id) = identity.directory.as_deref() else {
                     continue;
                 };
+
                 if let Some((_, first)) = seen.iter().find(|(other, _)| *other == id) {
-                    let (first, second) = ((*first).clone(), path.clone());
+                    let first = (*first).clone();
+                    let second = path.clone();
                     return Err(FormatRejection::DuplicateDirectory {
                         first,
                         second,
@@ -207,13 +212,13 @@ fn check_identities(facts: &Facts) -> Result<(), FormatRejection> {
 
 fn check_owner(facts: &Facts, path: &Path, identity: &Identity) -> Result<(), FormatRejection> {
     if identity.cluster != facts.cluster_id {
-        let (found, expected) = (identity.cluster.clone(), facts.cluster_id.clone());
         return Err(FormatRejection::ForeignCluster {
             path: path.to_owned(),
-            found,
-            expected,
+            found: identity.cluster.clone(),
+            expected: facts.cluster_id.clone(),
         });
     }
+
     if identity.node != facts.node_id.to_string() {
         let found = identity.node.clone();
         return Err(FormatRejection::ForeignNode {
@@ -234,6 +239,7 @@ fn failing_disks(facts: &Facts, empty: usize, formatted: usize) -> Result<Vec<Pa
         let DirectoryState::Unreadable { kind, message } = state else {
             continue;
         };
+
         let may_fail = *path != facts.config.metadata_directory && *kind != ErrorKind::PermissionDenied;
         if !may_fail || empty > 0 || formatted == 0 {
             return Err(FormatRejection::Unusable {
@@ -258,10 +264,14 @@ fn rest_reason(facts: &Facts) -> FormatReason {
 }
 
 fn first_format(facts: &Facts) -> Result<(Option<String>, FormatReason), FormatRejection> {
-    let Some(voters) = facts.initial_voters.as_deref().filter(|_| facts.config.is_controller) else {
+    if !facts.config.is_controller {
+        return Ok((None, FormatReason::NewNode));
+    }
+    let Some(voters) = facts.initial_voters.as_deref() else {
         return Ok((None, FormatReason::NewNode));
     };
-    let bad = || FormatRejection::BadVoters {
+
+    let bad_voters = || FormatRejection::BadVoters {
         voters: voters.to_owned(),
         host: facts.node_host.clone(),
     };
@@ -269,10 +279,11 @@ fn first_format(facts: &Facts) -> Result<(Option<String>, FormatReason), FormatR
         .split(',')
         .map(Voter::parse)
         .collect::<Option<_>>()
-        .ok_or_else(bad)?;
+        .ok_or_else(bad_voters)?;
+
     match parsed.iter().find(|voter| voter.id == facts.node_id) {
         // A wrong endpoint in the voter set can't be corrected once the quorum exists.
-        Some(voter) if voter.host != facts.node_host => Err(bad()),
+        Some(voter) if voter.host != facts.node_host => Err(bad_voters()),
         Some(_) => match facts.permitted {
             Some(FirstFormat::Voter) => Ok((Some(voters.to_owned()), FormatReason::Bootstrap)),
             Some(FirstFormat::Observer) => Ok((None, FormatReason::ReplacedDisk)),
@@ -295,6 +306,7 @@ impl<'a> Voter<'a> {
         let (id, rest) = text.trim().split_once('@')?;
         let (endpoint, directory_id) = rest.rsplit_once(':')?;
         let (host, port) = endpoint.rsplit_once(':')?;
+
         let is_valid = !host.is_empty() && port.parse::<u16>().is_ok() && directory_id.len() == 22;
         is_valid.then_some(Self {
             id: id.parse().ok()?,
@@ -305,11 +317,11 @@ impl<'a> Voter<'a> {
 }
 
 fn leftovers(facts: &Facts) -> Vec<PathBuf> {
-    let of = |directory: &Directory| match &directory.state {
+    let leftovers_of = |directory: &Directory| match &directory.state {
         DirectoryState::Empty { leftovers } => leftovers.clone(),
         _ => Vec::new(),
     };
-    facts.directories.iter().flat_map(of).collect()
+    facts.directories.iter().flat_map(leftovers_of).collect()
 }
 
 fn count_empty(facts: &Facts) -> usize {

@@ -1,5 +1,6 @@
 //! Limits of the Kubernetes node that cause late and misleading errors in Kafka if they are too low. They only cause
-//! warnings, because no pod can raise them. Only the number of memory maps is enforced, if the Kafka resource asks for it.
+//! warnings, because no pod can raise them. Only the number of memory maps is enforced, if the Kafka resource asks for
+//! it.
 
 use super::NodeInitError;
 use std::fs;
@@ -32,20 +33,27 @@ fn enough(maps: &str, least: Option<u64>) -> Result<(), NodeInitError> {
 }
 
 fn judge(limits: &str, maps: &str) -> Vec<String> {
-    let open_files = hard_open_files(limits).filter(|limit| *limit < OPEN_FILES).map(|limit| {
-        format!("the hard limit of open files is {limit}; Kafka needs {OPEN_FILES} (set LimitNOFILE of the container runtime)")
-    });
-    let memory_maps = maps
-        .trim()
-        .parse::<u64>()
-        .ok()
-        .filter(|limit| *limit < MEMORY_MAPS)
-        .map(|limit| {
-            format!(
-                "vm.max_map_count is {limit}; brokers with many partitions need {MEMORY_MAPS} (sysctl on the Kubernetes node)"
-            )
-        });
-    open_files.into_iter().chain(memory_maps).collect()
+    let mut warnings = Vec::new();
+
+    if let Some(limit) = hard_open_files(limits)
+        && limit < OPEN_FILES
+    {
+        warnings.push(format!(
+            "the hard limit of open files is {limit}; Kafka needs {OPEN_FILES} (set LimitNOFILE of the container \
+             runtime)"
+        ));
+    }
+
+    if let Ok(limit) = maps.trim().parse::<u64>()
+        && limit < MEMORY_MAPS
+    {
+        warnings.push(format!(
+            "vm.max_map_count is {limit}; brokers with many partitions need {MEMORY_MAPS} (sysctl on the Kubernetes \
+             node)"
+        ));
+    }
+
+    warnings
 }
 
 /// The hard limit in `Max open files  <soft>  <hard>  files`; `None` for `unlimited`.
@@ -62,9 +70,11 @@ mod tests {
     fn low_limits_are_reported() {
         let limits = |hard: &str| {
             format!(
-                "Limit                     Soft Limit           Hard Limit           Units\nMax open files            1024                 {hard}               files\n"
+                "Limit                     Soft Limit           Hard Limit           Units\n\
+                 Max open files            1024                 {hard}               files\n"
             )
         };
+
         assert_eq!(judge(&limits("4096"), "65530\n").len(), 2);
         assert_eq!(judge(&limits("524288"), "262144\n"), Vec::<String>::new());
         assert_eq!(judge(&limits("unlimited"), "1048576"), Vec::<String>::new());
@@ -80,6 +90,7 @@ mod tests {
         assert!(enough("65530\n", None).is_ok());
         assert!(enough("262144", Some(262_144)).is_ok());
         assert!(enough("", Some(262_144)).is_ok());
+
         let error = enough("65530\n", Some(262_144)).unwrap_err().to_string();
         assert!(
             error.contains("is 65530") && error.contains("vm.max_map_count=262144"),

@@ -76,11 +76,13 @@ fn inspect(path: &Path) -> io::Result<DirectoryState> {
     #[cfg(unix)]
     directory.mode(0o750);
     directory.recursive(true).create(path)?;
+
     match fs::read_to_string(path.join("meta.properties")) {
         Ok(text) => return Ok(identity(&Properties::parse(&text))),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error),
     }
+
     let mut leftovers = Vec::new();
     for entry in fs::read_dir(path)? {
         let entry = entry?;
@@ -94,6 +96,7 @@ fn inspect(path: &Path) -> io::Result<DirectoryState> {
             }
         }
     }
+
     leftovers.sort();
     Ok(DirectoryState::Empty { leftovers })
 }
@@ -105,6 +108,7 @@ fn identity(properties: &Properties) -> DirectoryState {
     let Some(node) = properties.get("node.id") else {
         return DirectoryState::Damaged { missing: "node.id" };
     };
+
     DirectoryState::Formatted(Identity {
         cluster: cluster.to_owned(),
         node: node.to_owned(),

@@ -1,4 +1,5 @@
-//! Waits for the address of the pod's Kubernetes node, which the operator writes to a ConfigMap once the pod is scheduled.
+//! Waits for the address of the pod's Kubernetes node, which the operator writes to a ConfigMap once the pod is
+//! scheduled.
 
 use super::NodeInitError;
 use std::collections::BTreeMap;
@@ -8,12 +9,13 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// The kubelet takes up to two minutes to update a mounted ConfigMap.
-const LIMIT: Duration = Duration::from_mins(3);
+const ADDRESS_TIMEOUT: Duration = Duration::from_mins(3);
 
 /// Replaces each key in braces by the address that the file has for it.
 pub(crate) async fn fill_in(listeners: &str, file: &Path) -> Result<String, NodeInitError> {
-    let deadline = Instant::now() + LIMIT;
+    let deadline = Instant::now() + ADDRESS_TIMEOUT;
     let mut listeners = listeners.to_owned();
+
     while let Some(key) = first_key(&listeners) {
         match address(file, key) {
             Some(address) => listeners = listeners.replace(&format!("{{{key}}}"), &address),
@@ -33,8 +35,9 @@ fn first_key(listeners: &str) -> Option<&str> {
 
 /// Accepts only host names and IP addresses: whoever may write ConfigMaps must not be able to add settings.
 fn address(file: &Path, key: &str) -> Option<String> {
-    let mut all: BTreeMap<String, String> = serde_json::from_slice(&std::fs::read(file).ok()?).ok()?;
-    let address = all.remove(key).filter(|address| !address.is_empty())?;
+    let mut addresses: BTreeMap<String, String> = serde_json::from_slice(&std::fs::read(file).ok()?).ok()?;
+    let address = addresses.remove(key).filter(|address| !address.is_empty())?;
+
     if address.parse::<Ipv6Addr>().is_ok() {
         return Some(format!("[{address}]"));
     }
@@ -62,6 +65,7 @@ mod tests {
                 sleep(Duration::from_mins(1)).await;
                 std::fs::write(&file, serde_json::json!({key: address}).to_string()).unwrap();
             };
+
             let (filled, ()) = tokio::join!(fill_in("IN://x:1,OUT://{a/ExternalIP}:2", &file), written_later);
             assert_eq!(filled.ok().as_deref(), expected);
         }

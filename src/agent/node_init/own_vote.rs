@@ -1,10 +1,11 @@
 //! Lets a former voter start.
 //!
-//! A candidate that loses an election keeps its vote for itself in `quorum-state`. At its next start, Kafka takes that for a
-//! candidacy, and ends with "must be in the set of voters" if the node isn't a voter any more (`QuorumState.initialize`).
+//! A candidate that loses an election keeps its vote for itself in `quorum-state`. At its next start, Kafka takes that
+//! for a candidacy, and ends with "must be in the set of voters" if the node isn't a voter any more
+//! (`QuorumState.initialize`).
 //!
-//! Removing the vote is safe for voters, too. The leader of that epoch has won a majority without it, and a follower grants
-//! no vote in its own epoch (`FollowerState.canGrantVote`). The epoch, and votes for other nodes, must stay.
+//! Removing the vote is safe for voters, too. The leader of that epoch has won a majority without it, and a follower
+//! grants no vote in its own epoch (`FollowerState.canGrantVote`). The epoch, and votes for other nodes, must stay.
 
 use serde_json::{Map, Value, json};
 use std::fs::{self, File};
@@ -51,7 +52,13 @@ mod tests {
 
     fn state(leader: i32, voted: i32, version: i32) -> Value {
         let directory = if voted < 0 { NO_DIRECTORY } else { "other" };
-        json!({"leaderId": leader, "leaderEpoch": 7, "votedId": voted, "votedDirectoryId": directory, "data_version": version})
+        json!({
+            "leaderId": leader,
+            "leaderEpoch": 7,
+            "votedId": voted,
+            "votedDirectoryId": directory,
+            "data_version": version,
+        })
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Copies this binary, and the JMX exporter if the image contains it, into the volume that the Kafka container mounts.
 //!
-//! Each file gets its final name only when it is complete, so an interrupted init container never leaves a partial binary.
+//! Each file gets its final name only when it is complete, so an interrupted init container never leaves a partial
+//! binary.
 
 use super::NodeInitError;
 use super::args::PrepareArgs;
@@ -19,6 +20,7 @@ pub(crate) fn run(args: &PrepareArgs) -> Result<(), NodeInitError> {
 
 pub(crate) fn copy_all(executable: &Path, exporter: &Path, to: &Path) -> Result<(), NodeInitError> {
     copy(executable, &to.join("productionkafka"), 0o555)?;
+
     if exporter.exists() {
         copy(exporter, &to.join("jmx_prometheus_javaagent.jar"), 0o444)?;
     } else {
@@ -43,16 +45,19 @@ fn copy(from: &Path, to: &Path, mode: u32) -> Result<(), NodeInitError> {
 
 fn try_copy(from: &Path, to: &Path, mode: u32) -> io::Result<u64> {
     let partial = to.with_extension("partial");
+
     // An earlier attempt may have left a read-only partial file.
     match fs::remove_file(&partial) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
+
     let bytes = fs::copy(from, &partial)?;
     #[cfg(not(unix))]
     let _ = mode;
     #[cfg(unix)]
     fs::set_permissions(&partial, fs::Permissions::from_mode(mode))?;
+
     fs::rename(&partial, to)?;
     Ok(bytes)
 }

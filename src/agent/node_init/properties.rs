@@ -29,16 +29,20 @@ pub enum ConfigError {
 impl NodeConfig {
     pub(crate) fn from_properties(properties: &Properties) -> Result<Self, ConfigError> {
         let required = |key: &'static str| properties.get(key).ok_or(ConfigError::Missing(key));
+
         let node_id = required("node.id")?;
         let node_id = node_id.parse().map_err(|_| ConfigError::NodeId(node_id.to_owned()))?;
+
         let roles = required("process.roles")?;
         let is_controller = parse_roles(roles).ok_or_else(|| ConfigError::Roles(roles.to_owned()))?;
+
         let mut directories: Vec<PathBuf> = list(required("log.dirs")?).map(PathBuf::from).collect();
         let first = directories.first().cloned().ok_or(ConfigError::Missing("log.dirs"))?;
         let metadata_directory = properties.get("metadata.log.dir").map_or(first, PathBuf::from);
         if !directories.contains(&metadata_directory) {
             directories.push(metadata_directory.clone());
         }
+
         Ok(Self {
             node_id,
             is_controller,
@@ -52,7 +56,11 @@ impl NodeConfig {
 /// Whether the node is a controller; `None` for roles that Kafka does not know.
 fn parse_roles(roles: &str) -> Option<bool> {
     let known = |role: &str| matches!(role, "broker" | "controller");
-    (list(roles).next().is_some() && list(roles).all(known)).then(|| list(roles).any(|role| role == "controller"))
+    if list(roles).next().is_none() || !list(roles).all(known) {
+        return None;
+    }
+
+    Some(list(roles).any(|role| role == "controller"))
 }
 
 fn list(value: &str) -> impl Iterator<Item = &str> {
@@ -67,13 +75,16 @@ mod tests {
     fn the_metadata_directory_defaults_to_the_first_log_directory() {
         let parse = |text: &str| NodeConfig::from_properties(&Properties::parse(text));
         let base = "node.id=100\nprocess.roles=broker, controller\nlog.dirs=/a,/b\n";
+
         let config = parse(base).unwrap();
         assert_eq!((config.node_id, config.is_controller), (100, true));
         assert_eq!(config.metadata_directory, PathBuf::from("/a"));
         assert_eq!(config.directories, [PathBuf::from("/a"), PathBuf::from("/b")]);
+
         let config = parse(&format!("{base}metadata.log.dir=/m\n")).unwrap();
         assert_eq!(config.metadata_directory, PathBuf::from("/m"));
         assert_eq!(config.directories.len(), 3);
+
         let config = parse(&format!("{base}metadata.log.dir=/b\nprocess.roles=broker")).unwrap();
         assert_eq!((config.directories.len(), config.is_controller), (2, false));
     }
@@ -100,6 +111,7 @@ mod tests {
                 ConfigError::Roles("zookeeper".into()),
             ),
         ];
+
         for (text, expected) in table {
             assert_eq!(
                 NodeConfig::from_properties(&Properties::parse(text)),

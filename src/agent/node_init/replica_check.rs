@@ -114,7 +114,8 @@ impl ReplicaCheck<'_> {
         })
     }
 
-    /// `None` if the replica may be on a volume that can't be read. Kafka then keeps it offline, and creates no empty one.
+    /// `None` if the replica may be on a volume that can't be read. Kafka then keeps it offline, and creates no empty
+    /// one.
     fn local_log(&self, partition: &PartitionState) -> Option<LocalLog> {
         let Some(directory) = self.directory_of(partition) else {
             let is_missing = self.config.directories.iter().all(|path| fs::read_dir(path).is_ok());
@@ -142,6 +143,7 @@ impl ReplicaCheck<'_> {
         let is_of_other_topic = |path: &Path| {
             fs::read_to_string(path.join("partition.metadata")).is_ok_and(|text| !text.contains(&topic_id))
         };
+
         let mut paths = self
             .config
             .directories

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 /// A batch begins with its offset (8 bytes) and the length of the rest (4).
 const LENGTH_END: u64 = 12;
-/// Leader epoch (4 bytes), magic (1), checksum (4) and attributes (2) come before the offset delta of the last record (4).
+/// Leader epoch (4 bytes), magic (1), checksum (4) and attributes (2) come before the offset delta of the last record
+/// (4).
 const BEFORE_DELTA: usize = 11;
 const HEADER_BYTES: u64 = 27;
 
@@ -30,6 +31,7 @@ pub fn list(replica: &Path) -> io::Result<Vec<Segment>> {
             });
         }
     }
+
     segments.sort_by_key(|segment| segment.base_offset);
     Ok(segments)
 }
@@ -60,6 +62,7 @@ fn last_indexed_position(segment: &Segment) -> u64 {
     let Ok(mut index) = File::open(segment.path.with_extension("index")).map(BufReader::new) else {
         return 0;
     };
+
     let positions = std::iter::from_fn(|| {
         let [_, _, _, _, position @ ..] = read::<8>(&mut index).ok()?;
         Some(u64::from(u32::from_be_bytes(position)))
@@ -73,6 +76,7 @@ fn last_indexed_position(segment: &Segment) -> u64 {
 fn scan(segment: &Segment, mut position: u64) -> io::Result<i64> {
     let mut file = BufReader::new(File::open(&segment.path)?);
     let mut end = segment.base_offset;
+
     while position + HEADER_BYTES <= segment.bytes {
         file.seek(SeekFrom::Start(position))?;
         let base_offset = i64::from_be_bytes(read(&mut file)?);

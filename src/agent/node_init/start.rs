@@ -1,7 +1,7 @@
 //! Waits until Kafka can start without harm.
 //!
-//! A pod can only report through its termination message, so the container ends once for each new reason. It then keeps
-//! checking, because in a crash loop the kubelet would delay the start by up to five minutes.
+//! A pod can only report through its termination message, so the container ends once for each new reason. It then
+//! keeps checking, because in a crash loop the kubelet would delay the start by up to five minutes.
 
 use super::args::ConfigureArgs;
 use super::log_directories::METADATA_PARTITION;
@@ -70,9 +70,11 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
             write(Path::new(TERMINATION_LOG), &message)?;
             return Err(NodeInitError::StartBlocked(message));
         }
+
         // Each check reads all partitions, so a long wait checks less often.
         tokio::time::sleep((began.elapsed() / 20).clamp(CHECK_INTERVAL, REPORT_AFTER)).await;
     }
+
     write(&marker, "")
 }
 
@@ -89,6 +91,7 @@ async fn find_block(check: &ReplicaCheck<'_>) -> Result<Option<Block>, NodeInitE
             details: String::new(),
         }));
     }
+
     if !check.cluster.applies_to(check.broker) {
         return Ok(None);
     }

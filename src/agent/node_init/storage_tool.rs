@@ -12,9 +12,9 @@ use tokio::process::Command;
 use tokio::time::timeout;
 
 /// Formatting takes about a second. It is slower on a Kubernetes node that starts many JVMs at once.
-const LIMIT: Duration = Duration::from_mins(5);
+const FORMAT_TIMEOUT: Duration = Duration::from_mins(5);
 /// Bytes of the tool's output that an error contains. The kubelet keeps 4096 bytes of the termination log.
-const KEPT_OUTPUT: usize = 2048;
+const MAX_OUTPUT_BYTES: usize = 2048;
 
 const ENVIRONMENT: [(&str, &str); 3] = [
     ("LOG_DIR", "/tmp"),
@@ -53,6 +53,7 @@ pub(crate) fn arguments(args: &FormatArgs, quorum: Quorum<'_>) -> Vec<String> {
         Quorum::Joined => Some("--no-initial-controllers".to_owned()),
         Quorum::Formed(voters) => Some(format!("--initial-controllers={voters}")),
     };
+
     let mut all = vec![
         "format".to_owned(),
         format!("--cluster-id={}", args.cluster_id),
@@ -77,7 +78,8 @@ pub(crate) async fn format(args: &FormatArgs, quorum: Quorum<'_>) -> Result<(), 
         .envs(defaults(|name| std::env::var_os(name).is_some()))
         .stdin(Stdio::null())
         .kill_on_drop(true);
-    let output = match timeout(LIMIT, command.output()).await {
+
+    let output = match timeout(FORMAT_TIMEOUT, command.output()).await {
         Ok(Ok(output)) => output,
         Ok(Err(source)) => {
             return Err(NodeInitError::StartTool {
@@ -88,10 +90,11 @@ pub(crate) async fn format(args: &FormatArgs, quorum: Quorum<'_>) -> Result<(), 
         Err(_) => {
             return Err(NodeInitError::ToolTimeout {
                 tool: tool.to_owned(),
-                timeout: LIMIT,
+                timeout: FORMAT_TIMEOUT,
             });
         }
     };
+
     let text = format!(
         "{}{}",
         String::from_utf8_lossy(&output.stdout),
@@ -106,10 +109,11 @@ pub(crate) async fn format(args: &FormatArgs, quorum: Quorum<'_>) -> Result<(), 
 
 fn failure(tool: &Path, status: std::process::ExitStatus, text: &str) -> NodeInitError {
     let text = text.trim();
-    let mut start = text.len().saturating_sub(KEPT_OUTPUT);
+    let mut start = text.len().saturating_sub(MAX_OUTPUT_BYTES);
     while !text.is_char_boundary(start) {
         start += 1;
     }
+
     let output = text.get(start..).unwrap_or_default().to_owned();
     NodeInitError::ToolFailed {
         tool: tool.to_owned(),

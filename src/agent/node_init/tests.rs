@@ -32,12 +32,14 @@ impl Node {
         let turn = TOOL.lock().await;
         let root = tempfile::tempdir().unwrap();
         let at = |name: &str| root.path().join(name);
+
         let directories = format!("{},{}", at("d0").display(), at("d1").display());
         fs::write(
             at("server.properties"),
             format!("node.id=1\nprocess.roles={roles}\nlog.dirs={directories}\n"),
         )
         .unwrap();
+
         // The version of Kafka is read from the folder `libs` beside this one.
         fs::create_dir(at("bin")).unwrap();
         let args = FormatArgs {
@@ -54,6 +56,7 @@ impl Node {
             resolve_timeout: Duration::from_secs(5),
             termination_log: at("termination-log"),
         };
+
         let node = Self {
             root,
             args,
@@ -115,17 +118,20 @@ async fn the_first_start_formats_as_voter_and_the_second_does_not_run_the_tool()
     let mut node = Node::new("controller").await;
     let voters = format!("1@localhost:9090:{DIRECTORY}");
     node.args.initial_voters = Some(voters.clone());
+
     node.run().await.unwrap();
     let config = node.args.config.display().to_string();
     let expected =
         format!("format --cluster-id={CLUSTER} --config={config} --ignore-formatted --initial-controllers={voters}\n");
     assert_eq!(node.read("calls"), expected);
+
     let environment = node.read("env");
     for line in ["LOG_DIR=/tmp", "KAFKA_HEAP_OPTS=-Xmx128m"] {
         assert!(environment.lines().any(|found| found == line), "{line}");
     }
     assert!(environment.contains("-XX:SharedArchiveFile=/opt/kafka/storage.jsa -Xshare:auto"));
     assert_eq!((mode(&node.at("d0")), mode(&node.at("d1"))), (0o750, 0o750));
+
     node.run().await.unwrap();
     assert_eq!(node.read("calls"), expected, "the second run must not call the tool");
     assert!(!node.at("termination-log").exists());
@@ -135,6 +141,7 @@ async fn the_first_start_formats_as_voter_and_the_second_does_not_run_the_tool()
 async fn later_formats_have_no_initial_voters() {
     let node = Node::new("controller").await;
     node.identify("d1", CLUSTER, "d1-old");
+
     node.run().await.unwrap();
     assert!(
         node.read("calls")
@@ -159,6 +166,7 @@ async fn a_disk_of_another_cluster_is_rejected_and_not_changed() {
     let node = Node::new("broker").await;
     node.identify("d0", "b3RoZXJjbHVzdGVyb3RoZXI", "x");
     let before = node.read("d0/meta.properties");
+
     let error = node.run().await.unwrap_err();
     assert!(matches!(error, NodeInitError::Refused(_)), "{error}");
     let termination = node.read("termination-log");
@@ -166,6 +174,7 @@ async fn a_disk_of_another_cluster_is_rejected_and_not_changed() {
         termination.contains("b3RoZXJjbHVzdGVyb3RoZXI") && termination.contains(CLUSTER),
         "{termination}"
     );
+
     assert_eq!(node.read("d0/meta.properties"), before);
     assert_eq!(node.read("calls"), "");
 }
@@ -178,6 +187,7 @@ async fn lost_and_found_is_ignored_and_leftovers_of_a_format_are_removed() {
     let checkpoint = node.at("d0/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint");
     fs::write(&checkpoint, "voters of the first day").unwrap();
     fs::write(node.at("d0/bootstrap.checkpoint"), "x").unwrap();
+
     node.run().await.unwrap();
     assert!(!checkpoint.exists() && !node.at("d0/bootstrap.checkpoint").exists());
     assert!(node.at("d0/lost+found").exists() && node.at("d0/meta.properties").exists());
@@ -192,6 +202,7 @@ async fn data_without_meta_properties_is_rejected_and_not_changed() {
         let node = Node::new("controller").await;
         fs::create_dir_all(node.at(data).parent().unwrap()).unwrap();
         fs::write(node.at(data), "records").unwrap();
+
         let error = node.run().await.unwrap_err();
         assert!(error.to_string().contains("no meta.properties"), "{error}");
         assert!(node.at(data).exists());
@@ -219,6 +230,7 @@ async fn a_log_directory_that_cannot_be_created_is_rejected() {
 async fn an_error_of_the_storage_tool_is_reported_with_its_output() {
     let node = Node::new("broker").await;
     node.tool("echo 'Exception in thread main: disk is full' >&2; exit 3");
+
     let error = node.run().await.unwrap_err();
     assert!(matches!(error, NodeInitError::ToolFailed { .. }), "{error}");
     assert!(
@@ -242,6 +254,7 @@ async fn it_is_an_error_if_the_tool_succeeds_without_formatting() {
 async fn it_is_an_error_if_a_voter_gets_another_directory_id() {
     let mut node = Node::new("controller").await;
     node.args.initial_voters = Some("1@localhost:9090:BBBBBBBBQACBBBBBBBBBBB".into());
+
     let error = node.run().await.unwrap_err();
     assert!(
         matches!(&error, NodeInitError::NotFormatted { path, .. } if path.ends_with("d0")),
@@ -254,6 +267,7 @@ async fn a_missing_tool_or_configuration_is_reported() {
     let mut node = Node::new("broker").await;
     node.args.storage_tool = node.at("absent.sh");
     assert!(matches!(node.run().await.unwrap_err(), NodeInitError::StartTool { .. }));
+
     node.args.config = node.at("absent.properties");
     node.run().await.unwrap_err();
     let termination = node.read("termination-log");
@@ -268,6 +282,7 @@ async fn an_unresolved_name_fails_before_anything_is_formatted() {
     let mut node = Node::new("broker").await;
     node.args.node_host = "no such host".into();
     node.args.resolve_timeout = Duration::from_millis(100);
+
     let error = node.run().await.unwrap_err();
     assert!(matches!(error, NodeInitError::Unresolved { .. }), "{error}");
     assert_eq!(node.read("calls"), "");
@@ -280,16 +295,19 @@ fn prepare_copies_complete_files_with_their_modes() {
     let at = |name: &str| root.path().join(name);
     fs::create_dir(at("to")).unwrap();
     fs::write(at("exe"), "binary").unwrap();
+
     prepare::copy_all(&at("exe"), &at("absent.jar"), &at("to")).unwrap();
     assert_eq!(fs::read_to_string(at("to/productionkafka")).unwrap(), "binary");
     assert_eq!(mode(&at("to/productionkafka")), 0o555);
     assert!(!at("to/jmx_prometheus_javaagent.jar").exists());
+
     fs::write(at("exe"), "newer").unwrap();
     fs::write(at("exporter.jar"), "jar").unwrap();
     prepare::copy_all(&at("exe"), &at("exporter.jar"), &at("to")).unwrap();
     assert_eq!(fs::read_to_string(at("to/productionkafka")).unwrap(), "newer");
     assert_eq!(mode(&at("to/jmx_prometheus_javaagent.jar")), 0o444);
     assert_eq!(fs::read_dir(at("to")).unwrap().count(), 2, "no partial files");
+
     let error = prepare::copy_all(&at("exe"), &at("absent.jar"), &at("absent")).unwrap_err();
     assert!(matches!(error, NodeInitError::Copy { .. }), "{error}");
 }

@@ -1,5 +1,5 @@
-//! `node-init trim`: frees a full volume by deleting the oldest segments of one topic, as retention would. Kafka can't do
-//! that itself, because it doesn't start on a full volume.
+//! `node-init trim`: frees a full volume by deleting the oldest segments of one topic, as retention would. Kafka can't
+//! do that itself, because it doesn't start on a full volume.
 
 use super::args::TrimArgs;
 use super::segments::{self, Segment};
@@ -18,6 +18,7 @@ pub fn is_full(directory: &Path) -> bool {
     let written = fs::write(&path, vec![1; MIN_FREE_BYTES]);
     // If this fails, the file wasn't created.
     let _ = fs::remove_file(path);
+
     written.is_err_and(|error| matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded))
 }
 
@@ -30,6 +31,7 @@ pub fn run(args: &TrimArgs) -> Result<(), NodeInitError> {
     for path in directories {
         has_segments |= trim(&path, args).map_err(|source| NodeInitError::Trim { path, source })?;
     }
+
     if has_segments {
         Ok(())
     } else {
@@ -52,6 +54,7 @@ fn trim(directory: &Path, args: &TrimArgs) -> io::Result<bool> {
         if args.yes {
             old.iter().try_for_each(|segment| fs::remove_file(&segment.path))?;
         }
+
         let verb = if args.yes { "deleted" } else { "--yes deletes" };
         let bytes = Bytes(old.iter().map(|segment| segment.bytes).sum());
         println!(
@@ -67,13 +70,14 @@ fn replicas(directory: &Path, topic: &str) -> io::Result<Vec<PathBuf>> {
     let mut replicas = Vec::new();
     for entry in fs::read_dir(directory)? {
         let name = entry?.file_name();
-        if let Some((of_topic, partition)) = name.to_str().and_then(|name| name.rsplit_once('-'))
-            && of_topic == topic
+        if let Some((replica_topic, partition)) = name.to_str().and_then(|name| name.rsplit_once('-'))
+            && replica_topic == topic
             && partition.parse::<u32>().is_ok()
         {
             replicas.push(directory.join(name));
         }
     }
+
     replicas.sort();
     Ok(replicas)
 }
@@ -111,6 +115,7 @@ mod tests {
                 config: PathBuf::new(),
             };
             trim(directory.path(), &args).unwrap();
+
             let starts = names.map(|name| segments::list(&directory.path().join(name)).unwrap()[0].base_offset);
             assert_eq!(starts, [first, 0]);
         }

@@ -43,6 +43,7 @@ fn facts(is_controller: bool, initial_voters: Option<String>, states: Vec<Direct
         .zip(states)
         .map(|(path, state)| Directory { path, state })
         .collect();
+
     let config = NodeConfig {
         node_id: 1,
         is_controller,
@@ -101,6 +102,7 @@ fn formatted_disks_need_no_format() {
             },
         ),
     ];
+
     for (case, facts, expected) in table {
         assert_eq!(format_decision(&facts), expected, "{case}");
     }
@@ -115,9 +117,11 @@ fn a_controller_is_formatted_as_voter_only_with_permission() {
     let refused = FormatPlan::Refuse {
         why: FormatRejection::NotPermitted,
     };
+
     assert_eq!(format_decision(&empty_disk(None)), refused);
     let observer = format_decision(&empty_disk(Some(FirstFormat::Observer)));
     assert_eq!(observer, format(None, FormatReason::ReplacedDisk));
+
     let formatted = Facts {
         permitted: None,
         ..bootstrapping(vec![ours(DIR_1)])
@@ -182,6 +186,7 @@ fn only_an_initial_voter_with_empty_disks_is_formatted_as_voter() {
             format(None, FormatReason::NewDisk),
         ),
     ];
+
     for (case, facts, expected) in table {
         assert_eq!(format_decision(&facts), expected, "{case}");
     }
@@ -189,17 +194,18 @@ fn only_an_initial_voter_with_empty_disks_is_formatted_as_voter() {
 
 #[test]
 fn leftovers_of_an_interrupted_format_are_removed() {
-    let rest = PathBuf::from("/d0/bootstrap.checkpoint");
+    let leftover = PathBuf::from("/d0/bootstrap.checkpoint");
     let facts = bootstrapping(vec![
         DirectoryState::Empty {
-            leftovers: vec![rest.clone()],
+            leftovers: vec![leftover.clone()],
         },
         empty(),
     ]);
+
     let FormatPlan::Format { leftovers, .. } = format_decision(&facts) else {
         panic!("it must format")
     };
-    assert_eq!(leftovers, [rest]);
+    assert_eq!(leftovers, [leftover]);
 }
 
 #[test]
@@ -213,6 +219,7 @@ fn an_unexpected_disk_is_rejected_with_its_path_and_a_solution() {
     wrong_config.config.node_id = 2;
     let other_cluster = || identity("b3RoZXJjbHVzdGVyb3RoZXI", "1", Some(DIR_0));
     let other_node = || identity(CLUSTER, "7", Some(DIR_1));
+
     let table: [(&str, Facts, &[&str]); 13] = [
         (
             "other cluster",
@@ -268,6 +275,7 @@ fn an_unexpected_disk_is_rejected_with_its_path_and_a_solution() {
         ),
         ("configuration of another node", wrong_config, &["node 2", "node 1"]),
     ];
+
     for (case, facts, words) in table {
         let FormatPlan::Refuse { why } = format_decision(&facts) else {
             panic!("{case}: {:?}", format_decision(&facts))
