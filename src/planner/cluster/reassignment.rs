@@ -31,6 +31,7 @@ use std::time::Duration;
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let last = input.status().and_then(|status| status.rebalance.as_ref());
     plan.report.rebalance = last.cloned();
+
     let Some(view) = input.partitions() else { return };
     let factors = replication_factors(input, view);
     let request = input.annotation(REBALANCE).and_then(|text| text.parse().ok());
@@ -51,12 +52,15 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         goal.goal = None;
     }
 
-    // No broker can be drained while a topic has more replicas than there will be brokers. A partition also has more while it is
-    // moved, so this counts only once the moves can't go on.
+    // No broker can be drained while a topic has more replicas than there will be brokers. A partition also has more
+    // while it is moved, so this counts only once the moves can't go on.
     let is_blocked =
         last.is_some_and(|last| last.phase == RebalancePhase::Waiting || last.goal == RebalanceGoal::ReplicationFactor);
-    let mut resized = view.partitions.iter().filter(|one| factors.contains_key(&one.topic));
-    if is_blocked && resized.any(|one| has_too_many_replicas(input, one)) {
+    let mut resized = view
+        .partitions
+        .iter()
+        .filter(|partition| factors.contains_key(&partition.topic));
+    if is_blocked && resized.any(|partition| has_too_many_replicas(input, partition)) {
         goal.goal = Some(RebalanceGoal::ReplicationFactor);
     }
 
@@ -66,6 +70,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         plan.report.rebalance = Some(status::begun(&goal, last, input.now));
         return;
     }
+
     let mut moves = ReplicaMoves {
         goal,
         progress: Step {
@@ -82,6 +87,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         .progress
         .leaving
         .extend(last.iter().flat_map(|last| &last.leaving));
+
     match plan.read(Read::Replicas, input.live.replicas.as_ref()) {
         Some(Ok(replicas)) => {
             cordon(input, replicas, &mut moves);
@@ -93,6 +99,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         Some(Err(error)) => moves.progress.blocked.push(error.clone()),
         None => return,
     }
+
     if moves.progress.over && moves.goal.goal == Some(RebalanceGoal::Drain) {
         // It isn't finished until the cluster state says so, too. Otherwise it would start again.
         moves.progress.over = false;
@@ -102,14 +109,15 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             plan.push(Action::ReleaseBrokers(empty));
         }
     }
+
     plan.report.rebalance = Some(status::stands(&moves.goal, &moves.progress, last, input.now));
     if !moves.settings.is_empty() || !moves.batch.is_empty() || !moves.cancellations.is_empty() {
         plan.push(Action::MoveReplicas(Box::new(moves)));
     }
 }
 
-/// How often Kafka is asked while copies run. Each time, it sends all partitions, the settings of all topics and the size
-/// of every replica, and copies can take days. So a large cluster is asked less often.
+/// How often Kafka is asked while copies run. Each time, it sends all partitions, the settings of all topics and the
+/// size of every replica, and copies can take days. So a large cluster is asked less often.
 fn poll_interval(partitions: usize) -> Duration {
     const PER_PARTITION: Duration = Duration::from_millis(1);
 
@@ -119,14 +127,16 @@ fn poll_interval(partitions: usize) -> Duration {
         .clamp(BUSY_INTERVAL, IDLE_INTERVAL)
 }
 
-/// Topics that need another replication factor. Kafka's own keep more replicas than the cluster's factor as long as the resource
-/// has the brokers for them.
+/// Topics that need another replication factor. Kafka's own keep more replicas than the cluster's factor as long as the
+/// resource has the brokers for them.
 fn replication_factors(input: &ClusterInput, view: &PartitionsView) -> BTreeMap<String, usize> {
     let wanted = usize::try_from(input.cluster.replication_factor).unwrap_or_default();
-    let internal = view.partitions.iter().filter(|one| is_internal(&one.topic));
-    let differing = internal.filter(|one| one.replicas.len() < wanted || has_too_many_replicas(input, one));
+    let internal = view.partitions.iter().filter(|partition| is_internal(&partition.topic));
+    let differing =
+        internal.filter(|partition| partition.replicas.len() < wanted || has_too_many_replicas(input, partition));
+
     let mut factors = input.snapshot.replication_factors.clone();
-    factors.extend(differing.map(|one| (one.topic.clone(), wanted)));
+    factors.extend(differing.map(|partition| (partition.topic.clone(), wanted)));
     factors
 }
 
@@ -149,10 +159,16 @@ fn cordon(input: &ClusterInput, replicas: &ReplicaSnapshot, moves: &mut ReplicaM
     moves.progress.leaving.extend(staying(input).filter(may_be_cordoned));
     moves.progress.moving = !replicas.input.ongoing.is_empty();
     moves.progress.blocked.clone_from(&replicas.unknown);
-    let mut wanted = moves.goal.leaving.clone();
-    wanted.retain(|_| input.level(METADATA) >= Some(config_changes::CORDON_SINCE));
+
+    let wanted = if input.level(METADATA) >= Some(config_changes::CORDON_SINCE) {
+        moves.goal.leaving.clone()
+    } else {
+        BTreeSet::new()
+    };
     let changes = config_changes::cordons(&replicas.cordoned, &wanted, &former, &replicas.up);
-    moves.settings.extend((!changes.is_empty()).then_some(changes));
+    if !changes.is_empty() {
+        moves.settings.push(changes);
+    }
 }
 
 fn cancel(replicas: &ReplicaSnapshot, is_withdrawn: bool, moves: &mut ReplicaMoves) {

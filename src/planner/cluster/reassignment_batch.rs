@@ -46,6 +46,7 @@ pub fn choose(
         .progress
         .blocked
         .extend(awaited.map(|node| format!("broker {} doesn't serve", node.id)));
+
     // Otherwise a rolling update would wait for the whole rebalance.
     let restart_waits = report.restarts.is_some() && report.blocked_by.contains(&BlockedReason::REASSIGNING);
     if moves.progress.blocked.is_empty() && !restart_waits {
@@ -81,6 +82,7 @@ pub fn choose(
             replicas.left
         ));
     }
+
     progress.moving |= !moves.batch.is_empty();
     progress.over = is_done && moves.settings.is_empty() && progress.blocked.is_empty();
     moves.remaining = planned.moves;
@@ -93,10 +95,11 @@ fn remaining_moves(replicas: &ReplicaSnapshot, factors: BTreeMap<String, usize>,
         RebalanceGoal::ReplicationFactor => Goal::ReplicationFactors(factors),
     });
 
-    match goal.map_or_else(
-        || Ok(Plan::default()),
-        |goal| reassignment::plan(&replicas.input, &goal, Rules::default()),
-    ) {
+    let result = match goal {
+        Some(goal) => reassignment::plan(&replicas.input, &goal, Rules::default()),
+        None => Ok(Plan::default()),
+    };
+    match result {
         Ok(planned) => {
             moves.progress.left = Some([planned.work(), under_way(&replicas.input)].into_iter().sum());
             planned
@@ -108,8 +111,8 @@ fn remaining_moves(replicas: &ReplicaSnapshot, factors: BTreeMap<String, usize>,
     }
 }
 
-/// A broker that is down may be back soon, and its partitions already have one in-sync replica fewer. But a new one that
-/// doesn't start must not keep the replicas of a dead broker from moving.
+/// A broker that is down may be back soon, and its partitions already have one in-sync replica fewer. But a new one
+/// that doesn't start must not keep the replicas of a dead broker from moving.
 fn is_awaited(input: &ClusterInput, replicas: &ReplicaSnapshot, node: &Node<'_>) -> bool {
     if !node.roles.broker || node.leaving || replicas.up.contains(&node.id) {
         return false;
@@ -136,6 +139,7 @@ fn begin(planned: &Plan, replicas: &ReplicaSnapshot, moves: &mut ReplicaMoves, r
         .into_iter()
         .cloned()
         .collect();
+
     moves.progress.blocked.extend(admitted.blocked);
     moves
         .progress

@@ -44,19 +44,18 @@ pub fn admit<'a>(moves: impl Iterator<Item = &'a Move>, input: &PlannerInput, li
 
     for next in moves.filter(|next| !input.ongoing.contains_key(&next.id)) {
         let source = sources.get(&next.id).copied();
-        if next
-            .adding()
-            .chain(source)
-            .any(|broker| budgets.is_busy(broker, next.bytes, limits))
-        {
+        let is_busy = |broker| budgets.is_busy(broker, next.bytes, limits);
+        if next.adding().chain(source).any(is_busy) {
             continue;
         }
+
         if let Some(broker) = next.adding().find(|broker| catching_up.contains(broker)) {
             admission
                 .blocked
                 .insert(format!("broker {broker} has replicas that aren't in sync"));
             continue;
         }
+
         if let Some(broker) = next.adding().find(|broker| !budgets.has_room(*broker, next.bytes)) {
             admission.blocked.insert(format!(
                 "no volume of broker {broker} has room for {} ({}); enlarge one",
@@ -127,6 +126,7 @@ impl<'a> BrokerBudgets<'a> {
     fn reserve(&mut self, broker: i32, path: Option<&str>, bytes: u64) -> Option<&'a str> {
         let dirs = self.free.get_mut(&broker)?.iter_mut();
         let (path, free) = dirs.max_by_key(|(other, free)| (Some(**other) == path, **free))?;
+
         // Empty partitions take turns between equal directories.
         *free = free.saturating_sub(bytes.max(1));
         Some(path)

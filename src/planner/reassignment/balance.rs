@@ -1,4 +1,5 @@
-//! Balances the brokers: first full disks, then replicas, bytes and preferred leaders, from the fullest to the emptiest.
+//! Balances the brokers: first full disks, then replicas, bytes and preferred leaders, from the fullest to the
+//! emptiest.
 //!
 //! Each step reduces the sum of squares of the balanced measure, a later step never undoes an earlier one, and a
 //! broker that gives replicas away doesn't get any in the same plan. So carrying out any part of a plan is progress,
@@ -56,6 +57,7 @@ fn limit_capacities(placement: &mut Placement<'_>) {
 fn relieve_full_brokers(placement: &mut Placement<'_>) -> bool {
     let excess: Measure = |seat| seat.capacity.map_or(0, |limit| seat.bytes.saturating_sub(limit));
     let mut candidates = None;
+
     trade(placement, excess, 0, |placement, giver, taker| {
         let candidates = candidates.get_or_insert_with(|| candidates::by_broker(placement));
         let size = Size {
@@ -93,6 +95,7 @@ fn pair(placement: &Placement<'_>, measure: Measure, gap: u64, trade: &Trade) ->
     let mut takers: Vec<(u64, i32)> = loads().filter(|(_, id)| !trade.gave.contains(id)).collect();
     givers.sort_unstable();
     takers.sort_unstable();
+
     let mut best: Option<(Reverse<u64>, i32, i32)> = None;
     // Each giver's first possible taker is its best one, and most givers are ruled out by the emptiest taker.
     for (Reverse(most), giver) in givers {
@@ -132,6 +135,7 @@ fn even_replicas(placement: &mut Placement<'_>, rules: Rules) -> bool {
     let replicas: Measure = |seat| seat.replicas;
     let gap = gap(placement, replicas, rules).max(1);
     let mut candidates = None;
+
     trade(placement, replicas, gap, |placement, giver, taker| {
         let candidates = candidates.get_or_insert_with(|| candidates::by_broker(placement));
         let size = Size {
@@ -160,15 +164,18 @@ fn even_bytes(placement: &mut Placement<'_>, rules: Rules) -> bool {
     let (fewest, most) = bounds(placement);
     let gap = gap(placement, bytes, rules);
     let mut candidates = None;
+
     trade(placement, bytes, gap, |placement, giver, taker| {
-        let of = |id, measure: Measure| placement.seats.get(&id).map_or(0, measure);
+        let load = |id, measure: Measure| placement.seats.get(&id).map_or(0, measure);
         let (low, high) = bounds(placement);
-        let (more, fewer) = (of(taker, replicas) + 1, of(giver, replicas).saturating_sub(1));
-        if high.max(most).max(more) - low.min(fewest).min(fewer) > tolerated {
+        let taker_replicas = load(taker, replicas) + 1;
+        let giver_replicas = load(giver, replicas).saturating_sub(1);
+        if high.max(most).max(taker_replicas) - low.min(fewest).min(giver_replicas) > tolerated {
             return false;
         }
+
         let candidates = candidates.get_or_insert_with(|| candidates::by_broker(placement));
-        let difference = of(giver, bytes).saturating_sub(of(taker, bytes));
+        let difference = load(giver, bytes).saturating_sub(load(taker, bytes));
         let size = Size {
             wanted: difference / 2,
             allowed: 1..difference,
@@ -192,14 +199,19 @@ fn hand_over(
     taker: i32,
     choose: impl FnOnce(&Replicas, &dyn Fn(usize) -> bool) -> Option<CandidateReplica>,
 ) -> bool {
-    let (Some(replicas), Some(rack)) = (candidates.get_mut(&giver), placement.rack(taker)) else {
+    let Some(replicas) = candidates.get_mut(&giver) else {
         return false;
     };
+    let Some(rack) = placement.rack(taker) else {
+        return false;
+    };
+
     let slot = |index: usize| placement.slots.get(index);
     let may_enter = |index| slot(index).is_some_and(|slot| placement.may_enter(&slot.to, giver, rack));
     if replicas.is_closed(rack, may_enter) {
         return false;
     }
+
     let may_go = |index| {
         placement.count();
         slot(index).is_some_and(|slot| {
@@ -212,10 +224,12 @@ fn hand_over(
     let Some((found, slot)) = chosen.and_then(|found| Some((found, slot(found.index)?))) else {
         return false;
     };
+
     // The taker gives nothing away in this plan, so its new replica is no candidate.
     replicas.remove(found.leads, slot.partition.bytes, found.index);
     let successor = |id: &i32| if *id == giver { taker } else { *id };
     let to: Vec<i32> = slot.to.iter().map(successor).collect();
+
     if placement.rack(giver) != Some(rack) {
         for id in &to {
             candidates.entry(*id).and_modify(Replicas::reopen);
@@ -230,6 +244,7 @@ fn even_leaders(placement: &mut Placement<'_>, rules: Rules) -> bool {
     let leaders: Measure = |seat| seat.leaders;
     let gap = gap(placement, leaders, rules).max(1);
     let mut successors = None;
+
     trade(placement, leaders, gap, |placement, giver, taker| {
         let successors = successors.get_or_insert_with(|| candidates::successors(placement));
         // A partition that another broker leads by now stays there: that broker gives nothing away in this plan.
@@ -237,10 +252,11 @@ fn even_leaders(placement: &mut Placement<'_>, rules: Rules) -> bool {
             let slot = placement.slots.get(*index);
             slot.is_some_and(|slot| slot.to.first() == Some(&giver))
         };
-        let open = successors.get_mut(&(giver, taker));
-        let Some(index) = open.and_then(|open| open.by_ref().find(leads)) else {
+        let partitions = successors.get_mut(&(giver, taker));
+        let Some(index) = partitions.and_then(|partitions| partitions.by_ref().find(leads)) else {
             return false;
         };
+
         let mut to = placement
             .slots
             .get(index)

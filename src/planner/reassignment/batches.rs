@@ -16,10 +16,12 @@ pub struct Limits {
 pub fn next_batch<'a>(plan: &'a Plan, input: &PlannerInput, limits: Limits) -> Vec<&'a Move> {
     let (mut partitions, mut bytes) = in_flight(input);
     let mut batch = Vec::new();
+
     for next in &plan.moves {
         if input.ongoing.contains_key(&next.id) {
             continue;
         }
+
         let work = next.work().bytes;
         let fits = partitions < limits.partitions && bytes.saturating_add(work) <= limits.bytes;
         if fits || partitions == 0 {

@@ -26,6 +26,7 @@ pub fn to_cancel(input: &PlannerInput, policy: &CancellationPolicy<'_>) -> Vec<P
         let Some(ongoing) = input.ongoing.get(&partition.id) else {
             continue;
         };
+
         let is_futile = ongoing
             .adding
             .iter()

@@ -69,12 +69,14 @@ impl Replicas {
             leads,
             index,
         };
+
         let smaller = self.falling.range((leads, Reverse(size.wanted), 0)..);
         let smaller = smaller
             .take_while(|(led, Reverse(bytes), _)| *led == leads && *bytes >= size.allowed.start)
             .filter(|(_, Reverse(bytes), _)| *bytes < size.allowed.end)
             .map(|(_, Reverse(bytes), index)| found(*bytes, *index))
             .find(|found| may_go(found.index));
+
         let limit = smaller.map_or(u64::MAX, |found| found.difference);
         let larger = self.rising.range((leads, size.wanted.saturating_add(1), 0)..);
         let larger = larger
@@ -82,6 +84,7 @@ impl Replicas {
             .map(|(_, bytes, index)| found(*bytes, *index))
             .take_while(|found| found.difference <= limit)
             .find(|found| may_go(found.index));
+
         smaller.into_iter().chain(larger).min()
     }
 }
@@ -91,15 +94,18 @@ pub(super) type Candidates = BTreeMap<i32, Replicas>;
 
 /// All replicas, except those of partitions that are being reassigned.
 pub(super) fn by_broker(placement: &Placement<'_>) -> Candidates {
-    let mut all: BTreeMap<i32, Vec<(bool, u64, usize)>> = placement.open().map(|(id, _)| (id, Vec::new())).collect();
+    let mut by_broker: BTreeMap<i32, Vec<(bool, u64, usize)>> =
+        placement.open().map(|(id, _)| (id, Vec::new())).collect();
     for (index, slot) in placement.slots.iter().enumerate().filter(|(_, slot)| !slot.ongoing) {
         for (position, id) in slot.to.iter().enumerate() {
-            if let Some(replicas) = all.get_mut(id) {
+            if let Some(replicas) = by_broker.get_mut(id) {
                 replicas.push((position == 0, slot.partition.bytes, index));
             }
         }
     }
-    all.into_iter()
+
+    by_broker
+        .into_iter()
         .map(|(id, replicas)| (id, Replicas::new(&replicas)))
         .collect()
 }
@@ -108,14 +114,18 @@ pub(super) fn by_broker(placement: &Placement<'_>) -> Candidates {
 pub(super) type Successors = BTreeMap<(i32, i32), std::vec::IntoIter<usize>>;
 
 pub(super) fn successors(placement: &Placement<'_>) -> Successors {
-    let mut all: BTreeMap<(i32, i32), Vec<usize>> = BTreeMap::new();
+    let mut by_pair: BTreeMap<(i32, i32), Vec<usize>> = BTreeMap::new();
     for (index, slot) in placement.slots.iter().enumerate().filter(|(_, slot)| !slot.ongoing) {
         let Some((leader, others)) = slot.to.split_first() else {
             continue;
         };
         for id in others.iter().filter(|id| slot.partition.isr.contains(id)) {
-            all.entry((*leader, *id)).or_default().push(index);
+            by_pair.entry((*leader, *id)).or_default().push(index);
         }
     }
-    all.into_iter().map(|(pair, slots)| (pair, slots.into_iter())).collect()
+
+    by_pair
+        .into_iter()
+        .map(|(pair, slots)| (pair, slots.into_iter()))
+        .collect()
 }

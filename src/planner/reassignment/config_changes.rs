@@ -22,29 +22,30 @@ pub const KEYS: [&str; 5] = [
 /// contains only consecutive changes of one kind.
 pub fn requests(changes: &[ThrottleChange]) -> Vec<Vec<ConfigChange>> {
     let is_rate = |change: &ThrottleChange| matches!(change.target, ThrottleTarget::Broker(_));
-    let same = |one: &ThrottleChange, next: &ThrottleChange| {
-        is_rate(one) == is_rate(next) && one.value.is_some() == next.value.is_some()
+    let is_same_kind = |previous: &ThrottleChange, next: &ThrottleChange| {
+        is_rate(previous) == is_rate(next) && previous.value.is_some() == next.value.is_some()
     };
-    changes.chunk_by(same).map(request).collect()
+    changes.chunk_by(is_same_kind).map(request).collect()
 }
 
 fn request(changes: &[ThrottleChange]) -> Vec<ConfigChange> {
-    let mut all: Vec<ConfigChange> = Vec::new();
+    let mut by_resource: Vec<ConfigChange> = Vec::new();
     for change in changes {
         let resource = match &change.target {
             ThrottleTarget::Broker(id) => ConfigResource::Broker(*id),
             ThrottleTarget::Topic(topic) => ConfigResource::Topic(topic.clone()),
         };
         let op = op(change.key, change.value.as_deref());
-        match all.iter_mut().find(|known| known.resource == resource) {
+
+        match by_resource.iter_mut().find(|known| known.resource == resource) {
             Some(known) => known.ops.push(op),
-            None => all.push(ConfigChange {
+            None => by_resource.push(ConfigChange {
                 resource,
                 ops: vec![op],
             }),
         }
     }
-    all
+    by_resource
 }
 
 fn op(name: &str, value: Option<&str>) -> ConfigOp {
@@ -70,11 +71,12 @@ pub fn cordons(
         resource: ConfigResource::Broker(*id),
         ops: vec![op(CORDONED, value)],
     };
-    let close = leaving.difference(cordoned).filter(|id| up.contains(id));
-    let open = left.difference(leaving).filter(|id| cordoned.contains(id));
-    close
+
+    let to_cordon = leaving.difference(cordoned).filter(|id| up.contains(id));
+    let to_uncordon = left.difference(leaving).filter(|id| cordoned.contains(id));
+    to_cordon
         .map(|id| change(id, Some("*")))
-        .chain(open.map(|id| change(id, None)))
+        .chain(to_uncordon.map(|id| change(id, None)))
         .collect()
 }
 
@@ -104,7 +106,9 @@ mod tests {
 
     #[test]
     fn changes_that_depend_on_their_order_are_in_separate_requests() {
-        let (leader, follower, list) = (KEYS[3], KEYS[1], KEYS[2]);
+        let leader = KEYS[3];
+        let follower = KEYS[1];
+        let list = KEYS[2];
         let topic = |name: &str| ThrottleTarget::Topic(name.to_owned());
         let changes = [
             change(ThrottleTarget::Broker(1), leader, Some("5")),
@@ -114,6 +118,7 @@ mod tests {
             change(topic("u"), list, None),
             change(ThrottleTarget::Broker(3), leader, None),
         ];
+
         let requests = requests(&changes);
         let resources: Vec<Vec<&ConfigResource>> = requests
             .iter()
@@ -136,6 +141,7 @@ mod tests {
     fn only_cordons_that_the_operator_has_set_are_removed() {
         let set = |ids: &[i32]| ids.iter().copied().collect::<BTreeSet<i32>>();
         let changes = cordons(&set(&[1, 2, 9]), &set(&[2, 3, 4]), &set(&[1, 2]), &set(&[1, 2, 3, 9]));
+
         let expected = [
             ConfigChange {
                 resource: ConfigResource::Broker(3),

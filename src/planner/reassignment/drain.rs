@@ -25,6 +25,7 @@ pub(crate) fn drain_where(
         .map(|(index, slot)| (Reverse(slot.partition.bytes), index))
         .collect();
     order.sort_unstable();
+
     let mut findings = BTreeSet::new();
     for (_, index) in order {
         let Some(slot) = placement.slots.get(index) else {
@@ -32,7 +33,9 @@ pub(crate) fn drain_where(
         };
         match successors(placement, slot, leaving, rules) {
             Ok(to) => placement.assign(index, &to),
-            Err(finding) => drop(findings.insert(finding)),
+            Err(finding) => {
+                findings.insert(finding);
+            }
         }
     }
     findings
@@ -48,10 +51,12 @@ fn successors(
     let topic = &slot.partition.id.topic;
     let best = replaced(placement, slot, leaving, true);
     let is_worse = |to: &[i32]| {
-        let (before, after) = (placement.collisions(&slot.to), placement.collisions(to));
+        let before = placement.collisions(&slot.to);
+        let after = placement.collisions(to);
         before.is_some_and(|before| after.is_some_and(|after| after > before))
     };
     let unwanted = |to: &Vec<i32>| is_worse(to) && !rules.allow_fewer_racks;
+
     match best {
         Ok(to) if !unwanted(&to) => Ok(led(placement, slot, leaving, to)),
         Ok(_) if replaced(placement, slot, leaving, false).is_ok_and(|to| unwanted(&to)) => {
@@ -106,7 +111,7 @@ fn replaced(
 /// takes over.
 fn led(placement: &Placement<'_>, slot: &PartitionPlacement<'_>, leaving: &BTreeSet<i32>, to: Vec<i32>) -> Vec<i32> {
     match slot.to.first() {
-        Some(head) if leaving.contains(head) => placement.with_preferred_leader(slot, to),
+        Some(leader) if leaving.contains(leader) => placement.with_preferred_leader(slot, to),
         _ => to,
     }
 }

@@ -31,6 +31,7 @@ pub fn requested_goal(
     let request = request.filter(|request| *request <= now && answered.is_none_or(|answered| answered < *request));
     let begun = last.is_some_and(|last| last.phase != RebalancePhase::Finished);
     let leaving: BTreeSet<i32> = state.leaving.union(&state.drained).copied().collect();
+
     let goal = if !state.leaving.is_empty() {
         Some(RebalanceGoal::Drain)
     } else if request.is_some() {
@@ -87,10 +88,11 @@ mod tests {
     #[test]
     fn a_request_is_carried_out_once_and_not_before_its_time() {
         let open = |request: Option<i64>, last: Option<RebalanceStatus>| {
-            let asked = requested_goal(request.map(at), false, &identity(&[], &[]), last.as_ref(), at(100));
-            asked.map(|asked| asked.goal)
+            let requested = requested_goal(request.map(at), false, &identity(&[], &[]), last.as_ref(), at(100));
+            requested.map(|requested| requested.goal)
         };
         let finished = |answered| Some(status(RebalancePhase::Finished, answered));
+
         assert_eq!(open(None, None), None);
         assert_eq!(open(Some(50), None), Some(Some(RebalanceGoal::Spread)));
         assert_eq!(open(Some(101), None), None);
@@ -98,8 +100,10 @@ mod tests {
         assert_eq!(open(Some(60), finished(Some(50))), Some(Some(RebalanceGoal::Spread)));
         assert_eq!(open(Some(40), finished(Some(50))), None);
         assert_eq!(open(None, finished(None)), None);
+
         let moving = Some(status(RebalancePhase::Moving, None));
         assert_eq!(open(None, moving), Some(None), "taken back");
+
         let resized = requested_goal(None, true, &identity(&[], &[]), None, at(100)).unwrap();
         assert_eq!(resized.goal, Some(RebalanceGoal::ReplicationFactor));
     }
@@ -108,10 +112,13 @@ mod tests {
     fn draining_comes_first_and_is_recorded_before_it_begins() {
         let asked = requested_goal(Some(at(50)), true, &identity(&[102], &[103]), None, at(100)).unwrap();
         assert_eq!((asked.goal, asked.leaving.len()), (Some(RebalanceGoal::Drain), 2));
+
         let mut last = status(RebalancePhase::Moving, None);
         assert!(!asked.is_begun(None) && !asked.is_begun(Some(&last)));
+
         last.leaving = vec![101, 102, 103];
         assert!(asked.is_begun(Some(&last)));
+
         last.phase = RebalancePhase::Finished;
         assert!(!asked.is_begun(Some(&last)));
     }

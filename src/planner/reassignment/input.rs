@@ -139,6 +139,7 @@ impl PlannerInput {
             let Some(ongoing) = self.ongoing.get(&partition.id) else {
                 continue;
             };
+
             for &broker in ongoing.adding.iter().filter(|id| !partition.isr.contains(id)) {
                 let log_dir = self
                     .log_dirs
@@ -147,6 +148,7 @@ impl PlannerInput {
                     .flatten()
                     .find(|dir| dir.moving.contains_key(&partition.id));
                 let bytes_done = log_dir.and_then(|dir| dir.moving.get(&partition.id)).unwrap_or(&0);
+
                 copies.push(ReplicaCopy {
                     partition,
                     broker,

@@ -90,12 +90,14 @@ impl<'a> Placement<'a> {
             };
             (broker.id, seat)
         });
+
         let mut placement = Self {
             seats: seats.collect(),
             slots: Vec::with_capacity(input.partitions.len()),
             totals: (0, 0),
             examined: Cell::new(0),
         };
+
         for partition in &input.partitions {
             let from = input.target(partition);
             placement.book(&from, partition.bytes);
@@ -106,9 +108,10 @@ impl<'a> Placement<'a> {
                 ongoing: input.ongoing.contains_key(&partition.id),
             });
         }
+
         placement
             .slots
-            .sort_by(|one, other| one.partition.id.cmp(&other.partition.id));
+            .sort_by(|left, right| left.partition.id.cmp(&right.partition.id));
         placement
     }
 
@@ -160,7 +163,8 @@ impl<'a> Placement<'a> {
         partition.isr.iter().any(runs)
     }
 
-    /// How many of `others` are in the rack of `id`. All brokers without a rack share one; an unknown broker shares none.
+    /// How many of `others` are in the rack of `id`. All brokers without a rack share one; an unknown broker shares
+    /// none.
     pub fn sharing(&self, id: i32, others: &[i32]) -> usize {
         let Some(own) = self.seats.get(&id) else { return 0 };
         let same = |other: &&i32| self.seats.get(other).is_some_and(|seat| seat.rack == own.rack);
@@ -207,23 +211,29 @@ impl<'a> Placement<'a> {
     /// The best open broker for one more replica beside `others`: the one with the fewest of them in its rack, then
     /// the least loaded one.
     pub fn place(&self, others: &[i32], bytes: u64, heed_room: bool) -> Result<TargetBroker, Obstacle> {
-        let (replicas, held) = self.totals;
+        let (replicas, total_bytes) = self.totals;
         let load = |seat: &BrokerLoad| {
-            u128::from(seat.replicas) * u128::from(held.max(1)) + u128::from(seat.bytes) * u128::from(replicas.max(1))
+            u128::from(seat.replicas) * u128::from(total_bytes.max(1))
+                + u128::from(seat.bytes) * u128::from(replicas.max(1))
         };
         let racks: Vec<usize> = others.iter().filter_map(|id| Some(self.seats.get(id)?.rack)).collect();
-        let (mut best, mut least_sharing) = (None, None::<usize>);
+
+        let mut best = None;
+        let mut least_sharing = None::<usize>;
         for (id, seat) in self.open().filter(|(id, _)| !others.contains(id)) {
             self.count();
             let sharing = racks.iter().filter(|rack| **rack == seat.rack).count();
             least_sharing = Some(least_sharing.map_or(sharing, |least| least.min(sharing)));
+
             let is_worse = best.is_some_and(|(least, _, _)| sharing > least);
             if is_worse || (heed_room && !seat.has_room(bytes)) {
                 continue;
             }
+
             let found = (sharing, load(seat), id);
             best = Some(best.map_or(found, |best| found.min(best)));
         }
+
         let least_sharing = least_sharing.ok_or(Obstacle::Brokers)?;
         let (sharing, _, id) = best.ok_or(Obstacle::Room)?;
         Ok(TargetBroker {
@@ -249,6 +259,7 @@ impl<'a> Placement<'a> {
                 !slot.partition.isr.contains(&id),
             )
         };
+
         let best = (0..replicas.len()).min_by_key(|position| replicas.get(*position).map(|id| rank(*id)));
         if let Some(best) = best {
             replicas.swap(0, best);

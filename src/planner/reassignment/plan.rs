@@ -80,8 +80,10 @@ impl Plan {
 /// - to spread `c` replicas on each of the serving brokers, at most `Σ max(0, c − ⌈mean⌉) + Σ max(0, ⌊mean⌋ − c)`,
 ///   unless racks, capacities or existing replicas prevent it.
 pub fn plan(input: &PlannerInput, goal: &Goal, rules: Rules) -> Result<Plan, Vec<Infeasible>> {
-    let nobody = BTreeSet::new();
-    let mut placement = Placement::new(input, if let Goal::Drain(ids) = goal { ids } else { &nobody });
+    let no_brokers = BTreeSet::new();
+    let closed = if let Goal::Drain(ids) = goal { ids } else { &no_brokers };
+    let mut placement = Placement::new(input, closed);
+
     let findings = match goal {
         Goal::Drain(ids) => drain::drain(&mut placement, ids, rules),
         Goal::Spread => {
@@ -94,8 +96,8 @@ pub fn plan(input: &PlannerInput, goal: &Goal, rules: Rules) -> Result<Plan, Vec
             };
             let findings = topics.iter().flat_map(set).collect();
 
-            // Kafka rejects a target with a cordoned broker, even one that has the replica. If no other broker can take it,
-            // the drain reports that.
+            // Kafka rejects a target with a cordoned broker, even one that has the replica. If no other broker can take
+            // it, the drain reports that.
             let draining = input
                 .brokers
                 .iter()
@@ -105,6 +107,7 @@ pub fn plan(input: &PlannerInput, goal: &Goal, rules: Rules) -> Result<Plan, Vec
             findings
         }
     };
+
     if findings.is_empty() {
         Ok(written(&placement))
     } else {
@@ -117,6 +120,7 @@ fn written(placement: &Placement<'_>) -> Plan {
         examined: placement.examined.get(),
         ..Plan::default()
     };
+
     for slot in placement.slots.iter().filter(|slot| slot.from != slot.to) {
         let next = to_move(slot);
         if next.is_more_than_order() && !placement.has_source(slot.partition) {

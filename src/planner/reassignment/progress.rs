@@ -38,7 +38,8 @@ pub fn under_way(input: &PlannerInput) -> Work {
         .sum()
 }
 
-/// `remaining` is the work of the plan and of what is [`under_way`]. If it has grown beyond `total`, it becomes the total.
+/// `remaining` is the work of the plan and of what is [`under_way`]. If it has grown beyond `total`, it becomes the
+/// total.
 pub fn progress(total: Work, remaining: Work, samples: &[Sample]) -> Progress {
     let total = Work {
         replicas: total.replicas.max(remaining.replicas),
@@ -48,6 +49,7 @@ pub fn progress(total: Work, remaining: Work, samples: &[Sample]) -> Progress {
         replicas: total.replicas - remaining.replicas,
         bytes: total.bytes - remaining.bytes,
     };
+
     Progress {
         moved,
         total,
@@ -60,6 +62,7 @@ fn percent(moved: Work, total: Work, remaining: Work) -> u8 {
     if remaining == Work::default() {
         return 100;
     }
+
     let share = |part: u64, whole: u64| u128::from(part) * 100 / u128::from(whole.max(1));
     let share = match total.bytes {
         0 => share(moved.replicas, total.replicas),
@@ -72,12 +75,15 @@ fn remaining_time(remaining: Work, samples: &[Sample]) -> Option<Duration> {
     if remaining == Work::default() {
         return Some(Duration::ZERO);
     }
-    let (first, last) = (samples.first()?, samples.last()?);
+
+    let first = samples.first()?;
+    let last = samples.last()?;
     let elapsed = last.at.checked_sub(first.at)?;
     let moved = last
         .moved_bytes
         .checked_sub(first.moved_bytes)
         .filter(|bytes| *bytes > 0)?;
+
     let seconds = u128::from(remaining.bytes) * elapsed.as_millis() / (u128::from(moved) * 1000);
     Some(Duration::from_secs(u64::try_from(seconds).unwrap_or(u64::MAX)))
 }

@@ -13,7 +13,10 @@ pub(crate) fn set_replication_factor(
             .slots
             .partition_point(|slot| topics(&slot.partition.id.topic, topic))
     };
-    let indexes = before(|one, other| one < other)..before(|one, other| one <= other);
+    let start = before(|name, wanted| name < wanted);
+    let end = before(|name, wanted| name <= wanted);
+    let indexes = start..end;
+
     let topic = || topic.to_owned();
     if indexes.is_empty() {
         return BTreeSet::from([Infeasible::UnknownTopic { topic: topic() }]);
@@ -21,6 +24,7 @@ pub(crate) fn set_replication_factor(
     if replicas == 0 {
         return BTreeSet::from([Infeasible::NoReplicas { topic: topic() }]);
     }
+
     let mut findings = BTreeSet::new();
     for index in indexes {
         let Some(slot) = placement.slots.get(index) else {
@@ -28,7 +32,9 @@ pub(crate) fn set_replication_factor(
         };
         match resized(placement, slot, replicas) {
             Ok(to) => placement.assign(index, &to),
-            Err(finding) => drop(findings.insert(finding)),
+            Err(finding) => {
+                findings.insert(finding);
+            }
         }
     }
     findings
@@ -42,6 +48,7 @@ fn resized(placement: &Placement<'_>, slot: &PartitionPlacement<'_>, replicas: u
         };
         to.remove(surplus);
     }
+
     while to.len() < replicas {
         let bytes = slot.partition.bytes;
         let topic = || slot.partition.id.topic.clone();
@@ -61,8 +68,8 @@ fn resized(placement: &Placement<'_>, slot: &PartitionPlacement<'_>, replicas: u
     Ok(to)
 }
 
-/// The replica to remove first: one that is out of sync, then one on a broker that gets no new replicas, then one with most
-/// other replicas in its rack, then the one on the fullest broker. Among equals, the preferred leader stays.
+/// The replica to remove first: one that is out of sync, then one on a broker that gets no new replicas, then one with
+/// most other replicas in its rack, then the one on the fullest broker. Among equals, the preferred leader stays.
 fn surplus(placement: &Placement<'_>, slot: &PartitionPlacement<'_>, replicas: &[i32]) -> Option<usize> {
     let rank = |position: usize| {
         let id = replicas.get(position).copied().unwrap_or_default();

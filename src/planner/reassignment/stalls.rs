@@ -1,7 +1,8 @@
 //! Finds copies that don't gain on their producers.
 //!
-//! A leader's throttle also counts what the in-sync followers fetch of the moving partitions, but holds back only the new
-//! replica (`KafkaApis.sizeOfThrottledPartitions`). So the throttle must exceed the writes times the replication factor.
+//! A leader's throttle also counts what the in-sync followers fetch of the moving partitions, but holds back only the
+//! new replica (`KafkaApis.sizeOfThrottledPartitions`). So the throttle must exceed the writes times the replication
+//! factor.
 
 use super::input::{PartitionId, PlannerInput};
 use crate::api::REBALANCE_THROTTLE;
@@ -24,7 +25,8 @@ pub struct CopySample {
     replicated_bytes: u64,
 }
 
-/// `best` has the sample with the fewest bytes left for each broker, and is updated. Returns a message for each stall.
+/// `best` has the sample with the fewest bytes left for each broker, and is updated. Returns a message for each
+/// stall.
 pub fn find(best: &mut BTreeMap<i32, CopySample>, input: &PlannerInput, throttle: u64, now: Timestamp) -> Vec<String> {
     let mut samples: BTreeMap<i32, CopySample> = BTreeMap::new();
     for copy in input.copies() {
@@ -42,17 +44,18 @@ pub fn find(best: &mut BTreeMap<i32, CopySample>, input: &PlannerInput, throttle
     let mut stalls = Vec::new();
     for (broker, sample) in &mut samples {
         let Some(before) = best.remove(broker) else { continue };
-        if before.partitions != sample.partitions
-            || before.throttle != throttle
-            || sample.bytes_left < before.bytes_left
-        {
+        let is_comparable = before.partitions == sample.partitions && before.throttle == throttle;
+        let has_gained = sample.bytes_left < before.bytes_left;
+        if !is_comparable || has_gained {
             continue;
         }
+
         if now.duration_since(before.at) >= STALLED_AFTER {
             stalls.push(explain(*broker, &before, sample));
         }
         *sample = before;
     }
+
     *best = samples;
     stalls
 }
@@ -61,7 +64,8 @@ fn explain(broker: i32, before: &CopySample, current: &CopySample) -> String {
     let seconds = current.at.duration_since(before.at).as_secs().unsigned_abs().max(1);
     let replication_rate = current.replicated_bytes.saturating_sub(before.replicated_bytes) / seconds;
 
-    // Retention can hide the writes, and the present throttle is too low in any case. A power of two keeps the text steady.
+    // Retention can hide the writes, and the present throttle is too low in any case. A power of two keeps the text
+    // steady.
     let needed = (replication_rate.max(current.throttle) / MIB * 2).next_power_of_two();
     let partition = current.partitions.first().map(ToString::to_string).unwrap_or_default();
     format!(

@@ -22,9 +22,8 @@ pub struct Step {
     pub leaving: BTreeSet<i32>,
 }
 
-/// Maximum number of reasons in a status, and maximum length of each in characters.
-const NAMED: usize = 10;
-const LONGEST: usize = 300;
+const MAX_REASONS: usize = 10;
+const MAX_REASON_CHARS: usize = 300;
 
 /// The status that is written before anything is changed.
 pub fn begun(asked: &RequestedGoal, last: Option<&RebalanceStatus>, now: Timestamp) -> RebalanceStatus {
@@ -33,6 +32,7 @@ pub fn begun(asked: &RequestedGoal, last: Option<&RebalanceStatus>, now: Timesta
     let mut leaving: Vec<i32> = former.chain(asked.leaving.iter().copied()).collect();
     leaving.sort_unstable();
     leaving.dedup();
+
     RebalanceStatus {
         phase: RebalancePhase::Starting,
         goal: asked.goal.unwrap_or_default(),
@@ -48,15 +48,24 @@ pub fn begun(asked: &RequestedGoal, last: Option<&RebalanceStatus>, now: Timesta
 pub fn stands(asked: &RequestedGoal, step: &Step, last: Option<&RebalanceStatus>, now: Timestamp) -> RebalanceStatus {
     let same = last.filter(|last| asked.goal.is_none_or(|goal| goal == last.goal));
     let since = same.map_or_else(|| rfc3339(now), |last| last.since.clone());
-    let answers = step.over && asked.goal == Some(RebalanceGoal::Spread);
-    let answered = asked.request.filter(|_| answers).map(|request| request.to_string());
+
+    let answered = match asked.request {
+        Some(request) if step.over && asked.goal == Some(RebalanceGoal::Spread) => Some(request.to_string()),
+        _ => last.and_then(|last| last.answered.clone()),
+    };
+    let leaving = if step.over {
+        Vec::new()
+    } else {
+        step.leaving.iter().copied().collect()
+    };
+
     let counted = RebalanceStatus {
         phase: phase(step),
         goal: asked.goal.or(last.map(|last| last.goal)).unwrap_or_default(),
         since,
         finished: step.over.then(|| rfc3339(now)),
-        answered: answered.or_else(|| last.and_then(|last| last.answered.clone())),
-        leaving: step.leaving.iter().copied().filter(|_| !step.over).collect(),
+        answered,
+        leaving,
         partitions: step.partitions.clone(),
         blocked_by: reasons(&step.blocked),
         ..RebalanceStatus::default()
@@ -73,6 +82,7 @@ fn count(mut status: RebalanceStatus, step: &Step, same: Option<&RebalanceStatus
     let total = same.map_or_else(Work::default, |last| work(last.replicas_total, last.bytes_total));
     let known = same.map_or_else(Work::default, |last| work(last.replicas_left, last.bytes_left));
     let left = step.left.unwrap_or(known);
+
     let elapsed = status.since.parse().map(|since: Timestamp| now.duration_since(since));
     let moved = progress(total, left, &[]).moved.bytes;
     let samples = [
@@ -80,6 +90,7 @@ fn count(mut status: RebalanceStatus, step: &Step, same: Option<&RebalanceStatus
         sample(elapsed.unwrap_or_default().unsigned_abs(), moved),
     ];
     let current = progress(total, left, &samples);
+
     status.percent = match (step.over, current.total == Work::default()) {
         (true, _) => 100,
         (false, true) => 0,
@@ -89,8 +100,11 @@ fn count(mut status: RebalanceStatus, step: &Step, same: Option<&RebalanceStatus
     status.replicas_left = signed(left.replicas);
     status.bytes_total = signed(current.total.bytes);
     status.bytes_left = signed(left.bytes);
-    let foreseen = current.remaining_time.filter(|_| step.moving && !step.over);
-    status.expected = foreseen.and_then(|remaining| expected(now, remaining));
+    status.expected = if step.moving && !step.over {
+        current.remaining_time.and_then(|remaining| expected(now, remaining))
+    } else {
+        None
+    };
 
     // The bytes change with every reading, and each change is a write.
     if let Some(last) = same
@@ -114,10 +128,10 @@ fn phase(step: &Step) -> RebalancePhase {
 }
 
 fn reasons(all: &[String]) -> Vec<String> {
-    let short = |text: &String| text.chars().take(LONGEST).collect();
-    let mut shown: Vec<String> = all.iter().take(NAMED).map(short).collect();
-    if all.len() > NAMED {
-        shown.push(format!("and {} more", all.len() - NAMED));
+    let short = |text: &String| text.chars().take(MAX_REASON_CHARS).collect();
+    let mut shown: Vec<String> = all.iter().take(MAX_REASONS).map(short).collect();
+    if all.len() > MAX_REASONS {
+        shown.push(format!("and {} more", all.len() - MAX_REASONS));
     }
     shown
 }
@@ -173,17 +187,20 @@ mod tests {
             (begun.phase, begun.answered.as_deref()),
             (RebalancePhase::Starting, None)
         );
+
         let first = stands(&asked(5), &step(4, 400), Some(&begun), at(12));
         assert_eq!(
             (first.percent, first.bytes_total, first.expected.clone()),
             (0, 400, None)
         );
+
         let half = stands(&asked(5), &step(2, 200), Some(&first), at(130));
         assert_eq!(
             (half.percent, half.bytes_left, half.since.as_str()),
             (50, 200, "1970-01-01T00:00:10Z")
         );
         assert_eq!(half.expected.as_deref(), Some("1970-01-01T00:04:00Z"));
+
         let over = stands(&asked(5), &step(0, 0), Some(&half), at(200));
         assert_eq!((over.phase, over.percent), (RebalancePhase::Finished, 100));
         assert_eq!(over.answered.as_deref(), Some("1970-01-01T00:00:05Z"));
@@ -197,6 +214,7 @@ mod tests {
             blocked,
             ..Step::default()
         };
+
         let status = stands(&asked(5), &blocked, None, at(10));
         assert_eq!((status.phase, status.blocked_by.len()), (RebalancePhase::Waiting, 11));
         assert_eq!(status.percent, 0, "nothing is known yet");

@@ -1,4 +1,5 @@
-//! Throttles for copying replicas (KIP-73): which dynamic configuration is needed, and which must be removed afterwards.
+//! Throttles for copying replicas (KIP-73): which dynamic configuration is needed, and which must be removed
+//! afterwards.
 //!
 //! The two rates of a broker limit only the replicas in the two lists of a topic: those copied from, and those copied
 //! to. Callers must only pass throttles as `set` that the operator has set, never a rate that a user has configured.
@@ -70,6 +71,7 @@ impl Throttle {
                 _ => {}
             }
         }
+
         // Rates that differ count as 0. That is never the needed rate, so both are written again or removed.
         let whole = |[leader, follower]: [u64; 2]| if leader == follower { leader } else { 0 };
         throttle.brokers = rates.into_iter().map(|(id, both)| (id, whole(both))).collect();
@@ -111,12 +113,17 @@ pub fn needed_throttle(input: &PlannerInput, batch: &[&Move], rate: u64) -> Thro
     let rate = rate.max(1);
     let mut throttle = Throttle::default();
     for partition in &input.partitions {
-        if let Some(ongoing) = input.ongoing.get(&partition.id).filter(|it| !it.adding.is_empty()) {
+        if let Some(ongoing) = input
+            .ongoing
+            .get(&partition.id)
+            .filter(|ongoing| !ongoing.adding.is_empty())
+        {
             let is_source = |id: &i32| !ongoing.adding.contains(id);
             let sources: Vec<i32> = partition.replicas.iter().copied().filter(is_source).collect();
             throttle.copy(&partition.id, &sources, &ongoing.adding, rate);
         }
     }
+
     for next in batch.iter().filter(|next| next.work().replicas > 0) {
         let targets: Vec<i32> = next.adding().collect();
         throttle.copy(&next.id, &next.from, &targets, rate);
@@ -135,29 +142,35 @@ pub fn throttle_changes(set: &Throttle, needed: &Throttle) -> Vec<ThrottleChange
     {
         changes.extend(rates(*id, Some(*rate)));
     }
+
     let nothing = TopicThrottle::default();
     let names: BTreeSet<&String> = set.topics.keys().chain(needed.topics.keys()).collect();
     let mut removals = Vec::new();
     for name in names {
-        let (was, is) = (set.topics.get(name), needed.topics.get(name));
-        let (was, is) = (was.unwrap_or(&nothing), is.unwrap_or(&nothing));
-        for (key, was, is) in [
-            (LEADER_REPLICAS, &was.leaders, &is.leaders),
-            (FOLLOWER_REPLICAS, &was.followers, &is.followers),
+        let current = set.topics.get(name).unwrap_or(&nothing);
+        let wanted = needed.topics.get(name).unwrap_or(&nothing);
+        for (key, current, wanted) in [
+            (LEADER_REPLICAS, &current.leaders, &wanted.leaders),
+            (FOLLOWER_REPLICAS, &current.followers, &wanted.followers),
         ] {
+            if current == wanted {
+                continue;
+            }
+
             let change = ThrottleChange {
                 target: ThrottleTarget::Topic(name.clone()),
                 key,
-                value: (!is.is_empty()).then(|| list(is)),
+                value: (!wanted.is_empty()).then(|| list(wanted)),
             };
-            match (was == is, is.is_empty()) {
-                (true, _) => {}
-                (false, false) => changes.push(change),
-                (false, true) => removals.push(change),
+            if wanted.is_empty() {
+                removals.push(change);
+            } else {
+                changes.push(change);
             }
         }
     }
     changes.extend(removals);
+
     for id in set.brokers.keys().filter(|id| !needed.brokers.contains_key(id)) {
         changes.extend(rates(*id, None));
     }

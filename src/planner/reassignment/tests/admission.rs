@@ -71,6 +71,7 @@ fn futile_moves_and_own_unwanted_ones_are_cancelled() {
         };
         !to_cancel(input, &policy).is_empty()
     };
+
     let mut input = moving(100);
     assert!(!cancels(&input, 3, "a-0", false));
     assert!(!cancels(&input, 3, "other-0", true));
@@ -87,6 +88,7 @@ fn futile_moves_and_own_unwanted_ones_are_cancelled() {
 
     input.ongoing.get_mut(&id("a", 0)).unwrap().removing = vec![4];
     assert!(cancels(&input, 3, "other-0", false));
+
     input.partitions[0].isr = vec![1, 4];
     assert!(!cancels(&input, 4, "a-0", true));
 }

@@ -48,6 +48,7 @@ fn only_serving_brokers_get_replicas() {
         let mut input = input(brokers(0..4, 0), vec![partition("t", 0, &[0, 1], 10)]);
         input.brokers[2].state = state;
         assert_eq!(changes(&planned(&input, &drain(&[1]))), [(0, vec![0, 3])]);
+
         input.brokers[3].state = state;
         let finding = Infeasible::TooFewBrokers {
             topic: "t".to_owned(),
@@ -79,6 +80,7 @@ fn the_last_broker_of_a_rack_is_drained_only_if_fewer_racks_are_allowed() {
         racks: 2,
     };
     assert_eq!(refused(&input, &drain(&[2])), [finding]);
+
     let rules = Rules {
         allow_fewer_racks: true,
         ..Rules::default()
@@ -99,10 +101,12 @@ fn full_brokers_do_not_cause_more_replicas_in_one_rack() {
         bytes: 10,
     };
     assert_eq!(refused(&input, &drain(&[1])), std::slice::from_ref(&finding));
+
     let factor = super::factor("t", 2);
     input.partitions[0] = partition("t", 0, &[0], 10);
     input.brokers[1].capacity_bytes = Some(9);
     assert_eq!(refused(&input, &factor), [finding]);
+
     input.brokers[3].capacity_bytes = Some(10);
     assert_eq!(changes(&planned(&input, &factor)), [(0, vec![0, 3])]);
 }
@@ -115,6 +119,7 @@ fn a_partition_with_nothing_to_copy_from_does_not_move() {
     );
     input.brokers[0].state = BrokerState::Down;
     input.partitions[0].isr = vec![0];
+
     for goal in [drain(&[0]), super::factor("t", 1)] {
         let plan = planned(&input, &goal);
         assert_eq!(plan.held, [id("t", 0)]);
@@ -144,10 +149,12 @@ fn a_replication_factor_is_raised_across_racks_and_lowered_without_data_loss() {
         brokers(0..4, 3),
         vec![partition("t", 0, &[0], 10), partition("other", 0, &[0], 10)],
     );
+
     let plan = planned(&input, &factor(3));
     assert_eq!((plan.moves.len(), plan.work()), (1, Work { replicas: 2, bytes: 20 }));
     assert_eq!(racks_of(&input, &plan.moves[0].to).len(), 3);
     assert_eq!(plan.moves[0].to[0], 0);
+
     let too_many = Infeasible::TooFewBrokers {
         topic: "t".to_owned(),
         replicas: 5,
@@ -165,8 +172,10 @@ fn a_replication_factor_is_raised_across_racks_and_lowered_without_data_loss() {
     for (replicas, expected) in steps {
         assert_eq!(changes(&planned(&input, &factor(replicas))), [(0, expected)]);
     }
+
     input.partitions[0].isr = vec![2];
     assert_eq!(changes(&planned(&input, &factor(1))), [(0, vec![2])]);
+
     let unknown = super::factor("nobody", 1);
     assert!(matches!(
         refused(&input, &unknown)[..],
@@ -189,6 +198,7 @@ fn an_ongoing_move_to_a_drained_broker_gets_no_second_target() {
     let first = planned(&input, &drain(&[1]));
     order(&mut input, &first.moves[0]);
     assert_eq!(input.target(&input.partitions[0]), [0, 2]);
+
     let plan = planned(&input, &drain(&[1, 2]));
     assert_eq!(changes(&plan), [(0, vec![0, 3])]);
     let limits = Limits {
@@ -196,6 +206,7 @@ fn an_ongoing_move_to_a_drained_broker_gets_no_second_target() {
         bytes: 10,
     };
     assert!(next_batch(&plan, &input, limits).is_empty());
+
     // The planner waits for a copy that is wanted, although another replica of the partition must move, too.
     let plan = planned(&input, &drain(&[1, 0]));
     assert_eq!(
@@ -215,6 +226,7 @@ fn a_batch_respects_the_limits_and_ongoing_moves() {
     assert_eq!(batch(&input, 4, 25), 2);
     assert_eq!(batch(&input, 4, 5), 1, "a large one goes alone");
     assert_eq!(batch(&input, 0, 0), 1);
+
     order(&mut input, &plan.moves[5].clone());
     assert_eq!(batch(&input, 4, 1000), 3);
     assert_eq!(batch(&input, 4, 25), 1);
@@ -239,9 +251,11 @@ fn bytes_are_balanced_as_far_as_replica_counts_allow() {
     input.partitions = (0..40)
         .map(|number| partition("t", number, &[number % 2], sized(number)))
         .collect();
+
     let plan = planned(&input, &Goal::Spread);
     let moved: u64 = plan.work().bytes;
     assert!(moved > 0, "{plan:?}");
+
     for next in &plan.moves {
         order(&mut input, next);
         finish(&mut input, &next.id);
@@ -255,16 +269,24 @@ fn preferred_leaders_are_balanced_without_moving_data() {
     let partitions = (0..9).map(|number| partition("t", number, &[0, 1, 2], 10)).collect();
     let mut input = input(brokers(0..3, 0), partitions);
     input.partitions[0].isr = vec![0];
+
     let plan = planned(&input, &Goal::Spread);
     assert_eq!(plan.work(), Work::default());
     assert!(
         plan.moves.iter().all(|next| next.id.partition != 0),
         "only who is in sync may lead"
     );
+
     for next in &plan.moves {
         order(&mut input, next);
     }
-    let leads = |id: i32| input.partitions.iter().filter(|it| it.replicas[0] == id).count();
+    let leads = |id: i32| {
+        input
+            .partitions
+            .iter()
+            .filter(|partition| partition.replicas[0] == id)
+            .count()
+    };
     assert_eq!([leads(0), leads(1), leads(2)], [3, 3, 3]);
 }
 
@@ -276,6 +298,7 @@ fn spreading_ignores_partitions_that_cannot_be_copied() {
         partition.isr = vec![77];
     }
     assert!(planned(&input, &Goal::Spread).is_empty(), "nothing is in sync anywhere");
+
     input.partitions[3].isr = vec![0, 1];
     let plan = planned(&input, &Goal::Spread);
     assert!(

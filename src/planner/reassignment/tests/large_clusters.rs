@@ -32,11 +32,10 @@ fn twice_the_partitions_need_about_twice_the_effort() {
         |_| drain(&[0, 1, 2]),
         |partitions| Goal::ReplicationFactors((0..partitions / 10).map(|topic| (format!("t{topic}"), 4)).collect()),
     ];
+
     for goal in goals {
-        let (some, twice) = (
-            examined(&large(30, 1_800), &goal(1_800)),
-            examined(&large(30, 3_600), &goal(3_600)),
-        );
+        let some = examined(&large(30, 1_800), &goal(1_800));
+        let twice = examined(&large(30, 3_600), &goal(3_600));
         assert!(twice * 2 <= some * 5, "{:?}: {some}, {twice}", goal(10));
     }
 }

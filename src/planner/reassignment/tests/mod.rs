@@ -57,7 +57,12 @@ fn factor(topic: &str, replicas: usize) -> Goal {
 /// Begins a move as Kafka does: cancels an earlier one and starts copying. A move without copies is complete at once.
 fn order(input: &mut PlannerInput, next: &Move) {
     let earlier = input.ongoing.remove(&next.id).unwrap_or_default();
-    let partition = input.partitions.iter_mut().find(|it| it.id == next.id).unwrap();
+    let partition = input
+        .partitions
+        .iter_mut()
+        .find(|partition| partition.id == next.id)
+        .unwrap();
+
     let held: Vec<i32> = partition
         .replicas
         .iter()
@@ -66,6 +71,7 @@ fn order(input: &mut PlannerInput, next: &Move) {
         .collect();
     let adding: Vec<i32> = next.to.iter().copied().filter(|id| !held.contains(id)).collect();
     let removing: Vec<i32> = held.iter().copied().filter(|id| !next.to.contains(id)).collect();
+
     partition.replicas = next.to.iter().copied().chain(removing.iter().copied()).collect();
     partition.isr.retain(|id| held.contains(id));
     let over = adding.is_empty();
@@ -82,7 +88,12 @@ fn finish(input: &mut PlannerInput, id: &PartitionId) {
     let Some(ongoing) = input.ongoing.remove(id) else {
         return;
     };
-    let partition = input.partitions.iter_mut().find(|it| it.id == *id).unwrap();
+
+    let partition = input
+        .partitions
+        .iter_mut()
+        .find(|partition| partition.id == *id)
+        .unwrap();
     partition.replicas.retain(|broker| !ongoing.removing.contains(broker));
     partition.isr.retain(|broker| !ongoing.removing.contains(broker));
     partition.isr.extend(ongoing.adding);

@@ -30,17 +30,24 @@ fn clusters() -> impl Strategy<Value = PlannerInput> {
 /// Checks what must be true for every plan.
 fn check(input: &PlannerInput, plan: &Plan) {
     for next in &plan.moves {
-        let partition = input.partitions.iter().find(|it| it.id == next.id).unwrap();
+        let partition = input
+            .partitions
+            .iter()
+            .find(|partition| partition.id == next.id)
+            .unwrap();
         let distinct: BTreeSet<i32> = next.to.iter().copied().collect();
         assert_ne!(next.from, next.to);
         assert_eq!(next.from, input.target(partition));
         assert_eq!(distinct.len(), next.to.len(), "{next:?}");
+
         for id in next.adding() {
             let broker = input.brokers.iter().find(|broker| broker.id == id).unwrap();
             assert_eq!(broker.state, BrokerState::Serving);
         }
+
         if next.from.len() == next.to.len() {
-            let (before, after) = (racks_of(input, &next.from), racks_of(input, &next.to));
+            let before = racks_of(input, &next.from);
+            let after = racks_of(input, &next.to);
             assert!(after.len() >= before.len(), "{next:?} loses racks");
         }
     }
@@ -56,17 +63,20 @@ fn carry_out(input: &mut PlannerInput, goal: &Goal, rules: Rules, limits: Limits
         if plan.is_empty() && input.ongoing.is_empty() {
             return copies;
         }
+
         let batch: Vec<Move> = next_batch(&plan, input, limits).into_iter().cloned().collect();
         copies += batch.iter().map(|next| next.work().replicas).sum::<u64>();
         for next in &batch {
             order(input, next);
         }
+
         let bytes = under_way(input).bytes;
         assert!(input.ongoing.len() <= limits.partitions.max(1), "too many at once");
         assert!(
             bytes <= limits.bytes || input.ongoing.len() == 1,
             "{bytes} bytes at once"
         );
+
         let ongoing: Vec<PartitionId> = input.ongoing.keys().cloned().collect();
         for (index, id) in ongoing.iter().enumerate() {
             if index == step % ongoing.len() || dice[(step + index) % dice.len()].is_multiple_of(2) {
@@ -87,7 +97,9 @@ fn dice() -> impl Strategy<Value = Vec<u8>> {
 
 /// The number of replicas above an even share, and of those missing from one.
 fn bound(counts: &BTreeMap<i32, u64>) -> u64 {
-    let (total, brokers) = (counts.values().sum::<u64>(), counts.len() as u64);
+    let total: u64 = counts.values().sum();
+    let brokers = counts.len() as u64;
+
     let over: u64 = counts
         .values()
         .map(|count| count.saturating_sub(total.div_ceil(brokers)))
@@ -104,7 +116,10 @@ proptest! {
 
     #[test]
     fn draining_ends_with_empty_brokers_and_copies_only_their_replicas(
-        mut input in clusters(), leaving in prop::collection::btree_set(0_i32..8, 1..3), limits in limits(), dice in dice()
+        mut input in clusters(),
+        leaving in prop::collection::btree_set(0_i32..8, 1..3),
+        limits in limits(),
+        dice in dice(),
     ) {
         let goal = Goal::Drain(leaving.clone());
         let must: u64 = counts(&input).iter().filter(|(id, _)| leaving.contains(id)).map(|(_, count)| count).sum();
@@ -118,7 +133,7 @@ proptest! {
                 // Without racks, and with at least as many brokers as replicas, draining is always possible.
                 let remaining = input.brokers.iter().filter(|broker| !leaving.contains(&broker.id)).count();
                 let racked = input.brokers.iter().any(|broker| broker.rack.is_some());
-                let widest = input.partitions.iter().map(|it| it.replicas.len()).max().unwrap_or(0);
+                let widest = input.partitions.iter().map(|partition| partition.replicas.len()).max().unwrap_or(0);
                 prop_assert!(racked || remaining < widest, "{findings:?}");
             }
         }
@@ -132,10 +147,12 @@ proptest! {
         carry_out(&mut input, &Goal::Spread, rules, limits, &dice);
         prop_assert!(plan(&input, &Goal::Spread, rules).unwrap().is_empty());
         let counts = counts(&input);
-        let (total, brokers) = (counts.values().sum::<u64>(), counts.len() as u64);
+        let total: u64 = counts.values().sum();
+        let brokers = counts.len() as u64;
         let tolerated = (total * u64::from(tolerance_percent) / (100 * brokers)).max(1);
         if input.brokers.iter().all(|broker| broker.rack.is_none()) {
-            let (least, most) = (counts.values().min().unwrap(), counts.values().max().unwrap());
+            let least = counts.values().min().unwrap();
+            let most = counts.values().max().unwrap();
             prop_assert!(most - least <= tolerated, "{counts:?}");
         }
     }
@@ -156,7 +173,8 @@ proptest! {
     ) {
         let goal = factor("wide", replicas);
         let wide = |input: &PlannerInput| -> Vec<usize> {
-            input.partitions.iter().filter(|it| it.id.topic == "wide").map(|it| it.replicas.len()).collect()
+            let partitions = input.partitions.iter().filter(|partition| partition.id.topic == "wide");
+            partitions.map(|partition| partition.replicas.len()).collect()
         };
         let before = wide(&input);
         prop_assume!(!before.is_empty() && replicas <= input.brokers.len());
@@ -170,11 +188,11 @@ proptest! {
 
     #[test]
     fn the_same_facts_give_the_same_plan_in_any_order(input in clusters(), leaving in 0_i32..8) {
-        let mut turned = input.clone();
-        turned.brokers.reverse();
-        turned.partitions.reverse();
+        let mut reversed = input.clone();
+        reversed.brokers.reverse();
+        reversed.partitions.reverse();
         for goal in [drain(&[leaving]), Goal::Spread] {
-            prop_assert_eq!(plan(&input, &goal, Rules::default()), plan(&turned, &goal, Rules::default()));
+            prop_assert_eq!(plan(&input, &goal, Rules::default()), plan(&reversed, &goal, Rules::default()));
         }
     }
 }

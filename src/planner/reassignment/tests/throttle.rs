@@ -17,6 +17,7 @@ fn progress_is_full_only_when_nothing_remains() {
     assert_eq!(percent(work(10, 0), work(5, 0)), 50);
     assert_eq!(percent(work(10, 1000), work(0, 0)), 100);
     assert_eq!(percent(work(0, 0), work(0, 0)), 100);
+
     let grown = progress(work(1, 10), work(2, 20), &[]);
     assert_eq!((grown.total, grown.moved, grown.percent), (work(2, 20), work(0, 0), 0));
 }
@@ -28,6 +29,7 @@ fn the_remaining_time_follows_from_the_observed_rate() {
         moved_bytes,
     };
     let foreseen = |samples: &[Sample]| progress(work(10, 1000), work(5, 500), samples).remaining_time;
+
     assert_eq!(
         foreseen(&[sample(10, 100), sample(20, 400), sample(30, 300)]),
         Some(Duration::from_secs(50))
@@ -56,6 +58,7 @@ fn applied(set: &Throttle, changes: &[ThrottleChange]) -> Throttle {
             None => drop(settings.remove(&key)),
         }
     }
+
     Throttle::observed(
         settings
             .iter()
@@ -86,9 +89,11 @@ fn only_sources_and_targets_are_throttled() {
     assert_eq!(throttle.topics["a"].leaders, [(0, 0), (0, 1)].into());
     assert_eq!(throttle.topics["a"].followers, [(0, 3)].into());
     assert_eq!(throttle.topics["b"].followers, [(7, 4)].into());
+
     let alone = needed_throttle(&input, &[], 1000);
     assert_eq!(alone.brokers.keys().copied().collect::<Vec<_>>(), [0, 1, 3]);
     assert!(!alone.topics.contains_key("b"));
+
     let mut settled = input;
     finish(&mut settled, &id("a", 0));
     assert_eq!(needed_throttle(&settled, &[], 1000), Throttle::default());
@@ -103,6 +108,7 @@ fn changes_turn_the_current_throttles_into_the_needed_ones() {
         needed_throttle(&input, &[&next], 1000),
         needed_throttle(&input, &[&next], 500),
     ];
+
     for from in &states {
         for to in &states {
             let changes = throttle_changes(from, to);
@@ -110,12 +116,14 @@ fn changes_turn_the_current_throttles_into_the_needed_ones() {
             assert_eq!(changes.is_empty(), from == to);
         }
     }
-    let order = |change: &ThrottleChange| matches!(change.target, ThrottleTarget::Topic(_));
-    let set: Vec<bool> = throttle_changes(&states[0], &states[2]).iter().map(order).collect();
+
+    let is_list = |change: &ThrottleChange| matches!(change.target, ThrottleTarget::Topic(_));
+    let set: Vec<bool> = throttle_changes(&states[0], &states[2]).iter().map(is_list).collect();
     assert!(set.is_sorted(), "rates before lists: {set:?}");
-    let gone: Vec<bool> = throttle_changes(&states[2], &states[0]).iter().map(order).collect();
+
+    let gone: Vec<bool> = throttle_changes(&states[2], &states[0]).iter().map(is_list).collect();
     assert!(
-        gone.is_sorted_by(|one, other| one >= other),
+        gone.is_sorted_by(|earlier, later| earlier >= later),
         "lists before rates: {gone:?}"
     );
     assert!(
@@ -134,6 +142,7 @@ fn incomplete_rates_are_written_again_and_lists_of_all_replicas_are_ignored() {
     let half = Throttle::observed([(ThrottleTarget::Broker(1), "leader.replication.throttled.rate", "5")]);
     assert_eq!(throttle_changes(&half, &needed).len(), 2);
     assert_eq!(throttle_changes(&half, &Throttle::default()).len(), 2);
+
     let topic = || ThrottleTarget::Topic("t".to_owned());
     let everything = Throttle::observed([
         (topic(), "leader.replication.throttled.replicas", "*"),
