@@ -6,13 +6,13 @@ use crate::model::start_check::BLOCKED_EXIT_CODE;
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, PodStatus};
 
 /// Waiting reasons of a container that is still starting normally.
-const ON_ITS_WAY: [&str; 2] = ["ContainerCreating", "PodInitializing"];
+const STARTING_REASONS: [&str; 2] = ["ContainerCreating", "PodInitializing"];
 /// Waiting reasons of a container whose image can't be pulled.
-const PULLS: [&str; 2] = ["ErrImagePull", "ImagePullBackOff"];
+const PULL_FAILURE_REASONS: [&str; 2] = ["ErrImagePull", "ImagePullBackOff"];
 /// Termination reason of a container that the kernel killed.
 const OUT_OF_MEMORY: &str = "OOMKilled";
 /// Exit code after SIGTERM (128 + 15), which isn't a failure.
-const ASKED_TO: i32 = 143;
+const SIGTERM_EXIT_CODE: i32 = 143;
 
 /// The kubelet forgets the crashes of a container after this time.
 const BACKOFF_RESET: jiff::SignedDuration = jiff::SignedDuration::from_mins(10);
@@ -37,12 +37,13 @@ pub fn unstartable(status: &PodStatus) -> bool {
         let waiting = container.state.as_ref().and_then(|state| state.waiting.as_ref());
         let reason = waiting.and_then(|waiting| waiting.reason.as_deref());
         let before = container.last_state.as_ref().and_then(|last| last.terminated.as_ref());
-        before.is_none() && reason.is_some_and(|reason| !ON_ITS_WAY.contains(&reason))
+        before.is_none() && reason.is_some_and(|reason| !STARTING_REASONS.contains(&reason))
     };
     all(status).any(never_ran)
 }
 
-/// Why the check before the start of Kafka waits. The container ends once with the reason, and then checks again and again.
+/// Why the check before the start of Kafka waits. The container ends once with the reason, and then checks again and
+/// again.
 pub fn start_blocked(status: &PodStatus) -> Option<String> {
     let mut containers = status.container_statuses.iter().flatten();
     let kafka = containers.find(|container| container.name == "kafka")?;
@@ -51,6 +52,7 @@ pub fn start_blocked(status: &PodStatus) -> Option<String> {
         .iter()
         .chain(&kafka.last_state)
         .find_map(|state| state.terminated.as_ref())?;
+
     if kafka.started == Some(true) || ended.exit_code != i32::from(BLOCKED_EXIT_CODE) {
         return None;
     }
@@ -82,6 +84,7 @@ pub fn has_ended_once(container: &ContainerStatus) -> bool {
     let Some(before) = container.last_state.as_ref().and_then(|last| last.terminated.as_ref()) else {
         return true;
     };
+
     let times = ended.finished_at.as_ref().zip(before.finished_at.as_ref());
     times.is_some_and(|(ended, before)| ended.0.duration_since(before.0) > BACKOFF_RESET)
 }
@@ -99,26 +102,31 @@ fn failing_now(container: &ContainerStatus, state: &ContainerState) -> Option<St
     let reason = waiting
         .reason
         .as_deref()
-        .filter(|reason| !ON_ITS_WAY.contains(reason))?;
+        .filter(|reason| !STARTING_REASONS.contains(reason))?;
+
     let before = container
         .last_state
         .as_ref()
         .and_then(|last| ended_badly(container, last));
     let message = waiting.message.as_deref().unwrap_or_default();
-    if PULLS.contains(&reason) {
-        let (name, image) = (&container.name, &container.image);
+
+    if PULL_FAILURE_REASONS.contains(&reason) {
+        let name = &container.name;
+        let image = &container.image;
         return Some(format!("container {name} can't pull image {image}: {}", end(message)));
     }
-    Some(before.map_or_else(
-        || bounded(&format!("container {}: {reason}: {message}", container.name)),
-        |ended| format!("{ended} ({reason})"),
-    ))
+
+    Some(match before {
+        Some(ended) => format!("{ended} ({reason})"),
+        None => bounded(&format!("container {}: {reason}: {message}", container.name)),
+    })
 }
 
 fn ended_badly(container: &ContainerStatus, state: &ContainerState) -> Option<String> {
-    let bad = |ended: &&ContainerStateTerminated| ended.exit_code != 0 && ended.exit_code != ASKED_TO;
-    let ended = state.terminated.as_ref().filter(bad)?;
+    let is_failure = |ended: &&ContainerStateTerminated| ended.exit_code != 0 && ended.exit_code != SIGTERM_EXIT_CODE;
+    let ended = state.terminated.as_ref().filter(is_failure)?;
     let reason = ended.reason.as_deref().unwrap_or_default();
+
     // The log can't contain this: the kernel kills the container without a warning.
     let cause = if reason == OUT_OF_MEMORY {
         format!("{OUT_OF_MEMORY}, it needed more memory than its limit")
@@ -138,9 +146,10 @@ fn ended_badly(container: &ContainerStatus, state: &ContainerState) -> Option<St
 fn cause(words: &str) -> String {
     let mut lines: Vec<&str> = words.lines().filter(|line| !line.trim().is_empty()).collect();
     // The kubelet copies the last 2048 bytes of the log, so the first line may be incomplete.
-    if words.len() >= COPIED && lines.len() > 1 {
+    if words.len() >= TRUNCATED_LOG_BYTES && lines.len() > 1 {
         lines.remove(0);
     }
+
     let innermost = lines
         .iter()
         .rev()
@@ -148,6 +157,7 @@ fn cause(words: &str) -> String {
     if let Some(exception) = innermost {
         return exception.to_owned();
     }
+
     let is_error = |line: &str| [" ERROR ", " FATAL "].iter().any(|level| line.contains(level));
     if let Some(at) = lines.iter().rposition(|line| is_error(line)) {
         let said = lines
@@ -158,22 +168,27 @@ fn cause(words: &str) -> String {
         let next = lines
             .get(at + 1)
             .filter(|line| !line.starts_with(char::is_whitespace) && line.contains("Exception"));
-        return next.map_or_else(|| said.to_owned(), |exception| format!("{said}: {exception}"));
+        return match next {
+            Some(exception) => format!("{said}: {exception}"),
+            None => said.to_owned(),
+        };
     }
+
     let levels = [" DEBUG ", " INFO ", " WARN "];
-    let is_said = |line: &&&str| {
-        !levels.iter().any(|level| line.contains(level)) && !JVM_ADDS.iter().any(|known| line.starts_with(known))
+    let is_plain_output = |line: &&&str| {
+        !levels.iter().any(|level| line.contains(level))
+            && !JVM_TRAILER_LINES.iter().any(|known| line.starts_with(known))
     };
-    let said: Vec<&str> = lines.iter().filter(is_said).copied().collect();
+    let said: Vec<&str> = lines.iter().filter(is_plain_output).copied().collect();
     said.join("; ")
 }
 
 /// A termination message of at least this length, in bytes, is the end of a longer log. The kubelet copies 2048 bytes
 /// (`MaxContainerTerminationMessageLogLength`), less if that splits a character.
-const COPIED: usize = 2_045;
+const TRUNCATED_LOG_BYTES: usize = 2_045;
 
 /// Lines that a JVM adds after the reason why it doesn't start.
-const JVM_ADDS: [&str; 2] = [
+const JVM_TRAILER_LINES: [&str; 2] = [
     "Error: Could not create the Java Virtual Machine",
     "Error: A fatal exception has occurred",
 ];
@@ -216,13 +231,15 @@ mod tests {
     fn the_cause_is_extracted_from_the_end_of_a_log() {
         let kafka = "2026-01-01T00:00:00.000Z INFO starting (kafka.server.BrokerServer)\n\
             2026-01-01T00:00:01.000Z ERROR Exiting Kafka due to fatal exception during startup. (kafka.Kafka$)\n\
-            org.apache.kafka.common.KafkaException: org.jose4j.lang.JoseException\n\tat kafka.Kafka.main(Kafka.scala)\n";
+            org.apache.kafka.common.KafkaException: org.jose4j.lang.JoseException\n\
+            \tat kafka.Kafka.main(Kafka.scala)\n";
         let inner = format!(
             "{kafka}Caused by: java.net.UnknownHostException: keycloak.sso.svc\n\tat java.net\n\t... 12 more\n\
             2026-01-01T00:00:02.000Z INFO shut down (kafka.server.BrokerServer)\n"
         );
         let jvm = "Unrecognized VM option 'UseNoGC'\nError: Could not create the Java Virtual Machine.\n\
             Error: A fatal exception has occurred. Program will exit.\n";
+
         for (words, expected) in [
             (
                 kafka,
@@ -256,6 +273,7 @@ mod tests {
         let message = format!(
             "Back-off pulling image \"{image}\": ErrImagePull: failed to pull and unpack image \"{image}\": {cause}"
         );
+
         assert!(end(&message).ends_with(cause), "{}", end(&message));
         assert!(end(&message).len() < 200, "{}", end(&message));
         assert_eq!(end("no such image"), "no such image");
@@ -268,6 +286,7 @@ mod tests {
         let held = format!("{crashed} (CrashLoopBackOff)");
         let again = format!("{crashed}; it has started again");
         let none = json!({});
+
         for (state, last, now, once) in [
             (&running, &none, None, None),
             (&waiting("ContainerCreating"), &none, None, None),

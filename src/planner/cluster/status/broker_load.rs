@@ -5,7 +5,7 @@ use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::LoadSample;
 
 /// Kafka keeps the percentile of earlier requests until new ones replace them, so that of an idle broker says nothing.
-const FEWEST_REQUESTS: f64 = 100.0;
+const MIN_REQUESTS: f64 = 100.0;
 
 pub fn status(input: &ClusterInput) -> Option<BrokerLoadStatus> {
     let thresholds = &input.resource.spec.monitoring.thresholds;
@@ -13,12 +13,14 @@ pub fn status(input: &ClusterInput) -> Option<BrokerLoadStatus> {
         .status()
         .and_then(|status| status.broker_load.clone())
         .unwrap_or_default();
+
     let mut status = BrokerLoadStatus::default();
     for (id, load) in &input.snapshot.broker_load {
         if load.is_unknown() || load.previous.is_none() && old.unknown.contains(id) {
             status.unknown.push(*id);
             continue;
         }
+
         let (slow, busy) = match load.previous.zip(load.last) {
             Some((previous, last)) => (
                 is_slow(previous, last, thresholds.request_p99_milliseconds),
@@ -31,14 +33,19 @@ pub fn status(input: &ClusterInput) -> Option<BrokerLoadStatus> {
             // A restart of the operator doesn't end a problem.
             None => (old.slow_requests.contains(id), old.network_busy.contains(id)),
         };
-        status.slow_requests.extend(slow.then_some(id));
-        status.network_busy.extend(busy.then_some(id));
+        if slow {
+            status.slow_requests.push(*id);
+        }
+        if busy {
+            status.network_busy.push(*id);
+        }
     }
+
     (status != BrokerLoadStatus::default()).then_some(status)
 }
 
 fn is_slow(previous: LoadSample, last: LoadSample, milliseconds: i32) -> bool {
-    last.produce_requests - previous.produce_requests >= FEWEST_REQUESTS
+    last.produce_requests - previous.produce_requests >= MIN_REQUESTS
         && last.produce_p99_milliseconds.min(previous.produce_p99_milliseconds) > f64::from(milliseconds)
 }
 

@@ -1,5 +1,6 @@
-//! The condition `CapacitySufficient` and `status.capacity`: what the stated workload needs in addition, and how full the
-//! volumes are. Numbers only change in steps, so that the status isn't written every minute while volumes fill evenly.
+//! The condition `CapacitySufficient` and `status.capacity`: what the stated workload needs in addition, and how full
+//! the volumes are. Numbers only change in steps, so that the status isn't written every minute while volumes fill
+//! evenly.
 
 use super::verdict::Verdict;
 use crate::api::conditions::bounded;
@@ -11,7 +12,7 @@ use crate::planner::rolling_update::node_list;
 use std::collections::BTreeSet;
 
 /// With fewer days left until a volume is full, there is no time to order a larger one.
-const SOON: i32 = 7;
+const MIN_DAYS_UNTIL_FULL: i32 = 7;
 
 /// A number in the status is only updated if it differs by at least this much.
 const STEP: i32 = 3;
@@ -19,6 +20,7 @@ const STEP: i32 = 3;
 pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<CapacityStatus> {
     let usage = input.snapshot.volumes.usage.as_deref();
     let old = old.cloned().unwrap_or_default();
+
     let status = CapacityStatus {
         fullest_percent: usage
             .and_then(Usage::fullest)
@@ -49,7 +51,7 @@ pub fn steadied(mut nodes: Vec<NodeStatus>, old: &[NodeStatus]) -> Vec<NodeStatu
     for node in &mut nodes {
         let before = old.iter().find(|before| before.id == node.id);
         for volume in &mut node.volumes {
-            let before = before.and_then(|before| before.volumes.iter().find(|one| one.name == volume.name));
+            let before = before.and_then(|before| before.volumes.iter().find(|previous| previous.name == volume.name));
             let before = before.and_then(|before| before.used_percent);
             volume.used_percent = volume.used_percent.map(|now| shown(now, before));
         }
@@ -66,6 +68,7 @@ fn shares(usage: &Usage, old: &[TopicShare]) -> Vec<TopicShare> {
         .sum::<u128>()
         .max(1);
     let percent = |bytes: u64| u128::from(bytes) * 100 / all;
+
     let share = |topic: &crate::planner::capacity::TopicSize| {
         let percent = i32::try_from(percent(topic.bytes.0)).ok()?;
         let before = old.iter().find(|before| before.topic == topic.topic);
@@ -74,8 +77,9 @@ fn shares(usage: &Usage, old: &[TopicShare]) -> Vec<TopicShare> {
             percent: shown(percent, before.map(|before| before.percent)),
         })
     };
+
     let mut shares: Vec<TopicShare> = usage.topics.iter().filter_map(share).collect();
-    shares.sort_by(|one, other| other.percent.cmp(&one.percent).then(one.topic.cmp(&other.topic)));
+    shares.sort_by(|left, right| right.percent.cmp(&left.percent).then(left.topic.cmp(&right.topic)));
     shares
 }
 
@@ -92,15 +96,23 @@ pub fn sufficient(input: &ClusterInput) -> Verdict {
     if let Some(full) = full_volumes(input) {
         return Verdict::no(full.cause.reason(), full.message);
     }
-    if let Some(days) = input.snapshot.volumes.days_until_full.filter(|days| *days < SOON) {
+
+    if let Some(days) = input
+        .snapshot
+        .volumes
+        .days_until_full
+        .filter(|days| *days < MIN_DAYS_UNTIL_FULL)
+    {
         let message = format!("a volume will be full in {days} days, as it fills now");
         return Verdict::no("VolumeFillsUp", message);
     }
+
     let shortages = shortages(input);
     if !shortages.is_empty() {
         let message = format!("the stated workload needs more: {}", shortages.join("; "));
         return Verdict::no("WorkloadTooLarge", bounded(&message));
     }
+
     let volumes = fullest.map(|_| format!("no volume is {limit} % full"));
     let workload = input.cluster.workload.map(|_| "the stated workload fits".to_owned());
     let known: Vec<String> = volumes.into_iter().chain(workload).collect();
@@ -117,6 +129,7 @@ pub fn full_volumes(input: &ClusterInput) -> Option<Notice> {
     let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
     let full = volumes.filter(|volume| volume.percent() >= limit);
     let full: BTreeSet<i32> = full.map(|volume| volume.node).collect();
+
     let brokers = node_list(full.iter().take(10));
     let message = format!(
         "volumes of broker {brokers} are {limit} % full or fuller: raise their size, shorten retention or add brokers"
@@ -137,6 +150,7 @@ mod tests {
         assert_eq!(shown(81, Some(79)), 79);
         assert_eq!(shown(77, Some(79)), 79);
         assert_eq!(shown(82, Some(79)), 82);
+
         let node = |percent: i32| NodeStatus {
             id: 100,
             volumes: vec![VolumeStatus {
@@ -168,6 +182,7 @@ mod tests {
             }],
             ..Usage::default()
         };
+
         let first = shares(&usage(50, 49), &[]);
         assert_eq!(shares(&usage(49, 50), &first), first);
         assert_ne!(shares(&usage(40, 60), &first), first);

@@ -13,7 +13,9 @@ use std::collections::BTreeSet;
 
 /// What the requested changes wait for.
 pub fn of_changes(input: &ClusterInput) -> Vec<Notice> {
-    let (snapshot, report) = (&input.snapshot, &input.report);
+    let snapshot = &input.snapshot;
+    let report = &input.report;
+
     let refused = report.broker_config.iter().flat_map(|settings| &settings.refused);
     let refused = refused.map(|(key, why)| format!("spec.tuning.config[{key}]: Kafka says: {why}"));
     let unknown = report.log_levels.iter().flat_map(|levels| &levels.unknown);
@@ -21,11 +23,13 @@ pub fn of_changes(input: &ClusterInput) -> Vec<Notice> {
         unknown.map(|name| format!("spec.logging.loggers[{name}]: no Kafka node has such a logger: correct the name"));
     let refused: Vec<String> = refused.chain(unknown).collect();
     let refused = (!refused.is_empty()).then(|| format!("{}; the old values are in force", refused.join("; ")));
+
     let moves = report.rebalance.as_ref().and_then(moves);
     let leaving = input.nodes().iter().find(|node| node.leaving).map(|node| match &moves {
         Some(moves) => format!("{moves}; node {} is being removed", node.id),
         None => format!("node {} is being removed", node.id),
     });
+
     let all = [
         (Cause::RequestUnreadable, snapshot.invalid_requests.clone()),
         (Cause::ConfigRefused, refused),
@@ -54,7 +58,10 @@ fn moves(rebalance: &RebalanceStatus) -> Option<String> {
 
 /// What is wrong with a cluster that should run.
 pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) -> Vec<Notice> {
-    let (cluster, snapshot, nodes) = (&input.cluster, &input.snapshot, input.nodes());
+    let cluster = &input.cluster;
+    let snapshot = &input.snapshot;
+    let nodes = input.nodes();
+
     let cas = Some(snapshot.certificates.ca_problems.join("; ")).filter(|why| !why.is_empty());
     let address = snapshot.addresses.missing(cluster, &input.state).into_values().next();
     let unreachable = snapshot.unreachable_listeners.first().map(|listener| {
@@ -70,10 +77,13 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         let why = deleted_claim_message(claims.find(|claim| snapshot.volumes.deleted.contains(*claim))?);
         Some(format!("node {}: {why}", node.id))
     });
-    let (users, listeners) = (&snapshot.users, &input.state.observed.listeners);
+
+    let users = &snapshot.users;
+    let listeners = &input.state.observed.listeners;
     let outdated = users.secrets.as_ref().and_then(|secrets| secrets.outdated.as_deref());
     let listener = listeners.waits_for(cluster.maintenance.listener_overlap, outdated);
     let acls = users.trouble.as_ref().map(|why| format!("ACLs: {why}"));
+
     let others = present([
         (Cause::AuthorityLost, cas),
         (Cause::AddressPending, address),
@@ -85,6 +95,7 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         (Cause::DataLost, status.data_loss.as_ref().map(data_loss::advice)),
         (Cause::ListenerChanging, listener),
     ]);
+
     let all = [
         of_quorum(input, status),
         of_nodes(input, status),
@@ -101,6 +112,7 @@ fn of_partitions(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option
         Some(partitions) if partitions.under_replicated > 0 => Cause::UnderReplicated,
         Some(_) => return None,
     };
+
     let message = conditions::fully_replicated(status.replication.as_ref()).message;
     if cause == Cause::PartitionsOffline {
         return Some(cause.with(format!(
@@ -115,22 +127,27 @@ fn of_quorum(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Not
     if input.quorum().is_some_and(|quorum| quorum.leader_id.is_some()) {
         return None;
     }
+
     let verdict = quorum::healthy(status.quorum.as_ref(), &status.nodes, input);
     if verdict.status == ConditionStatus::Unknown {
         return Some(Cause::KafkaNotObserved.with(verdict.message));
     }
+
     // An empty disk has no vote, so waiting doesn't help if another controller has metadata and no majority is left.
-    let (logs, all) = (&input.snapshot.log_ends, input.state.controllers.len());
+    let logs = &input.snapshot.log_ends;
+    let all = input.state.controllers.len();
     let empty = logs.iter().filter(|log| log.log_end == 0);
     let empty: Vec<String> = empty.map(|log| format!("controller {}", log.id)).collect();
     if (1..logs.len()).contains(&empty.len()) && all.saturating_sub(empty.len()) <= all / 2 {
-        let (empty, names) = (empty.join(", "), &input.cluster.names);
+        let empty = empty.join(", ");
+        let names = &input.cluster.names;
         return Some(Cause::QuorumLost.with(format!(
             "too few controllers have metadata to elect a leader (empty disks: {empty}); \
              `productionkafka quorum {} -n {}` says what you can do",
             names.cluster, names.namespace
         )));
     }
+
     let mut controllers = input.nodes().into_iter().filter(|node| node.roles.controller);
     let failing = controllers.find_map(|node| Some((node.id, input.pod(&node)?.trouble.as_ref()?)));
     let runs =
@@ -155,9 +172,15 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
         (NodePhase::Missing, Some(delay)) if delay.rejected.is_some() => Cause::PodRejected,
         _ => Cause::NodesStarting,
     };
-    let (down, all) = (status.nodes.iter().filter(is_down), status.nodes.len());
-    let (running, node) = (all - down.clone().count(), down.min_by_key(|node| cause(node))?);
-    let (id, phase) = (node.id, node.phase.to_string().to_lowercase());
+
+    let down = status.nodes.iter().filter(is_down);
+    let all = status.nodes.len();
+    let running = all - down.clone().count();
+    let node = down.min_by_key(|node| cause(node))?;
+
+    let id = node.id;
+    let phase = node.phase.to_string().to_lowercase();
+
     let why = match &input.report.restarts {
         Some(restart)
             if restart.cause == Cause::RolloutWaiting
@@ -171,15 +194,20 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
     Some(cause(node).with(format!("node {id} is {phase}: {why} ({running} of {all} nodes run)")))
 }
 
-/// Nodes that are being restarted, or have just been: the watch cache may not have their new pods yet. They don't make the cluster
-/// unready as long as every partition accepts writes.
+/// Nodes that are being restarted, or have just been: the watch cache may not have their new pods yet. They don't make
+/// the cluster unready as long as every partition accepts writes.
 fn restarting(input: &ClusterInput, status: &ProductionKafkaStatus) -> BTreeSet<i32> {
     let is_writable = matches!(&status.replication, Some(all) if all.offline == 0 && all.under_min_isr == 0);
     let is_halted = matches!(&status.rollout, Some(rollout) if rollout.phase == RolloutPhase::Halted);
-    let rollouts = input.status().into_iter().chain([status]).flat_map(|one| &one.rollout);
-    let nodes = rollouts.flat_map(|rollout| &rollout.current).map(|pod| pod.node);
-    nodes
-        .filter(|_| is_writable && !is_halted && !input.report.is_rollout_stale)
+    if !is_writable || is_halted || input.report.is_rollout_stale {
+        return BTreeSet::new();
+    }
+
+    let statuses = input.status().into_iter().chain([status]);
+    let rollouts = statuses.flat_map(|status| &status.rollout);
+    rollouts
+        .flat_map(|rollout| &rollout.current)
+        .map(|pod| pod.node)
         .collect()
 }
 

@@ -12,6 +12,7 @@ pub fn fully_replicated(replication: Option<&ReplicationStatus>) -> Verdict {
     let Some(replication) = replication else {
         return Verdict::not_observed("the operator hasn't observed the partitions yet");
     };
+
     if replication.offline > 0 {
         let message = format!(
             "{} of {} partitions are offline",
@@ -19,6 +20,7 @@ pub fn fully_replicated(replication: Option<&ReplicationStatus>) -> Verdict {
         );
         return Verdict::no("PartitionsOffline", message);
     }
+
     if replication.under_replicated > 0 {
         let message = format!(
             "{} of {} partitions are under-replicated, {} of them reject writes",
@@ -26,6 +28,7 @@ pub fn fully_replicated(replication: Option<&ReplicationStatus>) -> Verdict {
         );
         return Verdict::no("UnderReplicated", message);
     }
+
     Verdict::yes("InSync", "every partition has all its replicas in sync")
 }
 
@@ -37,6 +40,7 @@ pub fn certificates_valid(input: &ClusterInput) -> Verdict {
     let Some(until) = certificates.first_expiry else {
         return Verdict::not_observed("there are no certificates yet");
     };
+
     // A certificate that expires this soon should have been renewed long ago: half of `renewBefore`, at most a day.
     let half = input.cluster.security.renew_before / 2;
     let soon = half.min(std::time::Duration::from_hours(24));
@@ -46,20 +50,26 @@ pub fn certificates_valid(input: &ClusterInput) -> Verdict {
             format!("a certificate expires at {}", until.strftime("%Y-%m-%d %H:%M UTC")),
         );
     }
+
     if !certificates.external_ca_problems.is_empty() {
         let message = certificates.external_ca_problems.join("; ");
         return Verdict::yes("AuthorityNotGiven", bounded(&message));
     }
+
     let brokers = node_list(&input.report.reloading);
     let reloading = format!(
         "brokers {brokers} still use their previous certificate for clients: they reload it within about two minutes"
     );
-    let mut changes = Vec::from_iter((!brokers.is_empty()).then_some(reloading));
+    let mut changes = Vec::new();
+    if !brokers.is_empty() {
+        changes.push(reloading);
+    }
     changes.extend_from_slice(&certificates.rotations);
     if !changes.is_empty() {
         let message = changes.join("; ");
         return Verdict::yes("Renewing", bounded(&message));
     }
+
     Verdict::yes(
         "Current",
         format!(
@@ -79,12 +89,15 @@ pub fn encrypted_at_rest(known: Option<&[VolumeEncryption]>) -> Verdict {
         let why = "the operator may not read StorageClasses".to_owned();
         return Verdict::not_observed(why);
     };
+
     let text = |verdict: &VolumeEncryption| match verdict {
         VolumeEncryption::Shown(text) | VolumeEncryption::NotShown(text) => text.clone(),
     };
-    let (shown, others): (Vec<&VolumeEncryption>, Vec<&VolumeEncryption>) =
-        all.iter().partition(|one| matches!(one, VolumeEncryption::Shown(_)));
+    let (shown, others): (Vec<&VolumeEncryption>, Vec<&VolumeEncryption>) = all
+        .iter()
+        .partition(|volume| matches!(volume, VolumeEncryption::Shown(_)));
     let joined = |all: Vec<&VolumeEncryption>| bounded(&all.into_iter().map(text).collect::<Vec<_>>().join("; "));
+
     if others.is_empty() {
         Verdict::yes("ShownByStorageClass", joined(shown))
     } else {

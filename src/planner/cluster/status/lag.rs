@@ -11,8 +11,9 @@ pub fn lagging(groups: &[(String, u64)], thresholds: &Thresholds) -> Vec<Lagging
             more_than,
         })
     });
+
     let mut above: Vec<LaggingGroup> = above.collect();
-    above.sort_by(|one, other| other.more_than.cmp(&one.more_than).then(one.group.cmp(&other.group)));
+    above.sort_by(|left, right| right.more_than.cmp(&left.more_than).then(left.group.cmp(&right.group)));
     above.truncate(10);
     above
 }
@@ -23,10 +24,15 @@ mod tests {
 
     #[test]
     fn the_status_changes_only_when_a_lag_crosses_a_threshold() {
-        let of = |lags: [(&str, u64); 3]| lagging(&lags.map(|(name, lag)| (name.into(), lag)), &Thresholds::default());
-        let before = of([("a", 30_000), ("b", 20_000), ("c", 10_000)]);
+        let groups_at =
+            |lags: [(&str, u64); 3]| lagging(&lags.map(|(name, lag)| (name.into(), lag)), &Thresholds::default());
+
+        let before = groups_at([("a", 30_000), ("b", 20_000), ("c", 10_000)]);
         assert_eq!(before.len(), 2);
-        assert_eq!(of([("b", 90_000), ("a", 10_001), ("c", 0)]), before);
-        assert_eq!(of([("b", 100_001), ("a", 10_001), ("c", 0)])[0].more_than, 100_000);
+        assert_eq!(groups_at([("b", 90_000), ("a", 10_001), ("c", 0)]), before);
+        assert_eq!(
+            groups_at([("b", 100_001), ("a", 10_001), ("c", 0)])[0].more_than,
+            100_000
+        );
     }
 }

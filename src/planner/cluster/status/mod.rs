@@ -30,7 +30,9 @@ pub use security_controls::of_objects;
 /// `notices`: what the planner can't know, such as a failed request.
 pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafkaStatus {
     let mut status = fields(input);
-    let (quorum, encryption) = (status.quorum.as_ref(), input.snapshot.volumes.encryption.as_deref());
+
+    let quorum = status.quorum.as_ref();
+    let encryption = input.snapshot.volumes.encryption.as_deref();
     for (kind, verdict) in [
         (ConditionType::Ready, causes::ready(input, &status)),
         (ConditionType::Reconciling, summary::settled()),
@@ -54,23 +56,29 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
         verdict.set(&mut status, kind);
     }
     security_controls::secure(input, &status.nodes, &status.conditions).set(&mut status, ConditionType::Secure);
+
     notices.extend(causes::of_changes(input));
     if input.snapshot.hibernation.is_resting() {
         status = hibernation::status(input, status, &mut notices);
     } else {
         notices.extend(causes::of_health(input, &status));
     }
+
     status.nodes = nodes::listed(status.nodes);
     summary::summarize(status, &input.resource, notices, input.now)
 }
 
 fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
-    let (cluster, report, old) = (&input.cluster, &input.report, input.status());
+    let cluster = &input.cluster;
+    let report = &input.report;
+    let old = input.status();
+
     let nodes = capacity::steadied(nodes::nodes(input), old.map_or(&[], |old| &old.nodes));
     let quorum = input.quorum().and_then(|view| quorum::status(view, input));
     let is_ready = |node: &&NodeStatus| node.is_broker() && node.phase == NodePhase::Running && !node.leaving;
     let features = input.features().into_iter().flat_map(|features| &features.finalized);
     let loggers = report.log_levels.as_ref().map(|levels| &levels.set);
+
     ProductionKafkaStatus {
         observed_generation: Some(cluster.generation),
         cluster_id: Some(input.state.cluster_id.to_string()),
@@ -128,7 +136,8 @@ fn listeners(cluster: &Cluster, records: &ListenerRecords, addresses: &ObservedL
 
 /// Name of the Secret whose `ca.crt` clients of the listener must trust.
 fn ca_secret(cluster: &Cluster, listener: &ClientListener, addresses: &ObservedListeners) -> String {
-    let own = listener.certificate.clone();
-    own.filter(|_| addresses.authorities.contains_key(&listener.name))
-        .unwrap_or_else(|| cluster.names.cluster_ca_cert())
+    match &listener.certificate {
+        Some(secret) if addresses.authorities.contains_key(&listener.name) => secret.clone(),
+        _ => cluster.names.cluster_ca_cert(),
+    }
 }

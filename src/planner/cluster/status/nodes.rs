@@ -11,20 +11,20 @@ use jiff::{SignedDuration, Timestamp};
 
 /// A pod that still exists this long after it should have ended is on a Kubernetes node that doesn't answer: a kubelet
 /// reports within seconds.
-const OVERDUE: SignedDuration = SignedDuration::from_secs(60);
+const TERMINATION_TIMEOUT: SignedDuration = SignedDuration::from_secs(60);
 /// Most volumes are provisioned within this time.
-const PROVISIONED: SignedDuration = SignedDuration::from_secs(60);
+const PROVISIONING_TIMEOUT: SignedDuration = SignedDuration::from_secs(60);
 
 /// Returns all nodes by id.
 pub fn nodes(input: &ClusterInput) -> Vec<NodeStatus> {
     let wanted = input.nodes();
-    let mut nodes: Vec<NodeStatus> = wanted.iter().map(|node| one(input, node)).collect();
+    let mut nodes: Vec<NodeStatus> = wanted.iter().map(|node| node_status(input, node)).collect();
     nodes.sort_by_key(|node| node.id);
     nodes
 }
 
-/// The nodes that the status lists. If there are too many, it prefers controllers, then brokers that don't run, then those
-/// that wait for a restart.
+/// The nodes that the status lists. If there are too many, it prefers controllers, then brokers that don't run, then
+/// those that wait for a restart.
 pub fn listed(mut nodes: Vec<NodeStatus>) -> Vec<NodeStatus> {
     nodes.sort_by_key(|node| {
         (
@@ -34,11 +34,12 @@ pub fn listed(mut nodes: Vec<NodeStatus>) -> Vec<NodeStatus> {
         )
     });
     nodes.truncate(ProductionKafkaStatus::LISTED_NODES);
+
     nodes.sort_by_key(|node| node.id);
     nodes
 }
 
-fn one(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
+fn node_status(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
     let pod = input.pod(node);
     let (phase, message) = phase(input, node, pod);
     NodeStatus {
@@ -79,15 +80,18 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
             Some(why.unwrap_or_else(|| "the pod doesn't exist yet".to_owned())),
         );
     };
+
     if pod.terminating {
         return match overdue(pod, input.now) {
             Some(why) => (NodePhase::Failing, Some(why)),
             None => (NodePhase::Pending, Some("the pod is being deleted".into())),
         };
     }
+
     if let Some(why) = start_blocked(input, pod) {
         return (NodePhase::Failing, Some(why.clone()));
     }
+
     if !pod.running {
         if let Some(trouble) = &pod.trouble {
             return (NodePhase::Failing, Some(with_zone(trouble, node, pod)));
@@ -95,15 +99,18 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
         let claim = node.disks.first().map(|disk| disk.claim.as_str());
         return (NodePhase::Pending, Some(not_running(input.now, claim, pod)));
     }
-    let (ready, kafka) = (pod.ready, input.kafka());
-    if !ready {
+
+    if !pod.ready {
         return late(input, node, pod);
     }
+
     // A directory without established replicas only shows in the disk usage.
+    let kafka = input.kafka();
     let failed = kafka.and_then(|kafka| kafka.failed_dirs.get(&node.id));
     if let Some(dirs) = failed.or_else(|| input.snapshot.volumes.usage.as_ref()?.failed_dirs.get(&node.id)) {
         return (NodePhase::Failing, Some(failed_disk(input, node, dirs)));
     }
+
     let fenced = kafka
         .and_then(|kafka| kafka.brokers.as_ref())
         .and_then(|view| view.brokers.iter().find(|broker| broker.id == node.id))
@@ -111,7 +118,8 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
     if node.roles.broker && fenced {
         return (NodePhase::Fenced, Some("Kafka still fences the broker".into()));
     }
-    let leaving = node
+
+    let deleted_disk = node
         .disks
         .iter()
         .find(|disk| input.snapshot.volumes.deleted.contains(&disk.claim));
@@ -120,7 +128,7 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
         .broker_config
         .as_ref()
         .and_then(|settings| settings.rejected_by(node.id));
-    let message = leaving.map(|disk| restart_input::deleted_claim_message(&disk.claim));
+    let message = deleted_disk.map(|disk| restart_input::deleted_claim_message(&disk.claim));
     (NodePhase::Running, message.or(settings.map(str::to_owned)))
 }
 
@@ -132,18 +140,18 @@ pub(super) fn start_blocked<'a>(input: &ClusterInput, pod: &'a KafkaPod) -> Opti
     }
 }
 
-/// Why a pod doesn't run yet. If it waits for its volume for longer than usual, the scheduler doesn't say why there is no
-/// volume, and for up to ten minutes it may say nothing at all. `claim`: the PVC of the first volume.
+/// Why a pod doesn't run yet. If it waits for its volume for longer than usual, the scheduler doesn't say why there is
+/// no volume, and for up to ten minutes it may say nothing at all. `claim`: the PVC of the first volume.
 fn not_running(now: Timestamp, claim: Option<&str>, pod: &KafkaPod) -> String {
     let is_late = || {
         pod.created
-            .is_some_and(|created| now.duration_since(created) > PROVISIONED)
+            .is_some_and(|created| now.duration_since(created) > PROVISIONING_TIMEOUT)
     };
-    match claim.filter(|_| pod.worker_node.is_none() && is_late()) {
-        Some(claim) => {
+    match claim {
+        Some(claim) if pod.worker_node.is_none() && is_late() => {
             format!("the pod waits for its volume. If it isn't created soon, `kubectl describe pvc {claim}` says why")
         }
-        None => pod.waiting.as_deref().unwrap_or("the pod is being started").to_owned(),
+        _ => pod.waiting.as_deref().unwrap_or("the pod is being started").to_owned(),
     }
 }
 
@@ -163,10 +171,12 @@ fn late(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (NodePhase, Op
     if let Some(lost) = delay.and_then(|delay| delay.lost.clone()) {
         return (NodePhase::Failing, Some(lost));
     }
+
     if let Some(Recovery::Progressing { logs_left }) = delay.map(|delay| delay.recovery) {
         let why = format!("Kafka recovers its logs after an unclean stop, {logs_left} to go");
         return (NodePhase::Starting, Some(why));
     }
+
     // A controller is also unready while there is no quorum.
     if let Some(since) = pod.unready_since
         && node.roles.broker
@@ -178,18 +188,17 @@ fn late(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (NodePhase, Op
         );
         return (NodePhase::Failing, Some(why));
     }
+
     let why = pod.trouble.as_deref().unwrap_or("Kafka is starting or not ready");
     // Between two crashes, the process runs for a moment.
     let has_served = input.state.observed.served_claims.contains_key(&node.id);
     let is_outage = has_served && pod.trouble.is_some() && input.partitions().is_none();
-    (
-        if is_outage {
-            NodePhase::Failing
-        } else {
-            NodePhase::Starting
-        },
-        Some(why.to_owned()),
-    )
+    let phase = if is_outage {
+        NodePhase::Failing
+    } else {
+        NodePhase::Starting
+    };
+    (phase, Some(why.to_owned()))
 }
 
 fn restart_command(input: &ClusterInput, node: &Node<'_>) -> String {
@@ -199,8 +208,8 @@ fn restart_command(input: &ClusterInput, node: &Node<'_>) -> String {
 /// Kafka keeps running without a failed disk, and uses it again only after a restart.
 fn failed_disk(input: &ClusterInput, node: &Node<'_>, dirs: &[String]) -> String {
     let claim = |dir: &String| {
-        let on = |(index, _): &(usize, &MountedVolume)| *dir == render::log_dir(*index);
-        let disk = node.disks.iter().enumerate().find(on);
+        let is_mounted_there = |(index, _): &(usize, &MountedVolume)| *dir == render::log_dir(*index);
+        let disk = node.disks.iter().enumerate().find(is_mounted_there);
         disk.map_or_else(|| dir.clone(), |(_, disk)| format!("{dir} (claim {})", disk.claim))
     };
     let named: Vec<String> = dirs.iter().map(claim).collect();
@@ -209,24 +218,25 @@ fn failed_disk(input: &ClusterInput, node: &Node<'_>, dirs: &[String]) -> String
     } else {
         named.join(", ")
     };
+
     format!(
-        "Kafka has taken {which} offline after an error. The replicas on it are offline; other disks work. Repair the disk \
-         and run {}; or use `replace` to start with an empty one",
+        "Kafka has taken {which} offline after an error. The replicas on it are offline; other disks work. Repair the \
+         disk and run {}; or use `replace` to start with an empty one",
         restart_command(input, node)
     )
 }
 
-/// Explains what to do about a pod that should have ended. The operator doesn't delete it by force: two processes on one
-/// disk or with one node id are worse than a missing node. Kubernetes does so once it knows that the Kubernetes node is
-/// gone.
+/// Explains what to do about a pod that should have ended. The operator doesn't delete it by force: two processes on
+/// one disk or with one node id are worse than a missing node. Kubernetes does so once it knows that the Kubernetes
+/// node is gone.
 fn overdue(pod: &KafkaPod, now: Timestamp) -> Option<String> {
     let late = now.duration_since(pod.ends?);
     let worker_node = pod.worker_node.as_deref().unwrap_or("its Kubernetes node");
-    (late > OVERDUE).then(|| {
+    (late > TERMINATION_TIMEOUT).then(|| {
         format!(
-            "the pod should have ended and {worker_node} doesn't confirm it. If that Kubernetes node is off for good, delete its \
-             Node object, or taint it with node.kubernetes.io/out-of-service=nodeshutdown:NoExecute: only then does \
-             Kubernetes delete the pod"
+            "the pod should have ended and {worker_node} doesn't confirm it. If that Kubernetes node is off for good, \
+             delete its Node object, or taint it with node.kubernetes.io/out-of-service=nodeshutdown:NoExecute: only \
+             then does Kubernetes delete the pod"
         )
     })
 }
@@ -238,21 +248,26 @@ fn pending(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> Vec<String>
     if wanted.is_some() && pod.revision.as_ref() != wanted {
         reasons.push("the pod runs an older configuration".to_owned());
     }
+
     let runs = pod.certificate.as_deref();
     let serial = input.snapshot.certificates.nodes.wanted(node.id, runs, input.now);
     if serial.is_some() && serial != runs {
         reasons.push("the pod was started with an older certificate".to_owned());
     }
+
     let disks = input.state.disks.get(&node.id);
     if disks.is_some_and(|disks| disks.differs(&node.pool.volumes)) {
         reasons.push("the resource asks for other volumes".to_owned());
     }
+
     if restart_input::extra_restart_reasons(input, node, pod).contains(&RestartReason::FileSystemResizePending) {
         reasons.push("the file system of a volume grows when the pod is replaced".to_owned());
     }
+
     if pod.restart_asked {
         reasons.push("a restart of the pod was requested".to_owned());
     }
+
     reasons
 }
 
@@ -269,6 +284,7 @@ mod tests {
             let pod = json!({"metadata": {"name": "p", "creationTimestamp": "2026-01-01T00:00:00Z"},
                 "status": {"conditions": conditions}});
             let pod = KafkaPod::of(&serde_json::from_value(pod).unwrap());
+
             let says = |time: &str| not_running(time.parse().unwrap(), Some("data-0"), &pod);
             assert!(!says("2026-01-01T00:00:30Z").contains("describe pvc"));
             assert!(says("2026-01-01T00:02:00Z").contains("`kubectl describe pvc data-0`"));

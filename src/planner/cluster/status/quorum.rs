@@ -23,15 +23,16 @@ use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 
-/// A voter counts as caught up if it was so within this many milliseconds of the newest one. That's five times the fetch
-/// timeout (`controller.quorum.fetch.timeout.ms`, 2 s), so that one slow fetch doesn't change the status.
+/// A voter counts as caught up if it was so within this many milliseconds of the newest one. That's five times the
+/// fetch timeout (`controller.quorum.fetch.timeout.ms`, 2 s), so that one slow fetch doesn't change the status.
 const CAUGHT_UP_MS: i64 = 10_000;
 /// Maximum number of observers in a status.
-const NAMED: usize = 100;
+const MAX_OBSERVERS: usize = 100;
 
 /// Returns the voters and observers by id, or `None` if there is no active controller.
 pub fn status(view: &QuorumView, input: &ClusterInput) -> Option<QuorumStatus> {
     let leader_id = view.leader_id?;
+
     let caught_up = view.caught_up(CAUGHT_UP_MS);
     let voter = |voter: &ReplicaState| {
         let is_caught_up = caught_up.contains(&voter.id);
@@ -39,11 +40,16 @@ pub fn status(view: &QuorumView, input: &ClusterInput) -> Option<QuorumStatus> {
             id: voter.id,
             directory_id: voter.directory_id.clone(),
             caught_up: is_caught_up,
-            last_caught_up: voter.last_caught_up_ms.filter(|_| !is_caught_up).and_then(time),
+            last_caught_up: if is_caught_up {
+                None
+            } else {
+                voter.last_caught_up_ms.and_then(time)
+            },
         }
     };
     let mut voters: Vec<VoterStatus> = view.voters.iter().map(voter).collect();
     voters.sort_by_key(|voter| voter.id);
+
     Some(QuorumStatus {
         leader_id: Some(leader_id),
         leader_epoch: view.leader_epoch,
@@ -58,14 +64,15 @@ pub fn status(view: &QuorumView, input: &ClusterInput) -> Option<QuorumStatus> {
 pub fn without_leader(survivors: &[ControllerLogEnd]) -> Option<QuorumStatus> {
     let mut survivors: Vec<SurvivorStatus> = survivors
         .iter()
-        .map(|one| SurvivorStatus {
-            id: one.id,
-            epoch: one.epoch,
-            log_end_offset: one.log_end,
-            high_watermark: one.committed,
+        .map(|log| SurvivorStatus {
+            id: log.id,
+            epoch: log.epoch,
+            log_end_offset: log.log_end,
+            high_watermark: log.committed,
         })
         .collect();
-    survivors.sort_by_key(|one| std::cmp::Reverse((one.epoch, one.log_end_offset, -one.id)));
+    survivors.sort_by_key(|survivor| std::cmp::Reverse((survivor.epoch, survivor.log_end_offset, -survivor.id)));
+
     Some(QuorumStatus {
         leader_epoch: i32::try_from(survivors.first()?.epoch).ok()?,
         survivors,
@@ -81,10 +88,11 @@ fn observers(view: &QuorumView, input: &ClusterInput) -> Vec<ObserverStatus> {
         id: replica.id,
         caught_up: view.is_caught_up(replica, CAUGHT_UP_MS),
     };
+
     let controllers = view.observers.iter().filter(|observer| !is_broker(observer.id));
     let mut observers: Vec<ObserverStatus> = controllers.map(status).collect();
     observers.sort_by_key(|observer| observer.id);
-    observers.truncate(NAMED);
+    observers.truncate(MAX_OBSERVERS);
     observers
 }
 
@@ -109,6 +117,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
     let Some((quorum, leader)) = quorum.and_then(|quorum| Some((quorum, quorum.leader_id?))) else {
         return unseen(quorum, input);
     };
+
     let behind: Vec<String> = quorum
         .voters
         .iter()
@@ -123,6 +132,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
         let message = format!("voters behind the leader: {}; {margin}", behind.join(", "));
         return Verdict::no("VotersBehind", message);
     }
+
     let wanted = input.state.wanted_controllers(&input.cluster.pools);
     let missing: Vec<String> = wanted
         .iter()
@@ -133,6 +143,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
         let message = format!("controllers without a vote: {}; {margin}", missing.join(", "));
         return Verdict::no("VotersMissing", message);
     }
+
     let fixed = if input.state.static_voters.is_empty() {
         ""
     } else {
@@ -142,6 +153,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
         1 => format!("controller {leader} is the only one{fixed}"),
         voters => format!("controller {leader} leads {voters} voters{fixed}; {margin}"),
     };
+
     if let Some(rack) = heaviest_rack(quorum, nodes) {
         let message = format!("{message}; rack {rack} holds the majority, and without it there is no quorum");
         return Verdict::yes("RackHoldsMajority", message);
@@ -155,8 +167,10 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
 }
 
 fn behind(voter: &VoterStatus) -> String {
-    let since = voter.last_caught_up.as_ref();
-    since.map_or_else(|| voter.id.to_string(), |since| format!("{} (since {since})", voter.id))
+    match &voter.last_caught_up {
+        Some(since) => format!("{} (since {since})", voter.id),
+        None => voter.id.to_string(),
+    }
 }
 
 fn unseen(quorum: Option<&QuorumStatus>, input: &ClusterInput) -> Verdict {
@@ -164,16 +178,21 @@ fn unseen(quorum: Option<&QuorumStatus>, input: &ClusterInput) -> Verdict {
     // Before the first election, a missing leader isn't a problem.
     if input.state.bootstrapped && kafka.is_some_and(|kafka| kafka.leaderless) {
         let all = input.state.controllers.len();
-        let has = |one: &SurvivorStatus| {
+        let describe = |survivor: &SurvivorStatus| {
             let SurvivorStatus {
                 id,
                 epoch,
                 log_end_offset,
                 high_watermark,
-            } = one;
+            } = survivor;
             format!("controller {id} has epoch {epoch} up to offset {log_end_offset}, committed {high_watermark}")
         };
-        let mut parts: Vec<String> = quorum.iter().flat_map(|quorum| &quorum.survivors).map(has).collect();
+
+        let mut parts: Vec<String> = quorum
+            .iter()
+            .flat_map(|quorum| &quorum.survivors)
+            .map(describe)
+            .collect();
         parts.insert(
             0,
             format!(
@@ -183,6 +202,7 @@ fn unseen(quorum: Option<&QuorumStatus>, input: &ClusterInput) -> Verdict {
         );
         return Verdict::no("NoLeader", parts.join("; "));
     }
+
     let why = kafka.and_then(|kafka| kafka.problem.clone());
     let message = why.unwrap_or_else(|| "the operator hasn't observed the quorum yet".into());
     Verdict::not_observed(message)
@@ -211,6 +231,7 @@ fn heaviest<'a>(quorum: &QuorumStatus, place: impl Fn(i32) -> Option<&'a str>) -
     for voter in &quorum.voters {
         *places.entry(place(voter.id)?).or_default() += 1;
     }
+
     let all = quorum.voters.len();
     if all < 3 {
         return None;
@@ -270,7 +291,9 @@ mod tests {
                 voters: voters(&vec![true; racks.len()]),
                 ..QuorumStatus::default()
             };
+
             assert_eq!(heaviest_rack(&quorum, &nodes), expected, "{racks:?}");
+
             let pod = |(id, worker_node): (i32, Option<&str>)| KafkaPod {
                 node_id: Some(id),
                 worker_node: worker_node.map(str::to_owned),

@@ -5,22 +5,25 @@ use crate::api::{PartitionProblem, ReplicationStatus};
 use crate::kafka::views::{PartitionState, PartitionsView};
 
 /// Maximum number of partitions in the status.
-const NAMED: usize = 10;
+const MAX_LISTED_PARTITIONS: usize = 10;
 
 /// Counts the partitions. `min_isr` is the cluster's default: topics with another minimum are also counted by it.
 pub fn replication(view: &PartitionsView, min_isr: i32) -> ReplicationStatus {
     let mut status = ReplicationStatus::default();
     let mut problems: Vec<PartitionProblem> = Vec::new();
     for partition in &view.partitions {
-        let (in_sync, replicas) = (count(&partition.isr), count(&partition.replicas));
+        let in_sync = count(&partition.isr);
+        let replicas = count(&partition.replicas);
         // A topic with fewer replicas than the minimum can't reach it, so its number of replicas counts.
         let minimum = min_isr.min(replicas);
+
         status.partitions += 1;
         status.under_replicated += i32::from(in_sync < replicas);
         status.under_min_isr += i32::from(in_sync < minimum);
         status.at_min_isr += i32::from(in_sync == minimum && in_sync < replicas);
         status.offline += i32::from(partition.leader.is_none());
-        status.preferred_leader_imbalance += i32::from(is_misled(partition));
+        status.preferred_leader_imbalance += i32::from(has_non_preferred_leader(partition));
+
         if in_sync < replicas || partition.leader.is_none() {
             problems.push(PartitionProblem {
                 partition: format!("{}-{}", partition.topic, partition.partition),
@@ -30,10 +33,11 @@ pub fn replication(view: &PartitionsView, min_isr: i32) -> ReplicationStatus {
             });
         }
     }
-    problems.sort_by(|one, other| {
-        (one.in_sync - one.min_in_sync, &one.partition).cmp(&(other.in_sync - other.min_in_sync, &other.partition))
+
+    problems.sort_by(|left, right| {
+        (left.in_sync - left.min_in_sync, &left.partition).cmp(&(right.in_sync - right.min_in_sync, &right.partition))
     });
-    problems.truncate(NAMED);
+    problems.truncate(MAX_LISTED_PARTITIONS);
     status.worst = problems;
     status
 }
@@ -42,7 +46,7 @@ fn count(list: &[i32]) -> i32 {
     i32::try_from(list.len()).unwrap_or(i32::MAX)
 }
 
-fn is_misled(partition: &PartitionState) -> bool {
+fn has_non_preferred_leader(partition: &PartitionState) -> bool {
     partition.leader.is_some() && partition.leader != partition.replicas.first().copied()
 }
 
@@ -78,6 +82,7 @@ mod tests {
             ],
             ..PartitionsView::default()
         };
+
         let status = replication(&view, 2);
         assert_eq!(status.partitions, 5);
         assert_eq!(status.under_replicated, 3);
@@ -101,7 +106,8 @@ mod tests {
             },
             2,
         );
+
         assert_eq!(status.under_replicated, 100_000);
-        assert_eq!(status.worst.len(), NAMED);
+        assert_eq!(status.worst.len(), MAX_LISTED_PARTITIONS);
     }
 }

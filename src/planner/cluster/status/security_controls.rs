@@ -1,6 +1,6 @@
-//! The condition `Secure`. It covers the controls of the command `verify` that the operator can check by itself, from the
-//! objects that it writes (it reverts changes by others) and from the resource. The command also checks those that need
-//! more permissions or other objects.
+//! The condition `Secure`. It covers the controls of the command `verify` that the operator can check by itself, from
+//! the objects that it writes (it reverts changes by others) and from the resource. The command also checks those that
+//! need more permissions or other objects.
 
 use super::verdict::Verdict;
 use crate::api::conditions::bounded;
@@ -13,21 +13,22 @@ use serde_json::json;
 
 /// Controls that a cluster's rendered objects violate.
 pub fn of_objects(children: &[&DesiredObject]) -> Vec<Outcome> {
-    let of = |kind: ObjectKind| children.iter().filter(move |child| child.kind == kind);
-    let files = of(ObjectKind::ConfigMap).map(|map| {
+    let of_kind = |kind: ObjectKind| children.iter().filter(move |child| child.kind == kind);
+    let files = of_kind(ObjectKind::ConfigMap).map(|map| {
         let data = map.body.get("data").cloned().unwrap_or_default();
         (map.name.clone(), serde_json::from_value(data).unwrap_or_default())
     });
     let seen = LiveObjects {
-        pods: of(ObjectKind::StatefulSet)
+        pods: of_kind(ObjectKind::StatefulSet)
             .map(|set| security_controls::of_workload(&format!("{}-0", set.name), &set.body))
             .collect(),
-        policies: of(ObjectKind::NetworkPolicy)
+        policies: of_kind(ObjectKind::NetworkPolicy)
             .map(|policy| policy.body.clone())
             .collect(),
         files: files.collect(),
         ..LiveObjects::default()
     };
+
     security_controls::failing(&seen, &OF_OBJECTS)
 }
 
@@ -47,18 +48,20 @@ pub fn secure(input: &ClusterInput, nodes: &[NodeStatus], conditions: &[Conditio
     }
     if let Some(impostors) = impostors.filter(|names| !names.is_empty()) {
         let message = format!(
-            "Kafka has SCRAM users with names of its nodes or of the operator, who may do everything: {}; delete them with kafka-configs.sh, \
-             and find out who created them",
+            "Kafka has SCRAM users with names of its nodes or of the operator, who may do everything: {}; delete them \
+             with kafka-configs.sh, and find out who created them",
             impostors.join("; ")
         );
         return Verdict::no(RESERVED_USERS, bounded(&message));
     }
+
     if input.snapshot.certificates.are_stacked {
-        let message = "the cluster CA and the clients CA share a key, or one has signed the other, so a user's certificate can pass \
-            for a node's, which may do everything; replace the clients CA by one that the cluster CA hasn't signed \
-            (docs/certificates.md)";
+        let message = "the cluster CA and the clients CA share a key, or one has signed the other, so a user's \
+                       certificate can pass for a node's, which may do everything; replace the clients CA by one that \
+                       the cluster CA hasn't signed (docs/certificates.md)";
         return Verdict::no("StackedCertificateAuthorities", message.to_owned());
     }
+
     let finalizers: &[&str] = if input.snapshot.finalizer_failed {
         &[]
     } else {
@@ -78,20 +81,21 @@ pub fn secure(input: &ClusterInput, nodes: &[NodeStatus], conditions: &[Conditio
         resource,
         ..LiveObjects::default()
     };
+
     let mut failing = security_controls::failing(&seen, &OF_RESOURCE);
     failing.extend_from_slice(&input.snapshot.failed_controls);
-    failing.sort_by_key(|one| one.id);
-    let (known, command) = (
-        OF_OBJECTS.len() + OF_RESOURCE.len(),
-        format!("`productionkafka verify {}`", cluster.names.cluster),
-    );
+    failing.sort_by_key(|control| control.id);
+
+    let known = OF_OBJECTS.len() + OF_RESOURCE.len();
+    let command = format!("`productionkafka verify {}`", cluster.names.cluster);
     if failing.is_empty() {
         let message = format!("{known} controls pass; {command} checks the others, too");
         return Verdict::yes("ControlsPass", message);
     }
+
     let named: Vec<String> = failing
         .iter()
-        .map(|one| format!("{} ({})", one.id, one.title))
+        .map(|control| format!("{} ({})", control.id, control.title))
         .collect();
     let message = format!(
         "{} of {known} controls fail: {}; {command} says why and what to do",
@@ -108,13 +112,14 @@ mod tests {
 
     fn ids(children: &[DesiredObject]) -> Vec<u8> {
         let all: Vec<&DesiredObject> = children.iter().collect();
-        of_objects(&all).iter().map(|one| one.id).collect()
+        of_objects(&all).iter().map(|control| control.id).collect()
     }
 
     #[test]
     fn rendered_objects_violate_no_control_except_for_images_by_tag() {
         let mut children = demo().children();
         assert_eq!(ids(&children), [8]);
+
         for set in children
             .iter_mut()
             .filter(|child| child.kind == ObjectKind::StatefulSet)
@@ -127,6 +132,7 @@ mod tests {
             }
         }
         assert_eq!(ids(&children), Vec::<u8>::new());
+
         children.retain(|child| child.kind != ObjectKind::NetworkPolicy);
         assert_eq!(ids(&children), [42]);
     }

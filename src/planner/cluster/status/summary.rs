@@ -10,8 +10,9 @@ pub(super) fn settled() -> Verdict {
     Verdict::no(Cause::Settled.reason(), "the cluster matches the resource")
 }
 
-/// `nextAction` and `Reconciling` name the first cause. `Ready` and `Stalled` name the first one that concerns them, and stay as
-/// they are if there is none. Conditions about the cluster itself keep the generation that they were determined for.
+/// `nextAction` and `Reconciling` name the first cause. `Ready` and `Stalled` name the first one that concerns them,
+/// and stay as they are if there is none. Conditions about the cluster itself keep the generation that they were
+/// determined for.
 pub fn summarize(
     mut status: ProductionKafkaStatus,
     resource: &ProductionKafka,
@@ -20,14 +21,17 @@ pub fn summarize(
 ) -> ProductionKafkaStatus {
     notices.sort_by_key(|notice| notice.cause);
     let first = notices.first().cloned().unwrap_or(Cause::Settled.with("nothing to do"));
-    let (reason, next) = (first.cause.reason(), first.to_string());
+    let reason = first.cause.reason();
+    let next = first.to_string();
     let observed = std::mem::replace(&mut status.observed_generation, resource.metadata.generation);
-    let unready = notices.iter().find(|one| !one.cause.properties().allows_ready);
+
+    let unready = notices.iter().find(|notice| !notice.cause.properties().allows_ready);
     if let Some(notice) = unready {
         Verdict::no(notice.cause.reason(), &notice.message).set(&mut status, ConditionType::Ready);
     } else if status.conditions.is_empty() {
         Verdict::no(Cause::Failing.reason(), &first.message).set(&mut status, ConditionType::Ready);
     }
+
     let reconciling = match first.cause.properties().effect {
         Effect::Progresses => Verdict::yes(reason, &next),
         Effect::Rests | Effect::Stalls => Verdict::no(reason, &next),
@@ -35,6 +39,7 @@ pub fn summarize(
         Effect::None => settled(),
     };
     reconciling.set(&mut status, ConditionType::Reconciling);
+
     let stalls = |notice: &&Notice| notice.cause.properties().effect == Effect::Stalls;
     if first.cause == Cause::Waiting {
         Verdict::no(reason, "another controller may still create what is missing")
@@ -42,10 +47,14 @@ pub fn summarize(
     } else if let Some(notice) = notices.iter().find(stalls) {
         Verdict::yes(notice.cause.reason(), &notice.message).set(&mut status, ConditionType::Stalled);
     }
-    status.conditions.retain(|one| !one.is(ConditionType::DeletionHeld));
+
+    status
+        .conditions
+        .retain(|condition| !condition.is(ConditionType::DeletionHeld));
     if let Some(notice) = notices.iter().find(|notice| notice.cause == Cause::DeletionHeld) {
         Verdict::yes("DeletionProtection", &notice.message).set(&mut status, ConditionType::DeletionHeld);
     }
+
     if !matches!(first.cause, Cause::InvalidSpec | Cause::Waiting) {
         status.observed_generation = observed;
     }
@@ -58,13 +67,15 @@ pub fn summarize(
 
 /// Sets the conditions about Kafka to `Unknown`, because the operator has no spec with which it could observe it.
 pub fn forget_kafka(status: &mut ProductionKafkaStatus) {
-    (status.broker_load, status.lagging_groups) = (None, Vec::new());
+    status.broker_load = None;
+    status.lagging_groups = Vec::new();
+
     for kind in [
         ConditionType::QuorumHealthy,
         ConditionType::FullyReplicated,
         ConditionType::CapacitySufficient,
     ] {
-        if status.conditions.iter().any(|one| one.is(kind)) {
+        if status.conditions.iter().any(|condition| condition.is(kind)) {
             Verdict::not_observed("the operator doesn't observe Kafka until the resource is corrected")
                 .set(status, kind);
         }
@@ -84,29 +95,33 @@ mod tests {
         let resource = crate::cli::yaml::from_str(example.unwrap()).unwrap();
         let mut healthy = ProductionKafkaStatus::default();
         Verdict::yes("AllNodesRunning", "").set(&mut healthy, ConditionType::Ready);
-        for (one, other) in Cause::iter().flat_map(|one| Cause::iter().map(move |other| (one, other))) {
+
+        for (first, second) in Cause::iter().flat_map(|first| Cause::iter().map(move |second| (first, second))) {
             let notice = |cause: Cause| cause.with(format!("{cause:?}"));
             let status = summarize(
                 healthy.clone(),
                 &resource,
-                vec![notice(one), notice(other)],
+                vec![notice(first), notice(second)],
                 Timestamp::UNIX_EPOCH,
             );
-            let (next, reconciling) = (status.next_action.unwrap(), &status.conditions[1]);
-            assert_eq!(next, notice(one.min(other)).to_string());
+
+            let next = status.next_action.unwrap();
+            let reconciling = &status.conditions[1];
+            assert_eq!(next, notice(first.min(second)).to_string());
             if reconciling.reason == "Settled" {
                 assert_eq!(
-                    [one, other].map(|cause| cause.properties().effect),
+                    [first, second].map(|cause| cause.properties().effect),
                     [Effect::None; 2],
-                    "{one:?} {other:?}"
+                    "{first:?} {second:?}"
                 );
             } else {
                 assert_eq!(reconciling.message, next);
             }
+
             let is_ready = crate::api::conditions::is_true(&status.conditions, ConditionType::Ready);
             assert_eq!(
                 is_ready,
-                one.properties().allows_ready && other.properties().allows_ready
+                first.properties().allows_ready && second.properties().allows_ready
             );
         }
     }

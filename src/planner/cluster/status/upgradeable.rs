@@ -21,15 +21,18 @@ pub fn held_by_image(input: &ClusterInput) -> Option<String> {
     let wanted = input.cluster.version;
     let runs = running(input);
     let is_wanted = KafkaVersion::release(&runs).is_some_and(|runs| runs.minor() == wanted.minor() && runs >= wanted);
-    let mut pods = input.nodes().into_iter();
-    let settled = pods.all(|node| {
+
+    let mut nodes = input.nodes().into_iter();
+    let settled = nodes.all(|node| {
         let revision = input.revision(&node);
         let pod = input.pod(&node);
         pod.is_some_and(|pod| pod.revision.as_ref() == revision)
     });
+
     (settled && !is_wanted).then(|| {
         format!(
-            "spec.version is {wanted}, and the image {} holds Kafka {runs}: name an image of Kafka {wanted} in spec.image",
+            "spec.version is {wanted}, and the image {} holds Kafka {runs}: name an image of Kafka {wanted} in \
+             spec.image",
             input.cluster.image
         )
     })
@@ -39,12 +42,14 @@ pub fn upgradeable(input: &ClusterInput) -> Verdict {
     if let Some(why) = held_by_image(input) {
         return Verdict::no("ImageOfAnotherVersion", why);
     }
+
     if let Some(upgrade) = &input.report.upgrade {
         let next = upgrade.next.as_deref().unwrap_or("the feature levels");
         let what = upgrade.message.as_deref().unwrap_or_default();
         let message = format!("Kafka {} runs everywhere; {next}: {what}", upgrade.version);
         return Verdict::no("LevelsNotFinalized", message);
     }
+
     let version = KafkaVersion::release(&running(input)).unwrap_or(input.cluster.version);
     let newer: Vec<KafkaVersion> = CATALOGUE.into_iter().filter(|other| *other > version).collect();
     let known = vulnerabilities::of(version);
@@ -57,6 +62,7 @@ pub fn upgradeable(input: &ClusterInput) -> Verdict {
         );
         return Verdict::yes("Vulnerable", message);
     }
+
     match newer.last() {
         Some(newest) => Verdict::yes("NewerVersion", format!("Kafka {newest} is available")),
         None => Verdict::yes(
