@@ -23,6 +23,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
             runbook,
         ))
     };
+
     let facts = [
         restarts(status, now).map(|fact| explained(fact, Runbook::Upgrade)),
         rebalance(status, now),
@@ -37,6 +38,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         consumers(status).map(|fact| explained(fact, Runbook::ConsumerLag)),
         unknown_load(status).map(|fact| explained(fact, Runbook::SlowRequests)),
     ];
+
     let version = match &status.kafka_version {
         Some(runs) if *runs != resource.spec.version => format!("{runs} → {}", resource.spec.version),
         _ => resource.spec.version.clone(),
@@ -44,7 +46,11 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
     Entry {
         summary: format!("Kafka {version}, {} brokers", status.brokers.as_deref().unwrap_or("?")),
         facts: facts.into_iter().flatten().collect(),
-        nodes: status.nodes.iter().map(|one| node(one, status)).collect(),
+        nodes: status
+            .nodes
+            .iter()
+            .map(|node_status| node(node_status, status))
+            .collect(),
         replication: status.replication.clone(),
         conditions: status.conditions.clone(),
         ..Entry::new(Kind::ProductionKafka, &resource.metadata, diagnose(resource, status))
@@ -84,6 +90,7 @@ fn restarts(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact> {
         RolloutPhase::Halted => "halted",
         RolloutPhase::RestoringLeaders => "restoring leaders",
     };
+
     let since = rollout
         .since
         .as_ref()
@@ -98,6 +105,7 @@ fn restarts(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact> {
             node_list(&rollout.queue)
         )
     });
+
     Some(Fact::new(
         Topic::Restarts,
         format!("{phase}{since}"),
@@ -112,6 +120,7 @@ fn rebalance(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact> {
         .rebalance
         .as_ref()
         .filter(|moves| moves.phase != RebalancePhase::Finished)?;
+
     let left = format!(
         "{} to go, after {}",
         count(moves.replicas_left, "replica"),
@@ -132,13 +141,15 @@ fn partitions(status: &ProductionKafkaStatus) -> Option<Fact> {
         number(all.under_replicated),
         number(all.offline)
     );
-    let worst = all.worst.iter().filter(|one| one.in_sync < one.replicas);
-    let worst = worst.map(|one| {
+
+    let worst = all.worst.iter().filter(|problem| problem.in_sync < problem.replicas);
+    let worst = worst.map(|problem| {
         format!(
             "{}: {} of {} in sync (minimum {})",
-            one.partition, one.in_sync, one.replicas, one.min_in_sync
+            problem.partition, problem.in_sync, problem.replicas, problem.min_in_sync
         )
     });
+
     Some(Fact::new(
         Topic::Partitions,
         format!("{} of {} in sync", number(in_sync), number(all.partitions)),
@@ -159,6 +170,7 @@ fn quorum(status: &ProductionKafkaStatus) -> Option<Fact> {
         });
         return Some(Fact::new(Topic::Quorum, "no active controller", logs));
     };
+
     let leads = format!("controller {leader} leads, epoch {}", quorum.leader_epoch);
     let behind = quorum
         .voters
@@ -177,7 +189,7 @@ fn disks(status: &ProductionKafkaStatus) -> Option<Fact> {
     let largest = capacity
         .largest_topics
         .first()
-        .map(|one| format!("largest topic: {} ({} %)", one.topic, one.percent));
+        .map(|share| format!("largest topic: {} ({} %)", share.topic, share.percent));
 
     // The status keeps the last value of a broker that is down, although its volume may have filled up since.
     let is_down = |node: &&NodeStatus| node.is_broker() && node.phase != NodePhase::Running;
@@ -195,7 +207,7 @@ fn certificates(status: &ProductionKafkaStatus) -> Option<Fact> {
     let valid = status
         .conditions
         .iter()
-        .find(|one| one.is(ConditionType::CertificatesValid))?;
+        .find(|condition| condition.is(ConditionType::CertificatesValid))?;
     Some(Fact::new(Topic::Certificates, &valid.reason, [valid.message.clone()]))
 }
 
@@ -203,7 +215,8 @@ fn consumers(status: &ProductionKafkaStatus) -> Option<Fact> {
     let groups = status
         .lagging_groups
         .iter()
-        .map(|one| format!("{}: more than {} records", one.group, number(one.more_than)));
+        .map(|lagging| format!("{}: more than {} records", lagging.group, number(lagging.more_than)));
+
     if let Some(why) = &status.lag_unknown {
         return Some(Fact::new(
             Topic::Consumers,

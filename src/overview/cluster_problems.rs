@@ -10,10 +10,11 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
     let cause = Cause::of(status);
     let mut all = Vec::from_iter(Diagnosis::of_generation(&resource.metadata, status.observed_generation));
     let next = next_action(status);
+
     if matches!(cause, Some(Cause::Hibernating | Cause::Hibernated | Cause::VolumesLost)) {
         all.extend(next);
     } else {
-        let unmet = |kind, runbook| unmet(status, kind).map(|one| one.see(runbook));
+        let unmet = |kind, runbook| unmet(status, kind).map(|diagnosis| diagnosis.see(runbook));
         // Replicas and voters are expected to be behind while the operator restarts their node.
         let is_restart = matches!(cause, Some(Cause::Restarting | Cause::Rolling));
         let is_explained = is_restart
@@ -21,13 +22,22 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
                 cause,
                 Some(Cause::KafkaNotObserved | Cause::QuorumLost | Cause::NoLeader)
             );
-        all.extend(unmet(ConditionType::QuorumHealthy, Runbook::QuorumLoss).filter(|_| !is_explained));
+
+        if !is_explained {
+            all.extend(unmet(ConditionType::QuorumHealthy, Runbook::QuorumLoss));
+        }
         all.extend(next);
         all.extend(no_broker(status));
         all.extend(unavailable_partitions(status));
-        all.extend(unmet(ConditionType::FullyReplicated, Runbook::UnderReplicatedPartitions).filter(|_| !is_explained));
+        if !is_explained {
+            all.extend(unmet(
+                ConditionType::FullyReplicated,
+                Runbook::UnderReplicatedPartitions,
+            ));
+        }
         all.extend(unmet(ConditionType::CertificatesValid, Runbook::CertificateExpiry));
         all.extend(unmet(ConditionType::CapacitySufficient, Runbook::DiskFull));
+
         if cause != Some(Cause::DataLost) {
             all.extend(
                 status
@@ -39,19 +49,26 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         all.extend(filling_disk(resource, status));
         all.extend(load(resource, status));
         all.extend(lag(status));
-        if !all.iter().any(|one| one.health.needs_attention()) {
+
+        if !all.iter().any(|diagnosis| diagnosis.health.needs_attention()) {
             all.extend(unmet(ConditionType::Ready, Runbook::BrokerFailure));
         }
     }
-    let held = status.conditions.iter().find(|one| one.is(ConditionType::DeletionHeld));
+
+    let held = status
+        .conditions
+        .iter()
+        .find(|condition| condition.is(ConditionType::DeletionHeld));
     all.extend(held.map(|held| Diagnosis::new(Health::Warning, &held.kind, &held.message).see(Runbook::Deletion)));
-    for one in &mut all {
-        let words = match cause.filter(|_| one.health == Health::Paused) {
-            Some(Cause::Hibernated) => Some("wake".into()),
-            Some(Cause::Paused) => Some("resume".into()),
-            _ => one.runbook.and_then(|runbook| first_step(runbook, status)),
+
+    for diagnosis in &mut all {
+        let is_paused = diagnosis.health == Health::Paused;
+        let words = match cause {
+            Some(Cause::Hibernated) if is_paused => Some("wake".into()),
+            Some(Cause::Paused) if is_paused => Some("resume".into()),
+            _ => diagnosis.runbook.and_then(|runbook| first_step(runbook, status)),
         };
-        one.command = words.map(|words| command(&words, &resource.metadata));
+        diagnosis.command = words.map(|words| command(&words, &resource.metadata));
     }
     all
 }
@@ -73,14 +90,16 @@ pub fn first_step(runbook: Runbook, status: &ProductionKafkaStatus) -> Option<St
 }
 
 fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
-    let find = |kind| status.conditions.iter().find(|one| one.is(kind));
+    let find = |kind| status.conditions.iter().find(|condition| condition.is(kind));
     let ready = find(ConditionType::Ready)?;
     let message = status.next_action.as_ref().unwrap_or(&ready.message);
+
     if let Some(cause) = Cause::of(status).filter(|cause| *cause != Cause::Settled) {
         return Some(of_cause(cause, message));
     }
+
     // Another version of the operator writes no cause, or one that this version doesn't know.
-    let holds = |kind| find(kind).filter(|one| one.status == ConditionStatus::True);
+    let holds = |kind| find(kind).filter(|condition| condition.status == ConditionStatus::True);
     Some(
         match (holds(ConditionType::Stalled), holds(ConditionType::Reconciling)) {
             _ if ready.status != ConditionStatus::True => Diagnosis::new(Health::Warning, &ready.reason, message),
@@ -136,7 +155,8 @@ fn unmet(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<Diagnosi
     let found = status
         .conditions
         .iter()
-        .find(|one| one.is(kind) && one.status == ConditionStatus::False)?;
+        .find(|condition| condition.is(kind) && condition.status == ConditionStatus::False)?;
+
     let health = found
         .reason
         .parse()
@@ -150,6 +170,7 @@ fn no_broker(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     if !status.brokers.as_ref()?.starts_with("0/") || status.replication.is_some() {
         return None;
     }
+
     let failing = brokers.find(|node| node.phase == NodePhase::Failing)?;
     let message = format!(
         "no broker runs; broker {}: {}",
@@ -164,6 +185,7 @@ fn unavailable_partitions(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
         .replication
         .as_ref()
         .filter(|all| all.offline > 0 || all.under_min_isr > 0)?;
+
     let diagnosis = if all.offline > 0 {
         of_cause(
             Cause::PartitionsOffline,
@@ -180,10 +202,9 @@ fn unavailable_partitions(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
 }
 
 fn filling_disk(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Option<Diagnosis> {
-    let (percent, limits) = (
-        status.capacity.as_ref()?.fullest_percent?,
-        &resource.spec.monitoring.thresholds,
-    );
+    let percent = status.capacity.as_ref()?.fullest_percent?;
+    let limits = &resource.spec.monitoring.thresholds;
+
     let is_filling = (limits.disk_warning_percent..limits.disk_critical_percent).contains(&percent);
     is_filling.then(|| {
         Diagnosis::new(
@@ -207,10 +228,9 @@ fn lag(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
 
 /// A busy network comes first, because it also makes requests slow.
 fn load(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> impl Iterator<Item = Diagnosis> {
-    let (load, limits) = (
-        status.broker_load.clone().unwrap_or_default(),
-        &resource.spec.monitoring.thresholds,
-    );
+    let load = status.broker_load.clone().unwrap_or_default();
+    let limits = &resource.spec.monitoring.thresholds;
+
     let busy = brokers(&load.network_busy).map(|brokers| {
         let message = format!(
             "the traffic of {brokers} is above {} % of capacity.broker.networkThroughput",
@@ -218,6 +238,7 @@ fn load(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> impl Iter
         );
         Diagnosis::new(Health::Warning, "NetworkBusy", message).see(Runbook::NetworkBusy)
     });
+
     let slow = brokers(&load.slow_requests).map(|brokers| {
         let message = format!(
             "1 % of the produce requests to {brokers} take longer than {} ms",
@@ -225,5 +246,6 @@ fn load(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> impl Iter
         );
         Diagnosis::new(Health::Warning, "SlowRequests", message).see(Runbook::SlowRequests)
     });
+
     busy.into_iter().chain(slow)
 }
