@@ -2,8 +2,11 @@
 
 use super::*;
 
-fn levels(of: &[(&str, i16)]) -> BTreeMap<String, i16> {
-    of.iter().map(|(name, level)| ((*name).to_owned(), *level)).collect()
+fn levels(features: &[(&str, i16)]) -> BTreeMap<String, i16> {
+    features
+        .iter()
+        .map(|(name, level)| ((*name).to_owned(), *level))
+        .collect()
 }
 
 fn at(hour: i64) -> Timestamp {
@@ -104,6 +107,7 @@ fn features_are_raised_one_at_a_time_and_metadata_first() {
             .unwrap()
             .insert(raise.feature.to_owned(), raise.to);
     }
+
     assert_eq!(order, ["metadata.version from 30 to 33", "share.version from 1 to 2"]);
     assert_eq!(decided(&case), Decision::Current);
 }

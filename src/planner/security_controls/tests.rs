@@ -47,7 +47,8 @@ struct Issued {
 }
 
 static ISSUED: LazyLock<Issued> = LazyLock::new(|| {
-    let (cluster, clients) = (authority("cluster"), authority("clients"));
+    let cluster = authority("cluster");
+    let clients = authority("clients");
     Issued {
         node: leaf(&cluster, Usages::Both),
         server: leaf(&cluster, Usages::Server),
@@ -58,20 +59,20 @@ static ISSUED: LazyLock<Issued> = LazyLock::new(|| {
 
 /// The certificates in the Secrets that the operator writes for these pods.
 fn certificates(pods: &[Value]) -> Certificates {
-    let of = |keys: &[(&str, &String)]| {
+    let entries = |keys: &[(&str, &String)]| {
         keys.iter()
             .map(|(key, pem)| ((*key).to_owned(), (*pem).clone()))
             .collect()
     };
     let secret = |name: String| {
         let keys = if name.ends_with("-cluster-ca-cert") {
-            of(&[("ca.crt", &ISSUED.cluster)])
+            entries(&[("ca.crt", &ISSUED.cluster)])
         } else if name.ends_with("-clients-ca") {
-            of(&[("ca.crt", &ISSUED.clients)])
+            entries(&[("ca.crt", &ISSUED.clients)])
         } else if name.ends_with("-server-tls") {
-            of(&[("server.pem", &ISSUED.server), ("clients-ca.crt", &ISSUED.clients)])
+            entries(&[("server.pem", &ISSUED.server), ("clients-ca.crt", &ISSUED.clients)])
         } else {
-            of(&[("node.pem", &ISSUED.node), ("cluster-ca.crt", &ISSUED.cluster)])
+            entries(&[("node.pem", &ISSUED.node), ("cluster-ca.crt", &ISSUED.cluster)])
         };
         (name, keys)
     };
@@ -100,7 +101,9 @@ fn definitions() -> Vec<Value> {
         crate::api::KafkaUser::crd(),
         crate::api::KafkaTopic::crd(),
     ];
-    all.iter().map(|one| serde_json::to_value(one).unwrap()).collect()
+    all.iter()
+        .map(|definition| serde_json::to_value(definition).unwrap())
+        .collect()
 }
 
 /// Suffixes of the names of the chart's admission policies.
@@ -138,13 +141,14 @@ fn sound_resource() -> Value {
 fn sound() -> LiveObjects {
     let world = demo();
     let children = world.children();
-    let of = |kind: ObjectKind| {
+    let of_kind = |kind: ObjectKind| {
         children
             .iter()
             .filter(move |child| child.kind == kind)
             .map(|child| child.body.clone())
     };
-    let pods = of(ObjectKind::StatefulSet).map(|set| {
+
+    let pods = of_kind(ObjectKind::StatefulSet).map(|set| {
         let mut pod = set["spec"]["template"].clone();
         pod["metadata"]["name"] = json!(format!("{}-0", set["metadata"]["name"].as_str().unwrap()));
         for list in ["containers", "initContainers"] {
@@ -154,11 +158,12 @@ fn sound() -> LiveObjects {
         }
         pod
     });
-    let files = of(ObjectKind::ConfigMap).map(|map| {
+    let files = of_kind(ObjectKind::ConfigMap).map(|map| {
         let name = map["metadata"]["name"].as_str().unwrap().to_owned();
         (name, serde_json::from_value(map["data"].clone()).unwrap_or_default())
     });
     let pods: Vec<Value> = pods.collect();
+
     let user = json!({"metadata": {"name": "billing"}, "spec": {"cluster": "orders", "acls": [
         {"resource": {"type": "Cluster"}, "operations": ["Describe"]},
     ]}});
@@ -168,21 +173,22 @@ fn sound() -> LiveObjects {
     };
     let rule = |resources: &[&str], verbs: &[&str]| Rule {
         groups: vec![String::new()],
-        resources: resources.iter().map(|one| (*one).to_owned()).collect(),
-        verbs: verbs.iter().map(|one| (*one).to_owned()).collect(),
+        resources: resources.iter().map(|resource| (*resource).to_owned()).collect(),
+        verbs: verbs.iter().map(|verb| (*verb).to_owned()).collect(),
     };
+
     LiveObjects {
         resource: sound_resource(),
         namespace: json!({"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}),
         certificates: Answer(Ok(certificates(&pods))),
         pods,
         files: files.collect(),
-        claims: of(ObjectKind::PersistentVolumeClaim).collect(),
+        claims: of_kind(ObjectKind::PersistentVolumeClaim).collect(),
         budgets: crate::render::budgets(&world.cluster, spare, false)
             .into_iter()
             .map(|child| child.body)
             .collect(),
-        policies: of(ObjectKind::NetworkPolicy).collect(),
+        policies: of_kind(ObjectKind::NetworkPolicy).collect(),
         admission: Some(POLICIES.map(|end| format!("ops-productionkafka-{end}")).to_vec()),
         rules: Some(vec![
             rule(&["secrets"], &["create", "get", "patch"]),
@@ -215,28 +221,29 @@ fn sound() -> LiveObjects {
 fn failed(seen: &LiveObjects) -> BTreeSet<u8> {
     judge(seen)
         .iter()
-        .filter(|one| one.verdict == Verdict::Fail)
-        .map(|one| one.id)
+        .filter(|outcome| outcome.verdict == Verdict::Fail)
+        .map(|outcome| outcome.id)
         .collect()
 }
 
 #[test]
 fn what_the_operator_writes_passes_and_no_control_is_skipped() {
     let outcomes = judge(&sound());
-    let ids: Vec<u8> = outcomes.iter().map(|one| one.id).collect();
+    let ids: Vec<u8> = outcomes.iter().map(|outcome| outcome.id).collect();
     assert_eq!(ids, (1..=50).collect::<Vec<u8>>());
-    for one in &outcomes {
-        let expected = match CONTROLS[usize::from(one.id) - 1].check {
-            Some(_) if one.id == 5 => Verdict::NotApplicable,
+
+    for outcome in &outcomes {
+        let expected = match CONTROLS[usize::from(outcome.id) - 1].check {
+            Some(_) if outcome.id == 5 => Verdict::NotApplicable,
             Some(_) => Verdict::Pass,
             None => Verdict::NotChecked,
         };
-        assert_eq!(one.verdict, expected, "{one:?}");
-        assert!(!one.evidence.is_empty() && !one.title.is_empty());
+        assert_eq!(outcome.verdict, expected, "{outcome:?}");
+        assert!(!outcome.evidence.is_empty() && !outcome.title.is_empty());
         assert_eq!(
-            one.advice.is_empty(),
-            matches!(one.verdict, Verdict::Pass | Verdict::NotApplicable),
-            "{one:?}"
+            outcome.advice.is_empty(),
+            matches!(outcome.verdict, Verdict::Pass | Verdict::NotApplicable),
+            "{outcome:?}"
         );
     }
 }
@@ -257,6 +264,7 @@ fn property(seen: &mut LiveObjects, key: &str, value: Option<&str>) {
         .unwrap()
         .to_owned();
     let file = seen.files.get_mut(&map).unwrap().get_mut("server.properties").unwrap();
+
     let mut lines: Vec<String> = file
         .lines()
         .filter(|line| !line.starts_with(&format!("{key}=")))
@@ -300,8 +308,12 @@ fn grant(seen: &mut LiveObjects, rule: Value) {
 
 fn reason(seen: &mut LiveObjects, kind: &str, status: &str, reason: &str) {
     let conditions = seen.resource["status"]["conditions"].as_array_mut().unwrap();
-    let one = conditions.iter_mut().find(|one| one["type"] == kind).unwrap();
-    (one["status"], one["reason"]) = (json!(status), json!(reason));
+    let condition = conditions
+        .iter_mut()
+        .find(|condition| condition["type"] == kind)
+        .unwrap();
+    condition["status"] = json!(status);
+    condition["reason"] = json!(reason);
 }
 
 #[expect(clippy::semicolon_if_nothing_returned, reason = "one expression each")]
@@ -477,7 +489,7 @@ const SABOTAGES: &[Sabotage] = &[
     }),
     (39, |seen| {
         let env = broker(seen)["spec"]["containers"][0]["env"].as_array_mut().unwrap();
-        env.retain(|one| one["name"] != "PK_KAFKA_OPTS");
+        env.retain(|variable| variable["name"] != "PK_KAFKA_OPTS");
     }),
     (40, |seen| property(seen, "max.connections.per.ip", None)),
     (41, |seen| {
@@ -546,6 +558,7 @@ fn each_sabotage_fails_exactly_its_control() {
         sabotage(&mut seen);
         assert_eq!(failed(&seen), BTreeSet::from([*id]), "sabotage {index} of control {id}");
     }
+
     let tried: BTreeSet<u8> = SABOTAGES.iter().map(|(id, _)| *id).collect();
     let checked = CONTROLS
         .iter()
@@ -565,10 +578,12 @@ fn the_operators_lists_contain_each_control_once_and_only_those_with_a_check() {
     let known: BTreeSet<u8> = OF_OBJECTS.into_iter().chain(OF_RESOURCE).collect();
     assert_eq!(known.len(), OF_OBJECTS.len() + OF_RESOURCE.len());
     assert!(known.iter().all(|id| CONTROLS[usize::from(*id) - 1].check.is_some()));
+
     let mut seen = sound();
     assert!(failing(&seen, &OF_OBJECTS).is_empty() && failing(&seen, &OF_RESOURCE).is_empty());
+
     property(&mut seen, "super.users", Some("User:root"));
-    let ids: Vec<u8> = failing(&seen, &OF_OBJECTS).iter().map(|one| one.id).collect();
+    let ids: Vec<u8> = failing(&seen, &OF_OBJECTS).iter().map(|outcome| outcome.id).collect();
     assert_eq!(ids, [35]);
 }
 
@@ -585,12 +600,15 @@ fn objects_that_cannot_be_read_are_reported_as_not_checked() {
         users: Answer(Err("no right to list kafkausers".into())),
         ..sound()
     };
-    (seen.admission, seen.rules, seen.namespace) = (None, None, Value::Null);
+    seen.admission = None;
+    seen.rules = None;
+    seen.namespace = Value::Null;
+
     let outcomes = judge(&seen);
-    let unread = outcomes
-        .iter()
-        .filter(|one| one.verdict == Verdict::NotChecked && CONTROLS[usize::from(one.id) - 1].check.is_some());
-    let unread: Vec<u8> = unread.map(|one| one.id).collect();
+    let unread = outcomes.iter().filter(|outcome| {
+        outcome.verdict == Verdict::NotChecked && CONTROLS[usize::from(outcome.id) - 1].check.is_some()
+    });
+    let unread: Vec<u8> = unread.map(|outcome| outcome.id).collect();
     assert_eq!(unread, [1, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 27, 28, 30, 36, 46]);
     assert_eq!(outcomes[35].evidence, "no right to list kafkausers");
     assert!(
@@ -602,7 +620,7 @@ fn objects_that_cannot_be_read_are_reported_as_not_checked() {
 #[test]
 fn at_least_forty_controls_are_checked_automatically() {
     let judged = judge(&sound());
-    assert!(judged.iter().filter(|one| one.verdict == Verdict::Pass).count() >= 40);
+    assert!(judged.iter().filter(|outcome| outcome.verdict == Verdict::Pass).count() >= 40);
 }
 
 #[test]
@@ -660,22 +678,24 @@ fn the_chart_grants_exactly_the_permissions_that_the_operator_uses() {
             .map(|word| word.trim_matches('"').to_owned())
             .collect()
     };
+
     let mut of_chart = BTreeSet::new();
-    let (mut groups, mut resources) = (Vec::new(), Vec::new());
+    let mut groups = Vec::new();
+    let mut resources = Vec::new();
     for line in templates.iter().flat_map(|text| text.lines()).map(str::trim) {
         if let Some(list) = line.strip_prefix("- apiGroups: [") {
             groups = words(list);
         } else if let Some(list) = line.strip_prefix("resources: [") {
             resources = words(list);
         } else if let Some(list) = line.strip_prefix("verbs: [") {
-            for (resource, verb) in resources
-                .iter()
-                .flat_map(|one| words(list).into_iter().map(move |verb| (one, verb)))
-            {
-                of_chart.insert(format!("{verb} {resource}.{}", groups[0]));
+            for resource in &resources {
+                for verb in words(list) {
+                    of_chart.insert(format!("{verb} {resource}.{}", groups[0]));
+                }
             }
         }
     }
+
     let used = operator::USED
         .iter()
         .flat_map(|(group, resource, verbs)| verbs.iter().map(move |verb| format!("{verb} {resource}.{group}")));

@@ -38,22 +38,23 @@ fn three() -> Supply {
 
 fn needed(workload: &Workload, supply: &Supply) -> impl Fn(&str) -> u64 + use<> {
     let all = estimate(workload, supply);
-    move |name: &str| all.0.iter().find(|one| one.name == name).unwrap().needed
+    move |name: &str| all.0.iter().find(|line| line.name == name).unwrap().needed
 }
 
 #[test]
 fn the_example_of_the_checklist_needs_three_brokers() {
-    let of = needed(&checklist(), &three());
+    let need = needed(&checklist(), &three());
+
     // 1000 × 1024 = 1 024 000 B/s
-    assert_eq!(of("ingress"), 1_024_000);
+    assert_eq!(need("ingress"), 1_024_000);
     // 1 024 000 × 604 800 × 3 = 1 857 945 600 000 (the checklist has 1 858 060 800 000, which is wrong);
     // + 20 % = 2 229 534 720 000. The partition has three replicas, each with an open segment of 1 GiB.
-    assert_eq!(of("disk"), 2_229_534_720_000 + 3 * GIB);
+    assert_eq!(need("disk"), 2_229_534_720_000 + 3 * GIB);
     // 2 232 755 945 472 ÷ 1 099 511 627 776 = 2.03
-    assert_eq!(of("brokersByDisk"), 3);
-    assert_eq!(of("brokers"), 3);
+    assert_eq!(need("brokersByDisk"), 3);
+    assert_eq!(need("brokers"), 3);
     // 1 024 000 × 3 ÷ 2 remaining brokers × 30 s = 46 080 000, and a heap of 2 GiB
-    assert_eq!(of("memoryPerBroker"), 2 * GIB + 46_080_000);
+    assert_eq!(need("memoryPerBroker"), 2 * GIB + 46_080_000);
 }
 
 #[test]
@@ -69,14 +70,16 @@ fn brokers_follow_from_the_tightest_limit_with_one_lost() {
         network: Some(Rate(125_000_000)),
         ..three()
     };
-    let of = needed(&workload, &supply);
+
+    let need = needed(&workload, &supply);
     // Stored: 102 400 000 × 3 = 307 200 000 B/s; 80 % of 209 715 200 = 167 772 160: 1.83, so 2, plus one that may be
     // lost.
-    assert_eq!(of("brokersByDiskThroughput"), 3);
+    assert_eq!(need("brokersByDiskThroughput"), 3);
     // Sent: 102 400 000 × (2 + 4) = 614 400 000 B/s; 80 % of 125 000 000 = 100 000 000: 6.1, so 7, plus one that may
     // be lost.
-    assert_eq!(of("brokersByNetwork"), 8);
-    assert_eq!(of("brokers"), 8);
+    assert_eq!(need("brokersByNetwork"), 8);
+    assert_eq!(need("brokers"), 8);
+
     let all = estimate(&workload, &supply);
     assert!(!all.suffices());
     assert_eq!(all.shortages(), ["brokers: 8 needed, 3 there"]);
@@ -92,8 +95,9 @@ fn partitions_follow_from_the_slower_side() {
         partitions: Some(4),
         ..checklist()
     };
+
     let all = estimate(&workload, &three());
-    let partitions = all.0.iter().find(|one| one.name == "partitions").unwrap();
+    let partitions = all.0.iter().find(|line| line.name == "partitions").unwrap();
     // 10 000 000 B/s ÷ 2 000 000 B/s = 5
     assert_eq!((partitions.needed, partitions.offered), (5, Some(4)));
     assert_eq!(partitions.shortage().unwrap(), "partitions: 5 needed, 4 there");
@@ -105,15 +109,16 @@ fn files_and_maps_follow_from_segments() {
         partitions: Some(9_000),
         ..checklist()
     };
-    let of = needed(&workload, &three());
+
+    let need = needed(&workload, &three());
     // 2 229 534 720 000 B ÷ 3 brokers ÷ 1 GiB = 693 segments, and one open segment for each of 9000 replicas: 9693
-    assert_eq!(of("memoryMapsPerBroker"), 2 * 9_693);
-    assert_eq!(of("fileDescriptorsPerBroker"), 3 * 9_693 + 10_000);
+    assert_eq!(need("memoryMapsPerBroker"), 2 * 9_693);
+    assert_eq!(need("fileDescriptorsPerBroker"), 3 * 9_693 + 10_000);
     // 9000 × 3 ÷ 3 = 9000, more than the maximum of 4000
-    assert_eq!(of("replicasPerBroker"), 9_000);
+    assert_eq!(need("replicasPerBroker"), 9_000);
     // A partition in a week: 1 024 000 B/s ÷ 9000 = 114 B/s × 604 800 s = 68 947 200 B, less than a segment; 27 000
     // replicas.
-    assert_eq!(of("disk"), 2_229_534_720_000 + 27_000 * 68_947_200);
+    assert_eq!(need("disk"), 2_229_534_720_000 + 27_000 * 68_947_200);
 }
 
 #[test]
@@ -139,13 +144,14 @@ fn nothing_divides_by_zero_or_overflows() {
         segment: Bytes(0),
         connections: 0,
     };
+
     for (workload, supply) in [(largest, three()), (largest, empty), (checklist(), empty)] {
         let all = estimate(&workload, &supply);
         assert!(!all.suffices());
         assert!(
             all.0
                 .iter()
-                .all(|one| !one.arithmetic.is_empty() && !one.text(one.needed).is_empty())
+                .all(|line| !line.arithmetic.is_empty() && !line.text(line.needed).is_empty())
         );
     }
 }

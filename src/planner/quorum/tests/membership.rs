@@ -104,20 +104,23 @@ impl Story {
     fn step(&mut self) {
         self.second += 1;
         self.raft.tick();
-        let due = |(at, _): &(i64, Step)| *at <= self.second;
-        let (now, later) = self.late.drain(..).partition(due);
+
+        let is_due = |(at, _): &(i64, Step)| *at <= self.second;
+        let (due, later): (Vec<_>, Vec<_>) = self.late.drain(..).partition(is_due);
         self.late = later;
-        let now: Vec<(i64, Step)> = now;
-        for (_, step) in now {
+        for (_, step) in due {
             self.raft.change(&step);
         }
+
         self.operate();
     }
 
     fn operate(&mut self) {
         let now = at(self.second);
         let seen = self.raft.describe(now);
-        let (wanted, before, attempt) = (self.wanted.clone(), self.before.take(), self.attempt.clone());
+        let wanted = self.wanted.clone();
+        let before = self.before.take();
+        let attempt = self.attempt.clone();
         let input = PlannerInput {
             now,
             wanted: &wanted,
@@ -125,16 +128,23 @@ impl Story {
             before: before.as_ref(),
             attempt: attempt.as_ref(),
         };
+
         self.kubernetes(&input);
         let step = plan(&input);
         self.before.clone_from(&seen);
         if !step.is_disruptive() {
             return;
         }
+
         self.attempt = Some(PendingChange { at: now });
-        let leader = seen
-            .map(|seen| seen.leader)
-            .filter(|_| std::mem::take(&mut self.behead));
+        let leader = match seen {
+            Some(seen) if self.behead => {
+                self.behead = false;
+                Some(seen.leader)
+            }
+            _ => None,
+        };
+
         match std::mem::replace(&mut self.fate, Fate::Answered) {
             Fate::Answered => {
                 self.raft.change(&step);
@@ -154,6 +164,7 @@ impl Story {
                 self.raft.format(*id);
             }
         }
+
         for id in (0..7).filter(|id| may_go(input, *id)) {
             self.raft.remove(id);
         }

@@ -149,6 +149,7 @@ fn the_voters_change_one_at_a_time_in_a_safe_order() {
 fn no_change_begins_while_an_earlier_one_may_be_pending() {
     let change = || case(&[0, 1, 2, 3], "0a 1a 2a | 3a");
     assert_eq!(change().step(), add("3a"));
+
     let with = |edit: fn(&mut Case)| {
         let mut case = change();
         edit(&mut case);
@@ -184,6 +185,7 @@ fn no_change_begins_while_an_earlier_one_may_be_pending() {
         with(|case| case.seen.as_mut().unwrap().high_watermark = None),
         hold(Why::Unsettled)
     );
+
     let tried = |case: &mut Case, second: i64| case.attempt = Some(PendingChange { at: at(second) });
     let mut late = change();
     tried(&mut late, 95);

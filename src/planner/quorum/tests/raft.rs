@@ -66,7 +66,8 @@ impl Raft {
         newest(log.unwrap_or(&self.committed))
     }
 
-    /// Whether a log has a change of voters that isn't committed. Until it is, losing another disk could lose the majority.
+    /// Whether a log has a change of voters that isn't committed. Until it is, losing another disk could lose the
+    /// majority.
     pub fn is_open(&self) -> bool {
         let committed = newest(&self.committed);
         self.logs
@@ -90,6 +91,7 @@ impl Raft {
         let leads = |leader: &&VoterId| self.is_up(leader) && self.has_majority(leader);
         self.leader = self.leader.as_ref().filter(leads).cloned().or_else(|| self.elected());
         self.resigned = None;
+
         let Some(leader) = self.leader.clone() else { return };
         self.append(&leader, Entry::Data);
         self.replicate(&leader);
@@ -111,6 +113,7 @@ impl Raft {
         for follower in followers {
             self.logs.insert(follower, log.clone());
         }
+
         if self.has_majority(leader) {
             if !log.starts_with(&self.committed) {
                 self.violations
@@ -133,11 +136,12 @@ impl Raft {
     }
 
     fn elected(&mut self) -> Option<VoterId> {
-        let can = |voter: &&VoterId| {
+        let is_electable = |voter: &&VoterId| {
             self.is_up(voter) && self.resigned.as_ref() != Some(*voter) && self.supporters(voter).is_some()
         };
-        let winner = self.logs.keys().rfind(can)?.clone();
+        let winner = self.logs.keys().rfind(is_electable)?.clone();
         self.epoch += 1;
+
         if !self.logs[&winner].starts_with(&self.committed) {
             self.violations
                 .push(format!("{winner} leads without what was committed"));
@@ -159,6 +163,7 @@ impl Raft {
             })
             .cloned()
             .collect();
+
         for other in split
             .iter()
             .filter(|other| self.logs[*other].len() >= self.committed.len())
@@ -173,10 +178,12 @@ impl Raft {
         let Some(leader) = self.leader.clone().filter(|leader| self.is_up(leader)) else {
             return false;
         };
+
         if let Step::Resign(voter) = step {
             self.resigned = self.leader.take_if(|leader| leader == voter);
             return true;
         }
+
         let mut voters = self.voters();
         let changed = match step {
             Step::Add(voter) => {
@@ -186,6 +193,7 @@ impl Raft {
             Step::Remove { voter, .. } => voters.remove(voter),
             _ => false,
         };
+
         if changed {
             let open = self.logs[&leader].iter().skip(self.committed.len());
             if open.filter(|(_, entry)| matches!(entry, Entry::Voters(_))).count() > 0 {
@@ -205,6 +213,7 @@ impl Raft {
             caught_up: self.is_up(voter) && self.logs[voter].len() + 2 >= log.len(),
             lag: i64::try_from(log.len() - self.logs.get(voter).map_or(0, Vec::len).min(log.len())).unwrap(),
         };
+
         let voters = newest(log);
         let observers = self.logs.keys().filter(|voter| !voters.contains(voter));
         Some(QuorumSnapshot {

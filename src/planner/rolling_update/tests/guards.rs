@@ -131,6 +131,7 @@ fn a_broker_is_not_restarted_if_anything_is_wrong() {
         let mut case = Case::new();
         case.want(&[100], "2");
         assert_eq!(restarted(&case.plan().0), [100], "{incident}: a healthy cluster first");
+
         wrong(&mut case);
         let decision = case.plan().0;
         assert!(held(&decision).contains(&expected), "{incident}: {decision}");
@@ -149,6 +150,7 @@ fn a_controller_restarts_only_if_a_majority_stays_caught_up() {
         for voter in &mut case.kafka().quorum.voters {
             voter.caught_up = !lagging.contains(&voter.id);
         }
+
         let decision = case.plan().0;
         match expected {
             Ok(node) => assert_eq!(restarted(&decision), [node], "{incident}: {decision}"),
@@ -175,8 +177,10 @@ fn a_node_with_both_roles_must_pass_the_guards_of_both() {
     case.kafka().partitions = vec![partition(0, &[2, 100, 101], 2)];
     case.want(&[2], "2");
     assert_eq!(restarted(&case.plan().0), [2]);
+
     case.kafka().quorum.voters[1].caught_up = false;
     assert_eq!(held(&case.plan().0), ["WouldBreakMajority"]);
+
     case.kafka().quorum.voters[1].caught_up = true;
     case.kafka().partitions[0].isr = vec![2, 100];
     assert!(held(&case.plan().0).contains(&"WouldBreakMinIsr"));
@@ -190,6 +194,7 @@ fn the_policy_decides_about_partitions_without_a_spare_replica() {
         case.kafka().partitions.push(partition(9, replicas, min));
         case.node(101).wants = software("1");
         assert_eq!(restarted(&case.plan().0), [102], "others needn't wait");
+
         case.node(102).wants = software("1");
         let decision = case.plan().0;
         assert_eq!(held(&decision), ["SingleReplica"]);
@@ -248,6 +253,7 @@ fn the_reason_names_the_partition_and_what_would_be_left() {
     case.want(&[102], "2");
     case.kafka().partitions = (0..40).map(|number| partition(number, &[100, 101, 102], 2)).collect();
     case.out_of_sync(100);
+
     let (decision, state) = case.plan();
     let text = decision.to_string();
     assert!(
@@ -273,6 +279,7 @@ fn a_broker_in_log_recovery_is_never_replaced_while_it_progresses() {
         case.node(100).restart_asked = asked;
         case.out_of_sync(100);
         case.kafka().brokers.insert(100, Broker { fenced: true });
+
         let decision = case.plan().0;
         match expected {
             Ok(node) => assert_eq!(restarted(&decision), [node], "{recovery:?}: {decision}"),
@@ -288,19 +295,23 @@ fn after_the_canary_brokers_of_one_rack_restart_together_up_to_the_limit() {
     case.policy.max_unavailable = 3;
     case.kafka().partitions = vec![partition(0, &[100, 101, 102], 2), partition(1, &[104, 105, 106], 2)];
     case.want(&brokers, "2");
+
     assert_eq!(case.restarted(), [100], "the canary alone");
     case.come_back(100);
     assert_eq!(case.restarted(), [101, 104, 107], "one rack, three at most");
     for id in [101, 104, 107] {
         case.come_back(id);
     }
+
     case.policy.max_unavailable = 2;
     assert_eq!(case.restarted(), [102, 105]);
     for id in [102, 105] {
         case.come_back(id);
     }
+
     case.node(103).rack = None;
     assert_eq!(case.restarted(), [103], "without a rack alone");
+
     case.come_back(103);
     case.kafka().partitions.push(partition(2, &[106, 108, 100], 2));
     assert_eq!(case.restarted(), [106], "108 is in another rack");
@@ -315,6 +326,7 @@ fn brokers_that_share_a_partition_do_not_restart_together() {
     case.want(&brokers, "2");
     case.state.target = case.plan().1.target;
     case.state.proven.insert("brokers".into());
+
     assert_eq!(
         case.restarted(),
         [100],

@@ -174,7 +174,8 @@ impl Case {
 
     /// Makes the pod ready with the wanted revision, and renews Kafka's answer.
     pub fn come_back(&mut self, id: i32) {
-        let (wants, now) = (self.node(id).wants.clone(), self.now);
+        let wants = self.node(id).wants.clone();
+        let now = self.now;
         self.node(id).pod = Some(Pod {
             uid: format!("new-{id}-{now}"),
             created: now,

@@ -59,16 +59,19 @@ proptest! {
             }
             simulator.inject(fault);
         }
+
         simulator.heal();
         let mut last = simulator.step();
         for _ in 0..600 {
             if last == Decision::Settled && simulator.is_settled() {
-                break; }
-simulator.follow_advice(&last);
-last = simulator.step();
+                break;
+            }
+            simulator.follow_advice(&last);
+            last = simulator.step();
         }
         prop_assert_eq!(&simulator.broken, &Vec::<String>::new());
         prop_assert!(last == Decision::Settled && simulator.is_settled(), "never ends: {last}");
+
         let acts = simulator.acts;
         for _ in 0..50 {
             prop_assert_eq!(simulator.step(), Decision::Settled);
@@ -89,6 +92,7 @@ fn without_faults_every_node_restarts_exactly_once() {
             controllers: true,
             bad: false,
         });
+
         let ends = (0..1000).any(|_| simulator.step() == Decision::Settled);
         assert!(ends);
         assert_eq!(simulator.acts, 12);

@@ -19,6 +19,7 @@ fn halted(pool: &[i32], canary: i32) -> Case {
     let mut case = Case::new();
     case.want(pool, "bad");
     assert_eq!(case.restarted(), [canary]);
+
     case.come_back(canary);
     case.pod(canary).phase = failing("invalid config");
     assert!(matches!(case.step(), Decision::Halted { .. }));
@@ -35,6 +36,7 @@ fn a_crash_during_a_halt_does_not_spread_the_revision_that_fails() {
                     case.state = State::default();
                 }
                 case.pod(other).phase = phase.clone();
+
                 let decision = case.step();
                 assert_eq!(
                     restarted(&decision),
@@ -54,14 +56,17 @@ fn a_corrected_revision_reaches_the_failing_node_first() {
     case.pod(0).phase = failing("OOMKilled");
     case.want(&[0, 1, 2], "good");
     assert_eq!(case.restarted(), [1]);
+
     case.come_back(1);
     case.pod(1).phase = pending(0);
     assert_eq!(case.restarted(), [0; 0], "node 1 hasn't started yet");
+
     case.pod(1).phase = Phase::Starting {
         since: case.now,
         recovery: Recovery::No,
     };
     assert_eq!(case.restarted(), [0; 0], "its process may end at once");
+
     case.later(30);
     assert_eq!(case.restarted(), [0], "a majority is needed for node 1 to become ready");
     assert_eq!(case.state.phase, RolloutPhase::Rolling);
@@ -82,6 +87,7 @@ fn a_pod_that_was_just_created_does_not_count_as_failed() {
         if !is_known {
             case.kafka().brokers.remove(&102);
         }
+
         assert_eq!(case.restarted(), expected, "{since} {is_new} {is_known}");
     }
 }
@@ -94,9 +100,11 @@ fn an_image_rewritten_by_admission_causes_no_restart() {
             pod.runs.image = "kafka:1@sha256:ab".into();
         }
     };
+
     let mut case = Case::new();
     rewritten(&mut case);
     assert_eq!(case.step(), Decision::Settled);
+
     case.want(&[100], "2");
     let mut order = Vec::new();
     for _ in 0..12 {
@@ -135,10 +143,12 @@ fn a_disk_with_the_only_replica_is_not_replaced_whatever_the_policy() {
         case.plan().0.to_string(),
         "restart node 100, the first one: ConfigChanged"
     );
+
     case.node(100).disks = Disks::Replaced;
     let decision = case.plan().0;
     assert_eq!(held(&decision), ["DiskReplaced"]);
     assert!(decision.to_string().contains("orders-9"), "{decision}");
+
     case.kafka().partitions.pop();
     let decision = case.plan().0;
     assert!(
@@ -156,6 +166,7 @@ fn partitions_without_a_spare_replica_do_not_block_an_expiring_certificate() {
         case.node(id).wants.certificate = Some("new".into());
     }
     assert_eq!(held(&case.step()), ["SingleReplica", "SingleReplica"]);
+
     for id in [100, 101] {
         case.node(id).urgent = true;
     }
@@ -172,6 +183,7 @@ fn nodes_that_restart_together_for_their_certificates_keep_their_revision() {
     case.want(&[0, 1, 2], "2");
     case.nodes.iter_mut().for_each(|node| node.ended = true);
     case.kafka = None;
+
     let Decision::Restart(restart) = case.step() else {
         panic!("held")
     };

@@ -38,9 +38,11 @@ fn a_new_version_reaches_no_broker_before_all_controllers_have_it() {
         node.wants.image = "kafka:2".into();
         node.wants.revision = "2".into();
     }
+
     case.policy.window = WindowState::Closed { opens: None };
     case.node(100).urgent = true;
     assert_eq!(held(&case.plan().0), ["ControllersFirst"]);
+
     case.policy.window = WindowState::Always;
     assert_eq!(roll(&mut case).concat(), [1, 2, 0, 100, 101, 102]);
 }
@@ -59,6 +61,7 @@ fn a_bad_revision_stops_after_the_first_pod_and_reverting_the_spec_recovers() {
     let mut case = Case::new();
     case.want(&[100, 101, 102], "bad");
     assert_eq!(case.restarted(), [100]);
+
     case.come_back(100);
     case.pod(100).phase = Phase::Failing {
         why: "kafka ended with 1: invalid config".into(),
@@ -73,12 +76,14 @@ fn a_bad_revision_stops_after_the_first_pod_and_reverting_the_spec_recovers() {
         );
     }
     assert_eq!(case.state.phase, crate::api::RolloutPhase::Halted);
+
     case.want(&[100, 101, 102], "1");
     case.kafka = None;
     let Decision::Restart(restart) = case.step() else {
         panic!("not repaired")
     };
     assert_eq!((restart.pods[0].node, restart.repair), (100, true));
+
     case.kafka = Case::new().kafka;
     case.come_back(100);
     assert_eq!(case.step(), Decision::Settled);
@@ -89,6 +94,7 @@ fn a_corrected_revision_repairs_the_canary_and_the_update_continues() {
     let mut case = Case::new();
     case.want(&[100, 101, 102], "bad");
     assert_eq!(case.restarted(), [100]);
+
     case.come_back(100);
     case.pod(100).phase = Phase::Failing {
         why: "OOMKilled".into(),
@@ -101,6 +107,7 @@ fn a_corrected_revision_repairs_the_canary_and_the_update_continues() {
             ..
         }
     ));
+
     case.want(&[100, 101, 102], "good");
     assert_eq!(roll(&mut case).concat(), [100, 101, 102]);
 }
@@ -127,12 +134,14 @@ fn a_missing_or_stuck_pod_halts_the_update_but_log_recovery_does_not() {
         let mut case = Case::new();
         case.want(&[100, 101], "2");
         assert_eq!(case.restarted(), [100]);
+
         case.come_back(100);
         match phase.clone() {
             None => case.node(100).pod = None,
             Some(phase) => case.pod(100).phase = phase,
         }
         assert!(matches!(case.step(), Decision::Hold { .. }), "not yet");
+
         case.later(3600);
         assert_eq!(matches!(case.step(), Decision::Halted { .. }), halts, "{phase:?}");
     }
@@ -144,8 +153,10 @@ fn the_canary_is_observed_for_the_configured_time() {
     case.policy.canary_soak = SignedDuration::from_secs(30);
     case.want(&[100, 101], "2");
     assert_eq!(case.restarted(), [100]);
+
     case.come_back(100);
     assert_eq!(held(&case.step()), ["CanarySoaking"]);
+
     case.later(30);
     assert_eq!(case.restarted(), [101]);
 }
@@ -176,12 +187,14 @@ fn the_next_node_waits_until_the_previous_one_is_healthy() {
             "ControllerNotCaughtUp",
         ),
     ];
+
     for (first, wrong, expected) in wrong {
         let mut case = Case::new();
         case.kafka().partitions[0].min_isr = 1;
         let pool = if first == 1 { [1, 2] } else { [100, 101] };
         case.want(&pool, "2");
         assert_eq!(case.restarted(), [first]);
+
         case.come_back(first);
         wrong(&mut case);
         assert_eq!(held(&case.step()), [expected]);
@@ -193,6 +206,7 @@ fn a_closed_window_blocks_new_restarts_but_not_a_batch_in_progress() {
     let mut case = Case::new();
     case.want(&[100, 101], "2");
     assert_eq!(case.restarted(), [100]);
+
     case.policy.window = WindowState::Closed {
         opens: Some(second(900)),
     };
@@ -201,8 +215,10 @@ fn a_closed_window_blocks_new_restarts_but_not_a_batch_in_progress() {
         [100],
         "the pod that was chosen inside the window lives still"
     );
+
     case.come_back(100);
     assert_eq!(held(&case.step()), ["WindowClosed"]);
+
     case.node(101).urgent = true;
     assert_eq!(case.restarted(), [101], "urgent");
 }
@@ -213,6 +229,7 @@ fn a_pause_blocks_all_restarts_and_reports_what_would_happen() {
     case.want(&[100], "2");
     case.pod(100).phase = Phase::Failing { why: "x".into() };
     case.policy.paused = true;
+
     let decision = case.step();
     assert_eq!(held(&decision), ["Paused"]);
     assert!(
@@ -222,6 +239,7 @@ fn a_pause_blocks_all_restarts_and_reports_what_would_happen() {
         "{decision}"
     );
     assert_eq!(case.state.batch, None);
+
     case.want(&[100], "1");
     case.pod(100).phase = ready();
     assert_eq!(case.step(), Decision::Settled);
@@ -243,6 +261,7 @@ fn a_request_restarts_each_pod_once_even_if_clocks_differ() {
     assert_eq!(case.step(), Decision::Settled, "made by a clock that is an hour late");
     case.later(100);
     assert_eq!(case.step(), Decision::Settled);
+
     case.node(100).restart_asked = Some(second(50));
     assert_eq!(case.restarted(), [100], "asked anew");
 
@@ -255,14 +274,11 @@ fn a_request_restarts_each_pod_once_even_if_clocks_differ() {
 fn an_up_to_date_pod_is_never_restarted() {
     let mut case = Case::new();
     assert_eq!(case.step(), Decision::Settled);
+
     case.pod(100).phase = Phase::Failing { why: "disk".into() };
-    assert_eq!(
-        held(&{
-            case.want(&[101], "2");
-            case.step()
-        }),
-        ["PodNotReady"]
-    );
+    case.want(&[101], "2");
+    assert_eq!(held(&case.step()), ["PodNotReady"]);
+
     case.node(101).leaving = true;
     assert_eq!(case.step(), Decision::Settled, "who leaves isn't restarted");
 }
@@ -272,10 +288,12 @@ fn preferred_leaders_are_restored_once_when_all_replicas_are_in_sync() {
     let mut case = Case::new();
     case.want(&[100], "2");
     assert_eq!(case.restarted(), [100]);
+
     case.come_back(100);
     case.kafka().partitions[0].leader = Some(101);
     case.out_of_sync(102);
     assert_eq!(held(&case.step()), ["LeadersWaitForSync"]);
+
     case.kafka().partitions[0].isr.push(102);
     let elected = Decision::ElectPreferredLeaders {
         partitions: vec![("orders".into(), 7)],
@@ -289,10 +307,12 @@ fn a_restarted_broker_leads_its_partitions_again_before_the_next_one_restarts() 
     let mut case = Case::new();
     case.want(&[100, 101, 102], "2");
     assert_eq!(case.restarted(), [100]);
+
     case.come_back(100);
     case.kafka().partitions[0].leader = Some(101);
     case.out_of_sync(100);
     assert_eq!(held(&case.step()), ["ReplicasOutOfSync"]);
+
     case.kafka().partitions[0].isr.push(100);
     let elected = Decision::ElectPreferredLeaders {
         partitions: vec![("orders".into(), 7)],
@@ -300,6 +320,7 @@ fn a_restarted_broker_leads_its_partitions_again_before_the_next_one_restarts() 
     assert_eq!(case.step(), elected);
     let_clients_follow(&mut case);
     assert_eq!(case.restarted(), [101], "although Kafka didn't elect it");
+
     case.come_back(101);
     assert_eq!(case.step(), elected, "once after each restart");
     let_clients_follow(&mut case);
@@ -312,19 +333,24 @@ fn an_interrupted_restart_is_resumed_at_every_step() {
     case.want(&[100, 101, 102], "2");
     assert_eq!(case.restarted(), [100]);
     assert_eq!(case.restarted(), [100], "after the intent, before the delete");
+
     case.pod(100).phase = Phase::Terminating { since: case.now };
     case.out_of_sync(100);
     assert!(matches!(case.step(), Decision::Hold { .. }), "after the delete");
+
     case.node(100).pod = None;
     assert!(matches!(case.step(), Decision::Hold { .. }), "pod gone");
+
     case.come_back(100);
     case.pod(100).phase = Phase::Pending {
         since: case.now,
         why: String::new(),
     };
     assert!(matches!(case.step(), Decision::Hold { .. }), "pod created");
+
     case.pod(100).phase = ready();
     assert_eq!(held(&case.step()), ["ReplicasOutOfSync"], "ready");
+
     case.kafka().partitions[0].isr.push(100);
     assert_eq!(case.restarted(), [101], "in sync");
 }
@@ -354,11 +380,14 @@ fn a_batch_with_one_deleted_pod_continues_with_the_other() {
     case.want(&brokers, "2");
     case.state.target = case.plan().1.target;
     case.state.proven.insert("brokers".into());
+
     assert_eq!(case.restarted(), [100, 103]);
+
     case.node(100).pod = None;
     case.out_of_sync(100);
     case.kafka().brokers.insert(100, Broker { fenced: true });
     assert_eq!(case.restarted(), [103]);
+
     case.policy.max_unavailable = 1;
     assert!(
         held(&case.step()).contains(&"BatchTooLarge"),
@@ -416,13 +445,16 @@ fn no_repair_begins_if_kubernetes_rejects_the_new_pod_or_the_kubernetes_node_is_
     case.want(&[100], "2");
     case.pod(100).phase = Phase::Failing { why: "x".into() };
     assert_eq!(case.restarted(), [100]);
+
     case.node(100).refused = Some("denied".into());
     for _ in 0..2 {
         let decision = case.step();
         assert!(held(&decision).contains(&"ReplacementRefused"), "{decision}");
     }
+
     case.state = State::default();
     assert_eq!(held(&case.step()), ["ReplacementRefused", "PodNotReady"]);
+
     case.node(100).refused = None;
     case.state = State::default();
     case.pod(100).phase = Phase::Lost { why: "NodeLost".into() };
@@ -436,10 +468,12 @@ fn a_new_target_needs_a_new_canary() {
     case.policy.max_unavailable = 2;
     case.kafka().partitions.clear();
     case.want(&brokers, "2");
+
     for id in [100, 101] {
         assert_eq!(case.restarted(), [id]);
         case.come_back(id);
     }
+
     case.want(&brokers, "3");
     assert_eq!(case.restarted(), [100], "100 and 103 are of one rack");
 }
@@ -452,15 +486,19 @@ fn nodes_with_expired_certificates_restart_together_only_if_kafka_is_unreachable
         case.node(id).ended = true;
     }
     assert_eq!(case.restarted(), [1], "Kafka answers: one after the other");
+
     case.state = State::default();
     case.kafka = None;
     case.node(102).ended = false;
     assert!(case.restarted().is_empty(), "one still talks");
+
     case.node(102).ended = true;
     case.policy.paused = true;
     assert!(case.restarted().is_empty());
+
     case.policy.paused = false;
     assert_eq!(case.restarted(), all);
+
     for id in all {
         let now = case.now;
         case.pod(id).phase = Phase::Terminating { since: now };
@@ -478,6 +516,7 @@ fn a_restarted_broker_gets_a_few_partitions_first_and_clients_get_time_after_eac
     case.want(&[100, 101], "2");
     assert_eq!(case.restarted(), [100]);
     case.come_back(100);
+
     let misplaced = Partition {
         leader: Some(101),
         ..case.kafka().partitions[0].clone()
@@ -488,6 +527,7 @@ fn a_restarted_broker_gets_a_few_partitions_first_and_clients_get_time_after_eac
             ..misplaced.clone()
         })
         .collect();
+
     for count in [2, 20] {
         let decision = case.step();
         assert!(
@@ -497,6 +537,7 @@ fn a_restarted_broker_gets_a_few_partitions_first_and_clients_get_time_after_eac
         assert_eq!(held(&case.step()), ["LeadersMoved"]);
         let_clients_follow(&mut case);
     }
+
     case.state.elected = Some(jiff::Timestamp::MAX);
     assert_eq!(case.restarted(), [101], "a clock that was ahead blocks nothing");
 }

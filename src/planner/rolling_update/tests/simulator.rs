@@ -112,20 +112,18 @@ impl Simulator {
             } => {
                 self.serial += 1;
                 let revision = format!("{}{}", if bad { "bad" } else { "good" }, self.serial);
-                let kind = |node: &&mut Node| (node.roles.broker && brokers) || (node.roles.controller && controllers);
-                self.case
-                    .nodes
-                    .iter_mut()
-                    .filter(kind)
-                    .for_each(|node| node.wants.revision.clone_from(&revision));
+                let has_role =
+                    |node: &&mut Node| (node.roles.broker && brokers) || (node.roles.controller && controllers);
+                for node in self.case.nodes.iter_mut().filter(has_role) {
+                    node.wants.revision.clone_from(&revision);
+                }
             }
             Fault::Revert => self.case.nodes.iter_mut().for_each(|node| node.wants = software("1")),
             Fault::Ask => {
                 let now = self.case.now;
-                self.case
-                    .nodes
-                    .iter_mut()
-                    .for_each(|node| node.restart_asked = Some(now));
+                for node in &mut self.case.nodes {
+                    node.restart_asked = Some(now);
+                }
             }
             Fault::Crash(place) => self.crash = Some(place),
             Fault::Forget => {
@@ -147,6 +145,7 @@ impl Simulator {
             ..Timers::default()
         };
         self.crash = None;
+
         if self
             .case
             .nodes
@@ -182,20 +181,26 @@ impl Simulator {
         self.case.now = second(self.clock);
         self.move_pods();
         self.move_kafka();
+
         self.case.policy.paused = self.timers.pause > self.clock;
         self.case.policy.window = if self.timers.window > self.clock {
             WindowState::Closed { opens: None }
         } else {
             WindowState::Always
         };
+
         let truth = self.case.kafka.clone();
         if self.timers.stale <= self.clock {
             self.seen.clone_from(&truth);
         }
-        let view = (self.timers.cut_off <= self.clock).then(|| self.seen.clone()).flatten();
-        self.case.kafka = view;
+        self.case.kafka = if self.timers.cut_off <= self.clock {
+            self.seen.clone()
+        } else {
+            None
+        };
         let (decision, state) = self.case.plan();
         self.case.kafka = truth;
+
         self.carry_out(&decision, &state);
         decision
     }
@@ -205,11 +210,13 @@ impl Simulator {
         if crash == Some(0) {
             return;
         }
+
         let members: Vec<i32> = self.case.state.batch.iter().flat_map(Batch::ids).collect();
         self.case.state = State::read(state.status().as_ref());
         let Decision::Restart(restart) = decision else {
             return;
         };
+
         let reach = match crash {
             Some(1) => 0,
             Some(_) => 1,
@@ -217,6 +224,7 @@ impl Simulator {
         };
         let pods: Vec<i32> = restart.pods.iter().map(|chosen| chosen.node).collect();
         self.check(restart, (&pods, &members));
+
         for chosen in restart.pods.iter().take(reach) {
             let index = self.case.nodes.iter().position(|node| node.id == chosen.node).unwrap();
             if self.case.nodes[index]
@@ -240,15 +248,17 @@ impl Simulator {
             let pod = node.pod.as_ref().unwrap();
             pod.runs != node.wants || node.restart_asked.is_some_and(|asked| asked > pod.created)
         };
-        let of = |id: &i32| case.nodes.iter().find(|node| node.id == *id).unwrap();
+        let node_of = |id: &i32| case.nodes.iter().find(|node| node.id == *id).unwrap();
+
         broken.extend(
             pods.iter()
-                .filter(|id| !asked_for(of(id)))
+                .filter(|id| !asked_for(node_of(id)))
                 .map(|id| format!("{id} runs what it should")),
         );
         if case.policy.paused {
             broken.push("paused".into());
         }
+
         for node in &case.nodes {
             let fails = matches!(node.phase(), Some(Phase::Failing { .. }));
             let pod = node
@@ -257,7 +267,7 @@ impl Simulator {
                 .filter(|pod| fails && pod.runs.revision.starts_with("bad"));
             // After the status is lost, the planner only knows of failures in the same pool.
             let spreads = |id: &&i32| {
-                let chosen = of(id);
+                let chosen = node_of(id);
                 !members.contains(id)
                     && (chosen.pool == node.pool || !self.forgot)
                     && pod.is_some_and(|pod| chosen.wants.revision == pod.runs.revision)
@@ -265,12 +275,14 @@ impl Simulator {
             let others = pods.iter().filter(spreads).filter(|id| **id != node.id);
             broken.extend(others.map(|id| format!("{id} gets what {} fails with", node.id)));
         }
+
         if restart.repair {
-            let dead = |id: &&i32| matches!(of(id).phase(), Some(Phase::Failing { .. } | Phase::Pending { .. }));
+            let dead = |id: &&i32| matches!(node_of(id).phase(), Some(Phase::Failing { .. } | Phase::Pending { .. }));
             broken.extend(pods.iter().filter(|id| !dead(id)).map(|id| format!("{id} wasn't dead")));
             self.broken.extend(broken);
             return;
         }
+
         let batch: Vec<i32> = case.state.batch.iter().flat_map(Batch::ids).collect();
         if self.timers.cut_off > self.clock {
             broken.push("cut off".into());
@@ -278,6 +290,7 @@ impl Simulator {
         if batch.len() > case.policy.max_unavailable {
             broken.push(format!("{batch:?} at once"));
         }
+
         let down = case
             .nodes
             .iter()
@@ -286,10 +299,11 @@ impl Simulator {
         if batch.len() > 1
             && batch
                 .iter()
-                .any(|id| of(id).roles.controller || of(id).rack != of(&batch[0]).rack)
+                .any(|id| node_of(id).roles.controller || node_of(id).rack != node_of(&batch[0]).rack)
         {
             broken.push(format!("{batch:?} aren't brokers of one rack"));
         }
+
         let kafka = case.kafka.as_ref().unwrap();
         let is_behind = kafka
             .partitions
@@ -310,6 +324,7 @@ impl Simulator {
                 broken.push(format!("{} moves", partition.name()));
             }
         }
+
         broken.extend(self.lost_majorities(pods));
         self.broken.extend(broken);
     }
@@ -317,6 +332,10 @@ impl Simulator {
     /// Controllers without which the quorum has no majority.
     fn lost_majorities(&self, pods: &[i32]) -> Vec<String> {
         let voters = &self.case.kafka.as_ref().unwrap().quorum.voters;
+        if voters.len() <= 1 {
+            return Vec::new();
+        }
+
         let controls = |id: &&i32| {
             self.case
                 .nodes
@@ -324,7 +343,7 @@ impl Simulator {
                 .any(|node| node.id == **id && node.roles.controller)
         };
         let left = |id: &i32| voters.iter().filter(|voter| voter.caught_up && voter.id != *id).count();
-        let controllers = pods.iter().filter(controls).filter(|_| voters.len() > 1);
+        let controllers = pods.iter().filter(controls);
         controllers
             .filter(|id| left(id) < voters.len() / 2 + 1)
             .map(|id| format!("{} voters without {id}", left(id)))
@@ -332,7 +351,8 @@ impl Simulator {
     }
 
     fn delete(&mut self, index: usize) {
-        let (now, clock) = (self.case.now, self.clock);
+        let now = self.case.now;
+        let clock = self.clock;
         let node = &mut self.case.nodes[index];
         if let Some(pod) = node
             .pod
@@ -346,7 +366,9 @@ impl Simulator {
     }
 
     fn move_pods(&mut self) {
-        let (now, clock) = (self.case.now, self.clock);
+        let now = self.case.now;
+        let clock = self.clock;
+
         for node in &mut self.case.nodes {
             if let Some(pod) = &mut node.pod
                 && matches!(pod.phase, Phase::Failing { .. })
@@ -359,9 +381,11 @@ impl Simulator {
                 };
                 self.timers.lag.insert(node.id, clock + 4);
             }
+
             if self.timers.phase.get(&node.id).is_some_and(|until| *until > clock) {
                 continue;
             }
+
             let phase = node.pod.as_ref().map(|pod| pod.phase.clone());
             let (next, lasts) = match phase {
                 Some(Phase::Ready { .. } | Phase::Failing { .. } | Phase::Lost { .. }) => continue,
@@ -382,6 +406,7 @@ impl Simulator {
                 ),
                 Some(Phase::Starting { .. }) => (Some(started(node, now)), 0),
             };
+
             self.timers.phase.insert(node.id, clock + lasts);
             match (&mut node.pod, next) {
                 (Some(pod), Some(next)) => pod.phase = next,
@@ -401,7 +426,8 @@ impl Simulator {
         }
     }
 
-    /// Replicas and voters are in sync while their pods are ready and don't lag. The last in-sync replica stays in sync.
+    /// Replicas and voters are in sync while their pods are ready and don't lag. The last in-sync replica stays in
+    /// sync.
     fn move_kafka(&mut self) {
         let clock = self.clock;
         let lags = |id: i32| self.timers.lag.get(&id).is_some_and(|until| *until > clock);
@@ -409,11 +435,13 @@ impl Simulator {
         let well = |id: i32| ready.get(&id) == Some(&true) && !lags(id);
         let now = self.case.now;
         let reassigning = self.timers.reassign > clock;
+
         let kafka = self.case.kafka.as_mut().unwrap();
         kafka.taken_at = now;
         for (id, broker) in &mut kafka.brokers {
             broker.fenced = ready.get(id) != Some(&true);
         }
+
         for partition in &mut kafka.partitions {
             let isr: Vec<i32> = partition.replicas.iter().copied().filter(|id| well(*id)).collect();
             if !isr.is_empty() {
@@ -421,9 +449,11 @@ impl Simulator {
             }
             partition.reassigning = reassigning;
         }
+
         for voter in &mut kafka.quorum.voters {
             voter.caught_up = well(voter.id);
         }
+
         let voters = &kafka.quorum.voters;
         let up: Vec<i32> = voters
             .iter()
@@ -432,7 +462,8 @@ impl Simulator {
             .collect();
         let stays = kafka.quorum.leader.filter(|leader| up.contains(leader));
         let elected = stays.or_else(|| up.first().copied());
-        kafka.quorum.leader = elected.filter(|_| up.len() > voters.len() / 2);
+        let has_majority = up.len() > voters.len() / 2;
+        kafka.quorum.leader = if has_majority { elected } else { None };
     }
 }
 
