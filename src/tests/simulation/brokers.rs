@@ -15,17 +15,19 @@ use std::collections::BTreeSet;
 /// Lets Kafka notice which brokers run, and returns them.
 pub fn update(kafka: &Kafka) -> Vec<i32> {
     let running = kafka.brokers_up();
+
     // The brokers of a stored cluster have started earlier.
-    if running
+    let has_unregistered = running
         .iter()
-        .any(|id| !kafka.state().replication.mounts.contains_key(id))
-    {
+        .any(|id| !kafka.state().replication.mounts.contains_key(id));
+    if has_unregistered {
         let pods = kafka.api.state().list("pods");
         for (_, pod) in pods.iter().filter(|(_, pod)| running.contains(&node_id(pod))) {
             let volumes = volumes(kafka, pod);
             kafka.state().replication.register(node_id(pod), volumes);
         }
     }
+
     replication::update(&mut kafka.state(), &running);
     running
 }
@@ -63,6 +65,7 @@ pub fn start(kafka: &Kafka, pod: &Value) -> Result<(), StartObstacle> {
     if pod["metadata"]["labels"][labels::BROKER] != "true" {
         return Ok(());
     }
+
     let broker = node_id(pod);
     let check = start_check(kafka);
     let volumes = volumes(kafka, pod);
@@ -118,6 +121,7 @@ fn compare(kafka: &Kafka, broker: i32, volumes: &[String], check: &StartCheck) -
         );
         obstacles.extend(obstacle);
     }
+
     state.waiting.insert(broker, waiting);
     obstacles.into_iter().min().map_or(Ok(()), Err)
 }

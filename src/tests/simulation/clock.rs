@@ -1,5 +1,5 @@
-//! Time and random numbers of a simulation. They are thread-local, so simulations on different threads don't affect each
-//! other.
+//! Time and random numbers of a simulation. They are thread-local, so simulations on different threads don't affect
+//! each other.
 
 use jiff::Timestamp;
 use std::cell::Cell;

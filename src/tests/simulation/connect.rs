@@ -1,6 +1,8 @@
-//! The REST API of the workers of the `KafkaConnect` `pipes`. The suite `connect` checks the same behaviour on real workers.
+//! The REST API of the workers of the `KafkaConnect` `pipes`. The suite `connect` checks the same behaviour on real
+//! workers.
 //!
-//! Their one plugin rejects the setting `invalid`, never ends a validation with `hangs`, and its task fails while it has `fails`.
+//! Their one plugin rejects the setting `invalid`, never ends a validation with `hangs`, and its task fails while it
+//! has `fails`.
 
 use super::kafka::Kafka;
 use crate::connect::Transport;
@@ -35,23 +37,26 @@ impl Transport for RestApi {
             if body["hangs"].is_string() {
                 std::future::pending::<()>().await;
             }
+
             let mut kafka = self.0.state();
             if kafka.cut_off {
                 return Err(io::ErrorKind::TimedOut.into());
             }
+
             let answer = kafka
                 .connect
                 .answer(request.method().as_str(), request.uri().path(), &body);
-            if kafka
+            let has_invalid = kafka
                 .connect
                 .all
                 .values()
-                .any(|connector| connector.config["invalid"].is_string())
-            {
+                .any(|connector| connector.config["invalid"].is_string());
+            if has_invalid {
                 kafka
                     .violations
                     .insert("invalid connector: the workers got settings that their plugin rejects".into());
             }
+
             let response = Response::builder().status(if answer.is_some() { 200 } else { 404 });
             Ok(response.body(answer.unwrap_or_default().to_string().into()).unwrap())
         })
@@ -63,7 +68,12 @@ impl Connectors {
         match (method, &path.split('/').collect::<Vec<_>>()[1..]) {
             ("GET", ["connector-plugins"]) => return Some(json!([{"class": "Sink", "version": "1"}])),
             ("GET", ["connectors"]) => {
-                return Some(self.all.iter().map(|(name, one)| (name, one.expanded())).collect());
+                return Some(
+                    self.all
+                        .iter()
+                        .map(|(name, connector)| (name, connector.expanded()))
+                        .collect(),
+                );
             }
             ("PUT", [.., "validate"]) => {
                 let errors = Vec::from_iter(body["invalid"].as_str());
@@ -85,6 +95,7 @@ impl Connectors {
             ("POST", [_, name, "restart"]) => self.all.get_mut(*name)?.has_failed = false,
             _ => panic!("{method} {path}"),
         }
+
         self.changes.push(format!("{method} {path}"));
         Some(Value::Null)
     }
@@ -96,8 +107,10 @@ impl Connector {
             json!({"id": 0, "state": self.state, "worker_id": "connect-pipes-0.connect-pipes.kafka.svc:9443"});
         let mut task = instance.clone();
         if self.has_failed || self.config["fails"].is_string() {
-            (task["state"], task["trace"]) = (json!("FAILED"), self.config["fails"].clone());
+            task["state"] = json!("FAILED");
+            task["trace"] = self.config["fails"].clone();
         }
+
         let tasks = Vec::from_iter((self.state != "STOPPED").then_some(task));
         json!({"info": {"config": self.config}, "status": {"connector": instance, "tasks": tasks}})
     }

@@ -1,5 +1,5 @@
-//! The simulation as tests use it. Each tick advances the clock, delivers watch events, runs the reconciliations that are
-//! due, and lets Kubernetes act.
+//! The simulation as tests use it. Each tick advances the clock, delivers watch events, runs the reconciliations that
+//! are due, and lets Kubernetes act.
 
 use super::apiserver::Apiserver;
 use super::faults::{Fault, Gate};
@@ -18,9 +18,9 @@ pub const NAMESPACE: &str = "kafka";
 pub const CLUSTER: (&str, &str) = ("productionkafkas", "orders");
 const TICK: i64 = 2;
 /// Seconds. Longer than the operator waits between two reconciliations of a healthy cluster.
-const LONG: i64 = 660;
+const LONG_TICK: i64 = 660;
 /// Ticks without a write after which the cluster counts as settled.
-const QUIET: usize = 16;
+const QUIET_TICKS: usize = 16;
 
 pub struct Simulation {
     pub api: Arc<Apiserver>,
@@ -41,20 +41,24 @@ impl Simulation {
         clock::reset();
         let gate = Arc::new(Gate::new(fault));
         let api = Apiserver::new(Arc::clone(&gate));
+
         for zone in ["a", "b", "c"] {
             let labels = json!({"topology.kubernetes.io/zone": zone});
             let node = json!({"apiVersion": "v1", "kind": "Node", "metadata": {"labels": labels}});
             api.state().put(Actor::Other, &Key::new("nodes", zone), node);
         }
+
         let class = json!({
             "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "simulated",
             "metadata": {"annotations": {"storageclass.kubernetes.io/is-default-class": "true"}},
         });
         api.state()
             .put(Actor::Other, &Key::new("storageclasses", "standard"), class);
+
         let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {}});
         api.state()
             .put(Actor::Other, &Key::new("namespaces", NAMESPACE), namespace);
+
         Self::over(Arc::clone(&api), Kafka::new(&api, &gate), gate)
     }
 
@@ -80,8 +84,8 @@ impl Simulation {
         simulation
     }
 
-    /// A ready cluster with a static quorum (`kraft.version` 0), whose identity lists the voters. The operator is restarted,
-    /// so that it reads the identity.
+    /// A ready cluster with a static quorum (`kraft.version` 0), whose identity lists the voters. The operator is
+    /// restarted, so that it reads the identity.
     pub async fn with_listed_voters() -> Self {
         let mut simulation = Self::ready().await;
         simulation.kafka.state().features.insert("kraft.version".into(), 0);
@@ -114,6 +118,7 @@ impl Simulation {
                 "KafkaTopic" => "kafkatopics",
                 _ => continue,
             };
+
             let name = object["metadata"]["name"].as_str().unwrap().to_owned();
             self.api.state().put(Actor::Other, &Key::new(plural, &name), object);
         }
@@ -162,6 +167,7 @@ impl Simulation {
     pub fn replace_claim(&self, name: &str) {
         let mut claim = self.get("persistentvolumeclaims", name).unwrap();
         self.delete("persistentvolumeclaims", name);
+
         claim["metadata"].as_object_mut().unwrap().remove("uid");
         self.put("persistentvolumeclaims", name, claim);
     }
@@ -175,6 +181,7 @@ impl Simulation {
             "networkpolicies",
             "poddisruptionbudgets",
         ];
+
         let state = self.api.state();
         let all = kinds.iter().flat_map(|kind| state.of_kind(kind));
         all.map(|(key, _)| (key.plural.clone(), key.name.clone())).collect()
@@ -192,6 +199,7 @@ impl Simulation {
     pub fn end_process(&self, pod: &str) {
         let node = super::kafka::node_id(&self.get("pods", pod).unwrap());
         self.kafka.state().replication.crashed.insert(node);
+
         self.edit("pods", pod, |pod| {
             let status = &mut pod["status"];
             status["conditions"][0]["status"] = json!("False");
@@ -223,22 +231,22 @@ impl Simulation {
         self.delete("persistentvolumeclaims", name);
     }
 
-    /// Makes an admission webhook reject the operator's writes to an object, except to its status, or accept them again.
+    /// Makes an admission webhook reject the operator's writes to an object, except to its status, or accept them
+    /// again.
     pub fn deny(&self, plural: &str, name: &str, denied: bool) {
-        let (key, words) = (
-            Key::new(plural, name),
-            "admission webhook denied the request: no labels",
-        );
-        let all = &mut self.api.state().denied;
+        let key = Key::new(plural, name);
+        let message = "admission webhook denied the request: no labels";
+
+        let denials = &mut self.api.state().denied;
         if denied {
-            all.insert(key, words.to_owned());
+            denials.insert(key, message.to_owned());
         } else {
-            all.remove(&key);
+            denials.remove(&key);
         }
     }
 
-    /// Waits until the `Ready` condition of a denied object has the reason `NotHeld` and contains the webhook's message.
-    /// Then checks that the status isn't written again.
+    /// Waits until the `Ready` condition of a denied object has the reason `NotHeld` and contains the webhook's
+    /// message. Then checks that the status isn't written again.
     pub async fn told_not_held(&mut self, plural: &str, name: &str) {
         let says = |simulation: &Self| simulation.condition(plural, name, "Ready");
         let is_reported = |simulation: &Self| {
@@ -249,11 +257,13 @@ impl Simulation {
         assert!(self.until(is_reported).await);
         let told = says(self)["message"].to_string();
         assert!(told.contains("no labels"), "the API server's words: {told}");
+
         let before = self.trace().len();
         for _ in 0..20 {
             self.tick().await;
             assert_eq!(says(self)["reason"], "NotHeld", "it's told once and stays");
         }
+
         let again = self.trace().split_off(before);
         let status = format!("{plural}/{name}/status");
         assert!(!again.iter().any(|call| call.contains(&status)), "{again:?}");
@@ -278,21 +288,25 @@ impl Simulation {
 
     async fn tick_of(&mut self, seconds: i64) {
         clock::advance(seconds);
+
         let operator = self
             .operator
             .get_or_insert_with(|| Operator::start(&self.api, &self.kafka, MemoryLimit(self.memory)));
         if !self.is_deaf {
             operator.feed();
         }
+
         tokio::select! {
             biased;
             () = self.gate.death() => {}
             () = operator.work() => {}
         }
+
         if self.gate.is_dead() {
             self.deaths += 1;
             self.kill();
         }
+
         if !self.is_kubernetes_late {
             kube_controllers::step(&self.api, &self.kafka);
         }
@@ -394,7 +408,7 @@ impl Simulation {
 
     /// Whether all resources of the example are ready.
     pub fn is_ready(&self) -> bool {
-        let is = |(plural, name): &(&str, &str)| self.condition(plural, name, "Ready")["status"] == "True";
+        let is_ready = |(plural, name): &(&str, &str)| self.condition(plural, name, "Ready")["status"] == "True";
         [
             ("productionkafkas", "orders"),
             ("kafkausers", "payments-app"),
@@ -402,7 +416,7 @@ impl Simulation {
             ("kafkatopics", "payments"),
         ]
         .iter()
-        .all(is)
+        .all(is_ready)
     }
 
     /// Injects a fault at the write with that number, counted from the start of the simulation.
@@ -410,20 +424,24 @@ impl Simulation {
         self.gate.arm(fault);
     }
 
-    /// Ticks until everything is ready and nothing has been written for `QUIET` ticks. If that takes more than 150 ticks,
-    /// the error says what isn't ready.
+    /// Ticks until everything is ready and nothing has been written for `QUIET_TICKS` ticks. If that takes more than
+    /// 150 ticks, the error says what isn't ready.
     pub async fn settle(&mut self) -> Result<(), String> {
-        let mut last = (0, 0);
+        let mut writes_seen = 0;
+        let mut quiet_since = 0;
         for tick in 0..150 {
-            // The observation of a canary has no writes, and takes longer than `QUIET` ticks.
+            // The observation of a canary has no writes, and takes longer than `QUIET_TICKS` ticks.
             self.tick_of(if self.observes_canary() { 5 * TICK } else { TICK }).await;
-            if self.writes() != last.0 || !self.is_ready() {
-                last = (self.writes(), tick);
+
+            if self.writes() != writes_seen || !self.is_ready() {
+                writes_seen = self.writes();
+                quiet_since = tick;
             }
-            if tick - last.1 >= QUIET {
+            if tick - quiet_since >= QUIET_TICKS {
                 return Ok(());
             }
         }
+
         let recent = self.trace().split_off(self.writes().saturating_sub(8));
         let state = |name: &str| self.condition("productionkafkas", "orders", name).to_string();
         Err(format!(
@@ -433,16 +451,19 @@ impl Simulation {
         ))
     }
 
-    /// Fails if the operator writes anything in 20 ticks, one of which is `LONG`. Then checks the same with a new process.
+    /// Fails if the operator writes anything in 20 ticks, one of which is `LONG_TICK`. Then checks the same with a new
+    /// process.
     pub async fn stay_quiet(&mut self) -> Result<(), String> {
         for process in ["the same", "a new"] {
             let before = self.writes();
             for tick in 0..20 {
-                self.tick_of(if tick == 10 { LONG } else { TICK }).await;
+                self.tick_of(if tick == 10 { LONG_TICK } else { TICK }).await;
             }
+
             if self.writes() != before {
                 return Err(format!("{process} process wrote: {:?}", self.trace().split_off(before)));
             }
+
             self.kill();
         }
         Ok(())
@@ -474,6 +495,7 @@ impl Simulation {
     pub fn violations(&self) -> Vec<String> {
         let kafka = self.kafka.state();
         let state = self.api.state();
+
         let mut all: Vec<String> = state
             .oracles
             .violations()

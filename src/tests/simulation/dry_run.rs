@@ -37,11 +37,18 @@ impl Simulation {
         };
         let connector = Arc::new(SimulatedNetwork(Arc::clone(&self.kafka)));
         let context = context(self.api.client(), settings, connector, world);
-        let before = (self.writes(), self.end_state());
+
+        let writes_before = self.writes();
+        let state_before = self.end_state();
         let resource = serde_json::from_value(file).unwrap();
         let plan = Box::pin(draft(&context, &resource, None)).await.unwrap();
-        assert_eq!(self.trace().split_off(before.0), Vec::<String>::new(), "a plan writes");
-        assert_eq!(self.end_state(), before.1, "a plan changes nothing");
+
+        assert_eq!(
+            self.trace().split_off(writes_before),
+            Vec::<String>::new(),
+            "a plan writes"
+        );
+        assert_eq!(self.end_state(), state_before, "a plan changes nothing");
         plan
     }
 
@@ -58,6 +65,7 @@ impl Simulation {
             ("jobs", "Job"),
             ("tlsroutes", "TLSRoute"),
         ];
+
         let state = self.api.state();
         let mut all = BTreeMap::new();
         for (plural, kind) in KINDS {
@@ -72,6 +80,7 @@ impl Simulation {
                 all.insert(format!("{kind} {}", key.name), content.to_string());
             }
         }
+
         all
     }
 
@@ -101,6 +110,6 @@ impl Simulation {
 pub fn planned_objects(plan: &Preview) -> BTreeSet<String> {
     plan.objects
         .iter()
-        .map(|one| format!("{:?} {} {}", one.action, one.kind, one.name))
+        .map(|object| format!("{:?} {} {}", object.action, object.kind, object.name))
         .collect()
 }

@@ -1,5 +1,5 @@
-//! The state of Kubernetes and Kafka as text, to compare two runs. Random values are replaced by names, and versions are
-//! left out.
+//! The state of Kubernetes and Kafka as text, to compare two runs. Random values are replaced by names, and versions
+//! are left out.
 
 use super::apiserver::State;
 use super::kafka::KafkaState;
@@ -13,6 +13,7 @@ pub fn text(state: &State, kafka: &KafkaState) -> String {
     for (key, object) in state.all() {
         flatten(&key.to_string(), &masked(key, object), &mut lines);
     }
+
     lines.push(format!("kafka defaults: {:?}", kafka.defaults));
     lines.push(format!("kafka topics: {:?}", kafka.topics));
     lines.push(format!(
@@ -23,10 +24,12 @@ pub fn text(state: &State, kafka: &KafkaState) -> String {
     lines.push(format!("kafka users: {:?}", kafka.scram.keys()));
     lines.extend(kafka.acls.iter().map(|acl| format!("kafka acl: {acl:?}")));
     lines.extend(kafka.disks.values().map(|disk| format!("disk: {disk:?}")));
+
     let mut all = lines.join("\n");
     for (random, name) in names(state) {
         all = all.replace(&random, &name);
     }
+
     let mut sorted: Vec<&str> = all.lines().collect();
     sorted.sort_unstable();
     sorted.join("\n")
@@ -56,6 +59,7 @@ fn masked(key: &Key, object: &Value) -> Value {
     let mut object = object.clone();
     let metadata = object["metadata"].as_object_mut().unwrap();
     metadata.retain(|field, _| !matches!(field.as_str(), "resourceVersion" | "generation"));
+
     if let Some(wish) = object.pointer_mut("/metadata/annotations/productionkafka.dev~1wish") {
         *wish = json!("<wish>");
     }
@@ -78,8 +82,10 @@ fn mask_leader(object: &mut Value) {
     let Some(leader) = object.pointer_mut("/status/quorum/leaderId") else {
         return;
     };
+
     let leads = format!("controller {leader} leads");
     *leader = json!("<leader>");
+
     let conditions = object["status"]["conditions"].as_array_mut();
     for condition in conditions.into_iter().flatten() {
         if let Some(message) = condition["message"].as_str() {
@@ -92,6 +98,7 @@ fn mask_leader(object: &mut Value) {
 fn names(state: &State) -> Vec<(String, String)> {
     let mut names = Vec::new();
     let text = |value: &Value| value.as_str().map(str::to_owned);
+
     if let Some(map) = state.get(&Key::new("configmaps", "orders-identity")) {
         let identity: Value = serde_json::from_str(map["data"]["identity.json"].as_str().unwrap()).unwrap();
         names.extend(text(&identity["clusterId"]).map(|id| (id, "<cluster>".to_owned())));
@@ -99,6 +106,7 @@ fn names(state: &State) -> Vec<(String, String)> {
             names.extend(text(id).map(|id| (id, format!("<directory {node}>"))));
         }
     }
+
     for (key, object) in state.all() {
         names.extend(text(&object["metadata"]["uid"]).map(|uid| (uid, format!("<uid {key}>"))));
         if key.plural == "persistentvolumeclaims"
@@ -110,6 +118,7 @@ fn names(state: &State) -> Vec<(String, String)> {
                 format!("<uid {key}>"),
             ));
         }
+
         let revision = &object["spec"]["template"]["metadata"]["annotations"]["productionkafka.dev/revision"];
         names.extend(text(revision).map(|revision| (revision, format!("<revision {key}>"))));
         if key.plural == "secrets" {

@@ -81,12 +81,16 @@ impl Gate {
 
     /// Called for a request that changes something.
     pub fn write(&self, what: String) -> Passage {
-        self.observer.get().inspect(|observer| observer());
+        if let Some(observer) = self.observer.get() {
+            observer();
+        }
+
         let mut state = self.lock();
         if state.dead {
             drop(state);
             return self.die();
         }
+
         if let Some((_, fault)) = state
             .awaited
             .take_if(|(text, _)| what.contains(*text) && !what.contains("dryRun"))
@@ -94,11 +98,13 @@ impl Gate {
             state.plan = Some((state.trace.len() + 1, fault));
         }
         state.trace.push(what);
+
         let Some((_, fault)) = state.plan.filter(|(number, _)| *number == state.trace.len()) else {
             return Passage::Free;
         };
         state.dead = matches!(fault, Fault::KillBefore | Fault::KillUnanswered | Fault::KillAfter);
         drop(state);
+
         match fault {
             Fault::KillBefore => self.die(),
             fault => Passage::Struck(fault),

@@ -6,22 +6,20 @@ use super::request::Key;
 use serde_json::{Value, json};
 
 /// More than any test has.
-const MOST: i64 = 4;
+const MAX_REPLICAS: i64 = 4;
 
 /// Creates or deletes one pod of each StatefulSet.
 pub fn step(state: &mut State) {
     let sets = state.with_helpers("statefulsets").filter(|(key, _)| key.is_helper());
     let sets: Vec<Value> = sets.map(|(_, set)| set.clone()).collect();
+
     for set in sets {
-        let (name, template) = (
-            set["metadata"]["name"].as_str().unwrap(),
-            &set["spec"]["template"]["metadata"],
-        );
-        for number in (0..MOST).rev() {
-            let (key, is_wanted) = (
-                Key::new("pods", &format!("{name}-{number}")),
-                Some(number) < set["spec"]["replicas"].as_i64(),
-            );
+        let name = set["metadata"]["name"].as_str().unwrap();
+        let template = &set["spec"]["template"]["metadata"];
+
+        for number in (0..MAX_REPLICAS).rev() {
+            let key = Key::new("pods", &format!("{name}-{number}"));
+            let is_wanted = Some(number) < set["spec"]["replicas"].as_i64();
             match state.get(&key) {
                 Some(pod) if !is_wanted || pod["metadata"]["annotations"] != template["annotations"] => {
                     state.delete(Actor::Other, &key);
@@ -36,8 +34,10 @@ pub fn step(state: &mut State) {
 
 fn pod(set: &Value) -> Value {
     let mut metadata = set["spec"]["template"]["metadata"].clone();
-    let (name, uid) = (&set["metadata"]["name"], &set["metadata"]["uid"]);
+    let name = &set["metadata"]["name"];
+    let uid = &set["metadata"]["uid"];
     metadata["ownerReferences"] = json!([{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": name, "uid": uid}]);
+
     let status = json!({"phase": "Running", "podIP": "10.1.0.1", "conditions": [{"type": "Ready", "status": "True"}]});
     json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": []}, "status": status})
 }

@@ -1,5 +1,5 @@
-//! Invariants, checked at every change that the API server commits. Violations are collected instead of raised, so that a
-//! run shows all of them.
+//! Invariants, checked at every change that the API server commits. Violations are collected instead of raised, so that
+//! a run shows all of them.
 
 use super::request::Key;
 use super::scheduler::places_of;
@@ -22,8 +22,8 @@ const VOTERS: &str = "PK_INITIAL_VOTERS";
 /// True if a PVC may be deleted, and no pod or StatefulSet mounts it.
 fn is_left_over(key: &Key, claim: &Value, all: &BTreeMap<Key, Value>) -> bool {
     let mounts = format!("\"claimName\":\"{}\"", key.name);
-    let of = |plural: &str| plural == "pods" || plural == "statefulsets";
-    let mut others = all.iter().filter(|(other, _)| of(&other.plural));
+    let is_workload = |plural: &str| plural == "pods" || plural == "statefulsets";
+    let mut others = all.iter().filter(|(other, _)| is_workload(&other.plural));
     claim["metadata"]["annotations"]["productionkafka.dev/reclaim"] == "Delete"
         && !others.any(|(_, object)| object.to_string().contains(&mounts))
 }
@@ -49,15 +49,17 @@ pub struct Invariants {
     pub restarts: Vec<String>,
     /// Images that failed to start, and the first pod that did.
     failed: BTreeMap<String, String>,
-    /// Pods whose image was changed before the quorum bootstrap was complete. Until then, corrections are applied to all
-    /// nodes at once, so the next start of these pods isn't checked.
+    /// Pods whose image was changed before the quorum bootstrap was complete. Until then, corrections are applied to
+    /// all nodes at once, so the next start of these pods isn't checked.
     strayed: BTreeSet<String>,
 }
 
 /// Image of the Kafka container in a pod or template, without a digest that an admission webhook added.
 fn image(pod: &Value) -> String {
     let containers = pod["spec"]["containers"].as_array().into_iter().flatten();
-    let mut images = containers.filter(|one| one["name"] == "kafka").map(|one| &one["image"]);
+    let mut images = containers
+        .filter(|container| container["name"] == "kafka")
+        .map(|container| &container["image"]);
     let image = images.next().and_then(Value::as_str).unwrap_or_default();
     image.split('@').next().unwrap().to_owned()
 }
@@ -95,6 +97,7 @@ impl Invariants {
         if actor == Actor::Other && key.plural == "configmaps" {
             self.tampered.insert(key.clone());
         }
+
         match key.plural.as_str() {
             "configmaps" if key.name == IDENTITY => self.identity(after, all),
             "secrets" if AUTHORITIES.contains(&key.name.as_str()) => self.authority(&key.name, after),
@@ -111,15 +114,17 @@ impl Invariants {
             return;
         }
         self.deleted.insert(key.clone());
+
         let restore = object["metadata"]["ownerReferences"][0]["name"]
             .as_str()
             .and_then(|name| all.get(&Key::new("kafkarestores", name)));
         let is_finished =
-            key.name.starts_with("restore-") && restore.is_none_or(|it| it["status"]["phase"] == "Succeeded");
+            key.name.starts_with("restore-") && restore.is_none_or(|restore| restore["status"]["phase"] == "Succeeded");
         if self.is_drained(key) || is_finished || key.name.starts_with("mirrormaker-") {
             return;
         }
-        let names_it = |set: &Value| {
+
+        let is_mounted_by = |set: &Value| {
             let mut volumes = set["spec"]["template"]["spec"]["volumes"]
                 .as_array()
                 .into_iter()
@@ -128,7 +133,7 @@ impl Invariants {
         };
         let sets = all.iter().filter(|(set, _)| set.plural == "statefulsets");
         let named_by: Vec<&Key> = sets
-            .filter(|(set, object)| names_it(object) && !self.is_drained(set) && !self.tampered.contains(key))
+            .filter(|(set, object)| is_mounted_by(object) && !self.is_drained(set) && !self.tampered.contains(key))
             .map(|(set, _)| set)
             .collect();
         for set in named_by {
@@ -136,9 +141,11 @@ impl Invariants {
                 "missing object: the operator deleted {key}, which the template of {set} names"
             ));
         }
+
         if key.plural == "persistentvolumeclaims" && is_left_over(key, object, all) {
             return;
         }
+
         let precious = ["pods", "persistentvolumeclaims", "secrets", "statefulsets"].contains(&key.plural.as_str());
         if precious || key.name == IDENTITY {
             self.report_violation(format!("the operator deleted {key}"));
@@ -162,6 +169,7 @@ impl Invariants {
     pub fn disrupted(&mut self, key: &Key, was_up: bool, down: usize) {
         self.restarts.push(key.name.clone());
         *self.disrupted.entry(key.name.clone()).or_default() += 1;
+
         // In an unsafe recovery, the user has abandoned the other controllers.
         let alone = self.identity.iter().any(|identity| identity.recovery.is_some());
         if was_up && down > 0 && !alone {
@@ -185,6 +193,7 @@ impl Invariants {
         if self.strayed.remove(name) {
             return;
         }
+
         let image = image(template);
         if let Some(first) = self.failed.get(&image).filter(|first| *first != name) {
             self.report_violation(format!("{name} starts with {image}, which has failed on {first}"));
@@ -201,8 +210,9 @@ impl Invariants {
         let Ok(new) = serde_json::from_str::<ClusterState>(text) else {
             return self.report_violation(format!("an identity that can't be read: {text}"));
         };
+
         if let Some(old) = self.identity.take() {
-            let kept = old.cluster_id == new.cluster_id
+            let is_kept = old.cluster_id == new.cluster_id
                 && old.directory_ids == new.directory_ids
                 && old.initial_voters == new.initial_voters
                 && old.pools.iter().all(|(pool, first)| new.pools.get(pool) == Some(first))
@@ -211,23 +221,25 @@ impl Invariants {
                     .volumes
                     .iter()
                     .all(|(node, volume)| new.volumes.get(node) == Some(volume));
-            if !kept {
+            if !is_kept {
                 self.report_violation(format!("the identity changed: {old:?} became {new:?}"));
             }
             if old.bootstrapped && !new.bootstrapped {
                 self.report_violation("the identity forgot that the cluster has formed".into());
             }
         }
+
         self.identity = Some(new);
     }
 
     fn authority(&mut self, name: &str, after: &Value) {
         let now = after["data"].clone();
         let before = self.authorities.insert(name.to_owned(), now.clone());
+
         // A CA may get a new certificate for its key, or be replaced by the next CA that its Secret contained.
-        let goes_on =
+        let is_continued =
             before.is_none_or(|before| before["ca.key"] == now["ca.key"] || before["next.key"] == now["ca.key"]);
-        if !goes_on {
+        if !is_continued {
             self.report_violation(format!("the authority {name} was replaced"));
         }
     }
@@ -236,10 +248,12 @@ impl Invariants {
         if !all.contains_key(&Key::new("configmaps", IDENTITY)) {
             self.report_violation(format!("{key} stands without an identity"));
         }
+
         let image_of = |set: &Value| image(&set["spec"]["template"]);
         if !self.has_formed() && before.is_some_and(|before| image_of(before) != image_of(after)) {
             self.strayed.insert(format!("{}-0", key.name));
         }
+
         let pod = &after["spec"]["template"]["spec"];
         // Somebody may have just deleted an object that the StatefulSet had already.
         let had = before.and_then(|before| before["spec"]["template"]["spec"]["volumes"].as_array());
@@ -258,18 +272,23 @@ impl Invariants {
                 }
             }
         }
+
         if all.keys().all(|key| key.plural != "networkpolicies") {
             self.report_violation(format!("{key} stands before any network policy"));
         }
+
         let Some(voters) = voters(after) else { return };
         let Some(identity) = &self.identity else { return };
+
         let is_back = before.is_none_or(|before| self::voters(before).is_none());
-        let wrong = (voters != identity.initial_voters).then(|| format!("{key} has other voters: {voters}"));
-        let late = (identity.bootstrapped && is_back).then(|| format!("{key} got voters after the cluster had formed"));
-        wrong
-            .into_iter()
-            .chain(late)
-            .for_each(|what| self.report_violation(what));
+        let has_other_voters = voters != identity.initial_voters;
+        let is_late = identity.bootstrapped && is_back;
+        if has_other_voters {
+            self.report_violation(format!("{key} has other voters: {voters}"));
+        }
+        if is_late {
+            self.report_violation(format!("{key} got voters after the cluster had formed"));
+        }
     }
 }
 

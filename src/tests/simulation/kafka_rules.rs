@@ -14,6 +14,7 @@ fn play(state: &mut KafkaState, running: &mut Vec<i32>, step: &str) -> bool {
     let (verb, argument) = step.split_once(' ').unwrap_or((step, ""));
     let numbers: Vec<i32> = argument.split(',').flat_map(str::parse).collect();
     let setting = |key: &str, value: &str| [(key.to_owned(), value.to_owned())].into();
+
     match verb {
         "create" => state.put_topic("rules", vec![numbers], setting("min.insync.replicas", "2")),
         "write" => replication::produce(state, "rules", numbers[0].into()),
@@ -85,6 +86,7 @@ fn the_simulation_answers_as_kafka_does() {
             replication::update(&mut state, &running);
             replication::copy(&mut state);
         }
+
         let answer = if is_accepted {
             describe(&state, &running)
         } else {
@@ -92,6 +94,7 @@ fn the_simulation_answers_as_kafka_does() {
         };
         assert_eq!(answer, expected, "{step}");
     }
+
     assert_eq!(
         Vec::from_iter(state.violations),
         ["erased records: broker 100 truncates rules-0 from 100 to 0"]

@@ -1,5 +1,5 @@
-//! What Kubernetes does by itself: garbage collection, pods and volumes of StatefulSets, kubelets that start pods, Jobs that
-//! run, finish and expire. Each call of `step` advances them by one step.
+//! What Kubernetes does by itself: garbage collection, pods and volumes of StatefulSets, kubelets that start pods, Jobs
+//! that run, finish and expire. Each call of `step` advances them by one step.
 
 use super::apiserver::{Apiserver, State};
 use super::clock;
@@ -20,19 +20,24 @@ pub fn step(api: &Apiserver, kafka: &Kafka) {
     collect_garbage(&mut api.state());
     end_pods(&mut api.state(), &kafka.state().unreachable.clone());
     scheduler::step(&mut api.state());
-    let leads = kafka.quorum().1.is_some();
+
+    let has_leader = kafka.quorum().1.is_some();
     let dead = kafka.state().dead.clone();
     let starting = starting_pods(api).into_iter();
     for (key, pod) in starting.filter(|(_, pod)| !dead.contains(&node_id(pod))) {
-        kubelet(api, kafka, &key, pod, leads);
+        kubelet(api, kafka, &key, pod, has_leader);
     }
+
     pods_of_stateful_sets(&mut api.state());
     super::helper_pods::step(&mut api.state());
+
     bring_files(api, kafka);
     judge_trust(api, kafka);
+
     brokers::update(kafka);
     replication::copy(&mut kafka.state());
     kafka.step();
+
     let jobs = api.state().list("jobs");
     for (key, job) in jobs {
         run(api, kafka, &key, job);
@@ -68,22 +73,27 @@ fn collect_garbage(state: &mut State) {
         .collect();
     let orphaned = |object: &Value| {
         let owners = object.pointer("/metadata/ownerReferences").and_then(Value::as_array);
-        owners.is_some_and(|all| {
-            !all.is_empty() && all.iter().all(|owner| !alive.contains(owner["uid"].as_str().unwrap()))
+        owners.is_some_and(|owners| {
+            !owners.is_empty()
+                && owners
+                    .iter()
+                    .all(|owner| !alive.contains(owner["uid"].as_str().unwrap()))
         })
     };
+
     let gone: Vec<Key> = state
         .all()
         .filter(|(_, object)| orphaned(object))
         .map(|(key, _)| key.clone())
         .collect();
+
     for key in gone {
         state.delete(Actor::Other, &key);
     }
 }
 
 fn pods_of_stateful_sets(state: &mut State) {
-    let done = |key: &Key, set: &Value| {
+    let is_reconciled = |key: &Key, set: &Value| {
         let pod = state.get(&Key::new("pods", &format!("{}-0", key.name)));
         let wanted = i32::from(!is_stopped(set));
         let is_there = if wanted == 0 {
@@ -95,8 +105,12 @@ fn pods_of_stateful_sets(state: &mut State) {
             && set["status"]["readyReplicas"] == wanted
             && set["status"]["observedGeneration"] == set["metadata"]["generation"]
     };
-    let open = state.of_kind("statefulsets").filter(|(key, set)| !done(key, set));
-    let sets: Vec<(Key, Value)> = open.map(|(key, set)| (key.clone(), set.clone())).collect();
+
+    let pending = state
+        .of_kind("statefulsets")
+        .filter(|(key, set)| !is_reconciled(key, set));
+    let sets: Vec<(Key, Value)> = pending.map(|(key, set)| (key.clone(), set.clone())).collect();
+
     for (key, set) in sets {
         let pod_name = format!("{}-0", key.name);
         let pod = Key::new("pods", &pod_name);
@@ -108,19 +122,22 @@ fn pods_of_stateful_sets(state: &mut State) {
         } else if state.get(&pod).is_none() {
             let template = &set["spec"]["template"];
             let owner = json!({
-                "apiVersion": "apps/v1", "kind": "StatefulSet", "name": key.name, "uid": set["metadata"]["uid"], "controller": true,
+                "apiVersion": "apps/v1", "kind": "StatefulSet", "name": key.name, "uid": set["metadata"]["uid"],
+                "controller": true,
             });
             let metadata = json!({
                 "labels": template["metadata"]["labels"],
                 "annotations": template["metadata"]["annotations"],
                 "ownerReferences": [owner],
             });
+
             let mut spec = template["spec"].clone();
             if state.names_digests {
                 for container in spec["containers"].as_array_mut().unwrap() {
                     container["image"] = json!(format!("{}@sha256:ab", container["image"].as_str().unwrap()));
                 }
             }
+
             state.oracles.starts(&pod_name, template);
             let mut body = json!({
                 "apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec,
@@ -129,6 +146,7 @@ fn pods_of_stateful_sets(state: &mut State) {
             scheduler::schedule(state, &mut body);
             state.put(Actor::Other, &pod, body);
         }
+
         status_of_set(state, &key, set);
     }
 }
@@ -146,8 +164,9 @@ fn status_of_set(state: &mut State, key: &Key, mut set: Value) {
     state.put(Actor::Other, key, set);
 }
 
-/// Advances a pod: it's pending, then its volume is formatted and Kafka runs, then it's ready once the quorum has a leader.
-fn kubelet(api: &Apiserver, kafka: &Kafka, key: &Key, mut pod: Value, leads: bool) {
+/// Advances a pod: it's pending, then its volume is formatted and Kafka runs, then it's ready once the quorum has a
+/// leader.
+fn kubelet(api: &Apiserver, kafka: &Kafka, key: &Key, mut pod: Value, has_leader: bool) {
     let running = pod.pointer("/status/containerStatuses/0/state/running").is_some();
     if kafka.state().unreachable.contains(&node_id(&pod)) {
         return;
@@ -155,27 +174,38 @@ fn kubelet(api: &Apiserver, kafka: &Kafka, key: &Key, mut pod: Value, leads: boo
     if scheduler::is_stuck(&pod) {
         return;
     }
+
     if !running && is_image_missing(&pod) {
         let waiting = json!({"waiting": {"reason": "ImagePullBackOff", "message": "no such image"}});
         pod["status"] = json!({
             "phase": "Pending",
-            "conditions": [{"type": "Ready", "status": "False", "lastTransitionTime": pod["metadata"]["creationTimestamp"]}],
-            "containerStatuses": [{"name": "kafka", "image": "", "imageID": "", "ready": false, "restartCount": 0, "state": waiting}],
+            "conditions": [{
+                "type": "Ready", "status": "False", "lastTransitionTime": pod["metadata"]["creationTimestamp"],
+            }],
+            "containerStatuses": [{
+                "name": "kafka", "image": "", "imageID": "", "ready": false, "restartCount": 0, "state": waiting,
+            }],
         });
         let mut state = api.state();
         state.oracles.fails(&key.name, &pod);
         state.put(Actor::Other, key, pod);
         return;
     }
+
     if !running {
         let claim = metadata_claim(&pod).and_then(|key| api.state().get(&key).cloned());
-        let Some(claim) = claim.filter(|_| mounts_exist(&api.state(), &pod)) else {
+        let Some(claim) = claim else {
             return;
         };
+        if !mounts_exist(&api.state(), &pod) {
+            return;
+        }
+
         scheduler::bind(&mut api.state(), &pod);
         if !kafka.format(&pod, &claim) {
             return;
         }
+
         if let Err(obstacle) = brokers::start(kafka, &pod) {
             let ended = json!({"terminated": {"exitCode": BLOCKED_EXIT_CODE, "message": format!("{obstacle:?}")}});
             pod["status"]["containerStatuses"] = json!([{"name": "kafka", "state": {}, "lastState": ended}]);
@@ -184,14 +214,16 @@ fn kubelet(api: &Apiserver, kafka: &Kafka, key: &Key, mut pod: Value, leads: boo
         }
         kafka.start_with_settings(&pod, node_id(&pod));
     }
+
     let now = json!(clock::now().to_string());
     let before = pod.pointer("/status/containerStatuses/0/state/running/startedAt");
     let started = before.cloned().unwrap_or_else(|| now.clone());
-    let ready = running && leads && !kafka.state().slow.contains(&node_id(&pod));
+    let ready = running && has_leader && !kafka.state().slow.contains(&node_id(&pod));
     let container = json!({
         "name": "kafka", "image": "kafka", "imageID": "kafka", "ready": ready, "restartCount": 0,
         "state": {"running": {"startedAt": started}},
     });
+
     pod["status"] = json!({
         "phase": "Running",
         "podIP": format!("10.0.0.{}", node_id(&pod)),
@@ -205,14 +237,19 @@ fn kubelet(api: &Apiserver, kafka: &Kafka, key: &Key, mut pod: Value, leads: boo
 fn judge_trust(api: &Apiserver, kafka: &Kafka) {
     let operator = Credentials::of(&api.state(), "orders-operator-tls", ["tls.crt", "ca.crt"]);
     let running: BTreeSet<i32> = kafka.processes().iter().map(|process| process.id).collect();
+
     let mut state = kafka.state();
     let nodes = state.between_nodes.iter().filter(|(id, _)| running.contains(id));
     let all: Vec<(String, Arc<Credentials>)> = nodes
-        .map(|(id, one)| (format!("node {id}"), Arc::clone(one)))
-        .chain(operator.map(|one| ("the operator".to_owned(), one)))
+        .map(|(id, credentials)| (format!("node {id}"), Arc::clone(credentials)))
+        .chain(operator.map(|credentials| ("the operator".to_owned(), credentials)))
         .collect();
-    for (index, (name, one)) in all.iter().enumerate() {
-        for (other_name, _) in all[index + 1..].iter().filter(|(_, other)| !one.get_along(other)) {
+
+    for (index, (name, credentials)) in all.iter().enumerate() {
+        for (other_name, _) in all[index + 1..]
+            .iter()
+            .filter(|(_, other)| !credentials.get_along(other))
+        {
             state
                 .violations
                 .insert(format!("{name} and {other_name} don't trust each other"));
@@ -224,6 +261,7 @@ fn judge_trust(api: &Apiserver, kafka: &Kafka) {
 fn bring_files(api: &Apiserver, kafka: &Kafka) {
     let minute = clock::seconds() / 60;
     let is_due = std::mem::replace(&mut kafka.state().mounted_in, minute) != minute;
+
     let state = api.state();
     for (_, pod) in state.of_kind("pods") {
         let id = node_id(pod);
@@ -231,17 +269,20 @@ fn bring_files(api: &Apiserver, kafka: &Kafka) {
         if runs && !is_due {
             continue;
         }
+
         let files = secrets::certificates_of(&state, pod);
-        let mut of_kafka = kafka.state();
+        let mut kafka_state = kafka.state();
         if runs {
-            of_kafka.mounted.insert(id, files);
+            kafka_state.mounted.insert(id, files);
         } else {
             // Kafka reads the files when it starts.
             let node = pod["metadata"]["name"].as_str().unwrap().strip_suffix("-0").unwrap();
             let between = Credentials::of(&state, &format!("{node}-tls"), ["node.pem", "cluster-ca.crt"]);
-            of_kafka.between_nodes.extend(between.map(|one| (id, one)));
-            of_kafka.mounted.insert(id, files.clone());
-            of_kafka.read.insert(id, files);
+            if let Some(credentials) = between {
+                kafka_state.between_nodes.insert(id, credentials);
+            }
+            kafka_state.mounted.insert(id, files.clone());
+            kafka_state.read.insert(id, files);
         }
     }
 }
@@ -253,24 +294,25 @@ fn is_image_missing(pod: &Value) -> bool {
 }
 
 fn mounts_exist(state: &State, pod: &Value) -> bool {
-    let there = |plural: &str, name: &Value| {
+    let exists = |plural: &str, name: &Value| {
         name.as_str()
             .is_none_or(|name| state.get(&Key::new(plural, name)).is_some())
     };
     let has_items = |secret: &Value| {
         let name = secret["secretName"].as_str().unwrap_or_default();
-        let held = state.get(&Key::new("secrets", name));
+        let stored = state.get(&Key::new("secrets", name));
         let mut items = secret["items"].as_array().into_iter().flatten();
-        items.all(|item| held.is_some_and(|held| held["data"].get(item["key"].as_str().unwrap()).is_some()))
+        items.all(|item| stored.is_some_and(|stored| stored["data"].get(item["key"].as_str().unwrap()).is_some()))
     };
+
     pod["spec"]["volumes"].as_array().into_iter().flatten().all(|volume| {
         let projected = volume["projected"]["sources"].as_array().into_iter().flatten();
-        there("configmaps", &volume["configMap"]["name"])
-            && there("persistentvolumeclaims", &volume["persistentVolumeClaim"]["claimName"])
-            && there("secrets", &volume["secret"]["secretName"])
+        exists("configmaps", &volume["configMap"]["name"])
+            && exists("persistentvolumeclaims", &volume["persistentVolumeClaim"]["claimName"])
+            && exists("secrets", &volume["secret"]["secretName"])
             && has_items(&volume["secret"])
             && projected.into_iter().all(|source| {
-                there("configmaps", &source["configMap"]["name"]) && there("secrets", &source["secret"]["name"])
+                exists("configmaps", &source["configMap"]["name"]) && exists("secrets", &source["secret"]["name"])
             })
     })
 }
@@ -278,18 +320,21 @@ fn mounts_exist(state: &State, pod: &Value) -> bool {
 /// Advances a Job: it waits one step, does its work, and is deleted after its `ttlSecondsAfterFinished`.
 fn run(api: &Apiserver, kafka: &Kafka, key: &Key, mut job: Value) {
     if let Some(ended) = job["status"]["endedAt"].as_i64() {
-        let lives = job["spec"]["ttlSecondsAfterFinished"].as_i64().unwrap();
-        if clock::seconds() >= ended + lives {
+        let ttl = job["spec"]["ttlSecondsAfterFinished"].as_i64().unwrap();
+        if clock::seconds() >= ended + ttl {
             api.state().delete(Actor::Other, key);
         }
         return;
     }
+
     let steps = job["status"]["steps"].as_i64().unwrap_or_default() + 1;
     job["status"] = json!({"active": 1, "steps": steps});
+
     let pod = json!({"spec": job["spec"]["template"]["spec"]});
     let documents = documents(&api.state(), &pod);
     let names = job_names(&api.state());
     let mounted = mounts_exist(&api.state(), &pod) && has_key(api, "orders-acl-sync-tls", "tls.key");
+
     if steps > 1 && kafka.state().jobs_fail {
         let failed =
             json!({"type": "Failed", "status": "True", "message": "Job has reached the specified backoff limit"});
@@ -298,6 +343,7 @@ fn run(api: &Apiserver, kafka: &Kafka, key: &Key, mut job: Value) {
         let complete = json!({"type": "Complete", "status": "True"});
         job["status"] = json!({"succeeded": 1, "endedAt": clock::seconds(), "conditions": [complete]});
     }
+
     api.state().put(Actor::Other, key, job);
 }
 

@@ -1,5 +1,5 @@
-//! Log levels of each Kafka process, which forgets them when it ends. A logger without a level of its own has that of the
-//! nearest one above it.
+//! Log levels of each Kafka process, which forgets them when it ends. A logger without a level of its own has that of
+//! the nearest one above it.
 
 use super::kafka::Kafka;
 use crate::api::Audit;
@@ -25,6 +25,7 @@ impl Kafka {
             .of_kind("pods")
             .map(|(_, pod)| pod)
             .find(|pod| pod["metadata"]["labels"]["productionkafka.dev/node-id"] == *label)?;
+
         let running = pod.pointer("/status/containerStatuses/0/state/running")?;
         Some(format!("{} {running}", pod["metadata"]["uid"]))
     }
@@ -32,12 +33,14 @@ impl Kafka {
     /// The level of each of the node's loggers.
     pub fn log_levels(&self, id: i32) -> Option<Levels> {
         let process = self.process_of(id)?;
+
         let start = at_start(Audit::Denied);
         let mut own: Levels = start
             .iter()
             .map(|(name, level)| ((*name).to_owned(), level.as_str().to_owned()))
             .collect();
         own.extend(self.state().log_levels.get(&process).cloned().unwrap_or_default());
+
         let names = own.keys().map(String::as_str).chain(OTHERS);
         let nearest = |logger: &str| {
             let above = own.iter().filter(|(name, _)| covers(name, logger));
@@ -47,6 +50,7 @@ impl Kafka {
             level.clone()
         };
         let exists = |name: &&str| id >= 100 || !name.starts_with("kafka.server");
+
         Some(
             names
                 .filter(exists)
@@ -69,13 +73,16 @@ impl Kafka {
 
     /// Sets levels of existing loggers.
     pub fn set_log_levels(&self, id: i32, levels: Levels) -> Option<()> {
-        let (process, known) = (self.process_of(id)?, self.log_levels(id)?);
+        let process = self.process_of(id)?;
+        let known = self.log_levels(id)?;
+
         let mut state = self.state();
         for name in levels.keys().filter(|name| !known.contains_key(*name)) {
             state.note_violation(&format!(
                 "the level of {name} was set, which doesn't exist on node {id}"
             ));
         }
+
         state.log_levels.entry(process).or_default().extend(levels);
         Some(())
     }

@@ -1,5 +1,6 @@
-//! A simulated environment for the operator: an API server, a Kafka cluster, kubelets and a clock, all deterministic and in
-//! this process. Every write of the operator is numbered, and a test can make any of them fail or kill the operator there.
+//! A simulated environment for the operator: an API server, a Kafka cluster, kubelets and a clock, all deterministic
+//! and in this process. Every write of the operator is numbered, and a test can make any of them fail or kill the
+//! operator there.
 
 mod apiserver;
 
@@ -46,8 +47,8 @@ pub fn on_one_thread<T>(test: impl Future<Output = T>) -> T {
         .block_on(test)
 }
 
-/// Distance between the writes at which a test injects a fault: `usual`, or 1 if `EVERY_WRITE` is set in the environment,
-/// which takes minutes.
+/// Distance between the writes at which a test injects a fault: `usual`, or 1 if `EVERY_WRITE` is set in the
+/// environment, which takes minutes.
 pub fn stride(usual: usize) -> usize {
     if std::env::var_os("EVERY_WRITE").is_some() {
         1

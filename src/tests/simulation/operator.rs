@@ -90,6 +90,7 @@ impl Operator {
             },
             stores,
         };
+
         let mut operator = Self {
             reconcilers: Reconcilers::new(context),
             api: Arc::clone(api),
@@ -109,6 +110,7 @@ impl Operator {
             .with_helpers(plural)
             .map(|(_, object)| object.clone())
             .collect();
+
         self.event(plural, Event::Init);
         for object in listed {
             self.event(plural, Event::InitApply(object));
@@ -120,6 +122,7 @@ impl Operator {
     pub fn feed(&mut self) {
         let news: Vec<Change> = self.api.state().log[self.seen..].iter().map(watched).collect();
         self.seen += news.len();
+
         for change in news {
             let event = if change.deleted {
                 Event::Delete(change.object)
@@ -128,6 +131,7 @@ impl Operator {
             };
             self.event(&change.key.plural, event);
         }
+
         let stores = Arc::clone(&self.reconcilers.context.stores);
         let kinds = [
             ("productionkafkas", stores.clusters.needs_list()),
@@ -162,6 +166,7 @@ impl Operator {
             }
             _ => resource_event(&stores, plural, event),
         };
+
         for key in keys {
             self.schedule(key, 0);
         }
@@ -184,12 +189,16 @@ impl Operator {
             .filter(|(_, at, _)| *at <= now)
             .map(|(key, _, _)| key.clone())
             .collect();
+
         for key in keys {
             let ended = self.reconcilers.reconcile(&key).await;
             let index = self.due.iter().position(|(known, _, _)| *known == key).unwrap();
             let (_, at, failures) = &mut self.due[index];
             match ended {
-                Some(Ok(ended)) => (*at, *failures) = (now + seconds(ended.again), 0),
+                Some(Ok(ended)) => {
+                    *at = now + seconds(ended.again);
+                    *failures = 0;
+                }
                 Some(Err(error)) => {
                     *at = now + seconds(error.first_retry()).saturating_mul(1 << *failures).min(60);
                     *failures = (*failures + 1).min(8);

@@ -37,6 +37,7 @@ impl Leadership {
         let preferred = replicas.iter().take(usize::from(election == Election::Preferred));
         let mut in_order = preferred.chain(&self.leader).chain(replicas).copied();
         let clean = in_order.find(|id| eligible.contains(id) && active.contains(id));
+
         let last = self.last_leader.filter(|id| eligible.is_empty() && active.contains(id));
         let any = replicas
             .iter()
@@ -48,6 +49,7 @@ impl Leadership {
             self.last_leader = self.last_leader.or(before);
             return None;
         };
+
         self.elr.retain(|id| clean.is_some() && *id != leader);
         self.isr.insert(leader);
         self.last_leader = None;

@@ -41,6 +41,7 @@ impl Replication {
                 replicas.len(),
             )
         };
+
         let (_, uid) = self.mounts[&broker].iter().enumerate().min_by_key(rank).unwrap();
         self.volumes.get_mut(uid).unwrap().insert(id.clone(), records);
     }
@@ -52,6 +53,7 @@ impl Replication {
                 partition.elr.remove(&broker);
             }
         }
+
         for uid in &volumes {
             self.volumes.entry(uid.clone()).or_default();
         }
@@ -74,6 +76,7 @@ impl Replication {
                     },
                 )
             });
+
         [(id.clone(), logs.collect())].into()
     }
 }

@@ -69,6 +69,7 @@ fn update_partition(state: &mut KafkaState, id: &TopicPartition) {
     let minimum = minimum(state, id);
 
     let partition = state.replication.partitions.entry(id.clone()).or_default();
+
     // It is new, or a test has replaced all its replicas.
     if partition.last_leader.is_none() && partition.isr.is_disjoint(&replicas) {
         partition.isr.clone_from(&active);
@@ -85,6 +86,7 @@ fn update_partition(state: &mut KafkaState, id: &TopicPartition) {
             join_isr(state, id, broker);
         }
     }
+
     if !state.replication.keeps_leaders {
         elect(state, id, Election::Preferred);
     }
@@ -96,12 +98,8 @@ pub fn elect(state: &mut KafkaState, id: &TopicPartition, election: Election) ->
         return false;
     };
     let replication = &mut state.replication;
-    let Some(leader) = replication
-        .partitions
-        .get_mut(id)
-        .unwrap()
-        .elect(election, &replicas, &replication.active)
-    else {
+    let partition = replication.partitions.get_mut(id).unwrap();
+    let Some(leader) = partition.elect(election, &replicas, &replication.active) else {
         return false;
     };
 
@@ -113,7 +111,7 @@ pub fn elect(state: &mut KafkaState, id: &TopicPartition, election: Election) ->
 }
 
 /// Returns whether the replica has all records of its leader.
-fn fetch(state: &mut KafkaState, id: &TopicPartition, broker: i32, most: i64) -> bool {
+fn fetch(state: &mut KafkaState, id: &TopicPartition, broker: i32, max_records: i64) -> bool {
     let own = state.replication.records(broker, id).unwrap_or(0);
     let partition = &state.replication.partitions[id];
     let end = partition.acknowledged;
@@ -126,8 +124,9 @@ fn fetch(state: &mut KafkaState, id: &TopicPartition, broker: i32, most: i64) ->
             "erased records: broker {broker} truncates {id} from {own} to {end}"
         ));
     }
-    state.replication.store(broker, id, end.min(own + most));
-    own + most >= end
+
+    state.replication.store(broker, id, end.min(own + max_records));
+    own + max_records >= end
 }
 
 fn join_isr(state: &mut KafkaState, id: &TopicPartition, broker: i32) {
@@ -163,6 +162,7 @@ pub fn copy(state: &mut KafkaState) {
             }
         }
     }
+
     state.moving.values_mut().for_each(|(_, age)| *age += 1);
 }
 
@@ -214,6 +214,7 @@ pub fn reassign(state: &mut KafkaState, id: &TopicPartition, target: &[i32]) -> 
     if !removing.is_empty() {
         ongoing.removing = removing;
     }
+
     complete_move(state, id);
     Ok(())
 }
@@ -241,6 +242,7 @@ pub fn cancel(state: &mut KafkaState, id: &TopicPartition) -> Result<(), BrokerE
         .get(id)
         .cloned()
         .ok_or(BrokerError::new(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS, None))?;
+
     if state.replication.partitions[id]
         .isr
         .iter()
@@ -248,6 +250,7 @@ pub fn cancel(state: &mut KafkaState, id: &TopicPartition) -> Result<(), BrokerE
     {
         return Err(BrokerError::new(ErrorCode::INVALID_REPLICA_ASSIGNMENT, None));
     }
+
     end_move(state, id, &ongoing.adding);
     Ok(())
 }
@@ -261,6 +264,7 @@ fn end_move(state: &mut KafkaState, id: &TopicPartition, dropped: &[i32]) {
     let replication = &mut state.replication;
     let partition = replication.partitions.get_mut(id).unwrap();
     partition.set_isr(&partition.isr - &dropped.iter().copied().collect(), minimum);
+
     for uid in dropped
         .iter()
         .filter_map(|broker| replication.mounts.get(broker))
@@ -268,6 +272,7 @@ fn end_move(state: &mut KafkaState, id: &TopicPartition, dropped: &[i32]) {
     {
         replication.volumes.get_mut(uid).unwrap().remove(id);
     }
+
     elect(state, id, Election::Online);
 }
 
@@ -311,6 +316,7 @@ pub fn log_dirs(state: &KafkaState, broker: i32) -> Vec<LogDir> {
                 .filter(|(id, _)| assignment(state, id).is_some_and(|replicas| replicas.contains(&broker)));
             let ballast = replication.ballast.get(&(broker, index)).unwrap_or(&(VOLUME_BYTES / 2));
             let records: i64 = stored.clone().map(|(_, records)| records).sum();
+
             // Also without records, partitions have different sizes. A new replica gets these bytes last.
             let overhead = |id: &TopicPartition| {
                 let is_new = state
@@ -323,12 +329,14 @@ pub fn log_dirs(state: &KafkaState, broker: i32) -> Vec<LogDir> {
                     1000 * (i64::from(id.partition) + 1)
                 }
             };
+
             let replicas = stored.map(|(id, records)| LogDirReplica {
                 partition: id.clone(),
                 size_bytes: records * RECORD_BYTES + overhead(id),
                 offset_lag: 0,
                 future: false,
             });
+
             LogDir {
                 path: crate::render::log_dir(index),
                 error: (index == 0 && state.failed_disks.contains(&broker))

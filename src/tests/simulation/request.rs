@@ -60,9 +60,9 @@ pub struct Call {
 impl fmt::Display for Call {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} {}", self.method, self.key)?;
-        self.subresource
-            .iter()
-            .try_for_each(|sub| write!(formatter, "/{sub}"))?;
+        if let Some(sub) = &self.subresource {
+            write!(formatter, "/{sub}")?;
+        }
         formatter.write_str(if self.is_dry_run() { "?dryRun=All" } else { "" })
     }
 }
@@ -81,6 +81,7 @@ impl Call {
         let bytes = body.collect().await.unwrap().to_bytes();
         let (key, subresource) = place(parts.uri.path());
         let accept = header(http::header::ACCEPT);
+
         Self {
             key,
             subresource,
@@ -114,6 +115,7 @@ fn place(path: &str) -> (Key, Option<String>) {
     } else {
         ""
     };
+
     let word = |index: usize| words.get(index).copied().unwrap_or_default().to_owned();
     let key = Key {
         plural: word(0),

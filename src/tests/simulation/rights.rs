@@ -16,18 +16,22 @@ impl Rights {
     pub fn of_the_chart() -> Self {
         let mut verbs: BTreeMap<String, String> = BTreeMap::new();
         let lines: Vec<&str> = RULES.iter().flat_map(|text| text.lines()).map(str::trim).collect();
+
         for pair in lines.windows(2) {
-            let (Some(resources), Some(allowed)) =
-                (pair[0].strip_prefix("resources: ["), pair[1].strip_prefix("verbs: ["))
-            else {
+            let Some(resources) = pair[0].strip_prefix("resources: [") else {
                 continue;
             };
+            let Some(allowed) = pair[1].strip_prefix("verbs: [") else {
+                continue;
+            };
+
             for resource in resources.trim_end_matches(']').split(", ") {
                 let all = verbs.entry(resource.to_owned()).or_default();
                 all.push_str(&allowed.replace(|letter: char| !letter.is_alphanumeric(), " "));
                 all.push(' ');
             }
         }
+
         Self(verbs)
     }
 
@@ -42,8 +46,10 @@ impl Rights {
 
     /// The permission that a request is missing, if any.
     pub fn lacking(&self, call: &Call, exists: bool) -> Option<String> {
-        let of = |sub: &String| format!("{}/{sub}", call.key.plural);
-        let resource = call.subresource.as_ref().map_or_else(|| call.key.plural.clone(), of);
+        let resource = match &call.subresource {
+            Some(sub) => format!("{}/{sub}", call.key.plural),
+            None => call.key.plural.clone(),
+        };
         let verb = match call.method {
             Method::GET if call.key.name.is_empty() => "list",
             Method::GET => "get",
@@ -52,13 +58,15 @@ impl Rights {
             Method::DELETE => "delete",
             _ => "patch",
         };
-        // A server-side apply that creates an object needs both verbs. A patch of a custom resource names its uid, so it
-        // fails if the resource was deleted meanwhile.
+
+        // A server-side apply that creates an object needs both verbs. A patch of a custom resource names its uid, so
+        // it fails if the resource was deleted meanwhile.
         let is_custom = call.key.plural.contains("kafka");
         let creates = verb == "patch" && !exists && call.subresource.is_none() && !is_custom;
+
         let allowed = self.0.get(&resource).map(String::as_str).unwrap_or_default();
         let mut needed = [Some(verb), creates.then_some("create")].into_iter().flatten();
-        let missing = needed.find(|verb| !allowed.split(' ').any(|one| one == *verb))?;
+        let missing = needed.find(|verb| !allowed.split(' ').any(|granted| granted == *verb))?;
         Some(format!("{call}: the chart gives no right to {missing} {resource}"))
     }
 }

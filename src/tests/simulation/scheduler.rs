@@ -1,5 +1,5 @@
-//! The scheduler and the volume provisioner. A pod runs where its affinity and its volumes allow it, and its new volumes are
-//! created in the same zone.
+//! The scheduler and the volume provisioner. A pod runs where its affinity and its volumes allow it, and its new
+//! volumes are created in the same zone.
 
 use super::apiserver::State;
 use super::invariants::Actor;
@@ -16,6 +16,7 @@ pub fn step(state: &mut State) {
             provide(state, &key, claim, &zone);
         }
     }
+
     let stuck = state.of_kind("pods").filter(|(_, pod)| is_stuck(pod));
     let stuck: Vec<(Key, Value)> = stuck.map(|(key, pod)| (key.clone(), pod.clone())).collect();
     for (key, mut pod) in stuck {
@@ -36,12 +37,14 @@ pub fn schedule(state: &State, pod: &mut Value) {
         Some(state.get(&Key::new("persistentvolumes", name))?["spec"]["nodeAffinity"]["required"].clone())
     });
     wanted.extend(volumes);
-    let waits = |claim: &Key| state.get(claim).is_some_and(|claim| is_broken(state, claim));
-    let waits = claims(pod).iter().any(waits);
-    let fits = |node: &Value| !waits && wanted.iter().all(|selector| is_in(state, node, selector));
+
+    let is_unprovisioned = |claim: &Key| state.get(claim).is_some_and(|claim| is_broken(state, claim));
+    let waits_for_volume = claims(pod).iter().any(is_unprovisioned);
+    let fits = |node: &Value| !waits_for_volume && wanted.iter().all(|selector| is_in(state, node, selector));
     let node = state
         .of_kind("nodes")
         .find(|(_, node)| fits(node) && node["spec"]["taints"].is_null());
+
     pod["status"] = json!({"phase": "Pending"});
     if let Some((key, _)) = node {
         pod["spec"]["nodeName"] = json!(key.name);
@@ -57,15 +60,15 @@ fn is_in(state: &State, node: &Value, selector: &Value) -> bool {
     let expressions = selector
         .pointer("/nodeSelectorTerms/0/matchExpressions")
         .and_then(Value::as_array);
-    expressions.into_iter().flatten().all(|one| {
-        let key = one["key"].as_str().unwrap();
+    expressions.into_iter().flatten().all(|expression| {
+        let key = expression["key"].as_str().unwrap();
         let known = state
             .of_kind("nodes")
             .any(|(_, node)| !node["metadata"]["labels"][key].is_null());
         !known
-            || one["values"]
+            || expression["values"]
                 .as_array()
-                .is_some_and(|all| all.contains(&node["metadata"]["labels"][key]))
+                .is_some_and(|values| values.contains(&node["metadata"]["labels"][key]))
     })
 }
 
@@ -88,6 +91,7 @@ pub fn bind(state: &mut State, pod: &Value) {
         .get(&Key::new("nodes", node))
         .map(|node| node["metadata"]["labels"][ZONE].clone());
     let zone = zone.unwrap_or_default();
+
     for key in claims(pod) {
         if let Some(claim) = state.get(&key).cloned() {
             provide(state, &key, claim, zone.as_str().unwrap_or("a"));
@@ -99,6 +103,7 @@ fn provide(state: &mut State, key: &Key, mut claim: Value, zone: &str) {
     if claim["spec"]["volumeName"].is_string() || is_broken(state, &claim) {
         return;
     }
+
     let name = format!("pv-{}", key.name);
     let term = json!({"matchExpressions": [{"key": ZONE, "operator": "In", "values": [zone]}]});
     let volume = json!({
@@ -106,12 +111,13 @@ fn provide(state: &mut State, key: &Key, mut claim: Value, zone: &str) {
         "spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}},
     });
     state.put(Actor::Other, &Key::new("persistentvolumes", &name), volume);
+
     claim["spec"]["volumeName"] = json!(name);
     state.put(Actor::Other, key, claim);
 }
 
-/// Label values of the Kubernetes node that is in the zone of a Kafka node's volume. One of them may be the Kafka node's
-/// rack.
+/// Label values of the Kubernetes node that is in the zone of a Kafka node's volume. One of them may be the Kafka
+/// node's rack.
 pub fn places_of(node: i32, all: &std::collections::BTreeMap<Key, Value>) -> Vec<Value> {
     let id = json!(node.to_string());
     let mut claims = all.iter().filter(|(key, claim)| {
@@ -119,6 +125,7 @@ pub fn places_of(node: i32, all: &std::collections::BTreeMap<Key, Value>) -> Vec
     });
     let volume =
         claims.find_map(|(_, claim)| all.get(&Key::new("persistentvolumes", claim["spec"]["volumeName"].as_str()?)));
+
     let zone = volume.and_then(|volume| {
         volume.pointer("/spec/nodeAffinity/required/nodeSelectorTerms/0/matchExpressions/0/values/0")
     });

@@ -1,5 +1,5 @@
-//! Checks that the Secrets match: each certificate is signed by the cluster's CA and belongs to its key, and each password
-//! is the one that Kafka has.
+//! Checks that the Secrets match: each certificate is signed by the cluster's CA and belongs to its key, and each
+//! password is the one that Kafka has.
 
 use super::apiserver::State;
 use super::clock;
@@ -84,6 +84,7 @@ fn serial_of(encoded: &Value) -> Option<String> {
         if let Some(known) = serials.get(text) {
             return known.clone();
         }
+
         let serial = pki::inspect(&decoded(encoded)).ok().map(|leaf| leaf.serial_hex);
         serials.insert(text.to_owned(), serial.clone());
         serial
@@ -98,6 +99,7 @@ impl Credentials {
         if let Some(known) = READ.with_borrow(|read| read.get(&texts).cloned()) {
             return Some(known);
         }
+
         let [shown, trusted] = files.map(|file| decoded(&data[file]));
         let credentials = Arc::new(Self {
             shows: pki::trusts(&shown),
@@ -114,7 +116,7 @@ impl Credentials {
 
     /// True if both accept each other's certificate.
     pub fn get_along(&self, other: &Self) -> bool {
-        let accepts = |one: &Self, other: &Self| !one.trusts.is_disjoint(&other.shows);
+        let accepts = |verifier: &Self, peer: &Self| !verifier.trusts.is_disjoint(&peer.shows);
         accepts(self, other) && accepts(other, self)
     }
 }
@@ -127,6 +129,7 @@ pub fn problems(state: &State, kafka: &KafkaState) -> Vec<String> {
     ) else {
         return vec!["an authority is missing or broken".into()];
     };
+
     let mut problems = Vec::new();
     // Secrets without labels were created by users. Workers have a CA of their own.
     let ours = state
@@ -153,6 +156,7 @@ pub fn problems(state: &State, kafka: &KafkaState) -> Vec<String> {
         {
             continue;
         }
+
         let texts = texts(&secret);
         let text = |key: &str| texts.get(key).map(String::as_str).unwrap_or_default();
         let mut expect = |holds: bool, what: &str| {
@@ -160,6 +164,7 @@ pub fn problems(state: &State, kafka: &KafkaState) -> Vec<String> {
                 problems.push(format!("{key}: {what}"));
             }
         };
+
         if texts.contains_key("node.pem") {
             expect(signs(&cluster, text("node.pem"), text("node.pem")), "its certificate");
             expect(trusts(text("cluster-ca.crt"), &cluster), "its cluster authority");
@@ -204,6 +209,7 @@ fn signs(authority: &CertificateAuthority, cert_pem: &str, key: &str) -> bool {
     let Ok(facts) = pki::inspect(cert_pem) else {
         return false;
     };
+
     let wanted = LeafRequest {
         common_name: facts.subject_cn,
         organisation: facts.organisation,
@@ -219,6 +225,7 @@ fn signs(authority: &CertificateAuthority, cert_pem: &str, key: &str) -> bool {
         before: Duration::from_hours(1),
         ..Renewal::default()
     };
+
     let decision = pki::decide(authority, existing, &wanted, renewal, clock::now());
     matches!(decision, LeafDecision::Keep { .. })
 }

@@ -1,6 +1,6 @@
-//! Forced server-side apply by one field manager: the fields that it sends are set, fields that it sent before and omits now
-//! are removed, everything else stays. Lists of named items are merged by name, owner references by uid, finalizers as a
-//! set.
+//! Forced server-side apply by one field manager: the fields that it sends are set, fields that it sent before and
+//! omits now are removed, everything else stays. Lists of named items are merged by name, owner references by uid,
+//! finalizers as a set.
 
 use serde_json::{Map, Value};
 
@@ -25,6 +25,7 @@ fn object(live: Option<&Value>, last: Option<&Value>, new: &Map<String, Value>) 
     let before = live.and_then(Value::as_object);
     let last = last.and_then(Value::as_object);
     let mut result = before.cloned().unwrap_or_default();
+
     for (field, value) in last
         .into_iter()
         .flatten()
@@ -34,6 +35,7 @@ fn object(live: Option<&Value>, last: Option<&Value>, new: &Map<String, Value>) 
             result.remove(field);
         }
     }
+
     for (field, value) in new.iter().filter(|(_, value)| !value.is_null()) {
         let live = before.and_then(|live| live.get(field));
         let last = last.and_then(|last| last.get(field));
@@ -47,6 +49,7 @@ fn subtract(live: &mut Value, last: &Value) -> bool {
     let (Value::Object(live), Value::Object(last)) = (live, last) else {
         return false;
     };
+
     for (field, value) in last {
         if live.get_mut(field).is_some_and(|live| !subtract(live, value)) {
             live.remove(field);
@@ -68,16 +71,19 @@ fn key_of(field: &str, items: &[Value]) -> Option<&'static str> {
 fn list(key: &str, live: Option<&Value>, last: Option<&Value>, new: &[Value]) -> Value {
     let items = |list: Option<&Value>| list.and_then(Value::as_array).cloned().unwrap_or_default();
     let find = |items: &[Value], wanted: &Value| items.iter().find(|item| item.get(key) == wanted.get(key)).cloned();
-    let (live, last) = (items(live), items(last));
+    let live = items(live);
+    let last = items(last);
+
     let mut result: Vec<Value> = live
         .iter()
         .filter(|item| find(new, item).is_some() || find(&last, item).is_none())
         .cloned()
         .collect();
+
     for item in new {
         let merged = merge("", find(&live, item).as_ref(), find(&last, item).as_ref(), item);
-        match result.iter_mut().find(|there| there.get(key) == item.get(key)) {
-            Some(there) => *there = merged,
+        match result.iter_mut().find(|existing| existing.get(key) == item.get(key)) {
+            Some(existing) => *existing = merged,
             None => result.push(merged),
         }
     }
@@ -87,6 +93,7 @@ fn list(key: &str, live: Option<&Value>, last: Option<&Value>, new: &[Value]) ->
 fn set(live: Option<&Value>, last: Option<&Value>, new: &[Value]) -> Value {
     let items = |list: Option<&Value>| list.and_then(Value::as_array).cloned().unwrap_or_default();
     let last = items(last);
+
     let mut result: Vec<Value> = items(live)
         .into_iter()
         .filter(|item| new.contains(item) || !last.contains(item))

@@ -1,5 +1,5 @@
-//! What each broker runs with: the files that its process read at start, and the dynamic settings that it accepted. A broker
-//! accepts a set of dynamic settings as a whole or not at all.
+//! What each broker runs with: the files that its process read at start, and the dynamic settings that it accepted. A
+//! broker accepts a set of dynamic settings as a whole or not at all.
 
 use super::apiserver::Apiserver;
 use super::kafka::{Kafka, KafkaState};
@@ -59,9 +59,11 @@ impl Settings {
             ..self.clone()
         };
         let size = |settings: &Self, pool: &str| settings.get(pool).unwrap().parse().unwrap_or(0_u32);
+
         let mut pools = POOLS.iter();
         let pool = pools.find(|pool| {
-            let (now, new) = (size(self, pool), size(&after, pool));
+            let now = size(self, pool);
+            let new = size(&after, pool);
             new == 0 || new > 2 * now || new < now / 2
         })?;
         Some(format!("{pool} would more than double or halve"))
@@ -93,6 +95,7 @@ impl KafkaState {
         let keys = known
             .chain(settings.file.keys().cloned())
             .chain(self.dynamic_of(id).into_keys());
+
         let entry = |name: String| ConfigEntry {
             value: settings.get(&name).map(str::to_owned),
             source: if own.contains_key(&name) {
@@ -117,13 +120,14 @@ impl KafkaState {
                 .collect(),
             name,
         };
+
         keys.collect::<BTreeSet<String>>().into_iter().map(entry).collect()
     }
 }
 
 impl Kafka {
-    /// Starts a broker's process. Before it serves clients, it reads its files, then an old metadata snapshot if there is
-    /// one, then the current dynamic settings.
+    /// Starts a broker's process. Before it serves clients, it reads its files, then an old metadata snapshot if there
+    /// is one, then the current dynamic settings.
     pub fn start_with_settings(&self, pod: &Value, id: i32) {
         let file = files(&self.api, pod);
         let mut state = self.state();
@@ -144,15 +148,19 @@ impl Kafka {
             let asked = &resource["spec"]["highAvailability"]["minInSyncReplicas"];
             asked.as_u64().unwrap_or(2)
         });
+
         let mut state = self.state();
-        let held = state.defaults.get(MINIMUM).and_then(|held| held.parse().ok());
-        let least = held.into_iter().chain(asked).min().unwrap_or_default();
+        let in_force = state.defaults.get(MINIMUM).and_then(|in_force| in_force.parse().ok());
+        let least = in_force.into_iter().chain(asked).min().unwrap_or_default();
         let retention = state.defaults.get(RETENTION).cloned();
+
         for id in running {
             let dynamic = state.dynamic_of(*id);
             let settings = state.settings.entry(*id).or_default();
             settings.tell(&dynamic);
-            let (minimum, keeps) = (settings.get(MINIMUM).unwrap(), settings.get(RETENTION));
+
+            let minimum = settings.get(MINIMUM).unwrap();
+            let keeps = settings.get(RETENTION);
             let mut problems = Vec::new();
             if minimum.parse::<u64>().unwrap() < least {
                 problems.push(format!("{MINIMUM}={minimum}, wanted {least}"));
@@ -170,8 +178,12 @@ impl Kafka {
 /// Properties in the files that the Kafka container's command names. Later files override earlier ones.
 fn files(api: &Apiserver, pod: &Value) -> Values {
     let containers = pod["spec"]["containers"].as_array().unwrap();
-    let kafka = containers.iter().find(|one| one["name"] == "kafka").unwrap();
+    let kafka = containers
+        .iter()
+        .find(|container| container["name"] == "kafka")
+        .unwrap();
     let command = kafka["command"].to_string();
+
     let state = api.state();
     let mut found = BTreeMap::new();
     for mount in kafka["volumeMounts"].as_array().unwrap() {
@@ -181,9 +193,12 @@ fn files(api: &Apiserver, pod: &Value) -> Values {
         let map = map.and_then(|name| state.get(&Key::new("configmaps", name)));
         for (key, text) in map.and_then(|map| map["data"].as_object()).into_iter().flatten() {
             let path = format!("{}/{key}", mount["mountPath"].as_str().unwrap());
-            found.extend(command.find(&path).map(|at| (at, text.as_str().unwrap())));
+            if let Some(position) = command.find(&path) {
+                found.insert(position, text.as_str().unwrap());
+            }
         }
     }
+
     let lines = found.values().flat_map(|text| text.lines());
     let pairs = lines.filter_map(|line| line.split_once('='));
     pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()

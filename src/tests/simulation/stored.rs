@@ -138,7 +138,8 @@ impl StoredObject {
 impl StoredKafka {
     fn of(state: &KafkaState) -> Self {
         let quotas = state.quotas.iter().map(|(entity, values)| {
-            let (user, client) = (entity.user.as_ref(), entity.client_id.as_ref());
+            let user = entity.user.as_ref();
+            let client = entity.client_id.as_ref();
             (quota_name(user), quota_name(client), values.clone())
         });
         Self {
@@ -185,6 +186,7 @@ impl StoredKafka {
             read: self.read,
             ..KafkaState::default()
         };
+
         for (name, topic) in self.topics {
             state.put_topic(&name, topic.replicas, topic.config);
         }
@@ -226,6 +228,7 @@ impl Simulation {
         });
         let mut applied: Vec<StoredWish> = applied.collect();
         applied.sort_by_key(|wish| (wish.of.kind.clone(), wish.of.name.clone(), wish.is_status));
+
         let stored = Stored {
             clock: clock::position(),
             versions: state.versions,
@@ -240,6 +243,7 @@ impl Simulation {
     pub fn open(text: &str) -> Self {
         let stored: Stored = serde_json::from_str(text).unwrap();
         clock::resume(stored.clock);
+
         let gate = Arc::new(Gate::new(None));
         let api = Apiserver::new(Arc::clone(&gate));
         {
@@ -251,11 +255,13 @@ impl Simulation {
                 state.wishes.insert((key, wish.manager, wish.is_status), object);
             }
         }
+
         let kafka = Kafka::new(&api, &gate);
         *kafka.state() = KafkaState {
             between_nodes: credentials(&api.state()),
             ..stored.kafka.restored()
         };
+
         run_with_dynamic_settings(&api, &kafka);
         Self::over(api, kafka, gate)
     }
