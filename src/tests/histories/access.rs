@@ -51,6 +51,7 @@ impl Access {
         if !has_cluster && api.get(&Key::new("configmaps", RECORD_OF_USERS)).is_none() {
             self.forget_certificates();
         }
+
         for name in [SCRAM_USER, MTLS_USER] {
             let resource = api.get(&Key::new("kafkausers", name)).unwrap_or(&Value::Null);
             let user = self.users.entry(name).or_default();
@@ -58,16 +59,21 @@ impl Access {
                 self.revoked.extend(std::mem::take(user).logins);
                 user.uid = resource["metadata"]["uid"].clone();
             }
+
             user.follow(
                 resource,
                 api.get(&Key::new("secrets", &format!("{name}-kafka-credentials"))),
             );
             user.is_being_deleted = !resource["metadata"]["deletionTimestamp"].is_null();
-            let in_use = user.in_use.clone().filter(|_| !user.is_being_deleted);
-            if let Some(login) = in_use.filter(|login| !self.works(kafka, login)) {
+
+            if !user.is_being_deleted
+                && let Some(login) = user.in_use.clone()
+                && !self.works(kafka, &login)
+            {
                 return Err(format!("locked out {name}: {login:?}"));
             }
         }
+
         let works = self.revoked.clone().into_iter().find(|login| match login {
             Login::Password(mechanism, password) => self.opens(kafka, *mechanism, password),
             Login::Certificate(name) => may_read(kafka, name),
@@ -94,6 +100,7 @@ impl Access {
         let Some(stored) = kafka.scram.get(&(SCRAM_USER.to_owned(), mechanism)) else {
             return false;
         };
+
         if let Some((.., opens)) = self
             .checked
             .iter()
@@ -101,6 +108,7 @@ impl Access {
         {
             return *opens;
         }
+
         let opens = secrets::opens_by(kafka, mechanism, SCRAM_USER, password);
         self.checked.push((stored.clone(), password.to_owned(), opens));
         opens
@@ -113,25 +121,29 @@ impl User {
         let is_own =
             |secret: &&Value| secret["metadata"]["ownerReferences"][0]["uid"] == self.uid && !self.uid.is_null();
         let Some(secret) = secret.filter(is_own) else { return };
+
         let metadata = &secret["metadata"];
         if self.version != metadata["resourceVersion"] {
-            let (login, request) = (
-                login(secret),
-                &resource["spec"]["authentication"]["rotation"]["request"],
-            );
+            let login = login(secret);
+            let request = &resource["spec"]["authentication"]["rotation"]["request"];
             if self.secret == metadata["uid"] {
-                self.in_use = self.in_use.take().map(|_| login.clone());
+                if self.in_use.is_some() {
+                    self.in_use = Some(login.clone());
+                }
             } else if self.request != *request || matches!(login, Login::Certificate(_)) {
                 // The Secret was lost, and has new credentials. A password is replaced only on request.
                 self.in_use = None;
             }
-            (self.secret, self.version) = (metadata["uid"].clone(), metadata["resourceVersion"].clone());
+
+            self.secret = metadata["uid"].clone();
+            self.version = metadata["resourceVersion"].clone();
             self.request = request.clone();
             if self.logins.last() != Some(&login) {
                 self.logins.push(login);
                 return;
             }
         }
+
         let ready = &resource["status"]["conditions"][0];
         let is_ready = ready["status"] == "True" && ready["observedGeneration"] == resource["metadata"]["generation"];
         let is_current = |login: &&Login| match login {
@@ -149,15 +161,14 @@ fn login(secret: &Value) -> Login {
     if let Some(certificate) = texts.get("user.crt") {
         return Login::Certificate(pki::inspect(certificate).unwrap().subject_cn);
     }
+
     let is_second = texts["client.properties"].contains("sasl.mechanism=SCRAM-SHA-256");
-    Login::Password(
-        if is_second {
-            ScramMechanism::Sha256
-        } else {
-            ScramMechanism::Sha512
-        },
-        texts["password"].clone(),
-    )
+    let mechanism = if is_second {
+        ScramMechanism::Sha256
+    } else {
+        ScramMechanism::Sha512
+    };
+    Login::Password(mechanism, texts["password"].clone())
 }
 
 fn may_read(kafka: &KafkaState, name: &str) -> bool {

@@ -11,6 +11,7 @@ pub fn check(api: &State) -> Result<(), String> {
         let Some(secret) = api.get(&Key::new("secrets", &format!("{user}-kafka-credentials"))) else {
             continue;
         };
+
         let address = STANDARD
             .decode(secret["data"]["bootstrap.servers"].as_str().unwrap())
             .unwrap();
@@ -36,6 +37,7 @@ pub fn reaches_every_broker(api: &State, address: &str) -> Result<(), String> {
 fn reaches(api: &State, address: &str, pod: &Value) -> Result<(), String> {
     let (host, port) = address.rsplit_once(':').unwrap();
     let port: i64 = port.parse().unwrap();
+
     let has_host = |(key, service): &(&Key, &Value)| {
         host.split('.').next() == Some(&key.name) || service["spec"]["clusterIP"] == host
     };
@@ -43,18 +45,21 @@ fn reaches(api: &State, address: &str, pod: &Value) -> Result<(), String> {
         .of_kind("services")
         .find(has_host)
         .ok_or("no Service has the host")?;
+
     let target = list(&service["spec"]["ports"])
-        .find(|one| one["port"] == port)
+        .find(|exposed| exposed["port"] == port)
         .ok_or("the Service doesn't have the port")?;
     let target = &target["targetPort"];
+
     let mut ports = list(&pod["spec"]["containers"][0]["ports"]);
-    let own = ports.find(|one| one["name"] == *target || one["containerPort"] == *target);
+    let own = ports.find(|declared| declared["name"] == *target || declared["containerPort"] == *target);
     let own = &own.ok_or_else(|| format!("{} doesn't have port {target}", pod["metadata"]["name"]))?["containerPort"];
+
     let policy = api
         .get(&Key::new("networkpolicies", "orders-brokers"))
         .ok_or("there is no NetworkPolicy")?;
     let mut open = list(&policy["spec"]["ingress"]).flat_map(|rule| list(&rule["ports"]));
-    if open.any(|one| one["port"] == *own) {
+    if open.any(|allowed| allowed["port"] == *own) {
         Ok(())
     } else {
         Err(format!("the NetworkPolicy blocks port {own}"))

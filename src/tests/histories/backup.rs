@@ -46,10 +46,11 @@ pub fn check(simulation: &Simulation) -> Result<(), String> {
     for task in ["backup", "restore"] {
         let is_active = simulation
             .get(&format!("kafka{task}s"), "all")
-            .is_some_and(|it| it["status"]["phase"] != "Succeeded");
+            .is_some_and(|resource| resource["status"]["phase"] != "Succeeded");
         let objects = [("pods", "-0"), ("secrets", "-kafka-tls"), ("configmaps", "")]
             .map(|(plural, end)| simulation.get(plural, &format!("{task}-all{end}")).is_some());
         let acls = operations(simulation, task);
+
         if objects != [is_active; 3] || acls.is_empty() == is_active {
             return Err(format!(
                 "other objects: the {task} is active: {is_active}; pod, Secret and ConfigMap: {objects:?}; ACLs: {acls}"

@@ -78,6 +78,7 @@ pub fn correct(simulation: &Simulation) {
     if has_connectors || !resources.is_empty() {
         happen(simulation, &ConnectEvent::Workers(2));
     }
+
     for (key, _) in resources {
         simulation.edit(&key.plural, &key.name, |resource| {
             resource["spec"]["config"]
@@ -92,17 +93,22 @@ pub fn correct(simulation: &Simulation) {
 pub fn check(simulation: &Simulation) -> Result<(), String> {
     let essence =
         |state: &str, config: &Value| json!([state.to_uppercase(), config["a"], config["b"], config["fails"]]);
+
     let resources = simulation.api.state().list("kafkaconnectors").into_iter();
     let wanted: BTreeMap<_, _> = resources
-        .map(|(key, it)| {
+        .map(|(key, resource)| {
             (
                 format!("pipes.{}", key.name),
-                essence(it["spec"]["state"].as_str().unwrap(), &it["spec"]["config"]),
+                essence(resource["spec"]["state"].as_str().unwrap(), &resource["spec"]["config"]),
             )
         })
         .collect();
+
     let live = simulation.kafka.state().connect.all.clone().into_iter();
-    let live: BTreeMap<_, _> = live.map(|(name, it)| (name, essence(&it.state, &it.config))).collect();
+    let live: BTreeMap<_, _> = live
+        .map(|(name, connector)| (name, essence(&connector.state, &connector.config)))
+        .collect();
+
     if live == wanted {
         Ok(())
     } else {

@@ -10,19 +10,21 @@ use serde_json::{Value, json};
 /// Seconds. Slightly more than the longest delay before a rejected object is tried again.
 const LONGEST_RETRY: i64 = 70;
 /// Ticks without a write after which the clock jumps ahead, or a ready cluster counts as settled.
-const QUIET: usize = 5;
+const QUIET_TICKS: usize = 5;
 /// Jumps after which the cluster counts as stuck. Together they are longer than any wait of the operator.
-const JUMPS: usize = 25;
+const MAX_CLOCK_JUMPS: usize = 25;
 
 impl World {
     pub fn end_troubles(&mut self) {
         self.simulation.is_deaf = false;
+
         let mut kafka = self.simulation.kafka.state();
         kafka.cut_off = false;
         kafka.dead.clear();
         kafka.lagging.clear();
         kafka.copies_stall = false;
         drop(kafka);
+
         let mut api = self.simulation.api.state();
         api.no_more_pods = None;
         if !std::mem::take(&mut api.denied).is_empty() {
@@ -32,16 +34,18 @@ impl World {
 
     pub async fn end(&mut self) -> Result<(), String> {
         self.settle().await?;
+
         for attempt in 0.. {
             let load = &self.simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["brokerLoad"];
             if load.is_null() {
                 break;
-            } else if attempt == JUMPS {
+            } else if attempt == MAX_CLOCK_JUMPS {
                 return Err(format!("the status keeps a load that has ended: {load}"));
             }
             Simulation::pass_time(LONGEST_RETRY);
             self.ticks(1).await?;
         }
+
         // A ready cluster may still report a new topic, or reload a certificate.
         for ticks in [3, 10, 10, 10, 10, 10] {
             let writes = self.simulation.writes();
@@ -51,6 +55,7 @@ impl World {
                 break;
             }
         }
+
         self.until("teams never settle", |world| {
             super::teams::check(&world.simulation).is_ok()
         })
@@ -61,14 +66,17 @@ impl World {
         })
         .await
         .or_else(|_| super::backup::check(&self.simulation))?;
+
         self.simulation
             .stay_quiet()
             .await
             .map_err(|writes| format!("not idle: {writes}"))?;
+
         let plan = self.simulation.plan(self.simulation.file()).await;
         if !plan.objects.is_empty() {
             return Err(format!("the operator is idle, but plan prints {}", text(&plan)));
         }
+
         super::connect::check(&self.simulation)?;
         self.checker().at_the_end(&self.simulation)
     }
@@ -81,10 +89,11 @@ impl World {
             let annotations = cluster["metadata"]
                 .get_mut("annotations")
                 .and_then(Value::as_object_mut);
-            if let Some(all) = annotations {
-                all.retain(|_, text| text != "now");
+            if let Some(annotations) = annotations {
+                annotations.retain(|_, text| text != "now");
             }
         });
+
         self.recover_quorum().await?;
         if self.spec["maintenance"]["hibernated"] == true {
             self.until("never hibernates", |world| {
@@ -92,12 +101,14 @@ impl World {
             })
             .await?;
         }
+
         self.edit("maintenance", json!({"listenerOverlap": "30s"}));
         if self.spec["image"].to_string().contains("no-such") {
             self.set_image("corrected");
         }
         self.resource(&ResourceEvent::DeleteUser("twin"));
         super::connect::correct(&self.simulation);
+
         self.until("never settles", Self::is_settled).await
     }
 
@@ -106,16 +117,20 @@ impl World {
     }
 
     async fn recover_quorum(&mut self) -> Result<(), String> {
-        let Some(id) = self.survivor.filter(|_| {
-            self.simulation
-                .kafka
-                .state()
-                .votes
-                .iter()
-                .all(|vote| !vote.starts_with('='))
-        }) else {
+        let Some(id) = self.survivor else {
             return Ok(());
         };
+        let is_recovered = self
+            .simulation
+            .kafka
+            .state()
+            .votes
+            .iter()
+            .any(|vote| vote.starts_with('='));
+        if is_recovered {
+            return Ok(());
+        }
+
         let survivors = |world: &Self| {
             world.status()["quorum"]["survivors"]
                 .as_array()
@@ -124,11 +139,19 @@ impl World {
         };
         self.until("no survivors in the status", |world| survivors(world).len() == 3)
             .await?;
-        let one = survivors(self).into_iter().find(|one| one["id"] == id).unwrap();
+
+        let survivor = survivors(self)
+            .into_iter()
+            .find(|survivor| survivor["id"] == id)
+            .unwrap();
         self.annotate(
             "recover-quorum",
-            &format!("controller={id} epoch={} offset={}", one["epoch"], one["logEndOffset"]),
+            &format!(
+                "controller={id} epoch={} offset={}",
+                survivor["epoch"], survivor["logEndOffset"]
+            ),
         );
+
         self.until("the quorum isn't recovered", |world| {
             world.simulation.kafka.quorum().1.is_some()
         })
@@ -149,6 +172,7 @@ impl World {
                 self.resource(&ResourceEvent::Rotate(name));
             }
         }
+
         self.status()["nextAction"] == "nothing to do" && self.unready().is_none()
     }
 
@@ -165,7 +189,9 @@ impl World {
         .flat_map(|plural| state.of_kind(plural));
         all.find_map(|(key, resource)| {
             let mut conditions = resource["status"]["conditions"].as_array().into_iter().flatten();
-            let ready = conditions.find(|one| one["type"] == "Ready").unwrap_or(&Value::Null);
+            let ready = conditions
+                .find(|condition| condition["type"] == "Ready")
+                .unwrap_or(&Value::Null);
             let is_ready = (ready["status"] == "True" || ready["reason"] == "NotAllowed")
                 && ready["observedGeneration"] == resource["metadata"]["generation"];
             (!is_ready || !resource["status"]["rotation"].is_null())
@@ -178,21 +204,23 @@ impl World {
         let mut jumps = 0;
         for _ in 0..200 {
             let writes = self.simulation.writes();
-            self.ticks(QUIET).await?;
+            self.ticks(QUIET_TICKS).await?;
             let is_done = is_done(self);
             if writes != self.simulation.writes() {
                 continue;
             }
+
             // What is due within the next half minute has happened after the first jump.
             if is_done && jumps > 0 {
                 return Ok(());
             }
-            if jumps == JUMPS {
+            if jumps == MAX_CLOCK_JUMPS {
                 break;
             }
             jumps += 1;
             Simulation::pass_time(LONGEST_RETRY);
         }
+
         let last = self
             .simulation
             .trace()

@@ -1,5 +1,5 @@
-//! What can happen to a cluster. Every event is possible at any time: one that doesn't apply does nothing, so that a history
-//! stays valid when it is shrunk.
+//! What can happen to a cluster. Every event is possible at any time: one that doesn't apply does nothing, so that a
+//! history stays valid when it is shrunk.
 
 use crate::tests::simulation::Fault;
 use serde_json::Value;

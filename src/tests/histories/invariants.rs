@@ -13,9 +13,9 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 /// Ticks after which an undisturbed operator has repaired a deleted object.
-const REPAIRED: usize = 10;
+const REPAIR_TICKS: usize = 10;
 /// Ticks after which the status of an undisturbed operator reports what has happened.
-const REPORTED: usize = 40;
+const REPORT_TICKS: usize = 40;
 
 /// What was seen of one Kafka node.
 #[derive(Default)]
@@ -57,10 +57,11 @@ impl Checker {
     /// Returns a checker that sees every write of the operator.
     pub fn watch(simulation: &Simulation) -> Arc<Mutex<Self>> {
         let checker = Arc::new(Mutex::new(Self::default()));
-        let (own, kafka) = (Arc::clone(&checker), Arc::downgrade(&simulation.kafka));
+        let shared = Arc::clone(&checker);
+        let kafka = Arc::downgrade(&simulation.kafka);
         simulation.kafka.gate.observe(move || {
             let kafka = kafka.upgrade().unwrap();
-            own.lock().unwrap().check(&kafka.api, &kafka);
+            shared.lock().unwrap().check(&kafka.api, &kafka);
         });
         checker
     }
@@ -95,7 +96,9 @@ impl Checker {
     /// Returns the first violation so far.
     pub fn after_tick(&mut self, simulation: &Simulation) -> Result<(), String> {
         self.tick += 1;
-        let (api, kafka) = (simulation.api.state(), simulation.kafka.state());
+        let api = simulation.api.state();
+        let kafka = simulation.kafka.state();
+
         let is_denied = api.denied.keys().any(|key| key.plural != "pods") || api.unlisted.is_some();
         if simulation.is_deaf || kafka.cut_off || is_denied || api.get(&Key::new(CLUSTER.0, CLUSTER.1)).is_none() {
             self.disturbed();
@@ -103,6 +106,7 @@ impl Checker {
         if kafka.lagging.is_empty() {
             self.in_sync = self.tick;
         }
+
         let status = self.status(&api).err();
         let general = api
             .oracles
@@ -111,7 +115,9 @@ impl Checker {
             .chain(&kafka.violations)
             .find(|text| self.applies(text))
             .cloned();
-        drop((api, kafka));
+        drop(api);
+        drop(kafka);
+
         self.check(&simulation.api, &simulation.kafka);
         self.violation.take().or(general).or(status).map_or(Ok(()), Err)
     }
@@ -124,17 +130,20 @@ impl Checker {
             .map_or(Ok(()), Err)
     }
 
-    /// Two invariants of every simulation are too strict here. `template` has the rule about images that fail, and nodes with
-    /// expired certificates restart together.
+    /// Two invariants of every simulation are too strict here. `template` has the rule about images that fail, and
+    /// nodes with expired certificates restart together.
     fn applies(&self, violation: &str) -> bool {
         let is_about_batch = self.may_expire && violation.contains("others were down");
         !violation.contains("which has failed on") && !is_about_batch
     }
 
     fn check(&mut self, api: &Apiserver, kafka: &Kafka) {
-        let (api, kafka) = (api.state(), kafka.state());
+        let api = api.state();
+        let kafka = kafka.state();
+
         let mut checked = self.access.check(&api, &kafka);
-        if std::mem::replace(&mut self.seen, api.log.len()) != api.log.len() {
+        if self.seen != api.log.len() {
+            self.seen = api.log.len();
             checked = checked.and(self.objects(&api, &kafka));
         }
         self.violation = self.violation.take().or(checked.err());
@@ -145,6 +154,7 @@ impl Checker {
             let pod = api.get(&Key::new("pods", &format!("{}-0", key.name)));
             self.template(api, set, pod)?;
         }
+
         for (key, pod) in api.of_kind("pods") {
             if pod["status"]["containerStatuses"][0]["state"]["waiting"].is_object() {
                 self.failed.entry(image(pod)).or_insert((node_id(pod), self.tick));
@@ -153,7 +163,8 @@ impl Checker {
                 self.volume(api, kafka, &key.name, pod)?;
             }
         }
-        if self.tick - self.disturbed >= REPAIRED {
+
+        if self.tick - self.disturbed >= REPAIR_TICKS {
             addresses::check(api)?;
         }
         Ok(())
@@ -162,41 +173,53 @@ impl Checker {
     /// No node gets a revision that has failed, or one whose turn hasn't come.
     fn template(&mut self, api: &State, set: &Value, pod: Option<&Value>) -> Result<(), String> {
         let template = &set["spec"]["template"];
-        let (id, revision) = (node_id(template), &template["metadata"]["annotations"][REVISION]);
+        let id = node_id(template);
+        let revision = &template["metadata"]["annotations"][REVISION];
         let node = self.nodes.entry(id).or_default();
         if node.revision == *revision && node.set == set["metadata"]["uid"] {
             return Ok(());
         }
-        let is_new = std::mem::replace(&mut node.set, set["metadata"]["uid"].clone()) != node.set;
+
+        let is_new = node.set != set["metadata"]["uid"];
+        let is_other_image = node.image != image(template);
         let before = std::mem::replace(&mut node.revision, revision.clone());
-        let is_other_image = std::mem::replace(&mut node.image, image(template)) != node.image;
+        node.set = set["metadata"]["uid"].clone();
+        node.image = image(template);
+
         let image = &node.image;
         if image.contains("4.2.2") {
             return Err(format!(
                 "downgrade: node {id} gets {image}, which can't read the metadata"
             ));
         }
+
         let state = api.get(&Key::new("configmaps", "orders-identity")).unwrap()["data"]["identity.json"]
             .as_str()
             .unwrap();
         if is_new || !state.contains("\"bootstrapped\":true") || state.contains("\"recovery\"") {
             return Ok(());
         }
+
         let is_known = |(first, since): &&(i32, usize)| *first != id && self.tick > self.disturbed.max(*since) + 3;
-        if let Some((first, _)) = self.failed.get(image).filter(is_known).filter(|_| is_other_image) {
+        if is_other_image && let Some((first, _)) = self.failed.get(image).filter(is_known) {
             return Err(format!(
                 "failed revision: node {id} gets {image}, which has failed on node {first}"
             ));
         }
+
         let runs = |pod: &&Value| pod["metadata"]["annotations"][REVISION] == before && set["spec"]["replicas"] == 1;
-        let Some(pod) = pod.filter(runs).filter(|_| self.tick > self.disturbed + 1) else {
+        let Some(pod) = pod.filter(runs) else {
             return Ok(());
         };
+        if self.tick <= self.disturbed + 1 {
+            return Ok(());
+        }
+
         let rollout = &api.get(&Key::new(CLUSTER.0, CLUSTER.1)).unwrap()["status"]["rollout"];
-        if !rollout["current"]
+        let has_turn = rollout["current"]
             .as_array()
-            .is_some_and(|all| all.iter().any(|member| member["node"] == id))
-        {
+            .is_some_and(|members| members.iter().any(|member| member["node"] == id));
+        if !has_turn {
             return Err(format!(
                 "out of turn: node {id} gets a revision while the rolling update is at {}",
                 rollout["current"]
@@ -208,20 +231,26 @@ impl Checker {
         Ok(())
     }
 
-    /// A broker gets an empty volume only in a restart that the operator has checked, or while another one has its records.
+    /// A broker gets an empty volume only in a restart that the operator has checked, or while another one has its
+    /// records.
     fn volume(&mut self, api: &State, kafka: &KafkaState, name: &str, pod: &Value) -> Result<(), String> {
         let id = node_id(pod);
         let claim = metadata_claim(pod)
             .ok_or(format!("lost records: broker {id} has no volume"))?
             .name;
+
         let removals = api.oracles.disruptions().get(name).copied().unwrap_or_default();
         let node = self.nodes.entry(id).or_default();
-        let is_new = std::mem::replace(&mut node.pod, pod["metadata"]["uid"].clone()) != node.pod;
+        let is_new = node.pod != pod["metadata"]["uid"];
+        node.pod = pod["metadata"]["uid"].clone();
+
         let former = node
             .claim
             .as_ref()
             .filter(|former| is_new && **former != claim && removals == node.removals);
-        if let Some(former) = former.filter(|_| kafka.counts().contains_key(&id)) {
+        if let Some(former) = former
+            && kafka.counts().contains_key(&id)
+        {
             let has_records =
                 |other: &Value| is_broker(other) && is_running(other) && !kafka.lagging.contains(&node_id(other));
             if !api
@@ -233,8 +262,10 @@ impl Checker {
                 ));
             }
         }
+
         if is_running(pod) && pod["metadata"]["deletionTimestamp"].is_null() {
-            (node.claim, node.removals) = (Some(claim), removals);
+            node.claim = Some(claim);
+            node.removals = removals;
         }
         Ok(())
     }
@@ -244,6 +275,7 @@ impl Checker {
         let Some(cluster) = api.get(&Key::new(CLUSTER.0, CLUSTER.1)) else {
             return Ok(());
         };
+
         let conditions = cluster["status"]["conditions"]
             .as_array()
             .map(Vec::as_slice)
@@ -251,29 +283,35 @@ impl Checker {
         let condition = |kind: &str| {
             conditions
                 .iter()
-                .find(|one| one["type"] == kind)
+                .find(|condition| condition["type"] == kind)
                 .unwrap_or(&Value::Null)
         };
+
         let calm = self.tick - self.disturbed;
         let brokers = api
             .of_kind("pods")
             .filter(|(_, pod)| is_broker(pod) && is_running(pod))
             .count();
-        if calm.min(self.tick - self.in_sync) >= REPORTED
+        if calm.min(self.tick - self.in_sync) >= REPORT_TICKS
             && brokers >= 3
             && condition("FullyReplicated")["status"] == "True"
         {
             return Err("false replication status: FullyReplicated is true while brokers are behind".into());
         }
-        self.volumes_deleted = self.volumes_deleted.filter(|_| api.of_kind("pods").next().is_none());
-        let is_old = |since: usize| calm.min(self.tick - since) >= REPAIRED;
+
+        if api.of_kind("pods").next().is_some() {
+            self.volumes_deleted = None;
+        }
+        let is_old = |since: usize| calm.min(self.tick - since) >= REPAIR_TICKS;
         if self.volumes_deleted.is_some_and(is_old) && condition("Ready")["status"] == "True" {
             return Err(format!(
                 "false hibernation status: {} after the PVCs were deleted",
                 condition("Ready")["message"]
             ));
         }
-        let (generation, stalled) = (&cluster["metadata"]["generation"], condition("Stalled"));
+
+        let generation = &cluster["metadata"]["generation"];
+        let stalled = condition("Stalled");
         let fails = api
             .of_kind("pods")
             .any(|(_, pod)| pod["status"]["containerStatuses"][0]["state"]["waiting"].is_object());
@@ -284,7 +322,7 @@ impl Checker {
             self.halted = Value::Null;
         } else if stalled["reason"] == "RolloutHalted" {
             self.halted = stalled["observedGeneration"].clone();
-        } else if self.halted == *generation && !replaces && calm >= REPAIRED && stalled["status"] == "False" {
+        } else if self.halted == *generation && !replaces && calm >= REPAIR_TICKS && stalled["status"] == "False" {
             return Err(format!("forgotten halt: {}", cluster["status"]["nextAction"]));
         }
         Ok(())

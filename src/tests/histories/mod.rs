@@ -1,9 +1,9 @@
 //! Random histories of a cluster: edits, annotations, users, topics, hibernation, restores, expiring certificates and
 //! faults, in any order. The invariants are checked after every write, and the cluster must settle once the faults end.
 //!
-//! The number of a history determines its events. `HISTORY=17` plays one and prints its writes; `HISTORIES=5000` plays that
-//! many. A history that fails is shrunk to the fewest events that break the same invariant. With both variables, the histories
-//! begin at that number and aren't shrunk.
+//! The number of a history determines its events. `HISTORY=17` plays one and prints its writes; `HISTORIES=5000` plays
+//! that many. A history that fails is shrunk to the fewest events that break the same invariant. With both variables,
+//! the histories begin at that number and aren't shrunk.
 
 mod access;
 pub mod addresses;
@@ -31,7 +31,7 @@ use world::World;
 /// Histories in every run of the tests.
 const SAMPLE: u64 = 100;
 /// Failures that are shrunk for each invariant, because shrinking plays a history many times.
-const SHRUNK: usize = 3;
+const MAX_SHRUNK_FAILURES: usize = 3;
 
 fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
@@ -77,6 +77,7 @@ fn failure(history: u64, failures: &Mutex<BTreeMap<String, usize>>) -> Option<St
     let tree = steps.new_tree(&mut runner).unwrap();
     let mut steps = tree.current();
     let mut violation = play(start, &steps).err()?;
+
     let broken = invariant(&violation).to_owned();
     let count = *failures
         .lock()
@@ -84,15 +85,17 @@ fn failure(history: u64, failures: &Mutex<BTreeMap<String, usize>>) -> Option<St
         .entry(broken.clone())
         .and_modify(|count| *count += 1)
         .or_insert(1);
-    if count <= SHRUNK && number("HISTORY").is_none() {
+    if count <= MAX_SHRUNK_FAILURES && number("HISTORY").is_none() {
         let shrunk = runner.run_one(tree, |steps| match play(start, &steps) {
             Err(violation) if invariant(&violation) == broken => Err(TestCaseError::fail(violation)),
             _ => Ok(()),
         });
         if let Err(TestError::Fail(reason, shortest)) = shrunk {
-            (violation, steps) = (reason.to_string(), shortest);
+            violation = reason.to_string();
+            steps = shortest;
         }
     }
+
     let steps: String = steps.iter().map(|step| format!("\n  {step}")).collect();
     Some(format!("HISTORY={history} {start:?}{steps}\n  => {violation}"))
 }
@@ -102,18 +105,23 @@ fn random_histories_harm_nothing_and_end_in_a_quiet_cluster() {
     let first = number("HISTORY");
     let count = number("HISTORIES").unwrap_or(if first.is_some() { 1 } else { SAMPLE });
     let all = first.unwrap_or(0)..first.unwrap_or(0) + count;
-    let (next, failures) = (AtomicU64::new(all.start), Mutex::default());
+    let next = AtomicU64::new(all.start);
+    let failures = Mutex::default();
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
+
     std::thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| {
                 let own = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
                 for history in own.take_while(|history| all.contains(history)) {
-                    failure(history, &failures).inspect(|failure| println!("{failure}\n"));
+                    if let Some(report) = failure(history, &failures) {
+                        println!("{report}\n");
+                    }
                 }
             });
         }
     });
+
     let failures = failures.into_inner().unwrap();
     println!(
         "{} histories, {} failed",

@@ -38,6 +38,7 @@ fn previewed(preview: &Preview) -> Changes {
             VoterAction::RestartLeader => changes.handovers.push(format!("orders-controllers-{}-0", voter.node)),
         }
     }
+
     let block = preview.holds.first();
     let pods = preview
         .restarts
@@ -47,11 +48,12 @@ fn previewed(preview: &Preview) -> Changes {
     changes
         .restarts
         .extend(pods.take_while(|pod| block.and_then(|block| block.before.as_ref()) != Some(pod)));
+
     changes.moves.extend(
         preview
             .moves
             .iter()
-            .map(|one| format!("{} {:?}", one.partition, one.to)),
+            .map(|planned| format!("{} {:?}", planned.partition, planned.to)),
     );
     changes.blocks.extend(block.map(|block| block.why.clone()));
     changes
@@ -62,11 +64,13 @@ async fn executed(world: &mut World) -> Result<Changes, String> {
     for _ in 0..2 {
         world.until("never rests", |_| true).await?;
     }
+
     let mut restarts = std::mem::take(&mut world.simulation.api.state().oracles.restarts);
     let status = world.status();
     let pods = world.names("pods", "");
     let handovers = restarts.extract_if(.., |pod| !pods.contains(pod)).collect();
     let is_blocked = status["cause"] != "Settled" && status["cause"] != "InvalidSpec";
+
     let mut kafka = world.simulation.kafka.state();
     Ok(Changes {
         restarts,
@@ -79,24 +83,26 @@ async fn executed(world: &mut World) -> Result<Changes, String> {
 
 /// Leaves out what a plan doesn't know: the objects of users, and the hash of a configuration with a future address.
 fn comparable(mut objects: BTreeSet<String>, preview: &Preview) -> BTreeSet<String> {
-    objects.retain(|one| {
+    objects.retain(|object| {
         [SCRAM_USER, MTLS_USER, "orders-acl-"]
             .iter()
-            .all(|name| !one.contains(name))
+            .all(|name| !object.contains(name))
     });
+
     // A pod keeps the list of controllers that it has started with, so its ConfigMap depends on timing.
     let starts_pods =
-        !preview.restarts.is_empty() || preview.nodes.iter().any(|one| one.change.contains("added as Broker"));
+        !preview.restarts.is_empty() || preview.nodes.iter().any(|node| node.change.contains("added as Broker"));
     if starts_pods && !preview.voters.is_empty() {
-        objects.retain(|one| !one.contains("-config-"));
+        objects.retain(|object| !object.contains("-config-"));
     }
+
     let lacks_addresses = preview
         .notes
         .iter()
         .any(|note| note.contains("yet to assign addresses"));
-    let without_hash = |one: &String| match one.split_once("-config-") {
-        Some((start, _)) if lacks_addresses && one.starts_with("Create") => start.to_owned(),
-        _ => one.clone(),
+    let without_hash = |object: &String| match object.split_once("-config-") {
+        Some((start, _)) if lacks_addresses && object.starts_with("Create") => start.to_owned(),
+        _ => object.clone(),
     };
     objects.iter().map(without_hash).collect()
 }
@@ -110,11 +116,13 @@ async fn play(edits: &[Vec<Event>], reclaim: &str, all: &mut Vec<Changes>) -> Re
     .await;
     Box::pin(world.happen(&Event::Edit("nodePools/1/storage/reclaim", reclaim.into()))).await?;
     executed(&mut world).await?;
+
     for events in edits {
         let before = world.spec.clone();
         for event in events {
             Box::pin(world.happen(event)).await?;
         }
+
         let preview = world.simulation.plan(world.simulation.file()).await;
         if !preview.findings.is_empty() {
             // Requests still count, with the last valid spec.
@@ -122,22 +130,20 @@ async fn play(edits: &[Vec<Event>], reclaim: &str, all: &mut Vec<Changes>) -> Re
             world.write_spec();
             continue;
         }
+
         let objects = world.simulation.object_contents();
-        let (previewed, executed) = (
-            previewed(&preview),
-            executed(&mut world).await.map_err(|why| format!("{events:?}: {why}"))?,
-        );
+        let previewed = previewed(&preview);
+        let executed = executed(&mut world).await.map_err(|why| format!("{events:?}: {why}"))?;
         if previewed != executed {
             return Err(format!(
                 "{events:?}\npreviewed {previewed:?}\nexecuted  {executed:?}\n{}",
                 text(&preview)
             ));
         }
+
         if executed.blocks.is_empty() {
-            let (planned, done) = (
-                comparable(planned_objects(&preview), &preview),
-                comparable(world.simulation.objects_changed_since(&objects), &preview),
-            );
+            let planned = comparable(planned_objects(&preview), &preview);
+            let done = comparable(world.simulation.objects_changed_since(&objects), &preview);
             if planned != done {
                 return Err(format!(
                     "{events:?}\nonly previewed {:?}\nonly executed  {:?}",
@@ -154,8 +160,10 @@ async fn play(edits: &[Vec<Event>], reclaim: &str, all: &mut Vec<Changes>) -> Re
 #[test]
 fn the_operator_does_what_plan_has_printed() {
     let sample = (0..number("PREVIEWS").unwrap_or(SAMPLE)).chain(OVERLAPPING);
-    let cases: BTreeSet<u64> = number("PREVIEW").map_or(sample.collect(), |one| [one].into());
-    let (mut all, mut failures) = (Vec::new(), 0);
+    let cases: BTreeSet<u64> = number("PREVIEW").map_or(sample.collect(), |case| [case].into());
+
+    let mut all = Vec::new();
+    let mut failures = 0;
     for case in cases.clone() {
         let edits = vec(vec(themes::previewed(), 1..3), 4)
             .new_tree(&mut runner(case))
@@ -167,12 +175,13 @@ fn the_operator_does_what_plan_has_printed() {
             failures += 1;
         }
     }
-    let count = |of: fn(&Changes) -> usize| all.iter().map(of).sum::<usize>();
+
+    let count = |measure: fn(&Changes) -> usize| all.iter().map(measure).sum::<usize>();
     let counts = [
-        count(|one| one.restarts.len()),
-        count(|one| one.voters.len()),
-        count(|one| one.moves.len()),
-        count(|one| one.blocks.len()),
+        count(|changes| changes.restarts.len()),
+        count(|changes| changes.voters.len()),
+        count(|changes| changes.moves.len()),
+        count(|changes| changes.blocks.len()),
     ];
     println!(
         "{} edits; restarts, changes of voters, moves and blocks: {counts:?}",

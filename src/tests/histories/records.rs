@@ -52,6 +52,7 @@ pub fn power_failure(simulation: &Simulation, last: usize, volume: VolumeFate) {
     let mut pods = broker_pods(simulation);
     let (name, pod) = pods.remove(last % pods.len());
     let claim = metadata_claim(&pod).unwrap().name;
+
     let uid = || {
         simulation.get("persistentvolumeclaims", &claim).unwrap()["metadata"]["uid"]
             .as_str()
@@ -66,6 +67,7 @@ pub fn power_failure(simulation: &Simulation, last: usize, volume: VolumeFate) {
         simulation.end_process(crashing);
         brokers::update(&simulation.kafka);
     }
+
     if volume != VolumeFate::Intact {
         simulation.replace_claim(&claim);
         simulation.delete("pods", &name);

@@ -32,7 +32,11 @@ pub fn events() -> impl Strategy<Value = TeamEvent> {
         ("kafkatopics", "shop/payments"),
         ("kafkatopics", "shop/cart.a"),
     ];
-    prop_oneof![3 => topics().prop_map(TeamEvent::User), 1 => topics().prop_map(TeamEvent::Topic), 1 => select(objects).prop_map(|(plural, name)| TeamEvent::Delete(plural, name))]
+    prop_oneof![
+        3 => topics().prop_map(TeamEvent::User),
+        1 => topics().prop_map(TeamEvent::Topic),
+        1 => select(objects).prop_map(|(plural, name)| TeamEvent::Delete(plural, name)),
+    ]
 }
 
 pub fn happen(simulation: &Simulation, event: TeamEvent) {
@@ -66,6 +70,7 @@ pub fn check(simulation: &Simulation) -> Result<(), String> {
                 .flatten()
                 .any(|prefix| topic.starts_with(prefix.as_str().unwrap()))
     };
+
     let kafka = simulation.kafka.state();
     let has: Vec<&str> = kafka
         .acls
@@ -74,11 +79,16 @@ pub fn check(simulation: &Simulation) -> Result<(), String> {
         .map(|acl| &*acl.resource_name)
         .collect();
     let logs_in = kafka.scram.keys().any(|(name, _)| name == "shop-app");
+
     let is_right = match asked.filter(|topic| is_allowed(topic)) {
         Some(topic) => has == [topic] && logs_in,
         None => has.iter().all(|topic| is_allowed(topic)) && (is_allowed("shop.") || !logs_in),
     };
-    is_right.then_some(()).ok_or(format!(
-        "team's access: {team} asks for {asked:?}, has {has:?}, logs in: {logs_in}"
-    ))
+    if is_right {
+        Ok(())
+    } else {
+        Err(format!(
+            "team's access: {team} asks for {asked:?}, has {has:?}, logs in: {logs_in}"
+        ))
+    }
 }

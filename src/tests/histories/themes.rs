@@ -1,6 +1,6 @@
-//! Generates histories. A defect needs two or three events that concern the same part of the cluster, and a draw from all
-//! events rarely brings them together. So each history takes most of its events from one theme (Groce et al., "Swarm
-//! Testing", 2012).
+//! Generates histories. A defect needs two or three events that concern the same part of the cluster, and a draw from
+//! all events rarely brings them together. So each history takes most of its events from one theme (Groce et al.,
+//! "Swarm Testing", 2012).
 
 use super::events::{Event, ResourceEvent, Restore, Step, Trouble, Wait};
 use super::world::{MTLS_USER, SCRAM_USER};
@@ -45,6 +45,7 @@ pub fn history(number: u64) -> History {
     } else {
         number % 12
     };
+
     let events = match theme {
         0 => prop_oneof![
             settings(),
@@ -72,10 +73,16 @@ pub fn history(number: u64) -> History {
             1 => hibernation(),
         ]
         .boxed(),
-        13 => prop_oneof![2 => super::teams::events().prop_map(Event::Team), 2 => edits("teams", super::teams::consents()), 1 => troubles()].boxed(),
+        13 => prop_oneof![
+            2 => super::teams::events().prop_map(Event::Team),
+            2 => edits("teams", super::teams::consents()),
+            1 => troubles(),
+        ]
+        .boxed(),
         14 => mostly(super::records::events().prop_map(Event::Records).boxed()),
         _ => everything(),
     };
+
     let wait = prop_oneof![
         3 => (0..4_usize).prop_map(Wait::Ticks),
         4 => (4..25_usize).prop_map(Wait::Ticks),
@@ -83,12 +90,14 @@ pub fn history(number: u64) -> History {
         1 => (1..3_usize).prop_map(Wait::Decisions),
     ];
     let step = (events, wait).prop_map(|(event, wait)| Step { event, wait });
+
     let sometimes = || prop::bool::weighted(0.25);
     let start = (sometimes(), sometimes()).prop_map(move |(names_digests, binds_at_once)| Start {
         is_early: theme == 0,
         names_digests,
         binds_at_once,
     });
+
     History {
         start: start.boxed(),
         steps: prop::collection::vec(step.no_shrink(), 1..11).boxed(),
@@ -224,7 +233,14 @@ fn troubles() -> Events {
 
 fn rolling_updates() -> Events {
     let crash = trouble((0..3_usize).prop_map(Trouble::CrashBroker));
-    prop_oneof![3 => revisions(), 1 => maintenance(), 1 => crash, 1 => (0..6_usize).prop_map(Event::RolloutRestart), 1 => trouble(Just(Trouble::Overload))].boxed()
+    prop_oneof![
+        3 => revisions(),
+        1 => maintenance(),
+        1 => crash,
+        1 => (0..6_usize).prop_map(Event::RolloutRestart),
+        1 => trouble(Just(Trouble::Overload)),
+    ]
+    .boxed()
 }
 
 fn volumes() -> Events {
@@ -234,7 +250,7 @@ fn volumes() -> Events {
         Restore::FromSnapshotsLarger,
         Restore::FromSnapshotsInAnotherClass,
     ];
-    let of_first = vec![
+    let of_first_broker = vec![
         Trouble::Lag,
         Trouble::Lag,
         Trouble::DeleteBrokerPod(0),
@@ -244,7 +260,7 @@ fn volumes() -> Events {
     prop_oneof![
         6 => edits("nodePools/1/storage/volumes/0/storageClassName", [json!("fast"), json!("slow")]),
         2 => fault_at("/eviction"),
-        10 => trouble(select(of_first)),
+        10 => trouble(select(of_first_broker)),
         1 => select(restores).prop_map(Event::Recreate),
         1 => (0..8_usize).prop_map(Event::LoseVolume),
     ]

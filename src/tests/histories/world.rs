@@ -47,6 +47,7 @@ impl World {
             simulation.put("storageclasses", name, class);
         }
         simulation.add_external_addresses();
+
         simulation.create();
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["maintenance"]["listenerOverlap"] = json!("30s");
@@ -54,6 +55,7 @@ impl World {
         if !start.is_early {
             assert!(simulation.until(Simulation::is_ready).await);
         }
+
         let spec = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["spec"].clone();
         Self {
             checker: Checker::watch(&simulation),
@@ -100,10 +102,16 @@ impl World {
                 .get("configmaps", "orders-identity")
                 .map(|map| map["data"]["identity.json"].clone())
         };
-        let (mut last, mut seen) = (saved(self), 0);
+        let mut last = saved(self);
+        let mut seen = 0;
         for _ in 0..40 {
             self.ticks(1).await?;
-            seen += usize::from(std::mem::replace(&mut last, saved(self)) != last);
+
+            let current = saved(self);
+            if current != last {
+                seen += 1;
+            }
+            last = current;
             if seen == count {
                 break;
             }
@@ -115,7 +123,11 @@ impl World {
         let state = self.simulation.api.state();
         let is_needed = state.of_kind("nodes").next().is_none() && state.of_kind("pods").next().is_some();
         drop(state);
-        for zone in ZONES.into_iter().filter(|_| is_needed) {
+        if !is_needed {
+            return;
+        }
+
+        for zone in ZONES {
             let labels = json!({"topology.kubernetes.io/zone": zone});
             self.simulation.put(
                 "nodes",
@@ -123,9 +135,7 @@ impl World {
                 json!({"apiVersion": "v1", "kind": "Node", "metadata": {"labels": labels}}),
             );
         }
-        if is_needed {
-            self.simulation.add_external_addresses();
-        }
+        self.simulation.add_external_addresses();
     }
 
     fn unique(&mut self) -> usize {
@@ -193,7 +203,9 @@ impl World {
             Event::Request(name) => self.annotate(name, &clock::now().to_string()),
             Event::InvalidAnnotation(name) => self.annotate(name, "now"),
             Event::RolloutRestart(number) => {
-                pick(self.names("statefulsets", ""), *number).inspect(|set| self.simulation.rollout_restart(set));
+                if let Some(set) = pick(self.names("statefulsets", ""), *number) {
+                    self.simulation.rollout_restart(&set);
+                }
             }
             Event::ToggleNodePort => self.toggle_node_port(),
             Event::Resource(event) => self.resource(event),
@@ -206,14 +218,15 @@ impl World {
             Event::LoseVolume(number) => {
                 // Two lost volumes at a time would lose records, whatever the operator does.
                 self.settle().await?;
-                pick(self.names("pods", ""), *number).inspect(|pod| self.lose_volume(pod));
+                if let Some(pod) = pick(self.names("pods", ""), *number) {
+                    self.lose_volume(&pod);
+                }
             }
             Event::LoseQuorum if self.survivor.is_none() => {
                 self.settle().await?;
-                self.names("pods", "controllers")
-                    .iter()
-                    .take(2)
-                    .for_each(|pod| self.lose_volume(pod));
+                for pod in self.names("pods", "controllers").iter().take(2) {
+                    self.lose_volume(pod);
+                }
                 self.survivor = Some(2);
             }
             Event::PassDays(days) => {
@@ -227,9 +240,9 @@ impl World {
                 }
             }
             Event::DeleteVolumesWhileHibernated if self.has_no_pods() => {
-                self.names(CLAIMS, "brokers")
-                    .iter()
-                    .for_each(|claim| self.simulation.delete(CLAIMS, claim));
+                for claim in self.names(CLAIMS, "brokers") {
+                    self.simulation.delete(CLAIMS, &claim);
+                }
                 self.checker().volumes_deleted();
             }
             Event::LoseQuorum | Event::RemoveWorkerNodes | Event::DeleteVolumesWhileHibernated => {}
@@ -260,7 +273,9 @@ impl World {
         let listeners = self.spec["listeners"].as_array_mut().unwrap();
         if listeners.pop_if(|listener| listener["name"] == "outside").is_none() {
             let exposure = json!({"type": "NodePort", "nodePort": {"addressType": "ExternalIP"}});
-            listeners.push(json!({"name": "outside", "port": 9099, "authentication": {"type": "ScramSha512"}, "exposure": exposure}));
+            listeners.push(json!({
+                "name": "outside", "port": 9099, "authentication": {"type": "ScramSha512"}, "exposure": exposure,
+            }));
         }
         self.write_spec();
     }
@@ -282,10 +297,14 @@ impl World {
             .map(|pod| self.claim_of(pod))
             .collect();
         let resource = self.simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
+
         self.simulation.delete(CLUSTER.0, CLUSTER.1);
         self.ticks(5).await?;
-        for claim in claims.iter().filter(|_| restore != Restore::Nothing) {
-            self.simulation.edit(CLAIMS, claim, |claim| restored(claim, restore));
+
+        if restore != Restore::Nothing {
+            for claim in &claims {
+                self.simulation.edit(CLAIMS, claim, |claim| restored(claim, restore));
+            }
         }
         if restore == Restore::FromSnapshotsInAnotherClass {
             set(
@@ -294,6 +313,7 @@ impl World {
                 json!("restored"),
             );
         }
+
         let again =
             json!({"apiVersion": resource["apiVersion"], "kind": resource["kind"], "metadata": {}, "spec": self.spec});
         self.simulation.put(CLUSTER.0, CLUSTER.1, again);
@@ -318,6 +338,7 @@ impl World {
         if self.simulation.get("kafkausers", name).is_some() {
             return self.edit_user(name, |spec| spec["acls"] = acls);
         }
+
         let spec = json!({"cluster": "orders", "authentication": authentication, "acls": acls});
         self.simulation.put("kafkausers", name, resource_of("KafkaUser", &spec));
     }
@@ -334,7 +355,9 @@ impl World {
             ResourceEvent::DeleteUser(name) => self.simulation.delete("kafkausers", name),
             ResourceEvent::Rotate(name) => {
                 let request = self.unique();
-                let rotation = json!({"request": request.to_string(), "overlap": "10s", "keepMechanism": request.is_multiple_of(2)});
+                let rotation = json!({
+                    "request": request.to_string(), "overlap": "10s", "keepMechanism": request.is_multiple_of(2),
+                });
                 self.edit_user(name, |spec| spec["authentication"]["rotation"] = rotation);
             }
             ResourceEvent::InvalidUser(name) => {
@@ -374,25 +397,33 @@ impl World {
                 .into_iter()
                 .map(|name| ("statefulsets".into(), name)),
         );
-        pick(all, number).inspect(|(plural, name)| self.simulation.delete(plural, name));
+
+        if let Some((plural, name)) = pick(all, number) {
+            self.simulation.delete(&plural, &name);
+        }
         self.checker().disturbed();
     }
 
     fn delete_one(&self, plural: &str, part: &str, number: usize) {
-        pick(self.names(plural, part), number).inspect(|name| self.simulation.delete(plural, name));
+        if let Some(name) = pick(self.names(plural, part), number) {
+            self.simulation.delete(plural, &name);
+        }
     }
 
     fn crash(&self, part: &str, number: usize) {
         let runs = |pod: &String| {
             self.simulation.get("pods", pod).unwrap()["status"]["containerStatuses"][0]["state"]["running"].is_object()
         };
-        pick(self.names("pods", part), number)
-            .filter(runs)
-            .inspect(|pod| self.simulation.end_process(pod));
+
+        if let Some(pod) = pick(self.names("pods", part), number).filter(runs) {
+            self.simulation.end_process(&pod);
+        }
     }
 
     pub async fn trouble(&mut self, trouble: &Trouble) -> Result<(), String> {
-        let (api, kafka) = (Arc::clone(&self.simulation.api), Arc::clone(&self.simulation.kafka));
+        let api = Arc::clone(&self.simulation.api);
+        let kafka = Arc::clone(&self.simulation.kafka);
+
         match *trouble {
             Trouble::RestartOperator => self.restart_operator(),
             Trouble::AtWrite(ahead, fault) => self.simulation.arm_fault((self.simulation.writes() + ahead, fault)),
@@ -406,17 +437,21 @@ impl World {
             Trouble::DeleteObjectWithoutOperator(number) => {
                 self.restart_operator();
                 self.delete_object(number);
-                (0..3).for_each(|_| self.simulation.tick_without_operator());
+                for _ in 0..3 {
+                    self.simulation.tick_without_operator();
+                }
             }
             Trouble::DeleteRecordOfUsers => self.simulation.delete("configmaps", RECORD_OF_USERS),
             Trouble::Deny(number) => {
-                pick(self.simulation.children(), number)
-                    .inspect(|(plural, name)| self.simulation.deny(plural, name, true));
+                if let Some((plural, name)) = pick(self.simulation.children(), number) {
+                    self.simulation.deny(&plural, &name, true);
+                }
             }
-            Trouble::DenyBrokerEvictions => self
-                .names("pods", "brokers")
-                .iter()
-                .for_each(|pod| self.simulation.deny("pods", pod, true)),
+            Trouble::DenyBrokerEvictions => {
+                for pod in self.names("pods", "brokers") {
+                    self.simulation.deny("pods", &pod, true);
+                }
+            }
             Trouble::DenyNewPods => api.state().no_more_pods = Some("exceeded quota: pods".into()),
             Trouble::Overload => {
                 api.state().unlisted = Some("pods");
