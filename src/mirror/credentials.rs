@@ -1,7 +1,7 @@
 //! The credentials for the other cluster. Each new connection reads them from the files of the Secret, so a new password or
 //! certificate needs no restart.
 
-use super::token::{TokenError, TokenRequest, Tokens};
+use super::token::{self, TokenError, TokenRequest, Tokens};
 use crate::api::{MirrorAuthenticationType, MirrorSource, MirrorTls};
 use crate::kafka::bootstrap::{ConnectionError, read};
 use crate::kafka::tls::{self, Trust};
@@ -114,6 +114,7 @@ impl SecretFiles {
             id: &client.name,
             secret: &client.password,
             tls: tls::anonymous(&self.ca().await?, self.trust())?,
+            proxy: token::proxy(|name| std::env::var(name).ok()),
         };
         Ok(Login::Token {
             token: self.tokens.current(request).await?,

@@ -1,12 +1,16 @@
 //! Requests a token from an OAuth provider, with the grant for clients (RFC 6749, section 4.4).
 
+#[cfg(test)]
+mod tests;
+
 use crate::kafka::Secret;
-use crate::runtime::http::{connect_tls, exchange};
+use crate::runtime::http_client::{self, describe};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use bytes::Bytes;
-use http::{Request, StatusCode, Uri, header};
+use http::{HeaderMap, HeaderValue, StatusCode, header};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use reqwest::redirect::Policy;
+use reqwest::{Proxy, Response};
 use rustls::ClientConfig;
 use serde::Deserialize;
 use std::sync::Arc;
@@ -43,6 +47,12 @@ pub struct TokenRequest<'a> {
     pub id: &'a str,
     pub secret: &'a Secret,
     pub tls: Arc<ClientConfig>,
+    pub proxy: Option<Proxy>,
+}
+
+/// The proxy to the provider, from the environment variables that `variable` reads.
+pub fn proxy(variable: impl Fn(&str) -> Option<String>) -> Option<Proxy> {
+    http_client::proxy(&["HTTPS_PROXY"], variable)
 }
 
 struct Token {
@@ -79,30 +89,50 @@ impl Tokens {
 }
 
 async fn send(request: &TokenRequest<'_>) -> Result<Answer, String> {
-    let TokenRequest {
-        endpoint, id, secret, ..
-    } = request;
+    // The client's secret is only for the endpoint in the spec, and only for TLS.
+    let client = http_client::builder(ClientConfig::clone(&request.tls), request.proxy.clone())
+        .redirect(Policy::none())
+        .https_only(true)
+        .build()
+        .map_err(describe)?;
+
     let scope = request
         .scope
         .map(|scope| format!("&scope={}", utf8_percent_encode(scope, NON_ALPHANUMERIC)));
     let form = format!("grant_type=client_credentials{}", scope.unwrap_or_default());
-    let text = |error: &dyn std::fmt::Display| error.to_string();
-    let uri: Uri = endpoint.parse().map_err(|error| text(&error))?;
-    let host = uri.host().ok_or("it has no host")?;
-    let stream = connect_tls((host, uri.port_u16().unwrap_or(443)), host, Arc::clone(&request.tls))
-        .await
-        .map_err(|error| text(&error))?;
-    let login = STANDARD.encode([id.as_bytes(), b":", secret.expose()].concat());
-    let request = Request::post(uri.path_and_query().map_or("/", |path| path.as_str()))
-        .header(header::HOST, host)
-        .header(header::AUTHORIZATION, format!("Basic {login}"))
-        .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
-        .body(Bytes::from(form))
-        .map_err(|error| text(&error))?;
-    let response = exchange(stream, request, LARGEST).await.map_err(|error| text(&error))?;
-    let (status, body) = (response.status(), response.body());
+
+    let post = client.post(request.endpoint).headers(headers(request)?).body(form);
+    let response = post.send().await.map_err(describe)?;
+    let status = response.status();
+    let body = read_body(response).await?;
+
     if status != StatusCode::OK {
-        return Err(format!("{status}: {:.300}", String::from_utf8_lossy(body)));
+        return Err(format!("{status}: {:.300}", String::from_utf8_lossy(&body)));
     }
-    serde_json::from_slice(body).map_err(|error| text(&error))
+    serde_json::from_slice(&body).map_err(|error| error.to_string())
+}
+
+fn headers(request: &TokenRequest<'_>) -> Result<HeaderMap, String> {
+    let login = STANDARD.encode([request.id.as_bytes(), b":", request.secret.expose()].concat());
+    let mut authorization = HeaderValue::from_str(&format!("Basic {login}")).map_err(|error| error.to_string())?;
+    authorization.set_sensitive(true);
+
+    let mut headers = HeaderMap::new();
+    headers.insert(header::AUTHORIZATION, authorization);
+    headers.insert(
+        header::CONTENT_TYPE,
+        HeaderValue::from_static("application/x-www-form-urlencoded"),
+    );
+    Ok(headers)
+}
+
+async fn read_body(mut response: Response) -> Result<Vec<u8>, String> {
+    let mut body = Vec::new();
+    while let Some(chunk) = response.chunk().await.map_err(describe)? {
+        if body.len() + chunk.len() > LARGEST {
+            return Err(format!("the answer has more than {LARGEST} bytes"));
+        }
+        body.extend_from_slice(&chunk);
+    }
+    Ok(body)
 }

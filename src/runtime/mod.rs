@@ -3,6 +3,7 @@
 //! Each part can be used alone and knows nothing of Kafka resources.
 
 pub mod http;
+pub(crate) mod http_client;
 pub mod lease;
 pub mod memory_limit;
 pub mod metrics;
