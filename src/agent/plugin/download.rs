@@ -1,13 +1,23 @@
 //! Downloads a file, and checks its SHA-512. The checksum is what proves the content, so plain HTTP is safe, too.
 
 use super::error::{LARGEST, Problem};
+use crate::runtime::http_client::{self, describe};
 use aws_lc_rs::digest::{Context, SHA512};
-use std::io::{BufRead, BufReader, Write};
+use reqwest::{Client, Proxy};
+use rustls::{ClientConfig, RootCertStore};
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject;
+use std::io::Write;
 use std::path::Path;
 use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
-use ureq::tls::{PemItem, RootCerts, TlsConfig, parse_pem};
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
+/// Time for a whole download, with its redirects.
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_mins(15);
+/// The first of these that is set names the proxy, for both HTTP and HTTPS.
+const PROXY_VARIABLES: [&str; 3] = ["ALL_PROXY", "HTTPS_PROXY", "HTTP_PROXY"];
 
 #[derive(Clone, Debug)]
 pub struct Archive {
@@ -34,15 +44,32 @@ impl Archive {
     }
 
     pub fn download(&self, ca: Option<&Path>, to: &mut impl Write) -> Result<(), Problem> {
-        let body = agent(ca)?.get(&self.url).call()?.into_body();
-        let mut body = BufReader::with_capacity(1 << 16, body.into_with_config().limit(LARGEST).reader());
+        let proxy = http_client::proxy(&PROXY_VARIABLES, |name| std::env::var(name).ok());
+        let client = client(ca, proxy)?;
+
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let result = runtime.block_on(self.fetch(&client, LARGEST, to));
+        // Dropping the runtime would wait for a DNS lookup that has outlasted the timeout.
+        runtime.shutdown_background();
+        result
+    }
+
+    async fn fetch(&self, client: &Client, largest: u64, to: &mut impl Write) -> Result<(), Problem> {
+        let mut response = client.get(self.url.as_str()).send().await.map_err(failed)?;
+        let status = response.status();
+        if !status.is_success() {
+            return Err(Problem::Download(format!("http status: {status}")));
+        }
 
         let mut digest = Context::new(&SHA512);
-        while let bytes @ [_, ..] = body.fill_buf().map_err(ureq::Error::from)? {
-            digest.update(bytes);
-            to.write_all(bytes)?;
-            let count = bytes.len();
-            body.consume(count);
+        let mut size = 0_u64;
+        while let Some(chunk) = response.chunk().await.map_err(failed)? {
+            size += chunk.len() as u64;
+            if size > largest {
+                return Err(Problem::TooLarge);
+            }
+            digest.update(&chunk);
+            to.write_all(&chunk)?;
         }
 
         let found: String = digest
@@ -59,26 +86,119 @@ impl Archive {
     }
 }
 
-fn agent(ca: Option<&Path>) -> Result<ureq::Agent, Problem> {
-    let mut roots = RootCerts::WebPki;
-    if let Some(path) = ca {
-        let mut certificates = Vec::new();
-        for item in parse_pem(&std::fs::read(path)?) {
-            if let PemItem::Certificate(certificate) = item? {
-                certificates.push(certificate);
-            }
-        }
-        roots = certificates.into();
+fn failed(error: reqwest::Error) -> Problem {
+    Problem::Download(describe(error))
+}
+
+/// The client follows up to ten redirects, which is the default of reqwest.
+fn client(ca: Option<&Path>, proxy: Option<Proxy>) -> Result<Client, Problem> {
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+    let tls = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(|error| Problem::Download(error.to_string()))?
+        .with_root_certificates(roots(ca)?)
+        .with_no_client_auth();
+
+    http_client::builder(tls, proxy)
+        .connect_timeout(CONNECT_TIMEOUT)
+        .timeout(DOWNLOAD_TIMEOUT)
+        .build()
+        .map_err(failed)
+}
+
+fn roots(ca: Option<&Path>) -> Result<RootCertStore, Problem> {
+    let mut roots = RootCertStore::empty();
+    let Some(path) = ca else {
+        roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
+        return Ok(roots);
+    };
+
+    let pem = std::fs::read(path)?;
+    let certificates = CertificateDer::pem_slice_iter(&pem)
+        .collect::<Result<Vec<_>, _>>()
+        .map_err(|error| Problem::Download(format!("read {}: {error}", path.display())))?;
+
+    // The file may be a system's whole bundle, in which one unusable certificate must not disable the others.
+    roots.add_parsable_certificates(certificates);
+    Ok(roots)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Archive, Proxy, client};
+    use crate::runtime::http_client::tests::{Server, response};
+    use aws_lc_rs::digest::{SHA512, digest};
+
+    /// Expects the content `code`, and allows no more bytes than it has.
+    async fn fetch(server: &Server, ca: &str, proxy: Option<Proxy>) -> Result<Vec<u8>, String> {
+        let checksum = digest(&SHA512, b"code");
+        let archive = Archive {
+            sha512: checksum.as_ref().iter().map(|byte| format!("{byte:02x}")).collect(),
+            url: format!("https://{}/a.jar?signature=hunter2", server.address),
+        };
+
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), ca).unwrap();
+        let client = client(Some(file.path()), proxy).unwrap();
+
+        let mut content = Vec::new();
+        archive
+            .fetch(&client, 4, &mut content)
+            .await
+            .map_err(|error| error.to_string())?;
+        Ok(content)
     }
 
-    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-    let tls = TlsConfig::builder()
-        .unversioned_rustls_crypto_provider(provider)
-        .root_certs(roots);
+    #[tokio::test]
+    async fn a_redirect_is_followed_without_passing_on_the_query() {
+        let server = Server::with_tls(vec![
+            response("302 Found\r\nlocation: /moved", ""),
+            response("200 OK", "code"),
+        ]);
 
-    let config = ureq::Agent::config_builder()
-        .tls_config(tls.build())
-        .timeout_connect(Some(Duration::from_secs(15)))
-        .timeout_global(Some(Duration::from_mins(15)));
-    Ok(config.build().into())
+        let content = fetch(&server, &server.certificate, None).await.unwrap();
+
+        assert_eq!(content, b"code");
+        let requests = server.requests();
+        assert!(requests[1].starts_with("GET /moved "), "{requests:?}");
+        assert!(!requests[1].contains("hunter2"), "{requests:?}");
+    }
+
+    #[tokio::test]
+    async fn a_refusal_and_an_oversized_file_are_errors() {
+        for (status, reason) in [("404 Not Found", "http status: 404"), ("200 OK", "it is larger than")] {
+            let server = Server::with_tls(vec![response(status, "codes")]);
+
+            let error = fetch(&server, &server.certificate, None).await.unwrap_err();
+
+            assert!(error.contains(reason), "{reason}: {error}");
+        }
+    }
+
+    #[tokio::test]
+    async fn an_error_has_the_root_cause_and_not_the_url() {
+        let server = Server::with_tls(vec![response("200 OK", "code")]);
+        let other = Server::with_tls(Vec::new());
+
+        let error = fetch(&server, &other.certificate, None).await.unwrap_err();
+
+        assert!(error.contains("invalid peer certificate"), "{error}");
+        assert!(!error.contains("hunter2"), "{error}");
+    }
+
+    #[tokio::test]
+    async fn a_proxy_is_asked_for_a_tunnel() {
+        let server = Server::with_tls(vec![response("200 OK", "code")]);
+        let gateway = Server::plain(vec![response("403 Forbidden", "")]);
+        let proxy = Proxy::all(format!("http://{}", gateway.address)).unwrap();
+
+        let error = fetch(&server, &server.certificate, Some(proxy)).await.unwrap_err();
+
+        let request = gateway.requests().concat();
+        assert!(
+            request.starts_with(&format!("CONNECT {} ", server.address)),
+            "{request}"
+        );
+        assert!(error.contains("tunnel"), "{error}");
+    }
 }

@@ -29,7 +29,7 @@ impl PluginError {
 #[derive(Debug, Error)]
 pub enum Problem {
     #[error("the download failed: {0}; check the url, and that spec.egress allows it")]
-    Download(#[from] ureq::Error),
+    Download(String),
     #[error("the checksum differs from sha512 in the spec, so nothing was unpacked; the file has {0}")]
     Checksum(String),
     #[error("{0:?} is a link or a special file, which a plugin may not have")]
