@@ -43,6 +43,9 @@ pub use connect::{
     WorkerPods,
 };
 pub use connector::{ConnectorState, KafkaConnector, KafkaConnectorSpec, KafkaConnectorStatus, TaskState, TaskStatus};
+/// Another name of [`forbidden_settings`], for programs that use it.
+#[doc(hidden)]
+pub use forbidden_settings as refused;
 pub use listeners::{
     Authentication, AuthenticationType, Exposure, ExposureType, Gateway, Kerberos, Listener, ListenerCertificate,
     LoadBalancer, NetworkPeer, NodeAddressType, NodePort, OAuth, Plain, TrafficPolicy,

@@ -3,6 +3,7 @@
 
 mod backup;
 mod interface;
+mod rust_api;
 mod schema;
 mod stored;
 
