@@ -1,8 +1,20 @@
 //! The custom resources: what a user may write and what the operator answers in `status`.
 //!
-//! Types, and tables of what is refused. Every list, map and string is bounded (CEL cost), integers are signed (the apiserver knows int32 and
-//! int64 only), and defaults are the production posture. What can be said without seeing another object is a CEL rule
-//! here; the rest is `model::validate`.
+//! This is the module that Rust programs can rely on: a public path in it stays. A release may add fields and variants.
+//! Each kind, such as [`ProductionKafka`], [`KafkaTopic`] or [`KafkaUser`], implements `kube::Resource`, so it works
+//! with `kube::Api`.
+//!
+//! # Example
+//!
+//! ```
+#![doc = include_str!("tests/example.rs")]
+//! ```
+//!
+//! # Validation
+//!
+//! The types don't check values. Every list, map and string is bounded (CEL cost), integers are signed (the API server
+//! knows int32 and int64 only), and defaults are the production posture. What can be said without seeing another object
+//! is a CEL rule here, which the API server applies; the operator checks the rest in `model::validate`.
 
 mod availability;
 mod backup;
@@ -26,6 +38,8 @@ mod security;
 pub mod settings;
 mod status;
 mod team;
+#[cfg(test)]
+mod tests;
 mod topic;
 mod tuning;
 mod user;
