@@ -133,7 +133,7 @@ mod tests {
 
     #[test]
     fn no_client_can_log_in_under_a_reserved_name() {
-        for names in [NODE, OPERATOR, ACL_JOB, MIRROR] {
+        for names in [NODE, OPERATOR, ACL_JOB, MIRROR, BACKUP, RESTORE] {
             let reserved = names.reserved;
             assert!(reserved.starts_with(' ') && reserved.contains('@'), "{reserved:?}");
             let name = names

@@ -100,7 +100,12 @@ fn a_plan_announces_hibernation_and_its_end() {
             assert_eq!(sets.count(), 6);
 
             simulation.apply(file);
-            assert!(simulation.until(is_hibernated).await || note.contains("ends"));
+            let reached: fn(&Simulation) -> bool = if file == &asleep {
+                is_hibernated
+            } else {
+                |simulation| !is_hibernated(simulation) && simulation.is_ready()
+            };
+            assert!(simulation.until(reached).await, "{note}");
         }
     });
 }

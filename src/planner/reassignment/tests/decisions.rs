@@ -209,10 +209,10 @@ fn an_ongoing_move_to_a_drained_broker_gets_no_second_target() {
 
     // The planner waits for a copy that is wanted, although another replica of the partition must move, too.
     let plan = planned(&input, &drain(&[1, 0]));
-    assert_eq!(
-        changes(&plan),
-        [(0, vec![2, 3])].map(|(number, _)| (number, plan.moves[0].to.clone()))
-    );
+    assert_eq!(plan.moves.len(), 1);
+    let mut target = plan.moves[0].to.clone();
+    target.sort_unstable();
+    assert_eq!(target, [2, 3]);
     assert!(next_batch(&plan, &input, limits).is_empty());
 }
 
