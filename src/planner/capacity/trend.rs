@@ -165,7 +165,7 @@ mod tests {
         assert_eq!(
             after(24, |hour| 10 + hour / 24),
             Forecast::NotSoon,
-            "a year isn't planned_rotation"
+            "a year is too far ahead"
         );
     }
 

@@ -702,6 +702,6 @@ fn the_chart_grants_exactly_the_permissions_that_the_operator_uses() {
     assert_eq!(
         used.collect::<BTreeSet<_>>(),
         of_chart,
-        "change `USED` in src/verify/operator.rs with the chart"
+        "change `USED` in src/planner/security_controls/operator.rs with the chart"
     );
 }
