@@ -3,7 +3,7 @@
 use super::segment::LARGEST_BATCH;
 use super::settings::Settings;
 use crate::kafka::bootstrap::{self, ConnectionError};
-use crate::kafka::{ClientOptions, KafkaClient, KafkaError, Layout, Transport};
+use crate::kafka::{ClientOptions, ClusterMetadata, KafkaClient, KafkaError, Transport};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::path::Path;
@@ -48,7 +48,7 @@ impl Clients {
     }
 
     /// These topics, or all.
-    pub async fn layout(&self, of: Option<Vec<String>>) -> Result<Layout, KafkaError> {
+    pub async fn layout(&self, of: Option<Vec<String>>) -> Result<ClusterMetadata, KafkaError> {
         let layout = self.admin.layout(of).await?;
         self.admin.use_brokers(&layout);
         Ok(layout)

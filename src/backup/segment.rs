@@ -4,7 +4,7 @@
 use super::bucket::{Bucket, Entry};
 use super::error::BackupError;
 use crate::kafka::records::{CommittedBatches, Record, Unreadable};
-use crate::kafka::{LogPart, TopicPartition};
+use crate::kafka::{FetchedPartition, TopicPartition};
 use bytes::Bytes;
 use std::ops::{ControlFlow, Range};
 
@@ -30,7 +30,7 @@ pub struct Piece {
 
 /// A segment that was read and is intact.
 pub struct Content {
-    pub part: LogPart,
+    pub part: FetchedPartition,
     url: String,
 }
 
@@ -83,7 +83,7 @@ impl Segment {
         {
             return Err(BackupError::Damaged(bucket.url_of(&path)));
         }
-        let part = LogPart {
+        let part = FetchedPartition {
             start: self.first,
             end: self.next,
             stable: self.next,
@@ -142,7 +142,7 @@ impl Content {
 
 /// The same for any part of a log.
 pub fn find<T>(
-    part: &LogPart,
+    part: &FetchedPartition,
     offsets: Range<i64>,
     mut visit: impl FnMut(&Record<'_>) -> Option<T>,
 ) -> Result<Option<T>, Unreadable> {

@@ -12,7 +12,7 @@ use super::connection_pool::{Pool, Transport};
 use super::endpoint::{Endpoints, Target};
 use super::errors::{KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
-use super::log::Layout;
+use super::log::ClusterMetadata;
 use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::response_memory::ResponseBudget;
@@ -134,7 +134,7 @@ impl KafkaClient {
     }
 
     /// Uses the brokers of this layout from now on, and the bootstrap addresses if none of them answers.
-    pub fn use_brokers(&self, layout: &Layout) {
+    pub fn use_brokers(&self, layout: &ClusterMetadata) {
         self.caller.set_brokers(layout.brokers.clone());
     }
 

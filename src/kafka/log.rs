@@ -9,15 +9,15 @@ use std::collections::BTreeMap;
 
 /// What the leader of a partition returned from an offset on.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LogPart {
-    /// The first offset that the log still has.
+pub struct FetchedPartition {
+    /// The log start offset: the first offset that the log still has.
     pub start: i64,
-    /// All records before this offset are on all in-sync replicas (high watermark).
+    /// The high watermark: all records before this offset are on all in-sync replicas.
     pub end: i64,
-    /// No transaction is open before this offset. Only earlier records are returned.
+    /// The last stable offset: no transaction is open before it. Only earlier records are returned.
     pub stable: i64,
-    /// The log doesn't continue at the position that was read from: it was truncated, and has other records from here
-    /// on.
+    /// The diverging epoch and its end offset. The log doesn't continue at the position that was read from: it was
+    /// truncated, and has other records from here on.
     pub diverges: Option<LogPosition>,
     /// Transactions in this part that were aborted, in the order in which they ended.
     pub aborted: Vec<AbortedTransaction>,
@@ -65,20 +65,21 @@ pub struct ReadFrom {
     pub position: LogPosition,
 }
 
-/// A position of a consumer group in one partition.
+/// The offset that a consumer group has committed for one partition.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Position {
+pub struct CommittedOffset {
+    /// The committed offset and leader epoch.
     pub next: LogPosition,
-    /// Free text that Kafka stores with the offset, at most 4096 bytes (`offset.metadata.max.bytes`).
+    /// The offset's metadata: free text of at most 4096 bytes (`offset.metadata.max.bytes`).
     pub note: String,
 }
 
-/// The positions of one group.
-pub type Positions = BTreeMap<TopicPartition, Position>;
+/// The committed offsets of one group.
+pub type Positions = BTreeMap<TopicPartition, CommittedOffset>;
 
 /// The brokers and topics of a cluster, as a client needs them.
 #[derive(Debug, Clone, Default)]
-pub struct Layout {
+pub struct ClusterMetadata {
     pub cluster_id: String,
     pub brokers: Vec<Endpoint>,
     pub topics: BTreeMap<String, TopicLayout>,
@@ -112,3 +113,12 @@ pub struct Producer {
     pub id: i64,
     pub epoch: i16,
 }
+
+/// The former name of [`FetchedPartition`].
+pub type LogPart = FetchedPartition;
+
+/// The former name of [`CommittedOffset`].
+pub type Position = CommittedOffset;
+
+/// The former name of [`ClusterMetadata`].
+pub type Layout = ClusterMetadata;

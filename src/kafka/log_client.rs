@@ -4,7 +4,7 @@
 use super::client::KafkaClient;
 use super::endpoint::Target;
 use super::errors::{BrokerError, ErrorCode, KafkaError};
-use super::log::{Layout, Leader, LogPart, LogPosition, ReadFrom};
+use super::log::{ClusterMetadata, FetchedPartition, Leader, LogPosition, ReadFrom};
 use super::partition::TopicPartition;
 use super::records::{Batch, CommittedBatches, Origin};
 use super::sizes::LARGEST;
@@ -44,7 +44,7 @@ pub struct Log {
     pub leader: Leader,
 }
 
-impl Layout {
+impl ClusterMetadata {
     /// `None` while the partition doesn't exist, or has no leader.
     pub fn log(&self, id: &TopicPartition) -> Option<Log> {
         let topic = self.topics.get(&id.topic)?;
@@ -84,7 +84,7 @@ pub fn by_leader<'a>(logs: impl IntoIterator<Item = &'a Log>) -> ByLeader {
 
 impl KafkaClient {
     /// The brokers, and these topics. `None` for all topics that the client may describe.
-    pub async fn layout(&self, of: Option<Vec<String>>) -> Result<Layout, KafkaError> {
+    pub async fn layout(&self, of: Option<Vec<String>>) -> Result<ClusterMetadata, KafkaError> {
         self.caller.call(Target::Brokers, ReadLayout(Partitions { of })).await
     }
 
@@ -105,7 +105,7 @@ impl KafkaClient {
     }
 
     /// Reads about `most` bytes of one partition.
-    pub async fn fetch_one(&self, log: &Log, offset: i64, most: usize) -> Result<LogPart, KafkaError> {
+    pub async fn fetch_one(&self, log: &Log, offset: i64, most: usize) -> Result<FetchedPartition, KafkaError> {
         let from = vec![log.from(LogPosition::at(offset))];
         let parts = self.fetch(log.leader.id, from, most, Duration::ZERO).await?;
 

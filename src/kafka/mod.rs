@@ -56,7 +56,10 @@ pub use connection_pool::{Access, Credentials, Dialer, Direct, Transport};
 pub use endpoint::{Endpoint, Endpoints, Target};
 pub use errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ProtocolFault, ResourceConfigs};
 pub use features::{FeatureChange, FeatureUpgrade};
-pub use log::{Layout, Leader, LogPart, LogPosition, Position, Positions, Producer, ReadFrom, TopicLayout};
+pub use log::{
+    ClusterMetadata, CommittedOffset, FetchedPartition, Layout, Leader, LogPart, LogPosition, Position, Positions,
+    Producer, ReadFrom, TopicLayout,
+};
 pub use partition::{LogDir, LogDirReplica, LogEnd, LogEnds, Reassignment, ReplicaLog, ReplicaLogs, TopicPartition};
 pub use quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaMatch, QuotaName, QuotaValues};
 pub use sasl::Login;

@@ -9,7 +9,7 @@ use super::settings::{Settings, own_prefix};
 use super::topic_config::{Originals, change};
 use crate::kafka::coordinators::Coordinator;
 use crate::kafka::{
-    ConfigChange, ConfigResource, ErrorCode, KafkaAdmin, KafkaError, LogPosition, Position, TopicPartition,
+    CommittedOffset, ConfigChange, ConfigResource, ErrorCode, KafkaAdmin, KafkaError, LogPosition, TopicPartition,
 };
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ pub async fn read(clients: &Clients) -> Result<Overrides, KafkaError> {
 
 pub async fn store(clients: &Clients, overrides: &Overrides) -> Result<(), KafkaError> {
     let note = |(topic, originals): (&String, &Originals)| {
-        let position = Position {
+        let position = CommittedOffset {
             next: LogPosition::at(0),
             note: serde_json::to_string(originals).unwrap_or_default(),
         };

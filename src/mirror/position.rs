@@ -4,7 +4,7 @@ use super::offset_map::OffsetMap;
 use super::problems::{Problem, Severity};
 use crate::kafka::coordinators::Coordinator;
 use crate::kafka::records::Run;
-use crate::kafka::{KafkaClient, KafkaError, LogPosition, Position, TopicId, TopicPartition};
+use crate::kafka::{CommittedOffset, KafkaClient, KafkaError, LogPosition, TopicId, TopicPartition};
 use std::collections::BTreeMap;
 
 /// Partitions that one request names.
@@ -24,14 +24,14 @@ pub struct StoredPosition {
 }
 
 impl StoredPosition {
-    pub fn to_position(&self) -> Position {
-        Position {
+    pub fn to_position(&self) -> CommittedOffset {
+        CommittedOffset {
             next: self.next,
             note: format!("{} {} {}", self.primary_epoch, self.topic, self.map.to_text()),
         }
     }
 
-    pub fn parse(position: &Position) -> Option<Self> {
+    pub fn parse(position: &CommittedOffset) -> Option<Self> {
         let mut words = position.note.splitn(3, ' ');
         Some(Self {
             next: position.next,
@@ -104,14 +104,14 @@ mod tests {
     #[test]
     fn positions_of_format_1_are_read_and_written_as_they_were() {
         for note in ["2 TEgxAmaTT0OrL3bKwUBMwg ", "2 TEgxAmaTT0OrL3bKwUBMwg 7 0 3 0 1 20"] {
-            let position = Position {
+            let position = CommittedOffset {
                 next: LogPosition::at(30),
                 note: note.into(),
             };
             let stored = StoredPosition::parse(&position).unwrap();
             assert_eq!((stored.primary_epoch, stored.to_position()), (2, position));
         }
-        let foreign = Position {
+        let foreign = CommittedOffset {
             next: LogPosition::at(3),
             note: "by hand".into(),
         };

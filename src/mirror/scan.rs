@@ -3,7 +3,7 @@
 
 use crate::kafka::log_client::{Log, LogRange};
 use crate::kafka::records::{CommittedBatches, Unreadable};
-use crate::kafka::{KafkaClient, LogPart, LogPosition, TopicPartition};
+use crate::kafka::{FetchedPartition, KafkaClient, LogPosition, TopicPartition};
 use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -49,7 +49,7 @@ impl Scan {
         self.rest.start >= self.rest.end
     }
 
-    fn read(&mut self, part: &LogPart, largest: usize) -> Result<(), Unreadable> {
+    fn read(&mut self, part: &FetchedPartition, largest: usize) -> Result<(), Unreadable> {
         for batch in CommittedBatches::of(part) {
             let batch = batch?;
             if batch.first >= self.rest.end {

@@ -5,7 +5,7 @@ use crate::backup::clients::Clients;
 use crate::backup::error::Obstacles;
 use crate::backup::plan::Plan;
 use crate::kafka::coordinators::Coordinator;
-use crate::kafka::{ErrorCode, LogPosition, Position, Positions, TopicPartition};
+use crate::kafka::{CommittedOffset, ErrorCode, LogPosition, Positions, TopicPartition};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// By their names in this cluster.
@@ -30,7 +30,7 @@ impl Groups {
             let target = TopicPartition::new(format!("{prefix}{}", id.topic), id.partition);
             self.0.entry(format!("{prefix}{group}")).or_default().insert(
                 target,
-                Position {
+                CommittedOffset {
                     next,
                     note: position.metadata.clone(),
                 },

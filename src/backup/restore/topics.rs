@@ -7,7 +7,7 @@ use crate::backup::error::Obstacles;
 use crate::backup::plan::Plan;
 use crate::kafka::log_client::{Edge, by_leader};
 use crate::kafka::views::NewTopic;
-use crate::kafka::{ConfigChange, ConfigResource, ErrorCode, KafkaAdmin, KafkaError, Layout, TopicPartition};
+use crate::kafka::{ClusterMetadata, ConfigChange, ConfigResource, ErrorCode, KafkaAdmin, KafkaError, TopicPartition};
 use crate::mirror::describe_topics;
 use crate::mirror::topic_config::{Config, change};
 use jiff::Timestamp;
@@ -51,14 +51,14 @@ impl Topics<'_> {
             .map(|(name, topic)| (format!("{}{name}", self.prefix), topic))
     }
 
-    async fn layout(&self) -> Result<Layout, KafkaError> {
+    async fn layout(&self) -> Result<ClusterMetadata, KafkaError> {
         self.clients
             .layout(Some(self.all().map(|(name, _)| name).collect()))
             .await
     }
 
     /// An offset of each partition of a topic.
-    async fn offsets(&self, layout: &Layout, name: &str, edge: Edge) -> Result<Vec<i64>, KafkaError> {
+    async fn offsets(&self, layout: &ClusterMetadata, name: &str, edge: Edge) -> Result<Vec<i64>, KafkaError> {
         let ids = layout
             .topics
             .get(name)
@@ -204,7 +204,12 @@ impl Topics<'_> {
         Ok(notes)
     }
 
-    async fn has_expired_records(&self, layout: &Layout, name: &str, retention: i64) -> Result<bool, KafkaError> {
+    async fn has_expired_records(
+        &self,
+        layout: &ClusterMetadata,
+        name: &str,
+        retention: i64,
+    ) -> Result<bool, KafkaError> {
         let oldest = Timestamp::now().as_millisecond() - retention;
         if oldest <= 0 {
             return Ok(false);

@@ -4,7 +4,7 @@ use crate::backup::checkpoint::{Checkpoint, GroupPosition, Topic};
 use crate::backup::clients::Clients;
 use crate::backup::settings::Settings;
 use crate::kafka::log_client::{Log, by_leader};
-use crate::kafka::{ErrorCode, KafkaError, Layout, TopicPartition};
+use crate::kafka::{ClusterMetadata, ErrorCode, KafkaError, TopicPartition};
 use crate::mirror::{describe_topics, name_to_check};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
@@ -16,7 +16,7 @@ const CHUNK: usize = 200;
 pub async fn topics(
     clients: &Clients,
     settings: &Settings,
-    layout: &mut Layout,
+    layout: &mut ClusterMetadata,
     last: &Checkpoint,
     problems: &mut Vec<String>,
 ) -> Result<Checkpoint, KafkaError> {
@@ -74,7 +74,12 @@ pub async fn topics(
 }
 
 /// This comes before the ends are read, so that no group is ahead of them.
-pub async fn settings_and_groups(clients: &Clients, settings: &Settings, layout: &Layout, state: &mut Checkpoint) {
+pub async fn settings_and_groups(
+    clients: &Clients,
+    settings: &Settings,
+    layout: &ClusterMetadata,
+    state: &mut Checkpoint,
+) {
     let names: Vec<String> = state.topics.keys().cloned().collect();
     for chunk in names.chunks(CHUNK) {
         for (name, config) in describe_topics(&clients.admin, chunk.to_vec()).await {
@@ -117,7 +122,12 @@ pub async fn settings_and_groups(clients: &Clients, settings: &Settings, layout:
 }
 
 /// Kafka doesn't list a group while it has no coordinator, so the known ones are named, too.
-async fn group_names(clients: &Clients, settings: &Settings, layout: &Layout, state: &mut Checkpoint) -> Vec<String> {
+async fn group_names(
+    clients: &Clients,
+    settings: &Settings,
+    layout: &ClusterMetadata,
+    state: &mut Checkpoint,
+) -> Vec<String> {
     let mut names: BTreeSet<String> = state
         .topics
         .values()
@@ -148,7 +158,7 @@ async fn group_names(clients: &Clients, settings: &Settings, layout: &Layout, st
 /// Notes where these partitions begin and end. Returns those for which that is known.
 pub async fn ranges(
     clients: &Clients,
-    layout: &Layout,
+    layout: &ClusterMetadata,
     own: &[TopicPartition],
     state: &mut Checkpoint,
     problems: &mut Vec<String>,
@@ -157,7 +167,7 @@ pub async fn ranges(
     let (ranges, mut known) = (clients.admin.log_ranges(&by_leader(&logs)).await, Vec::new());
     // Kafka gives the ranges by name, so they may be those of a new topic.
     let later = clients.layout(Some(state.topics.keys().cloned().collect())).await?;
-    let topic_id = |layout: &Layout, id: &TopicPartition| layout.topics.get(&id.topic).map(|topic| topic.id);
+    let topic_id = |layout: &ClusterMetadata, id: &TopicPartition| layout.topics.get(&id.topic).map(|topic| topic.id);
     for id in own.iter().filter(|id| topic_id(&later, id) == topic_id(layout, id)) {
         match ranges.get(id).zip(state.topics.get_mut(&id.topic)) {
             Some((Ok(range), topic)) => {

@@ -7,7 +7,7 @@ use crate::backup::error::BackupError;
 use crate::backup::segment::{LARGEST_BATCH, Segment};
 use crate::kafka::log_client::{Edge, Log};
 use crate::kafka::records::{CommittedBatches, Unreadable};
-use crate::kafka::{ErrorCode, KafkaClient, KafkaError, LogPart, LogPosition};
+use crate::kafka::{ErrorCode, FetchedPartition, KafkaClient, KafkaError, LogPosition};
 use futures::future::join_all;
 use jiff::Timestamp;
 use object_store::{PutPayload, PutPayloadMut};
@@ -213,7 +213,7 @@ impl Work {
 }
 
 impl Draft {
-    fn add(&mut self, part: &LogPart) -> Result<(), Unreadable> {
+    fn add(&mut self, part: &FetchedPartition) -> Result<(), Unreadable> {
         for batch in CommittedBatches::of(part) {
             let batch = batch?;
             if batch.is_visible {
@@ -228,7 +228,7 @@ impl Draft {
 }
 
 /// `None` if the log doesn't have the position.
-async fn fetch(client: &KafkaClient, log: &Log, position: LogPosition) -> Result<Option<LogPart>, KafkaError> {
+async fn fetch(client: &KafkaClient, log: &Log, position: LogPosition) -> Result<Option<FetchedPartition>, KafkaError> {
     let mut from = log.from(position);
     // Volumes that were restored from snapshots have lower epochs than the backup has seen.
     from.leader_epoch = log.leader.epoch;
@@ -241,7 +241,7 @@ async fn fetch(client: &KafkaClient, log: &Log, position: LogPosition) -> Result
         Some((_, Err(error))) if error.code == ErrorCode::OFFSET_OUT_OF_RANGE => Ok(None),
         Some((_, Err(error))) => Err(KafkaError::rejected("Fetch", log.leader.id, error)),
         // A broker whose quota is used up answers without partitions.
-        None => Ok(Some(LogPart {
+        None => Ok(Some(FetchedPartition {
             start: 0,
             end: 0,
             stable: 0,

@@ -159,7 +159,7 @@ mod tests {
         let id = TopicPartition::new("a", 0);
         let ranges = [(id.clone(), LogRange { start: 900, end: 1000 })].into();
         for (offset, expected) in [(10, 1), (900, 0), (1000, 0), (1001, 1)] {
-            let position = crate::kafka::Position {
+            let position = crate::kafka::CommittedOffset {
                 next: crate::kafka::LogPosition::at(offset),
                 note: String::new(),
             };

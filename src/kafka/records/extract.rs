@@ -7,7 +7,7 @@ use super::batch::{Batch, Builder};
 use super::format::COMPRESSION;
 use super::record::Unreadable;
 use super::stored::{CommittedBatches, StoredBatch};
-use crate::kafka::log::{LogPart, LogPosition};
+use crate::kafka::log::{FetchedPartition, LogPosition};
 use std::ops::ControlFlow;
 
 /// From this size on a batch is passed on whole, in bytes.
@@ -36,12 +36,12 @@ pub struct Extract {
 }
 
 /// The committed records from `from` on. The batches take at most twice the bytes of the part, and one batch more.
-pub fn extract(part: &LogPart, from: LogPosition, sizes: Sizes) -> Extract {
+pub fn extract(part: &FetchedPartition, from: LogPosition, sizes: Sizes) -> Extract {
     extract_before(part, from, i64::MAX, sizes)
 }
 
 /// The same without the records from offset `end` on.
-pub fn extract_before(part: &LogPart, from: LogPosition, end: i64, sizes: Sizes) -> Extract {
+pub fn extract_before(part: &FetchedPartition, from: LogPosition, end: i64, sizes: Sizes) -> Extract {
     let is_visible = |batch: &Result<StoredBatch, Unreadable>| batch.as_ref().is_ok_and(|batch| batch.is_visible);
     let mut merger = Merger {
         batches: Vec::new(),

@@ -4,7 +4,7 @@
 use super::format::{APPEND_TIME, COMPRESSION, CONTROL, HEADER, LENGTH_AT, MAGIC, PREFIX, TRANSACTIONAL};
 use super::record::{self, Record, Unreadable};
 use super::{compression, legacy, varint};
-use crate::kafka::log::{AbortedTransaction, LogPart, LogPosition};
+use crate::kafka::log::{AbortedTransaction, FetchedPartition, LogPosition};
 use bytes::{Buf, Bytes};
 use std::collections::HashSet;
 use std::ops::ControlFlow;
@@ -202,7 +202,7 @@ pub struct CommittedBatches {
 }
 
 impl CommittedBatches {
-    pub fn of(part: &LogPart) -> Self {
+    pub fn of(part: &FetchedPartition) -> Self {
         let mut later = part.aborted.clone();
         later.sort_by_key(|transaction| std::cmp::Reverse(transaction.first));
         Self {

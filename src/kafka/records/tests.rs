@@ -1,5 +1,5 @@
 use super::*;
-use crate::kafka::log::{AbortedTransaction, LogPart, LogPosition, Producer};
+use crate::kafka::log::{AbortedTransaction, FetchedPartition, LogPosition, Producer};
 use bytes::{BufMut, Bytes, BytesMut};
 use kafka_protocol::indexmap::IndexMap;
 use kafka_protocol::protocol::StrBytes;
@@ -40,7 +40,7 @@ fn record(offset: i64, producer: i64, control: bool) -> Record {
 }
 
 /// Encodes each slice as a batch of its own, with the codec of another project.
-fn stored(batches: &[(Vec<Record>, Compression)], aborted: &[(i64, i64)]) -> LogPart {
+fn stored(batches: &[(Vec<Record>, Compression)], aborted: &[(i64, i64)]) -> FetchedPartition {
     let mut bytes = BytesMut::new();
     for (records, compression) in batches {
         let options = RecordEncodeOptions {
@@ -54,7 +54,7 @@ fn stored(batches: &[(Vec<Record>, Compression)], aborted: &[(i64, i64)]) -> Log
         producer: *producer,
         first: *first,
     });
-    LogPart {
+    FetchedPartition {
         start: 0,
         end: 1_000,
         stable: 1_000,
@@ -78,7 +78,7 @@ fn sized(offset: i64, size: usize) -> Record {
     }
 }
 
-fn from(part: &LogPart, offset: i64) -> Extract {
+fn from(part: &FetchedPartition, offset: i64) -> Extract {
     extract(part, LogPosition::at(offset), SIZES)
 }
 
@@ -236,7 +236,7 @@ fn an_incomplete_batch_waits_and_a_damaged_one_ends_the_records() {
     let with = |records: &[u8]| {
         let records = Bytes::copy_from_slice(records);
         let extract = from(
-            &LogPart {
+            &FetchedPartition {
                 records,
                 ..whole.clone()
             },
@@ -275,7 +275,7 @@ fn message(offset: i64, attributes: u8, value: &[u8]) -> Vec<u8> {
 fn records_of_format_1_are_converted() {
     let inner = [message(0, 0, b"b"), message(1, 0, b"c"), message(3, 0, b"d")].concat();
     let inner = super::compression::compress(1, inner).unwrap();
-    let part = LogPart {
+    let part = FetchedPartition {
         records: [message(9, 0, b"a"), message(13, 1, &inner)].concat().into(),
         ..stored(&[], &[])
     };

@@ -8,7 +8,7 @@ use super::{epoch, known, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
 use crate::kafka::endpoint::Endpoint;
 use crate::kafka::errors::ProtocolFault;
-use crate::kafka::log::{Layout, Leader, PartitionLayout, TopicLayout};
+use crate::kafka::log::{ClusterMetadata, Leader, PartitionLayout, TopicLayout};
 use crate::kafka::sizes::check_names;
 use crate::kafka::topic_id::TopicId;
 
@@ -18,23 +18,23 @@ impl Api for ReadLayout {
     const NAME: &'static str = Partitions::NAME;
     const REPEAT: Repeat = Repeat::Safe;
     type Request = MetadataRequest;
-    type Output = Layout;
+    type Output = ClusterMetadata;
 
     fn request(&self, version: i16) -> Result<MetadataRequest, ProtocolFault> {
         self.0.request(version)
     }
 
-    fn read(&self, response: MetadataResponse) -> Result<Layout, Refusal> {
+    fn read(&self, response: MetadataResponse) -> Result<ClusterMetadata, Refusal> {
         verdict(response.error_code, None)?;
 
         let named = response.topics.iter();
         let named = named.filter_map(|topic| Some((&topic.name.as_ref()?.0, topic)));
         check_names(named.clone().map(|(name, topic)| (name, topic.partitions.len())))?;
 
-        let mut layout = Layout {
+        let mut layout = ClusterMetadata {
             cluster_id: response.cluster_id.as_deref().unwrap_or_default().to_owned(),
             brokers: response.brokers.iter().map(endpoint).collect(),
-            ..Layout::default()
+            ..ClusterMetadata::default()
         };
         for (name, topic) in named {
             if let Err(error) = verdict(topic.error_code, None) {

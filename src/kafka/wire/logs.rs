@@ -17,7 +17,7 @@ use kafka_protocol::messages::{
 use super::{counted, entries_by_topic, epoch, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
 use crate::kafka::errors::{BrokerError, ProtocolFault};
-use crate::kafka::log::{AbortedTransaction, LogPart, LogPosition, ReadFrom};
+use crate::kafka::log::{AbortedTransaction, FetchedPartition, LogPosition, ReadFrom};
 use crate::kafka::partition::TopicPartition;
 
 /// Leaves out records of transactions that aren't committed.
@@ -49,7 +49,7 @@ pub(crate) struct DeleteRecords {
 }
 
 /// What the leader has of each partition.
-pub(crate) type Parts = Vec<(TopicPartition, Result<LogPart, BrokerError>)>;
+pub(crate) type Parts = Vec<(TopicPartition, Result<FetchedPartition, BrokerError>)>;
 
 impl Api for Fetch {
     const NAME: &'static str = "Fetch";
@@ -113,11 +113,11 @@ impl Api for Fetch {
     }
 }
 
-fn log_part(part: PartitionData) -> Result<LogPart, BrokerError> {
+fn log_part(part: PartitionData) -> Result<FetchedPartition, BrokerError> {
     verdict(part.error_code, None)?;
 
     let aborted = part.aborted_transactions.into_iter().flatten();
-    Ok(LogPart {
+    Ok(FetchedPartition {
         start: part.log_start_offset,
         end: part.high_watermark,
         stable: counted(part.last_stable_offset).unwrap_or(part.high_watermark),

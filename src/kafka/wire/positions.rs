@@ -16,7 +16,7 @@ use super::groups::FIRST_WITH_GROUPS;
 use super::{by_topic, counted, entries_by_topic, epoch, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
 use crate::kafka::errors::{BrokerError, ProtocolFault};
-use crate::kafka::log::{LogPosition, Position, Positions};
+use crate::kafka::log::{CommittedOffset, LogPosition, Positions};
 use crate::kafka::partition::TopicPartition;
 use crate::kafka::sizes::check_names;
 
@@ -72,7 +72,7 @@ fn positions<'a>(error: i16, entries: impl Iterator<Item = Entry<'a>>) -> Result
         let Some(offset) = counted(entry.offset) else { continue };
 
         let epoch = epoch(entry.epoch);
-        let position = Position {
+        let position = CommittedOffset {
             next: LogPosition { offset, epoch },
             note: entry.note.map(ToString::to_string).unwrap_or_default(),
         };

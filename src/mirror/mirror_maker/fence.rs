@@ -7,7 +7,7 @@ use super::verify::{Check, verify};
 use crate::kafka::coordinators::{Coordinator, Transactional};
 use crate::kafka::log_client::{Log, by_leader};
 use crate::kafka::records::{Batch, Run};
-use crate::kafka::{KafkaError, Layout, LogPosition, Position, Positions, TopicPartition};
+use crate::kafka::{ClusterMetadata, CommittedOffset, KafkaError, LogPosition, Positions, TopicPartition};
 use crate::mirror::clients::Clients;
 use crate::mirror::position::{self, StoredPosition};
 use crate::mirror::settings::{Settings, offset_syncs_topic, workers_prefix};
@@ -89,7 +89,7 @@ pub async fn commit(
         .collect();
     all.insert(
         TopicPartition::new(&own, 0),
-        Position {
+        CommittedOffset {
             next: LogPosition::at(0),
             note: serde_json::json!(lease).to_string(),
         },
@@ -151,7 +151,7 @@ async fn remove_connector(clients: &Clients, tasks: usize) -> Result<(), KafkaEr
 }
 
 /// The partitions that MirrorMaker has written to, each with the end of its copy.
-async fn at_rest(clients: &Clients, ours: &Layout, lease: Lease) -> Result<Offsets, KafkaError> {
+async fn at_rest(clients: &Clients, ours: &ClusterMetadata, lease: Lease) -> Result<Offsets, KafkaError> {
     let (mut offsets, mut busy) = (
         lease.offsets(&clients.settings),
         TopicPartition::new(topic(&clients.settings, "offset"), 0),
@@ -178,7 +178,7 @@ async fn at_rest(clients: &Clients, ours: &Layout, lease: Lease) -> Result<Offse
     ))
 }
 
-async fn copies(clients: &Clients, ours: &Layout, offsets: Offsets) -> Result<Vec<Check>, KafkaError> {
+async fn copies(clients: &Clients, ours: &ClusterMetadata, offsets: Offsets) -> Result<Vec<Check>, KafkaError> {
     let first = |id: &TopicPartition| TopicPartition::new(&id.topic, 0);
     let ids: std::collections::BTreeSet<_> = offsets
         .partitions

@@ -4,7 +4,7 @@
 use super::offsets::CopyProgress;
 use crate::kafka::log_client::{Edge, Log};
 use crate::kafka::records::{CommittedBatches, Record, Run};
-use crate::kafka::{BrokerError, ErrorCode, KafkaClient, KafkaError, LogPart, LogPosition};
+use crate::kafka::{BrokerError, ErrorCode, FetchedPartition, KafkaClient, KafkaError, LogPosition};
 use crate::mirror::clients::Clients;
 use crate::mirror::position::StoredPosition;
 use crate::mirror::problems::no_answer;
@@ -142,7 +142,7 @@ impl Check {
         &mut self,
         clients: &Clients,
         source: &Log,
-        part: &LogPart,
+        part: &FetchedPartition,
         is_fenced: bool,
     ) -> Result<Verdict, KafkaError> {
         let before = self.stored.next;

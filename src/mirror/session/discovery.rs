@@ -4,7 +4,7 @@ use super::partition::Side;
 use super::state::{Copies, Part, SessionContext, SourceTopic, SourceTopics, State, pause};
 use crate::api::Pattern;
 use crate::kafka::log_client::Log;
-use crate::kafka::{ErrorCode, KafkaError, Layout};
+use crate::kafka::{ClusterMetadata, ErrorCode, KafkaError};
 use crate::mirror::problems::{Problem, SOURCE, Severity, no_answer};
 use crate::mirror::resume::Restart;
 use jiff::Timestamp;
@@ -146,7 +146,7 @@ pub fn name_to_check(pattern: &Pattern) -> String {
         .map_or_else(|| pattern.name.clone(), |start| format!("{start}{PROBE}"))
 }
 
-async fn source_layout(shared: &SessionContext, of: Option<Vec<String>>) -> Result<Layout, String> {
+async fn source_layout(shared: &SessionContext, of: Option<Vec<String>>) -> Result<ClusterMetadata, String> {
     let layout = shared.clients.source.layout(of).await;
     let layout = layout.map_err(|error| no_answer(SOURCE, &error))?;
     if layout.cluster_id != shared.terms.source_id {
@@ -159,7 +159,7 @@ async fn source_layout(shared: &SessionContext, of: Option<Vec<String>>) -> Resu
     Ok(layout)
 }
 
-fn evaluate(shared: &SessionContext, layout: Layout, at: Timestamp) -> (SourceTopics, Vec<Problem>) {
+fn evaluate(shared: &SessionContext, layout: ClusterMetadata, at: Timestamp) -> (SourceTopics, Vec<Problem>) {
     let settings = &shared.clients.settings;
     let is_ours = |name: &str| shared.terms.excluded.iter().any(|start| name.starts_with(start));
     let topics = layout.topics.into_iter().filter(|(name, _)| !is_ours(name));

@@ -3,7 +3,7 @@
 use super::partition::{Partition, QueuedBatch, Step, Storage};
 use super::state::{SessionContext, State};
 use crate::kafka::records::{Extract, Sizes, Unreadable, extract};
-use crate::kafka::{BrokerError, ErrorCode, LogPart, LogPosition, TopicPartition};
+use crate::kafka::{BrokerError, ErrorCode, FetchedPartition, LogPosition, TopicPartition};
 use crate::mirror::resume::{self, Restart};
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,7 +36,7 @@ pub fn take(
     shared: &SessionContext,
     response: &Response,
     ids: &BTreeSet<TopicPartition>,
-    parts: Vec<(TopicPartition, Result<LogPart, BrokerError>)>,
+    parts: Vec<(TopicPartition, Result<FetchedPartition, BrokerError>)>,
 ) -> FetchResult {
     let settings = &shared.clients.settings;
     let renamed =
@@ -60,7 +60,7 @@ pub fn take(
             // A broker whose quota is used up answers without partitions.
             None => {}
             Some(Err(error)) => rejected(shared, partition, response.leader, &error),
-            Some(Ok(LogPart { diverges: Some(at), .. })) => diverge(shared, id, partition, at, serial),
+            Some(Ok(FetchedPartition { diverges: Some(at), .. })) => diverge(shared, id, partition, at, serial),
             Some(Ok(part)) => {
                 if part.end > partition.progress.end() {
                     *last_growth = Timestamp::now();
@@ -88,7 +88,7 @@ pub fn take(
 }
 
 /// Returns whether the partition has advanced.
-fn enqueue(partition: &mut Partition, part: &LogPart, sizes: Sizes, response: &Response) -> bool {
+fn enqueue(partition: &mut Partition, part: &FetchedPartition, sizes: Sizes, response: &Response) -> bool {
     partition.progress.observe(response.asked, part.end);
     (partition.source.start, partition.last_read) = (part.start, Instant::now());
     let Extract {

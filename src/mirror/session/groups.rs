@@ -6,7 +6,7 @@ use super::partition::Partition;
 use super::search::{SearchPartition, Searcher};
 use super::state::{GroupProgress, Part, SessionContext, pause};
 use crate::kafka::coordinators::Coordinator;
-use crate::kafka::{ErrorCode, KafkaError, LogPosition, Position, Positions, TopicPartition};
+use crate::kafka::{CommittedOffset, ErrorCode, KafkaError, LogPosition, Positions, TopicPartition};
 use crate::mirror::problems::{Problem, Severity};
 use futures::future::join_all;
 use jiff::Timestamp;
@@ -49,7 +49,7 @@ struct Entry {
     key: (String, TopicPartition),
     serial: u64,
     theirs: i64,
-    ours: Position,
+    ours: CommittedOffset,
     reread: i64,
     /// A search may find a later offset.
     is_open: bool,
@@ -180,7 +180,7 @@ impl Groups {
                     continue;
                 }
             };
-            let renamed = |(id, position): (TopicPartition, Position)| {
+            let renamed = |(id, position): (TopicPartition, CommittedOffset)| {
                 Some((
                     TopicPartition::new(clients.settings.copy_of(&id.topic)?, id.partition),
                     position,
@@ -233,7 +233,7 @@ impl Groups {
                     key: (group.clone(), id.clone()),
                     serial: partition.serial,
                     theirs,
-                    ours: Position {
+                    ours: CommittedOffset {
                         next: LogPosition::at(translated.offset),
                         note: position.note.clone(),
                     },
@@ -359,7 +359,7 @@ impl Entry {
 }
 
 /// The epoch of a group's position, if the partition has had another leader since.
-fn earlier_epoch(id: &TopicPartition, partition: &Partition, position: &Position) -> Option<Epoch> {
+fn earlier_epoch(id: &TopicPartition, partition: &Partition, position: &CommittedOffset) -> Option<Epoch> {
     let number = position
         .next
         .epoch

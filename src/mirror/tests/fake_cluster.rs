@@ -6,7 +6,7 @@
 use crate::kafka::records::Batch;
 use crate::kafka::scripted::pki::TestCa;
 use crate::kafka::scripted::{Script, ScriptedBroker, Step};
-use crate::kafka::{LogPosition, Position, TopicPartition};
+use crate::kafka::{CommittedOffset, LogPosition, TopicPartition};
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::messages::create_topics_response::CreatableTopicResult;
 use kafka_protocol::messages::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
@@ -65,7 +65,7 @@ pub struct State {
     /// Topic ids. A topic that is created again has another one.
     topics: BTreeMap<String, Uuid>,
     created: u128,
-    positions: BTreeMap<String, BTreeMap<TopicPartition, Position>>,
+    positions: BTreeMap<String, BTreeMap<TopicPartition, CommittedOffset>>,
     open: Transaction,
     epoch: i16,
     /// Error codes with which writes to these topics are rejected.
@@ -93,7 +93,7 @@ struct Log {
 #[derive(Default)]
 struct Transaction {
     batches: Vec<(TopicPartition, Bytes)>,
-    positions: BTreeMap<String, BTreeMap<TopicPartition, Position>>,
+    positions: BTreeMap<String, BTreeMap<TopicPartition, CommittedOffset>>,
 }
 
 impl Log {
@@ -247,10 +247,10 @@ fn text(value: &str) -> StrBytes {
     StrBytes::from_string(value.to_owned())
 }
 
-fn position(offset: i64, note: Option<StrBytes>) -> Position {
+fn position(offset: i64, note: Option<StrBytes>) -> CommittedOffset {
     let note = note.map(|note| note.to_string()).unwrap_or_default();
     let next = LogPosition::at(offset);
-    Position { next, note }
+    CommittedOffset { next, note }
 }
 
 /// Groups answers for partitions by topic.
