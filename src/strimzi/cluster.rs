@@ -50,8 +50,8 @@ pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[
 
     let version = pods::version(kafka, "/spec/kafka/version");
     let authorization = authorization(kafka, members);
-    let quotas = if kafka.is("/spec/kafka/quotas/type", "kafka") {
-        kafka.same("/spec/kafka/quotas", &QUOTAS)
+    let quotas = if kafka.take_if_equals("/spec/kafka/quotas/type", "kafka") {
+        kafka.take_fields("/spec/kafka/quotas", &QUOTAS)
     } else {
         Value::Null
     };
@@ -146,17 +146,17 @@ fn pool_name(source: &mut Source) -> String {
 
 fn pool(source: &mut Source, path: &str) -> Value {
     let storage = format!("{path}/storage");
-    let volumes = if source.is(&format!("{storage}/type"), "jbod") {
+    let volumes = if source.take_if_equals(&format!("{storage}/type"), "jbod") {
         source.items(&format!("{storage}/volumes"))
     } else {
         vec![storage]
     };
     if let Some(first) = volumes.first() {
-        source.is(&format!("{first}/kraftMetadata"), "shared");
+        source.take_if_equals(&format!("{first}/kraftMetadata"), "shared");
     }
     let volumes: Vec<Value> = volumes.iter().map(|path| volume(source, path)).collect();
 
-    let claims = source.same(
+    let claims = source.take_fields(
         &format!("{path}/template/persistentVolumeClaim/metadata"),
         &["labels", "annotations"],
     );
@@ -171,9 +171,9 @@ fn volume(source: &mut Source, path: &str) -> Value {
     let at = |field: &str| format!("{path}/{field}");
     // The position in the list takes the place of the id.
     source.take(&at("id"));
-    source.is(&at("deleteClaim"), "false");
+    source.take_if_equals(&at("deleteClaim"), "false");
 
-    if source.is(&at("type"), "ephemeral") {
+    if source.take_if_equals(&at("type"), "ephemeral") {
         let size = source.text(&at("sizeLimit")).unwrap_or_else(|| "10Gi".into());
         source.note(
             path,
@@ -182,7 +182,7 @@ fn volume(source: &mut Source, path: &str) -> Value {
         return json!({"size": size});
     }
 
-    source.is(&at("type"), "persistent-claim");
+    source.take_if_equals(&at("type"), "persistent-claim");
     json!({"size": source.take(&at("size")), "storageClassName": source.take(&at("class"))})
 }
 
@@ -204,11 +204,11 @@ fn availability(kafka: &mut Source, brokers: i64) -> Value {
     let factor = number("default.replication.factor", brokers.clamp(1, 3));
     let minimum = number("min.insync.replicas", factor.saturating_sub(1).max(1));
 
-    kafka.is("/spec/kafka/rack/type", "topology-label");
+    kafka.take_if_equals("/spec/kafka/rack/type", "topology-label");
     json!({
         "replicationFactor": factor,
         "minInSyncReplicas": minimum,
-        "rack": kafka.same("/spec/kafka/rack", &["topologyKey"]),
+        "rack": kafka.take_fields("/spec/kafka/rack", &["topologyKey"]),
     })
 }
 
@@ -221,7 +221,7 @@ fn authorization(kafka: &mut Source, members: &[&Source]) -> Value {
              roles that its application needs (docs/users.md)",
         );
     }
-    kafka.is(&format!("{path}/type"), "simple");
+    kafka.take_if_equals(&format!("{path}/type"), "simple");
 
     // Here, the name of a certificate's user is its common name alone. That must not make another user a super user.
     let principal = |old: &Value| {

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 /// `acls`: those of the user with which the old workers log in.
 pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: Option<&Value>) -> Draft {
     // The operator gives the workers their address and credentials.
-    source.same("/spec", &["bootstrapServers", "tls", "authentication"]);
+    source.take_fields("/spec", &["bootstrapServers", "tls", "authentication"]);
     let access = if acls.is_some() {
         "with the ACLs of the old one"
     } else {
@@ -21,7 +21,7 @@ pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: O
         format!("the workers log in to {cluster} as a user of their own, {access}"),
     );
 
-    source.same(
+    source.take_fields(
         "/spec",
         &[
             "groupId",
@@ -102,7 +102,7 @@ fn plugins(source: &mut Source) -> Vec<Value> {
 }
 
 pub fn connector(source: &mut Source, connect: &str, namespace: &str) -> Draft {
-    source.same("/spec", &["state", "pause"]);
+    source.take_fields("/spec", &["state", "pause"]);
     source.note(
         "/spec/state",
         "is Stopped, because it would start from the beginning: set its offsets or its old group, then state: \

@@ -84,12 +84,12 @@ impl Source {
     }
 
     /// Takes a field whose value is what this operator does anyway.
-    pub fn is(&mut self, path: &str, value: &'static str) -> bool {
+    pub fn take_if_equals(&mut self, path: &str, value: &'static str) -> bool {
         self.choice(path, &[[value, value]]).is_some()
     }
 
     /// Takes fields that have the same name and meaning here.
-    pub fn same(&mut self, path: &str, names: &[&str]) -> Value {
+    pub fn take_fields(&mut self, path: &str, names: &[&str]) -> Value {
         names
             .iter()
             .map(|name| (*name, self.take(&format!("{path}/{name}"))))

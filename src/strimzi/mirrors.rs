@@ -177,7 +177,7 @@ pub fn of_mirror_maker(source: &mut Source, cluster: &str) -> Vec<Result<Draft, 
         &target,
         format!("the mirrors write to {cluster}, with credentials and settings from the operator"),
     );
-    source.same("/spec", &["connectCluster", "version", "replicas", "resources"]);
+    source.take_fields("/spec", &["connectCluster", "version", "replicas", "resources"]);
     source.note(
         "/spec",
         "each mirror runs in one small pod, so version, replicas and resources are left out: for several workers, \
@@ -203,7 +203,7 @@ pub fn of_mirror_maker(source: &mut Source, cluster: &str) -> Vec<Result<Draft, 
 fn mirror(source: &mut Source, path: &str, cluster: &str) -> Result<Draft, String> {
     let at = |field: &str| format!("{path}/{field}");
     let from = cluster_path(source, &at("source"), &at("sourceCluster"));
-    source.same(path, &["sourceCluster", "targetCluster"]);
+    source.take_fields(path, &["sourceCluster", "targetCluster"]);
     let alias = source
         .text(&format!("{from}/alias"))
         .ok_or("a mirror has no source cluster of its own")?;

@@ -32,7 +32,7 @@ pub fn version(source: &mut Source, path: &str) -> String {
 
 /// The fields `resources`, `jvm` and `template`.
 pub fn settings(source: &mut Source, path: &str, container: &str) -> Value {
-    let mut resources = source.same(&format!("{path}/resources"), &["requests", "limits"]);
+    let mut resources = source.take_fields(&format!("{path}/resources"), &["requests", "limits"]);
     if let (Some(memory), None) = (
         resources.pointer("/requests/memory"),
         resources.pointer("/limits/memory"),
@@ -131,9 +131,9 @@ fn template(source: &mut Source, path: &str, container: &str) -> Value {
     });
 
     let parts = [
-        source.same(&pod, &IDENTICAL_POD_FIELDS),
-        source.same(&pod, &["affinity", "topologySpreadConstraints"]),
-        source.same(&format!("{pod}/metadata"), &["labels", "annotations"]),
+        source.take_fields(&pod, &IDENTICAL_POD_FIELDS),
+        source.take_fields(&pod, &["affinity", "topologySpreadConstraints"]),
+        source.take_fields(&format!("{pod}/metadata"), &["labels", "annotations"]),
     ];
     parts
         .into_iter()

@@ -92,7 +92,7 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
         );
     }
 
-    source.is("/spec/authorization/type", "simple");
+    source.take_if_equals("/spec/authorization/type", "simple");
     let acls: Vec<Value> = source
         .items("/spec/authorization/acls")
         .iter()
@@ -108,12 +108,12 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
     let spec = json!({
         "cluster": cluster,
         "acls": acls,
-        "quotas": source.same("/spec/quotas", &QUOTAS),
+        "quotas": source.take_fields("/spec/quotas", &QUOTAS),
         "authentication": {
             "type": kind.unwrap_or("External"),
             "passwordFrom": {"secretName": password.as_ref().map(|copy| &copy.name)},
         },
-        "secret": source.same("/spec/template/secret/metadata", &["labels", "annotations"]),
+        "secret": source.take_fields("/spec/template/secret/metadata", &["labels", "annotations"]),
     });
     Draft {
         secrets: Vec::from_iter(password),
@@ -175,7 +175,7 @@ fn acl(source: &mut Source, path: &str) -> Value {
 }
 
 pub fn keep_record_times(source: &mut Source, path: &str) {
-    if source.is(path, "LogAppendTime") {
+    if source.take_if_equals(path, "LogAppendTime") {
         source.note(
             path,
             "is left out, because copied records would lose their times: add it again right after `mirror promote`",
