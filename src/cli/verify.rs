@@ -7,7 +7,7 @@ mod attempts;
 mod readers;
 
 use self::account::{Account, Clients, deployment};
-use self::ask::{AT_ONCE, ask};
+use self::ask::{MAX_CONCURRENT_REQUESTS, ask};
 use super::flags::KubeFlags;
 use super::output;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
@@ -268,7 +268,10 @@ async fn certificates(client: &Client, namespace: &str, names: BTreeSet<String>)
         let api = api.clone();
         async move { api.get_opt(&name).await.map(|found| (name, found)) }
     });
-    let found: Vec<(String, Option<Secret>)> = stream::iter(read).buffered(AT_ONCE).try_collect().await?;
+    let found: Vec<(String, Option<Secret>)> = stream::iter(read)
+        .buffered(MAX_CONCURRENT_REQUESTS)
+        .try_collect()
+        .await?;
 
     let public = |secret: Secret| {
         let data = secret.data.unwrap_or_default().into_iter();

@@ -2,7 +2,7 @@
 //! step that changes Kafka sees them.
 
 use super::context::Context;
-use super::queue::requeue::{Requeue, SOON};
+use super::queue::requeue::{RECHECK_INTERVAL, Requeue};
 use crate::k8s::bulk;
 use crate::k8s::resource_status::{self, Written};
 use serde::Serialize;
@@ -22,7 +22,7 @@ pub async fn report<K: Written, S: Serialize + Sync>(
         // Each time others come first, in case some always fail.
         let start = usize::try_from(context.now().as_millisecond()).unwrap_or_default() % changed.len();
         changed.rotate_left(start);
-        requeue.sooner(SOON);
+        requeue.sooner(RECHECK_INTERVAL);
     }
 
     let writes = changed

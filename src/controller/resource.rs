@@ -1,7 +1,7 @@
 //! What the resources of a cluster have in common: their state, its conditions, and the reasons why they wait.
 
 use super::context::Context;
-use super::queue::requeue::{PENDING, Requeue, SOON};
+use super::queue::requeue::{PENDING_REQUEST_INTERVAL, RECHECK_INTERVAL, Requeue};
 use crate::api::{Condition, ConditionType, conditions};
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::model::names::ClusterKey;
@@ -122,12 +122,12 @@ impl ClusterMissing {
         let absence = Absence::of(context, key);
         let now = context.now();
         if !self.lasts(absence != Absence::NotFound, now) {
-            requeue.wait(PENDING);
+            requeue.wait(PENDING_REQUEST_INTERVAL);
             return None;
         }
 
         if absence != Absence::Hibernated {
-            requeue.wait(SOON);
+            requeue.wait(RECHECK_INTERVAL);
         }
         Some(absence)
     }
@@ -148,9 +148,9 @@ pub fn after_finalizer(written: &Result<(), ReconcileError>, requeue: &mut Reque
     match written {
         Ok(()) => requeue.sooner(Duration::ZERO),
         // The watch is behind, and will deliver the change that caused the conflict.
-        Err(problem) if problem.category() == ErrorCategory::Conflict => requeue.sooner(PENDING),
+        Err(problem) if problem.category() == ErrorCategory::Conflict => requeue.sooner(PENDING_REQUEST_INTERVAL),
         Err(problem) => {
-            requeue.wait(SOON);
+            requeue.wait(RECHECK_INTERVAL);
             return Some(ReadyState::waiting(
                 CommonReason::NotHeld,
                 &format!("can't set the finalizer: {}", problem.chain()),

@@ -4,7 +4,7 @@
 use super::access::Kubernetes;
 use super::mounts;
 use super::pod_dry_run;
-use super::pod_dry_run::{Creator, LONGEST};
+use super::pod_dry_run::{Creator, MAX_REJECTION_CHARS};
 use super::request::bounded;
 use crate::error::ReconcileError;
 use crate::render::DesiredObject;
@@ -171,7 +171,7 @@ fn rejection((code, message): (u16, String)) -> Option<String> {
         _ => return None,
     };
 
-    Some(why.chars().take(LONGEST).collect())
+    Some(why.chars().take(MAX_REJECTION_CHARS).collect())
 }
 
 /// Recognises a rejection by an admission policy or webhook by its text, because either may choose any code.
@@ -230,7 +230,11 @@ mod tests {
         for code in [400, 403, 409, 422] {
             assert_eq!(rejected(code, policy).as_deref(), Some(policy), "{code}");
             let long = format!("{webhook}{}", "ä".repeat(5_000));
-            assert_eq!(rejected(code, &long).unwrap().chars().count(), LONGEST, "{code}");
+            assert_eq!(
+                rejected(code, &long).unwrap().chars().count(),
+                MAX_REJECTION_CHARS,
+                "{code}"
+            );
         }
 
         let rights = "pods \"a\" is forbidden: User \"b\" cannot create resource \"pods/eviction\"";

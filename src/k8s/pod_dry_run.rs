@@ -13,7 +13,7 @@ use kube::ResourceExt;
 use kube::api::{Api, PostParams};
 
 /// Maximum length of a rejection in a status, in characters, because webhooks may return messages of any length.
-pub const LONGEST: usize = 400;
+pub const MAX_REJECTION_CHARS: usize = 400;
 
 /// The object whose controller would create the pod.
 pub struct Creator<'a> {
@@ -49,7 +49,11 @@ pub async fn refusal(
         Some((403, message)) if old_pod.is_some_and(|old_pod| quota::suffices_without(old_pod, &message)) => Ok(None),
         Some((code, message)) if is_rejection(code, &message) => {
             let pool = pod.labels().get(labels::POOL).map(String::as_str);
-            Ok(Some(pod_rejection::explained(reason(&message, &pod), pool, LONGEST)))
+            Ok(Some(pod_rejection::explained(
+                reason(&message, &pod),
+                pool,
+                MAX_REJECTION_CHARS,
+            )))
         }
         _ => Err(error),
     }

@@ -1,7 +1,7 @@
 //! Finds out what the operator's ServiceAccount may do, by impersonating it, and reads the Deployment that runs under
 //! it.
 
-use super::ask::{AT_ONCE, ask};
+use super::ask::{MAX_CONCURRENT_REQUESTS, ask};
 use crate::k8s::client::KubeContext;
 use crate::planner::security_controls::live_objects::Rule;
 use crate::planner::security_controls::{Answer, NamespacePermissions, served};
@@ -105,7 +105,10 @@ impl Clients {
             let rules = self.own_rules(&namespace).await?;
             Ok(NamespacePermissions { namespace, rules })
         });
-        stream::iter(permissions).buffered(AT_ONCE).try_collect().await
+        stream::iter(permissions)
+            .buffered(MAX_CONCURRENT_REQUESTS)
+            .try_collect()
+            .await
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 /// Timeout of a query, however many requests it sends.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum number of concurrent requests of a query.
-pub(super) const AT_ONCE: usize = 8;
+pub(super) const MAX_CONCURRENT_REQUESTS: usize = 8;
 /// Maximum length of a reason, in characters.
 const MAX_REASON_CHARS: usize = 300;
 

@@ -1,7 +1,7 @@
 //! Finds out who may read the private keys of the CAs. Asks the API server about every subject of a role binding.
 
 use super::account::Account;
-use super::ask::AT_ONCE;
+use super::ask::MAX_CONCURRENT_REQUESTS;
 use crate::planner::security_controls::Reader;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use k8s_openapi::api::authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec};
@@ -74,7 +74,10 @@ pub(super) async fn of_keys(
         .filter(|identity| identity.user.is_none() || identity.user != operator);
 
     let judged = identities.map(|identity| reader(client, identity, namespace, cluster));
-    let judged: Vec<Option<Reader>> = stream::iter(judged).buffered(AT_ONCE).try_collect().await?;
+    let judged: Vec<Option<Reader>> = stream::iter(judged)
+        .buffered(MAX_CONCURRENT_REQUESTS)
+        .try_collect()
+        .await?;
     Ok(judged.into_iter().flatten().collect())
 }
 

@@ -6,7 +6,7 @@ use crate::api::{KafkaBackup, KafkaRestore, RestorePhase};
 use crate::backup::settings::{BACKUP_PREFIX, RESTORE_PREFIX};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::queue::requeue::{Requeue, SOON};
+use crate::controller::queue::requeue::{RECHECK_INTERVAL, Requeue};
 use crate::controller::resource::{Absence, ClusterMissing, HIBERNATED, is_older};
 use crate::controller::{internal_acls, workers};
 use crate::error::{ReconcileError, in_kafka};
@@ -203,7 +203,7 @@ impl Resources {
         let mut requeue = Requeue::after(IDLE_INTERVAL);
         for state in states {
             if !state?.is_ready() {
-                requeue.wait(SOON);
+                requeue.wait(RECHECK_INTERVAL);
             }
         }
         Ok(requeue)

@@ -10,7 +10,7 @@ use super::requests::Outcome;
 use crate::api::{InstalledPlugin, KafkaConnect, KafkaConnector};
 use crate::connect::{Config, ConnectClient, Connector};
 use crate::controller::context::Context;
-use crate::controller::queue::requeue::{PENDING, Requeue};
+use crate::controller::queue::requeue::{PENDING_REQUEST_INTERVAL, Requeue};
 use crate::controller::workers::{Pods, Secrets};
 use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
@@ -155,7 +155,7 @@ pub async fn reconcile(
         if history.is_propagating(now) {
             requeue.sooner(REQUEST_POLL_INTERVAL * 2);
         } else if cache.requests.has(&name) || report.is_changing() {
-            requeue.wait(PENDING);
+            requeue.wait(PENDING_REQUEST_INTERVAL);
         }
         reports.push(report);
     }

@@ -7,7 +7,7 @@ use super::{user, worker_status};
 use crate::api::KafkaConnect;
 use crate::connect::{Config, ConnectError, Worker};
 use crate::controller::context::Context;
-use crate::controller::queue::requeue::{PENDING, Requeue};
+use crate::controller::queue::requeue::{PENDING_REQUEST_INTERVAL, Requeue};
 use crate::controller::resource::Absence;
 use crate::controller::workers::{self, Pods};
 use crate::error::ReconcileError;
@@ -134,7 +134,7 @@ impl Reconciliation<'_> {
             _ => ReadyState::ready("nothing to do"),
         };
         if !state.is_ready() && !state.is_refused() {
-            requeue.wait(PENDING * 2);
+            requeue.wait(PENDING_REQUEST_INTERVAL * 2);
         }
 
         worker_status::write(context, self.connect, &self.pods, observation.as_ref().ok(), &state)

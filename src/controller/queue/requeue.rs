@@ -8,9 +8,14 @@ use std::time::Duration;
 pub const LONGEST_RETRY: Duration = Duration::from_mins(1);
 
 /// Wait before the next reconciliation while something isn't in place.
-pub const SOON: Duration = Duration::from_secs(3);
+pub const RECHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// The same while a request is being carried out.
-pub const PENDING: Duration = Duration::from_secs(1);
+pub const PENDING_REQUEST_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The former name of [`RECHECK_INTERVAL`].
+pub const SOON: Duration = RECHECK_INTERVAL;
+/// The former name of [`PENDING_REQUEST_INTERVAL`].
+pub const PENDING: Duration = PENDING_REQUEST_INTERVAL;
 
 /// How a reconciliation ended, and when the next one starts if no event triggers it earlier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,12 +3,12 @@
 //! once, and their topics stay.
 
 use super::cache::TopicsCache;
-use super::reconciliation::{AT_MOST, HELD, Reconciliation};
+use super::reconciliation::{AT_MOST, FINALIZER_WATCH_DELAY, Reconciliation};
 use crate::api::{KafkaTopic, ProductionKafka, Team, TeamResource};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::queue::requeue::{PENDING, SOON};
+use crate::controller::queue::requeue::{PENDING_REQUEST_INTERVAL, RECHECK_INTERVAL};
 use crate::controller::resource;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::finalizers::{self, Finalizer};
@@ -78,7 +78,7 @@ pub(crate) async fn delete_topics(
     for topic in with_finalizer(&reconciliation.leaving) {
         match end_of(reconciliation, &topic, &claimed) {
             End::Stays => releasable.push(topic),
-            End::Wait => reconciliation.requeue.wait(PENDING),
+            End::Wait => reconciliation.requeue.wait(PENDING_REQUEST_INTERVAL),
             End::Delete(_) if to_delete.len() == AT_MOST => {
                 reconciliation.cache.pending = true;
                 reconciliation.requeue.sooner(Duration::ZERO);
@@ -134,7 +134,7 @@ pub(crate) async fn delete_topics(
 
     to_delete.retain(|_, topic| live.allows(topic));
     reconciliation.cache.pending = true;
-    reconciliation.requeue.wait(PENDING);
+    reconciliation.requeue.wait(PENDING_REQUEST_INTERVAL);
     delete(reconciliation, handle, to_delete).await
 }
 
@@ -148,7 +148,9 @@ fn end_of(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic, claimed: &Has
     let created = cached.and_then(|cached| cached.created);
     match reconciliation.cache.snapshot.topics.get(&name) {
         // Kafka has just created the topic, and brokers may not know it yet.
-        None if created.is_some_and(|at| !resource::is_older(Some(at), HELD, reconciliation.context.now())) => {
+        None if created
+            .is_some_and(|at| !resource::is_older(Some(at), FINALIZER_WATCH_DELAY, reconciliation.context.now())) =>
+        {
             End::Wait
         }
         Some(found) if reconciliation.cache.deleted.contains(&found.id) => End::Wait,
@@ -203,7 +205,7 @@ async fn delete(
                     &reconciliation.cache.applied(topic),
                 )
                 .await?;
-                reconciliation.requeue.wait(SOON);
+                reconciliation.requeue.wait(RECHECK_INTERVAL);
             }
         }
     }

@@ -6,7 +6,7 @@ use super::cache::RejectedChange;
 use super::reconciliation::{AT_MOST, Reconciliation};
 use crate::api::{KafkaTopic, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
-use crate::controller::queue::requeue::PENDING;
+use crate::controller::queue::requeue::PENDING_REQUEST_INTERVAL;
 use crate::controller::resource;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
@@ -199,7 +199,7 @@ pub(crate) fn steps(
 
     reconciliation.context.ensure_leader()?;
     reconciliation.cache.pending = true;
-    reconciliation.requeue.wait(PENDING);
+    reconciliation.requeue.wait(PENDING_REQUEST_INTERVAL);
     Ok(steps)
 }
 
@@ -234,7 +234,7 @@ fn next_step(
 
     if !learnt && cached.asked {
         reconciliation.cache.pending = true;
-        reconciliation.requeue.wait(PENDING);
+        reconciliation.requeue.wait(PENDING_REQUEST_INTERVAL);
         return None;
     }
 

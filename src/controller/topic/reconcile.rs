@@ -5,7 +5,7 @@
 //! applied.
 
 use super::cache::TopicsCache;
-use super::reconciliation::{CHUNK, HELD, Reconciliation};
+use super::reconciliation::{CHUNK, FINALIZER_WATCH_DELAY, Reconciliation};
 use super::snapshot::Interest;
 use super::{deletion, execute, status};
 use crate::api::{KafkaTopic, TeamResource};
@@ -138,7 +138,7 @@ fn forget(reconciliation: &mut Reconciliation<'_>) {
         let is_delivered = has_finalizer(topic) == is_wanted;
         let finalizer = &mut reconciliation.cache.of(topic).finalizer;
         *finalizer = finalizer.filter(|(was_added, at)| {
-            *was_added == is_wanted && !is_delivered && !resource::is_older(Some(*at), HELD, now)
+            *was_added == is_wanted && !is_delivered && !resource::is_older(Some(*at), FINALIZER_WATCH_DELAY, now)
         });
     }
 }

@@ -19,7 +19,7 @@ pub(crate) const CHUNK: usize = 400;
 pub(crate) const AT_MOST: usize = 200;
 
 /// How long a finalizer that was just set counts as set while the watch hasn't delivered it.
-pub(crate) const HELD: Duration = Duration::from_secs(10);
+pub(crate) const FINALIZER_WATCH_DELAY: Duration = Duration::from_secs(10);
 
 /// One reconciliation of all topics of a cluster.
 pub(crate) struct Reconciliation<'a> {

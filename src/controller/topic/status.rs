@@ -6,7 +6,7 @@ use super::reconciliation::{CHUNK, Reconciliation};
 use crate::api::{KafkaTopic, KafkaTopicStatus, TeamResource};
 use crate::controller::context::Context;
 use crate::controller::events::publish_event_of;
-use crate::controller::queue::requeue::SOON;
+use crate::controller::queue::requeue::RECHECK_INTERVAL;
 use crate::controller::resource;
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
@@ -132,7 +132,7 @@ fn settle(reconciliation: &mut Reconciliation<'_>, topic: &KafkaTopic, ready_sta
 
     if !ready_state.is_ready() && !ready_state.is_refused() {
         reconciliation.cache.pending = true;
-        reconciliation.requeue.wait(SOON);
+        reconciliation.requeue.wait(RECHECK_INTERVAL);
     }
 }
 

@@ -13,7 +13,7 @@ use super::{
 use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::queue::requeue::{Requeue, SOON};
+use crate::controller::queue::requeue::{RECHECK_INTERVAL, Requeue};
 use crate::controller::{not_allowed, resource};
 use crate::error::ReconcileError;
 use crate::k8s::finalizers::{self, Finalizer};
@@ -170,7 +170,7 @@ async fn run_steps(
     )
     .await?;
     if !are_all_released {
-        reconciliation.requeue.sooner(SOON);
+        reconciliation.requeue.sooner(RECHECK_INTERVAL);
     }
 
     Ok((ready_states, is_full))

@@ -11,7 +11,7 @@ use super::{ownership, scram, status};
 use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::queue::requeue::{LONGEST_RETRY, SOON};
+use crate::controller::queue::requeue::{LONGEST_RETRY, RECHECK_INTERVAL};
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::bulk;
@@ -199,7 +199,7 @@ fn due_users(
             .cache
             .snapshot
             .as_ref()
-            .map_or(SOON, UsersSnapshot::pause);
+            .map_or(RECHECK_INTERVAL, UsersSnapshot::pause);
         reconciliation.requeue.wait(pause);
     }
 

@@ -26,7 +26,7 @@ pub struct UsersSnapshot {
 impl UsersSnapshot {
     /// Whether everything has to be compared with Kafka again.
     pub(crate) fn is_due(&self, now: jiff::Timestamp) -> bool {
-        is_older(Some(self.compared), GOOD, now)
+        is_older(Some(self.compared), MAX_SNAPSHOT_AGE, now)
     }
 
     /// Whether a resource is newer than this observation, and the next observation is already allowed.
@@ -51,7 +51,7 @@ impl UsersSnapshot {
 }
 
 /// How long an observation is valid.
-pub const GOOD: Duration = Duration::from_mins(1);
+pub const MAX_SNAPSHOT_AGE: Duration = Duration::from_mins(1);
 
 /// Limits of [`UsersSnapshot::pause`], and its part for each entry: 3 s for 30 000 entries.
 const MIN_PAUSE: Duration = Duration::from_millis(100);

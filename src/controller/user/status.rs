@@ -8,7 +8,7 @@ use super::principals::{bindings_of, name_of, principal};
 use super::reconciliation::{CHUNK, Reconciliation};
 use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, TeamResource, UserAuthenticationType};
 use crate::controller::context::Context;
-use crate::controller::queue::requeue::SOON;
+use crate::controller::queue::requeue::RECHECK_INTERVAL;
 use crate::controller::resource;
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
@@ -101,7 +101,7 @@ pub async fn write_statuses(
     for (user, mut cached, ready_state, written) in results {
         cached.settled = ready_state.is_ready() && written.is_ok() && !changes(&cached);
         if !ready_state.is_ready() && !ready_state.is_refused() {
-            reconciliation.requeue.wait(SOON);
+            reconciliation.requeue.wait(RECHECK_INTERVAL);
         }
         if changes(&cached)
             && let Some(own) = &cached.own

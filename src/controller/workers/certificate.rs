@@ -1,7 +1,7 @@
 //! The certificate with which the workers of a group serve their REST API, and with which they and their manager call
 //! it. The group's own CA signs nothing else, and no pod gets its key.
 
-use super::secrets::REREAD;
+use super::secrets::REREAD_INTERVAL;
 use crate::controller::cluster::certificates::keys::off_thread;
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
@@ -38,7 +38,10 @@ pub async fn certificate(
 ) -> Result<Arc<Certificate>, ReconcileError> {
     let name = group.tls_secret();
     let now = context.now();
-    if let Some(known) = cached.as_ref().filter(|known| !is_older(Some(known.read), REREAD, now)) {
+    if let Some(known) = cached
+        .as_ref()
+        .filter(|known| !is_older(Some(known.read), REREAD_INTERVAL, now))
+    {
         return Ok(Arc::clone(known));
     }
 

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Secrets aren't watched, so they're read again after this time.
-pub const REREAD: Duration = Duration::from_secs(30);
+pub const REREAD_INTERVAL: Duration = Duration::from_secs(30);
 /// Values with fewer bytes aren't hidden, because any text contains them.
 const MIN_REDACTED_BYTES: usize = 4;
 /// Bytes of the keys and values of one group that are remembered. Only the beginning of a long value is.
@@ -52,7 +52,7 @@ impl Secrets {
         names: BTreeSet<&String>,
     ) -> Result<(), ReconcileError> {
         let known: BTreeSet<&String> = self.values.keys().chain(&self.facts.own_secrets).collect();
-        if known == names && !is_older(self.read, REREAD, context.now()) {
+        if known == names && !is_older(self.read, REREAD_INTERVAL, context.now()) {
             return Ok(());
         }
 
