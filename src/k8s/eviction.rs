@@ -7,6 +7,7 @@ use super::pod_dry_run;
 use super::pod_dry_run::{Creator, MAX_REJECTION_CHARS};
 use super::request::bounded;
 use crate::error::ReconcileError;
+use crate::model::text::first_chars;
 use crate::render::DesiredObject;
 use crate::runtime::metrics::Verb;
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -171,7 +172,7 @@ fn rejection((code, message): (u16, String)) -> Option<String> {
         _ => return None,
     };
 
-    Some(why.chars().take(MAX_REJECTION_CHARS).collect())
+    Some(first_chars(&why, MAX_REJECTION_CHARS))
 }
 
 /// Recognises a rejection by an admission policy or webhook by its text, because either may choose any code.

@@ -1,5 +1,7 @@
 //! Explains why Kubernetes rejects a pod, and names the field of the resource that can change that. Pure.
 
+use crate::model::text::first_chars;
+
 /// Text in the API server's message, and the field of the node pool that it concerns.
 const POOL_FIELDS: [(&str, &str); 6] = [
     ("priorityclass", "template.priorityClassName"),
@@ -26,7 +28,7 @@ pub fn explained(message: &str, pool: Option<&str>, longest: usize) -> String {
         return "the namespace is being deleted".to_owned();
     }
 
-    let cause: String = message.chars().take(longest).collect();
+    let cause = first_chars(message, longest);
     let Some(field) = field(message, pool) else {
         return cause;
     };

@@ -29,6 +29,7 @@ pub mod quantities;
 pub mod remaining_objects;
 pub mod similar_names;
 pub mod start_check;
+pub(crate) mod text;
 pub mod validate;
 pub mod version;
 pub mod volumes;

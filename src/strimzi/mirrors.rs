@@ -4,6 +4,7 @@ use super::fields::{CLUSTER_LABEL, Source};
 use super::listeners::LISTENERS;
 use super::output::{CopiedKey, Draft, Origin, SecretCopy};
 use crate::api::CREDENTIALS_OF;
+use crate::model::text::first_chars;
 use serde_json::{Value, json};
 
 const LOGINS: [[&str; 2]; 4] = [
@@ -23,7 +24,7 @@ struct Connection {
 
 impl Connection {
     fn draft(self, name: &str, spec: Value) -> Draft {
-        let name: String = name.to_lowercase().replace(['.', '_'], "-").chars().take(20).collect();
+        let name = first_chars(&name.to_lowercase().replace(['.', '_'], "-"), 20);
         let name = name.trim_end_matches('-');
 
         let tls = match (self.has_tls, self.keys.iter().any(|key| key.to == "ca.crt")) {

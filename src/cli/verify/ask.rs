@@ -1,5 +1,6 @@
 //! Queries that may fail: each is tried once, with a timeout, and returns the reason if it fails.
 
+use crate::model::text::first_chars;
 use crate::planner::security_controls::Answer;
 use futures::future::LocalBoxFuture;
 use std::time::Duration;
@@ -23,9 +24,6 @@ pub(super) fn ask<'a, T: 'a>(
             Ok(Err(error)) => error.to_string(),
             Err(_) => format!("no answer within {} s", QUERY_TIMEOUT.as_secs()),
         };
-        Answer(Err(format!("can't {what}: {why}")
-            .chars()
-            .take(MAX_REASON_CHARS)
-            .collect()))
+        Answer(Err(first_chars(&format!("can't {what}: {why}"), MAX_REASON_CHARS)))
     })
 }

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::kafka::{AclBinding, Outcomes};
+use crate::model::text::first_chars;
 
 /// Maximum size of a termination message in Kubernetes, in bytes (`terminationMessagePath`).
 const MESSAGE_LIMIT: usize = 4096;
@@ -131,7 +132,7 @@ fn json(value: &impl Serialize) -> String {
 }
 
 fn cut(text: &str) -> String {
-    text.chars().take(ERROR_LIMIT).collect()
+    first_chars(text, ERROR_LIMIT)
 }
 
 #[cfg(test)]

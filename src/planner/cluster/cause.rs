@@ -2,6 +2,7 @@
 //! and the metric `productionkafka_cluster_cause` come from it, and so does the table in docs/status.md.
 
 use crate::api::ProductionKafkaStatus;
+use crate::model::text::first_chars;
 use strum::{EnumIter, EnumMessage, EnumString, IntoStaticStr};
 
 /// Why a cluster isn't settled, the most urgent first. Each description has two lines: what it means, and what to do.
@@ -258,7 +259,8 @@ impl Cause {
     }
 
     pub fn with(self, message: impl Into<String>) -> Notice {
-        let message = message.into().chars().take(1_100).collect();
+        let message: String = message.into();
+        let message = first_chars(&message, 1_100);
         Notice { cause: self, message }
     }
 }

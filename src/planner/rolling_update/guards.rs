@@ -8,6 +8,7 @@ use super::input::{Disks, KafkaView, Node, Phase, PlannerInput, PodRequest, Reco
 use super::partition_availability;
 use super::partition_availability::UnavailabilityPolicy;
 use super::restart_reasons::OutdatedPod;
+use crate::model::text::first_chars;
 use jiff::SignedDuration;
 
 /// Maximum age of Kafka's answer.
@@ -190,7 +191,7 @@ pub(crate) fn not_ready(node: &Node) -> BlockedReason {
 
 /// External text, cut to 300 characters.
 pub(crate) fn bounded(text: &str) -> String {
-    text.chars().take(300).collect()
+    first_chars(text, 300)
 }
 
 /// Requires a batch of one pod, or of brokers of one rack up to the limit.

@@ -6,6 +6,7 @@ use super::pods::selects;
 use super::verdict::{ControlResult, Verdict, items, name, text, unless};
 use crate::api::ConditionType;
 use crate::api::DELETION_PROTECTION;
+use crate::model::text::first_chars;
 
 fn rules(seen: &LiveObjects, find_problems: impl Fn(&[Rule]) -> Vec<String>, fine: &str) -> ControlResult {
     match &seen.rules {
@@ -175,7 +176,7 @@ fn condition(seen: &LiveObjects, kind: ConditionType, is_fine: impl Fn(&str, &st
         Verdict::Fail
     };
 
-    (verdict, evidence.chars().take(300).collect())
+    (verdict, first_chars(&evidence, 300))
 }
 
 pub fn version(seen: &LiveObjects) -> ControlResult {

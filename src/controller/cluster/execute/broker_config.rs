@@ -4,6 +4,7 @@ use super::executor::{Executor, first_error};
 use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::KafkaAdmin;
 use crate::kafka::configs::{ConfigChange, ConfigOp, ConfigResource};
+use crate::model::text::first_chars;
 use crate::planner::broker_config::{key, validating_broker};
 use crate::planner::cluster::broker_config::result;
 use crate::planner::cluster::snapshot::live::BrokerSettings;
@@ -27,7 +28,7 @@ pub async fn alter(executor: &mut Executor<'_>, edits: &[ConfigOp]) -> Result<()
     if edits.len() == 1 || send(&*admin, &settings, edits.to_vec()).await?.is_some() {
         for edit in edits {
             if let Some(message) = send(&*admin, &settings, vec![edit.clone()]).await? {
-                refused.insert(key(edit).to_owned(), message.chars().take(400).collect());
+                refused.insert(key(edit).to_owned(), first_chars(&message, 400));
             }
         }
     }

@@ -3,6 +3,7 @@
 //! This module must not decide whether a failing pod stops a rolling update: the planner does.
 
 use crate::model::start_check::BLOCKED_EXIT_CODE;
+use crate::model::text::first_chars;
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, PodStatus};
 
 /// Waiting reasons of a container that is still starting normally.
@@ -56,7 +57,7 @@ pub fn start_blocked(status: &PodStatus) -> Option<String> {
     if kafka.started == Some(true) || ended.exit_code != i32::from(BLOCKED_EXIT_CODE) {
         return None;
     }
-    Some(ended.message.as_ref()?.chars().take(500).collect())
+    Some(first_chars(ended.message.as_deref()?, 500))
 }
 
 pub fn failed_init_container(status: &PodStatus) -> Option<String> {
@@ -205,7 +206,7 @@ fn end(message: &str) -> &str {
 
 /// Limits the length: a termination message can have 4096 bytes.
 fn bounded(text: &str) -> String {
-    text.trim().trim_end_matches(':').chars().take(300).collect()
+    first_chars(text.trim().trim_end_matches(':'), 300)
 }
 
 #[cfg(test)]

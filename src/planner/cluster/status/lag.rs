@@ -1,13 +1,14 @@
 //! The consumer groups that are behind. The status has only the threshold, because the lag changes with every record.
 
 use crate::api::{LaggingGroup, Thresholds};
+use crate::model::text::first_chars;
 
 pub fn lagging(groups: &[(String, u64)], thresholds: &Thresholds) -> Vec<LaggingGroup> {
     let above = groups.iter().filter_map(|(group, lag)| {
         let limits = [thresholds.consumer_lag_warning, thresholds.consumer_lag_critical].into_iter();
         let more_than = limits.filter(|limit| *lag > limit.unsigned_abs()).max()?;
         Some(LaggingGroup {
-            group: group.chars().take(249).collect(),
+            group: first_chars(group, 249),
             more_than,
         })
     });
