@@ -5,6 +5,7 @@
 
 use crate::kafka::configs::{ConfigEntry, ConfigSource};
 use crate::model::config_values::is_same;
+use crate::model::text::short_list;
 use std::collections::BTreeMap;
 
 /// How many differences a message lists.
@@ -59,12 +60,9 @@ pub fn sentence(all: &[Difference]) -> Option<String> {
             difference.key, difference.actual, difference.wanted
         )
     };
-    let named = all.iter().take(MAX_LISTED).map(describe).collect::<Vec<_>>().join(", ");
+    let named = short_list(all.iter().map(describe), MAX_LISTED).join(", ");
 
-    match all.len().saturating_sub(MAX_LISTED) {
-        0 => Some(format!("runs with {named}")),
-        more => Some(format!("runs with {named}, and {more} more")),
-    }
+    Some(format!("runs with {named}"))
 }
 
 #[cfg(test)]

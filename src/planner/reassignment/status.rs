@@ -4,7 +4,7 @@ use super::goal::RequestedGoal;
 use super::{Sample, Work, progress};
 use crate::api::conditions::rfc3339;
 use crate::api::{RebalanceGoal, RebalancePhase, RebalanceStatus};
-use crate::model::text::first_chars;
+use crate::model::text::{first_chars, short_list};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -129,12 +129,8 @@ fn phase(step: &Step) -> RebalancePhase {
 }
 
 fn reasons(all: &[String]) -> Vec<String> {
-    let short = |text: &String| first_chars(text, MAX_REASON_CHARS);
-    let mut shown: Vec<String> = all.iter().take(MAX_REASONS).map(short).collect();
-    if all.len() > MAX_REASONS {
-        shown.push(format!("and {} more", all.len() - MAX_REASONS));
-    }
-    shown
+    let shortened = all.iter().map(|reason| first_chars(reason, MAX_REASON_CHARS));
+    short_list(shortened, MAX_REASONS)
 }
 
 fn sample(at: Duration, moved_bytes: u64) -> Sample {

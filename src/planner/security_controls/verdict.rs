@@ -1,5 +1,6 @@
 //! The result of a control, and functions to read objects.
 
+use crate::model::text::short_list;
 use serde_json::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,13 +33,7 @@ pub(crate) fn unless(problems: &[String], fine: String) -> ControlResult {
         return (Verdict::Pass, fine);
     }
 
-    let more = problems.len().saturating_sub(3);
-    let mut text = problems.iter().take(3).cloned().collect::<Vec<_>>().join("; ");
-    if more > 0 {
-        text = format!("{text}; and {more} more");
-    }
-
-    (Verdict::Fail, text)
+    (Verdict::Fail, short_list(problems.iter().cloned(), 3).join("; "))
 }
 
 pub(crate) fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
