@@ -27,6 +27,17 @@ const USUAL_METADATA_BYTES: usize = 4 << 10;
 /// A stub keeps all finalizers, so a resource with more than these gets none.
 const MAX_STUB_FINALIZERS: usize = 32;
 
+/// Implements [`Limited::says_over_limit`]. Each kind has its own type of status, so a function can't read them all.
+macro_rules! impl_says_over_limit {
+    () => {
+        fn says_over_limit(&self) -> bool {
+            self.status
+                .as_ref()
+                .is_some_and(|status| says_over_limit(&status.conditions))
+        }
+    };
+}
+
 impl Limited for ProductionKafka {
     const LIMIT: Amount = Amount {
         count: 100,
@@ -51,11 +62,7 @@ impl Limited for ProductionKafka {
         }
     }
 
-    fn says_over_limit(&self) -> bool {
-        self.status
-            .as_ref()
-            .is_some_and(|status| says_over_limit(&status.conditions))
-    }
+    impl_says_over_limit!();
 
     /// The last accepted spec is in force, and `maintenance` counts also if the rest is rejected.
     fn shrink(&mut self) {
@@ -112,11 +119,7 @@ impl Limited for KafkaUser {
         standing(self, user::was_applied(self), observed, user::has_finalizer(self))
     }
 
-    fn says_over_limit(&self) -> bool {
-        self.status
-            .as_ref()
-            .is_some_and(|status| says_over_limit(&status.conditions))
-    }
+    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         self.spec.acls = Vec::new();
@@ -142,11 +145,7 @@ impl Limited for KafkaTopic {
         )
     }
 
-    fn says_over_limit(&self) -> bool {
-        self.status
-            .as_ref()
-            .is_some_and(|status| says_over_limit(&status.conditions))
-    }
+    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         self.spec.config.clear();
@@ -173,11 +172,7 @@ impl Limited for KafkaMirror {
         }
     }
 
-    fn says_over_limit(&self) -> bool {
-        self.status
-            .as_ref()
-            .is_some_and(|status| says_over_limit(&status.conditions))
-    }
+    impl_says_over_limit!();
 
     fn shrink(&mut self) {}
 }
@@ -193,11 +188,7 @@ impl Limited for KafkaConnect {
         standing(self, observed > Some(0), observed, false)
     }
 
-    fn says_over_limit(&self) -> bool {
-        self.status
-            .as_ref()
-            .is_some_and(|status| says_over_limit(&status.conditions))
-    }
+    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         let spec = &mut self.spec;
@@ -221,11 +212,7 @@ impl Limited for KafkaConnector {
         standing(self, observed > Some(0), observed, false)
     }
 
-    fn says_over_limit(&self) -> bool {
-        self.status
-            .as_ref()
-            .is_some_and(|status| says_over_limit(&status.conditions))
-    }
+    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         self.spec.config.clear();
@@ -244,11 +231,7 @@ impl Limited for KafkaBackup {
         standing(self, observed > Some(0), observed, false)
     }
 
-    fn says_over_limit(&self) -> bool {
-        self.status
-            .as_ref()
-            .is_some_and(|status| says_over_limit(&status.conditions))
-    }
+    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         self.spec.pods = api::BackupPods::default();
@@ -267,11 +250,7 @@ impl Limited for KafkaRestore {
         standing(self, observed > Some(0), observed, false)
     }
 
-    fn says_over_limit(&self) -> bool {
-        self.status
-            .as_ref()
-            .is_some_and(|status| says_over_limit(&status.conditions))
-    }
+    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         self.spec.pods = api::BackupPods::default();
