@@ -4,6 +4,7 @@ use super::context::Context;
 use super::queue::requeue::{PENDING_REQUEST_INTERVAL, RECHECK_INTERVAL, Requeue};
 use crate::api::{Condition, ConditionType, conditions};
 use crate::error::{ErrorCategory, ReconcileError};
+use crate::model::age::is_recent;
 use crate::model::names::ClusterKey;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::CommonReason;
@@ -102,10 +103,10 @@ impl Absence {
     }
 }
 
-/// Whether `at` is at least this long ago, or `None`.
+/// Whether `at` is `None`, or not [recent](is_recent): at least this long ago, or in the future.
 pub fn is_older(at: Option<jiff::Timestamp>, than: Duration, now: jiff::Timestamp) -> bool {
-    let age = at.and_then(|at| Duration::try_from(now.duration_since(at)).ok());
-    age.is_none_or(|age| age >= than)
+    let limit = jiff::SignedDuration::try_from(than).unwrap_or(jiff::SignedDuration::MAX);
+    at.is_none_or(|at| !is_recent(at, limit, now))
 }
 
 /// How long a cluster must be unreachable before its resources report it. Right after a start, the operator hasn't
@@ -180,5 +181,23 @@ mod tests {
 
         cluster_missing.ended();
         assert!(!cluster_missing.lasts(true, at(16)), "it was there in between");
+    }
+
+    #[test]
+    fn missing_and_future_times_count_as_old() {
+        let at = |second| jiff::Timestamp::from_second(second).unwrap();
+        for (seen, expected) in [
+            (None, true),
+            (Some(90), true),
+            (Some(91), false),
+            (Some(100), false),
+            (Some(101), true),
+        ] {
+            assert_eq!(
+                is_older(seen.map(at), Duration::from_secs(10), at(100)),
+                expected,
+                "{seen:?}"
+            );
+        }
     }
 }
