@@ -251,6 +251,92 @@ fn no_function_takes_several_arguments_as_a_tuple() {
     assert_eq!(found.0, Vec::<String>::new(), "pass a struct instead");
 }
 
+/// Modules that may still bind or assign several names at once.
+const MAY_ASSIGN_TUPLES: [&str; 2] = ["backup", "mirror"];
+
+/// Finds `let (a, b) = (x, y);` without `else`, and `(a, b) = (x, y);`, outside of tests.
+#[derive(Default)]
+struct TupleAssignments {
+    /// The function whose signature was visited last.
+    function: String,
+    /// For each finding, the name of its function.
+    found: Vec<String>,
+}
+
+impl syn::visit::Visit<'_> for TupleAssignments {
+    fn visit_item(&mut self, item: &syn::Item) {
+        if !is_test_item(item) {
+            syn::visit::visit_item(self, item);
+        }
+    }
+
+    fn visit_signature(&mut self, signature: &syn::Signature) {
+        self.function = signature.ident.to_string();
+    }
+
+    fn visit_local(&mut self, local: &syn::Local) {
+        let pattern = match &local.pat {
+            syn::Pat::Type(typed) => &*typed.pat,
+            untyped => untyped,
+        };
+        if let Some(init) = &local.init
+            && init.diverge.is_none()
+            && matches!(pattern, syn::Pat::Tuple(_))
+            && matches!(*init.expr, syn::Expr::Tuple(_))
+        {
+            self.found.push(self.function.clone());
+        }
+
+        syn::visit::visit_local(self, local);
+    }
+
+    fn visit_expr_assign(&mut self, assignment: &syn::ExprAssign) {
+        if matches!(*assignment.left, syn::Expr::Tuple(_)) && matches!(*assignment.right, syn::Expr::Tuple(_)) {
+            self.found.push(self.function.clone());
+        }
+
+        syn::visit::visit_expr_assign(self, assignment);
+    }
+}
+
+fn tuple_assignments(file: &syn::File) -> Vec<String> {
+    let mut visitor = TupleAssignments::default();
+    syn::visit::visit_file(&mut visitor, file);
+    visitor.found
+}
+
+/// With a tuple on both sides, the reader has to count to find the value of a name.
+#[test]
+fn no_statement_assigns_a_tuple_to_a_tuple() {
+    let mut packed = Vec::new();
+    for source in sources() {
+        if MAY_ASSIGN_TUPLES.contains(&source.module()) {
+            continue;
+        }
+
+        for function in tuple_assignments(&parsed(&source.path)) {
+            packed.push(format!("{function} in src/{}", source.path.display()));
+        }
+    }
+    assert_eq!(packed, Vec::<String>::new(), "write one statement for each name");
+}
+
+#[test]
+fn tuple_assignments_are_found_with_their_function() {
+    let code = "
+        fn binds() { let (a, b) = (x, y); }
+        fn typed() { let (a, b): (u8, u8) = (x, y); }
+        fn assigns() { (a, b) = (x, y); }
+        impl Type { fn nested() { let run = || { let (a, b) = (x, y); }; } }
+        fn diverges() { let (Some(a), Some(b)) = (x, y) else { return }; }
+        fn calls() { let (a, b) = pair(); (a, b) = pair(); }
+        #[cfg(test)]
+        mod tests { fn test() { let (a, b) = (x, y); } }
+    ";
+    let file = syn::parse_file(code).unwrap();
+    assert_eq!(tuple_assignments(&file), ["binds", "typed", "assigns", "nested"]);
+}
+
 /// The planner's results, besides the types that end in `Plan`.
 const DECISIONS: [&str; 10] = [
     "Action",
