@@ -26,7 +26,10 @@ use std::time::Duration;
 
 /// How long it takes at most until all brokers have what one of them reports. They read the same log, and a broker
 /// that is further behind is fenced (`broker.session.timeout.ms`, 9 s) or about to be.
-pub const SPREAD: Duration = Duration::from_secs(5);
+pub const PROPAGATION_DELAY: Duration = Duration::from_secs(5);
+
+/// The former name of [`PROPAGATION_DELAY`].
+pub const SPREAD: Duration = PROPAGATION_DELAY;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Phase {
@@ -122,7 +125,7 @@ impl Rotation {
         let is_requested = self.is_open(facts.request);
         let has_reached_all_brokers = facts
             .in_place_since
-            .is_some_and(|since| time_left(since, SPREAD, facts.now).is_zero());
+            .is_some_and(|since| time_left(since, PROPAGATION_DELAY, facts.now).is_zero());
         let enter = |phase| {
             Some(Self {
                 phase,
@@ -179,7 +182,7 @@ impl Rotation {
     pub fn wait(&self, overlap: Duration, in_place_since: Option<jiff::Timestamp>, now: jiff::Timestamp) -> Duration {
         match self.phase {
             Phase::Steady | Phase::Ending => Duration::ZERO,
-            Phase::Preparing => in_place_since.map_or(Duration::ZERO, |since| time_left(since, SPREAD, now)),
+            Phase::Preparing => in_place_since.map_or(Duration::ZERO, |since| time_left(since, PROPAGATION_DELAY, now)),
             Phase::Overlapping => time_left(self.since, overlap, now),
         }
     }

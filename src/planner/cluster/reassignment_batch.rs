@@ -11,7 +11,7 @@ use crate::planner::reassignment::{
     self, Goal, Limits, Move, Plan, Rules, admission, config_changes, needed_throttle, next_batch, stalls,
     throttle_changes, under_way,
 };
-use crate::planner::rolling_update::{BlockedReason, STUCK};
+use crate::planner::rolling_update::{BlockedReason, POD_START_TIMEOUT};
 use jiff::SignedDuration;
 use std::collections::BTreeMap;
 
@@ -120,7 +120,7 @@ fn is_awaited(input: &ClusterInput, replicas: &ReplicaSnapshot, node: &Node<'_>)
 
     let is_new = replicas.input.brokers.iter().all(|broker| broker.id != node.id);
     let created = input.pod(node).and_then(|pod| pod.created);
-    let is_stuck = created.is_some_and(|created| input.now.duration_since(created) > STUCK);
+    let is_stuck = created.is_some_and(|created| input.now.duration_since(created) > POD_START_TIMEOUT);
     let replaces_dead_broker = !input.state.leaving.is_subset(&replicas.up);
     !(is_new && is_stuck && replaces_dead_broker)
 }

@@ -6,7 +6,7 @@ use super::guards::{self, Proposal};
 use super::index::Index;
 use super::input::Node;
 use super::input::{Phase, PodRequest, Recovery};
-use super::restart_reasons::{OutdatedPod, STUCK, is_stuck};
+use super::restart_reasons::{OutdatedPod, POD_START_TIMEOUT, is_stuck};
 use super::state::State;
 
 /// Nodes that have to restart together because their certificates have expired. Such nodes only communicate over
@@ -98,7 +98,9 @@ pub(crate) fn out_of_turn<'p, 'a>(
         let other_batch = state.batch.as_ref().filter(|batch| batch.ids() != [node.id]);
         let is_due = match (other_batch, node.pod_request) {
             (Some(_), Some(PodRequest::Force)) => true,
-            (Some(batch), request) => request.is_some() && index.input.now.duration_since(batch.since) > STUCK,
+            (Some(batch), request) => {
+                request.is_some() && index.input.now.duration_since(batch.since) > POD_START_TIMEOUT
+            }
             (None, request) => is_halted && (request.is_some() || node.urgent),
         };
 

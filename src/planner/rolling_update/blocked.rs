@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use std::fmt;
 
 /// How many names of a long list are shown.
-pub const SHOWN: usize = 10;
+pub const MAX_LISTED: usize = 10;
 
 /// The first names of a list, and its full length.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -16,7 +16,7 @@ pub struct ShortList {
 
 impl ShortList {
     pub(crate) fn push(&mut self, name: impl FnOnce() -> String) {
-        if self.shown.len() < SHOWN {
+        if self.shown.len() < MAX_LISTED {
             self.shown.push(name());
         }
         self.total += 1;
@@ -365,7 +365,7 @@ impl BlockedReasons {
             return;
         }
 
-        if self.shown.len() < SHOWN {
+        if self.shown.len() < MAX_LISTED {
             self.shown.push(reason);
         }
         self.total += 1;

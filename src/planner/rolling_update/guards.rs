@@ -14,7 +14,7 @@ use jiff::SignedDuration;
 /// Maximum age of Kafka's answer.
 pub const VIEW_BOUND: SignedDuration = SignedDuration::from_secs(30);
 /// How long a node whose process restarted must be ready before other nodes restart.
-pub const STABLE: SignedDuration = SignedDuration::from_mins(2);
+pub const MIN_READY_AFTER_RESTART: SignedDuration = SignedDuration::from_mins(2);
 
 /// Pods to delete, and nodes of the same batch that are already down.
 #[derive(Clone, Debug)]
@@ -67,8 +67,10 @@ fn scope(index: &Index<'_>, proposal: &Proposal<'_, '_>) -> GuardScope {
             .any(|partition| partition.isr.is_empty() && partition.elr.contains(&node.id))
     };
     // A broker that has only just started is catching up, and a restart would delay that.
-    let has_just_started =
-        matches!(node.phase(), Some(Phase::Ready { since, .. }) if index.input.now.duration_since(*since) < STABLE);
+    let has_just_started = matches!(
+        node.phase(),
+        Some(Phase::Ready { since, .. }) if index.input.now.duration_since(*since) < MIN_READY_AFTER_RESTART
+    );
 
     match (node.pod_request, index.health.get(&node.id)) {
         (Some(PodRequest::Force), _) => GuardScope::QuorumOnly,
@@ -153,7 +155,7 @@ fn check_other_pods(input: &PlannerInput<'_>, batch: &[i32], against: &mut Block
     for node in input.nodes.iter().filter(|node| !batch.contains(&node.id)) {
         match node.phase() {
             Some(Phase::Ready { since, restarts }) => {
-                if *restarts > 0 && input.now.duration_since(*since) < STABLE {
+                if *restarts > 0 && input.now.duration_since(*since) < MIN_READY_AFTER_RESTART {
                     against.push(BlockedReason::Unstable {
                         node: node.id,
                         restarts: *restarts,

@@ -36,15 +36,19 @@ mod state;
 
 pub use blocked::{BlockedReason, BlockedReasons, ShortList};
 pub use decision::{Decision, PodToRestart, Restart, node_list};
-pub use guards::{STABLE, VIEW_BOUND};
+pub use guards::{MIN_READY_AFTER_RESTART, VIEW_BOUND};
 pub use input::{
     Broker, Disks, KafkaView, Node, Partition, Phase, PlannerInput, Pod, PodRequest, Policy, Quorum, Recovery,
     RestartReason, SingleReplica, Software, Voter,
 };
 pub use plan::plan;
-pub use restart_reasons::{STUCK, reasons as reasons_to_restart};
+pub use restart_reasons::{POD_START_TIMEOUT, reasons as reasons_to_restart};
 pub use simulate::{BlockedStep, SimulatedUpdate, simulate, unseen};
 pub use state::{Batch, Member, State};
+
+// Former names.
+pub use guards::MIN_READY_AFTER_RESTART as STABLE;
+pub use restart_reasons::POD_START_TIMEOUT as STUCK;
 
 #[cfg(test)]
 mod tests;

@@ -9,7 +9,7 @@
 //! | new uid                              | the planner waits until it is ready, in sync, and a caught-up voter |
 
 use super::blocked::{BlockedReason, ShortList};
-use super::guards::{self, STABLE};
+use super::guards::{self, MIN_READY_AFTER_RESTART};
 use super::index::Index;
 use super::input::{Node, Phase, PlannerInput};
 use super::restart_reasons;
@@ -63,7 +63,7 @@ fn settle(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state:
     }
 
     // A pod that runs but doesn't get healthy must not block the edit or the request that repairs it.
-    let is_overdue = index.input.now.duration_since(batch.since) > restart_reasons::STUCK;
+    let is_overdue = index.input.now.duration_since(batch.since) > restart_reasons::POD_START_TIMEOUT;
     let is_repairable = match pod.phase {
         Phase::Ready { restarts, .. } => is_overdue || restarts > 0 || node.pod_request.is_some(),
         Phase::Starting { .. } => node.pod_request.is_some(),
@@ -108,7 +108,7 @@ pub(crate) fn awaited(index: &Index<'_>, node: &Node) -> Vec<BlockedReason> {
     }
     // The clock of the pod's Kubernetes node may be ahead.
     let ready_for = input.now.duration_since(*since).max(jiff::SignedDuration::ZERO);
-    if *restarts > 0 && ready_for < STABLE {
+    if *restarts > 0 && ready_for < MIN_READY_AFTER_RESTART {
         reasons.push(BlockedReason::Unstable {
             node: node.id,
             restarts: *restarts,
@@ -122,7 +122,7 @@ pub(crate) fn awaited(index: &Index<'_>, node: &Node) -> Vec<BlockedReason> {
 pub(crate) fn lost(input: &PlannerInput<'_>, batch: &Batch) -> Option<(i32, String)> {
     batch.members.iter().find_map(|member| {
         let node = input.node(member.node)?;
-        let gone_for_long = || input.now.duration_since(batch.since) > restart_reasons::STUCK;
+        let gone_for_long = || input.now.duration_since(batch.since) > restart_reasons::POD_START_TIMEOUT;
         match node.phase() {
             Some(Phase::Failing { why }) => Some((node.id, guards::bounded(why))),
             Some(phase) if is_stuck(input.now, phase) => Some((node.id, stuck_reason(node))),
@@ -137,7 +137,7 @@ fn stuck_reason(node: &Node) -> String {
         Some(Phase::Pending { why, .. }) => format!("pending: {}", guards::bounded(why)),
         _ => format!(
             "it has been starting for more than {} minutes, see its log",
-            restart_reasons::STUCK.as_mins()
+            restart_reasons::POD_START_TIMEOUT.as_mins()
         ),
     }
 }

@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 
 /// How long a pod may take to start before it counts as stuck. A pod that recovers its logs or still serves is never
 /// deleted for that.
-pub const STUCK: SignedDuration = SignedDuration::from_mins(5);
+pub const POD_START_TIMEOUT: SignedDuration = SignedDuration::from_mins(5);
 
 /// A pod that should be replaced.
 #[derive(Clone, Debug)]
@@ -119,7 +119,7 @@ pub(crate) fn is_stuck(now: Timestamp, phase: &Phase) -> bool {
             recovery: Recovery::Progressing { .. },
             ..
         } => false,
-        Phase::Starting { since, .. } | Phase::Pending { since, .. } => now.duration_since(*since) > STUCK,
+        Phase::Starting { since, .. } | Phase::Pending { since, .. } => now.duration_since(*since) > POD_START_TIMEOUT,
         _ => false,
     }
 }

@@ -7,7 +7,7 @@
 
 use super::blocked::BlockedReason;
 use super::decision::{Decision, PodToRestart, Restart};
-use super::guards::STABLE;
+use super::guards::MIN_READY_AFTER_RESTART;
 use super::index::Index;
 use super::input::{
     Broker, Disks, KafkaView, Node, Partition, Phase, PlannerInput, Pod, Policy, Quorum, SingleReplica, Voter,
@@ -232,7 +232,9 @@ impl Simulation {
 
     /// A time so long ago that a pod that has been ready since then needs no further observation.
     fn long_ago(&self) -> Timestamp {
-        self.now.checked_sub(STABLE).unwrap_or(Timestamp::UNIX_EPOCH)
+        self.now
+            .checked_sub(MIN_READY_AFTER_RESTART)
+            .unwrap_or(Timestamp::UNIX_EPOCH)
     }
 
     fn left(&self) -> Vec<PodToRestart> {

@@ -1,7 +1,7 @@
 //! What the planner remembers between reconciliations, and how `status.rollout` stores it. Losing it is safe: pods
 //! and Kafka still show what is down, and only the first node of a target is observed again.
 
-use super::blocked::SHOWN;
+use super::blocked::MAX_LISTED;
 use crate::api::{AnsweredRestart, RolloutPhase, RolloutPod, RolloutStatus};
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -104,7 +104,7 @@ impl State {
             current: batch.map_or_else(Vec::new, |batch| batch.members.iter().map(to_rollout_pod).collect()),
             canary: batch.is_some_and(|batch| batch.canary),
             current_since: batch.map(|batch| batch.since.to_string()),
-            queue: self.queue.iter().take(SHOWN).copied().collect(),
+            queue: self.queue.iter().take(MAX_LISTED).copied().collect(),
             waiting: i32::try_from(self.queue.len()).unwrap_or(i32::MAX),
             blocked_by: self.blocked_by.clone(),
             restore_leaders: self.restore_leaders,

@@ -14,7 +14,7 @@ use crate::model::{Cluster, Node, ports};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::snapshot::{StartupDelay, StartupDelays};
-use crate::planner::rolling_update::{Recovery, STUCK};
+use crate::planner::rolling_update::{POD_START_TIMEOUT, Recovery};
 use crate::runtime::scrape;
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Node as WorkerNode;
@@ -66,7 +66,7 @@ pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDela
                 Recovery::Progressing { .. } => Some(now),
                 _ => before.and_then(|before| before.recovering_at),
             };
-            let has_just_recovered = recovering_at.is_some_and(|at| is_recent(at, STUCK, now));
+            let has_just_recovered = recovering_at.is_some_and(|at| is_recent(at, POD_START_TIMEOUT, now));
 
             StartupDelay {
                 at: now,
