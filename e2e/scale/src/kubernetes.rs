@@ -13,7 +13,7 @@ use crate::api::{ApiServer, BUDGET, CONFIG_MAP, JOB, NODE, POD, SECRET, STATEFUL
 use crate::kafka::server::acceptor;
 use crate::kafka::state::{Clusters, Node};
 
-const AT_ONCE: usize = 16;
+const MAX_CONCURRENT_REQUESTS: usize = 16;
 const HOST: &str = "node-1";
 
 /// Ends only with an error.
@@ -28,10 +28,11 @@ pub async fn play(api: &ApiServer, kafka: &Clusters) -> Result<()> {
         once_each(changes(JOB), async |job| run_job(api, kafka, &job).await),
         changes(STATEFUL_SET)
             .map(Ok)
-            .try_for_each_concurrent(AT_ONCE, async |set| report_set(api, &set).await),
+            .try_for_each_concurrent(MAX_CONCURRENT_REQUESTS, async |set| report_set(api, &set).await),
         changes(BUDGET)
             .map(Ok)
-            .try_for_each_concurrent(AT_ONCE, async |budget| report_budget(api, &budget).await),
+            .try_for_each_concurrent(MAX_CONCURRENT_REQUESTS, async |budget| report_budget(api, &budget)
+                .await),
     )?;
     Ok(())
 }
@@ -40,7 +41,7 @@ async fn once_each(objects: impl Stream<Item = Value>, work: impl AsyncFn(Value)
     let mut seen = HashSet::new();
     let new = objects.filter(|object| ready(seen.insert(text(object, "/metadata/uid").to_owned())));
     new.map(Ok)
-        .try_for_each_concurrent(AT_ONCE, |object| work(object))
+        .try_for_each_concurrent(MAX_CONCURRENT_REQUESTS, |object| work(object))
         .await
 }
 

@@ -271,12 +271,12 @@ pub fn run(context: &Context) -> Result<()> {
     topics(context, &cases)?;
     seed(&admin, &cases)?;
     context.apply(&user(&cases, "127.0.0.1"))?;
-    resources::wait_ready(context, NAMESPACE, &format!("pku/{OURS}"), super::fixture::SOON)?;
+    resources::wait_ready(context, NAMESPACE, &format!("pku/{OURS}"), super::fixture::TIME_LIMIT)?;
     let client = Client::start(context, NAMESPACE, "matrix", &[&secret])?;
     let own = client.run(10, "hostname -i")?.trim().to_owned();
     context.apply(&user(&cases, &own))?;
     theirs(&admin, &cases, &own)?;
-    resources::wait_ready(context, NAMESPACE, &format!("pku/{OURS}"), super::fixture::SOON)?;
+    resources::wait_ready(context, NAMESPACE, &format!("pku/{OURS}"), super::fixture::TIME_LIMIT)?;
     client.run(10, &files(&secret))?;
     let judged = attempt(&client, &cases).and_then(|outcomes| judge(&cases, &outcomes));
     client.delete()?;

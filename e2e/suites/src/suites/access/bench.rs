@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 /// Resources per file. `kubectl` creates about 50 resources per second, so several processes run at once.
 const CHUNK: usize = 250;
-const AT_ONCE: usize = 6;
+const MAX_CONCURRENT_COMMANDS: usize = 6;
 /// If the last status update is older than this, all are done.
 const QUIET: SignedDuration = SignedDuration::from_secs(10);
 /// Long enough for one check of Kafka's users and ACLs.
@@ -170,7 +170,7 @@ fn create(context: &Context, what: &str, count: usize, one: fn(usize) -> String)
         std::fs::write(folder.join(format!("{first}.yaml")), text)?;
     }
     let line = format!(
-        "ls {}/*.yaml | xargs -P {AT_ONCE} -I FILE kubectl create --validate=false -f FILE > /dev/null",
+        "ls {}/*.yaml | xargs -P {MAX_CONCURRENT_COMMANDS} -I FILE kubectl create --validate=false -f FILE > /dev/null",
         folder.display()
     );
     context

@@ -1,7 +1,7 @@
 //! A topic with records and a user with a password exist before their resources. Rejected, deleted and accepted
 //! resources must not change them, and the application must keep working.
 
-use super::fixture::{BROKER, CLUSTER, NAMESPACE, SOON, user};
+use super::fixture::{BROKER, CLUSTER, NAMESPACE, TIME_LIMIT, user};
 use crate::harness::client_pod::{BIN, Client, counted, numbered};
 use crate::harness::kafka_tools::Admin;
 use crate::harness::{Context, Report, diagnosis, resources};
@@ -152,8 +152,8 @@ fn stays(context: &Context) -> Result<()> {
     context.apply(&password.to_string())?;
     context.apply(&resource("KafkaTopic", TOPIC, &topic(3, "Orphan")))?;
     context.apply(&resource("KafkaUser", RESOURCE, &account(Some("brought-along"))))?;
-    resources::wait_ready(context, NAMESPACE, &format!("pkt/{TOPIC}"), SOON)?;
-    resources::wait_ready(context, NAMESPACE, &format!("pku/{RESOURCE}"), SOON)?;
+    resources::wait_ready(context, NAMESPACE, &format!("pkt/{TOPIC}"), TIME_LIMIT)?;
+    resources::wait_ready(context, NAMESPACE, &format!("pku/{RESOURCE}"), TIME_LIMIT)?;
     works(&client).context("with accepted resources")?;
     delete(context, &format!("pkt/{TOPIC}"))?;
     let topic_of = |text: &str| text.lines().next().unwrap_or_default().to_owned();

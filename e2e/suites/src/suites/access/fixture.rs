@@ -16,7 +16,7 @@ pub const BROKER: &str = "orders-brokers-100-0";
 pub const READY: Duration = Duration::from_mins(5);
 
 /// Time limit for a user to become ready. Its ACLs are set by a Job.
-pub const SOON: Duration = Duration::from_mins(2);
+pub const TIME_LIMIT: Duration = Duration::from_mins(2);
 
 pub fn start(context: &Context) -> Result<()> {
     resources::start(context, NAMESPACE, (CLUSTER, &resource().to_string()), READY)
@@ -73,7 +73,7 @@ pub fn user(context: &Context, name: &str, spec: &Value) -> Result<()> {
         all.extend(more.clone());
     }
     context.apply(&object.to_string())?;
-    resources::wait_ready(context, NAMESPACE, &format!("pku/{name}"), SOON).map(drop)
+    resources::wait_ready(context, NAMESPACE, &format!("pku/{name}"), TIME_LIMIT).map(drop)
 }
 
 /// Waits until the rolling restart is complete and the cluster is ready.

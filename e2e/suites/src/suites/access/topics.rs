@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 const TOPIC: &str = "shape";
-const SOON: Duration = Duration::from_mins(3);
+const TIME_LIMIT: Duration = Duration::from_mins(3);
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test(
@@ -25,7 +25,7 @@ fn wanted(partitions: i32, replicas: i32, retention: &str) -> Value {
 }
 
 fn ready(context: &Context) -> Result<()> {
-    resources::wait_ready(context, NAMESPACE, &format!("pkt/{TOPIC}"), SOON).map(drop)
+    resources::wait_ready(context, NAMESPACE, &format!("pkt/{TOPIC}"), TIME_LIMIT).map(drop)
 }
 
 fn grows(context: &Context) -> Result<()> {

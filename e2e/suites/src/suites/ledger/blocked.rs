@@ -4,7 +4,7 @@
 //! Produce requests don't fail here. Those sent before the followers froze wait at the leader, and the limit of
 //! in-flight requests prevents new ones.
 
-use super::fixture::{CLUSTER, NAMESPACE, SOON, brokers, evidence, roles, wait_state};
+use super::fixture::{CLUSTER, NAMESPACE, TIME_LIMIT, brokers, evidence, roles, wait_state};
 use crate::harness::{Context, Report};
 use crate::ledger::{Ledger, Load, Topic};
 use anyhow::{Context as _, Result, ensure};
@@ -39,7 +39,7 @@ fn frozen(context: &Context) -> Result<()> {
     wait_state(context, &ledger, "all replicas are in sync again", |state| {
         state.isr.len() == 3
     })?;
-    ledger.wait_written(500, SOON).context("writing goes on")?;
+    ledger.wait_written(500, TIME_LIMIT).context("writing goes on")?;
     let report = ledger.finish()?;
     evidence(&report);
     report.verdict()?;

@@ -12,7 +12,7 @@ pub const CLUSTER: &str = "kept";
 
 /// Time limit for changes of the in-sync replicas. A broker is removed from them 9 s after its last fetch, and
 /// loaded machines are slower.
-pub const SOON: Duration = Duration::from_mins(1);
+pub const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 /// The processes of the brokers with these node ids.
 pub fn brokers<'a>(context: &'a Context, nodes: &[i32]) -> Result<Processes<'a>> {
@@ -40,7 +40,7 @@ pub fn wait_state(
     what: &str,
     holds: impl Fn(&ledger::State) -> bool,
 ) -> Result<ledger::State> {
-    context.wait_until(what, SOON, || {
+    context.wait_until(what, TIME_LIMIT, || {
         let state = ledger.state(ledger.topic(0)?, 0)?;
         if holds(&state) {
             return Ok(Some(state));

@@ -1,7 +1,7 @@
 //! Two configurations that lose acknowledged records, each with failures that must cause a loss. The ledger must
 //! detect it. The tests only stop and continue broker processes, so they don't depend on how fast a pod restarts.
 
-use super::fixture::{CLUSTER, NAMESPACE, SOON, brokers, evidence, roles, wait_state};
+use super::fixture::{CLUSTER, NAMESPACE, TIME_LIMIT, brokers, evidence, roles, wait_state};
 use crate::harness::{Context, Report};
 use crate::ledger::{self, Acks, Authentication, Ledger, Load, Topic};
 use anyhow::{Context as _, Result, ensure};
@@ -38,7 +38,7 @@ fn unclean(context: &Context) -> Result<()> {
     wait_state(context, &ledger, "the leader is alone in sync", |state| {
         state.isr == [leader]
     })?;
-    ledger.wait_written(DOOMED, SOON)?;
+    ledger.wait_written(DOOMED, TIME_LIMIT)?;
     old.stop()?;
     wait_state(context, &ledger, "the partition has no leader", |state| {
         state.leader.is_none()
@@ -46,12 +46,12 @@ fn unclean(context: &Context) -> Result<()> {
     new.go_on()?;
     let taken = |state: &ledger::State| state.leader.is_some_and(|now| now != leader);
     wait_state(context, &ledger, "the follower leads", taken)?;
-    ledger.wait_leader_serves(0, SOON)?;
+    ledger.wait_leader_serves(0, TIME_LIMIT)?;
     old.go_on()?;
     wait_state(context, &ledger, "both replicas are in sync again", |state| {
         state.isr.len() == 2
     })?;
-    ledger.wait_written(500, SOON).context("writing goes on")?;
+    ledger.wait_written(500, TIME_LIMIT).context("writing goes on")?;
     reported(ledger, DOOMED)
 }
 
@@ -78,12 +78,12 @@ fn acks_of_the_leader(context: &Context) -> Result<()> {
     new.go_on()?;
     let taken = |state: &ledger::State| state.leader.is_some_and(|now| now != leader);
     wait_state(context, &ledger, "a follower leads", taken)?;
-    ledger.wait_leader_serves(0, SOON)?;
+    ledger.wait_leader_serves(0, TIME_LIMIT)?;
     old.go_on()?;
     wait_state(context, &ledger, "all replicas are in sync again", |state| {
         state.isr.len() == 3
     })?;
-    ledger.wait_written(500, SOON).context("writing goes on")?;
+    ledger.wait_written(500, TIME_LIMIT).context("writing goes on")?;
     reported(ledger, 1)
 }
 

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 /// The broker that is killed.
 const POD: &str = "orders-brokers-102-0";
 /// Time limit for each report.
-const SOON: Duration = Duration::from_mins(1);
+const TIME_LIMIT: Duration = Duration::from_mins(1);
 const CONTROLLER: &str = "orders-controllers-0-0";
 /// Time to wait after the last change. From then on, the operator checks twice a minute.
 const CALM: Duration = Duration::from_secs(40);
@@ -64,7 +64,7 @@ pub fn detect(context: &Context, prometheus: &Prometheus<'_>) -> Result<Detected
     let mut frozen = None;
     let mut seen = || {
         let mut told = |what: &str, check: &dyn Fn() -> Result<bool>| {
-            context.wait_until(what, SOON, || {
+            context.wait_until(what, TIME_LIMIT, || {
                 if check()? {
                     return Ok(Some(()));
                 }
@@ -105,7 +105,7 @@ pub fn fenced(context: &Context) -> Result<(f64, f64)> {
     let mut processes = Processes::of(context, NAMESPACE, &[POD])?;
     let stopped = Timestamp::now();
     processes.stop()?;
-    let told = context.wait_until("the status says it", SOON, || {
+    let told = context.wait_until("the status says it", TIME_LIMIT, || {
         Ok(down(&resource(context)?).then(Timestamp::now))
     });
     processes.go_on()?;

@@ -11,7 +11,7 @@ use std::time::Duration;
 const CHART: &str = "productionkafka-node-tuning";
 const RAISED: &str = "vm.max_map_count";
 const KEPT: &str = "vm.swappiness";
-const SOON: Duration = Duration::from_mins(1);
+const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test("node-tuning raises a limit on every node and says so", || {
@@ -32,7 +32,7 @@ fn tuned(context: &Context, (limit, swappiness): (u64, u64)) -> Result<()> {
     });
     let files = number(context, "fs.nr_open")?;
     context.install_chart(CHART, CHART, &json!({"sysctls": sysctls}).to_string())?;
-    context.wait_until("the limit is raised", SOON, || {
+    context.wait_until("the limit is raised", TIME_LIMIT, || {
         let now = number(context, RAISED)?;
         ensure!(now == limit + 1, "{RAISED} is {now}, was {limit}");
         Ok(Some(()))

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 /// Name of a topic that only two of three controllers have committed.
 const PROMISED: &str = "promised";
 /// Longer than any election takes.
-const PATIENCE: Duration = Duration::from_secs(45);
+const ELECTION_TIME_LIMIT: Duration = Duration::from_secs(45);
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test(
@@ -183,7 +183,7 @@ fn topics(context: &Context) -> Result<String> {
 fn stays_leaderless(context: &Context) -> Result<()> {
     say(&leaderless(context)?);
     let begun = Instant::now();
-    while begun.elapsed() < PATIENCE {
+    while begun.elapsed() < ELECTION_TIME_LIMIT {
         let resource = resource(context)?;
         let leader = resource.pointer("/status/quorum/leaderId");
         ensure!(leader.is_none(), "somebody leads: {}", diagnosis::summary(&resource));

@@ -14,7 +14,7 @@ use std::time::Duration;
 /// Maximum number of kills during one rolling restart.
 const KILLS: u32 = 6;
 /// Each operator runs this much longer than the one before.
-const LATER: Duration = Duration::from_millis(1_100);
+const LIFETIME_INCREMENT: Duration = Duration::from_millis(1_100);
 /// Ports of the internal listeners: controllers and brokers.
 const INTERNAL: &str = "9090,9091";
 
@@ -60,7 +60,7 @@ fn killed_through(context: &Context, most: u32, over: impl Fn() -> Result<bool>)
     let mut kills: u32 = 0;
     while kills < most && !over()? {
         let leader = leader(context)?;
-        sleep(Duration::from_millis(500) + LATER * kills);
+        sleep(Duration::from_millis(500) + LIFETIME_INCREMENT * kills);
         kill(context, &leader)?;
         kills += 1;
     }

@@ -18,7 +18,7 @@ const BINDING: &str = "validatingadmissionpolicybinding/productionkafka-system-p
 /// The deletion of the first one is released by removing the protection, that of the second by deleting the
 /// namespace.
 const CLUSTERS: [&str; 2] = ["orders", "readings"];
-const SOON: Duration = Duration::from_mins(1);
+const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test(
@@ -64,11 +64,15 @@ fn start(context: &Context, names: &[&str]) -> Result<()> {
         context.apply(&protected(name).to_string())?;
     }
     for name in names {
-        context.wait_until(&format!("{name} is protected and has what it needs"), SOON, || {
-            let resource = resource(context, name)?.context("no resource")?;
-            let owned = owned(context, name, "statefulsets")?.len() == 4 && owned(context, name, "pvc")?.len() == 4;
-            Ok((owned && has(&resource, FINALIZER)).then_some(()))
-        })?;
+        context.wait_until(
+            &format!("{name} is protected and has what it needs"),
+            TIME_LIMIT,
+            || {
+                let resource = resource(context, name)?.context("no resource")?;
+                let owned = owned(context, name, "statefulsets")?.len() == 4 && owned(context, name, "pvc")?.len() == 4;
+                Ok((owned && has(&resource, FINALIZER)).then_some(()))
+            },
+        )?;
     }
     Ok(())
 }
@@ -115,7 +119,7 @@ pub fn without(context: &Context, what: &str, act: impl FnOnce() -> Result<()>) 
 /// Deletes a cluster. Retries until the API server has noticed that the policy is deleted.
 pub fn delete(context: &Context, (namespace, name): (&str, &str), cascade: &str) -> Result<()> {
     let cascade = format!("--cascade={cascade}");
-    context.wait_until("the deletion is let through", SOON, || {
+    context.wait_until("the deletion is let through", TIME_LIMIT, || {
         let words = ["-n", namespace, "delete", "pk", name, &cascade, "--wait=false"];
         context.kubectl(&words).map(|_| Some(()))
     })
@@ -133,7 +137,7 @@ fn held(context: &Context) -> Result<()> {
         delete(context, (NAME, name), cascade)?;
     }
     for name in CLUSTERS {
-        context.wait_until(&format!("{name} is held, with all that it has"), SOON, || {
+        context.wait_until(&format!("{name} is held, with all that it has"), TIME_LIMIT, || {
             let resource = resource(context, name)?.context("it's gone")?;
             let said = diagnosis::holds(&resource, "DeletionHeld") && !has(&resource, "foregroundDeletion");
             let whole = owned(context, name, "statefulsets")?.len() == 4;
@@ -155,7 +159,7 @@ fn held(context: &Context) -> Result<()> {
     }
     let free = json!({"spec": {"maintenance": {"deletionProtection": false}}}).to_string();
     context.kubectl(&["-n", NAME, "patch", "pk", "orders", "--type=merge", "-p", &free])?;
-    context.wait_until("it's let go, and its volumes stay", SOON, || {
+    context.wait_until("it's let go, and its volumes stay", TIME_LIMIT, || {
         let gone = resource(context, "orders")?.is_none() && owned(context, "orders", "statefulsets")?.is_empty();
         Ok((gone && owned(context, "orders", "pvc")?.len() == 4).then_some(()))
     })?;
@@ -206,7 +210,7 @@ fn uninstalled(context: &Context) -> Result<()> {
         ];
         exec::output(&mut context.command(&words)?)?;
     }
-    context.wait_ready_pods(install::NAMESPACE, install::SELECTOR, 0, SOON)?;
+    context.wait_ready_pods(install::NAMESPACE, install::SELECTOR, 0, TIME_LIMIT)?;
     ensure!(kept()? == before, "something went along");
     context.kubectl(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
     by_hand(context)
@@ -214,7 +218,7 @@ fn uninstalled(context: &Context) -> Result<()> {
 
 fn by_hand(context: &Context) -> Result<()> {
     context.kubectl(&["delete", "namespace", NAME, "--wait=false"])?;
-    context.wait_until("the namespace says what it waits for", SOON, || {
+    context.wait_until("the namespace says what it waits for", TIME_LIMIT, || {
         let namespace = context.kubectl_json(&["get", "namespace", NAME])?;
         let conditions = namespace.pointer("/status/conditions").map(Value::to_string);
         Ok(conditions

@@ -14,7 +14,7 @@ const BINDING: &str = "validatingadmissionpolicybinding/productionkafka-system-p
 const FORGOTTEN: Duration = Duration::from_secs(3);
 /// Three lease durations, for a busy machine.
 const TAKEN_OVER: Duration = Duration::from_secs(45);
-const SOON: Duration = Duration::from_secs(20);
+const TIME_LIMIT: Duration = Duration::from_secs(20);
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test(
@@ -44,7 +44,7 @@ fn fenced(context: &Context) -> Result<()> {
         std::thread::sleep(FORGOTTEN);
         Ok(())
     })?;
-    context.wait_until("the policy is in force again", SOON, || {
+    context.wait_until("the policy is in force again", TIME_LIMIT, || {
         refused(context, &of_standby).map(Some)
     })?;
     evicts(context, &of_leader).context("the leader")?;
@@ -112,7 +112,7 @@ fn try_to_delete(context: &Context, token: &str) -> Result<String> {
 
 fn evicts(context: &Context, token: &str) -> Result<()> {
     // The policy sees the leader's name only after the API server's own watch has delivered it.
-    context.wait_until("it may take a pod away", SOON, || {
+    context.wait_until("it may take a pod away", TIME_LIMIT, || {
         try_to_delete(context, token).map(Some)
     })?;
     Ok(())

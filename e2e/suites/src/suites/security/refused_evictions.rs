@@ -10,7 +10,7 @@ use std::time::Duration;
 
 const POLICY: &str = "e2e-frozen";
 const WORDS: &str = "changes are frozen until Monday";
-const SOON: Duration = Duration::from_mins(1);
+const TIME_LIMIT: Duration = Duration::from_mins(1);
 /// The operator retries often for ten seconds, then every ten seconds.
 const WATCHED: Duration = Duration::from_secs(22);
 
@@ -47,7 +47,7 @@ fn freeze(context: &Context) -> Result<()> {
     std::fs::write(file.path(), eviction.to_string())?;
     let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/eviction");
     let file = file.path().to_string_lossy().into_owned();
-    context.wait_until("the policy is in force", SOON, || {
+    context.wait_until("the policy is in force", TIME_LIMIT, || {
         let answer = context.kubectl(&["create", "--raw", &path, "-f", &file]);
         Ok(answer
             .is_err_and(|error| format!("{error:#}").contains(WORDS))
@@ -73,7 +73,7 @@ fn waits(context: &Context) -> Result<Pods> {
         &pod,
         "productionkafka.dev/restart=now",
     ])?;
-    let told = context.wait_until("the refusal is told", SOON, || {
+    let told = context.wait_until("the refusal is told", TIME_LIMIT, || {
         let next = said(context, "nextAction")?;
         Ok((next.starts_with("wait: ") && next.contains(WORDS)).then_some(next))
     })?;

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 const CHART: &str = "productionkafka-crds";
 const DEFINITION: &str = "crd/productionkafkas.productionkafka.dev";
-const SOON: Duration = Duration::from_mins(1);
+const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test("a deletion is taken back, and nothing restarts", || {
@@ -53,14 +53,14 @@ fn definition(context: &Context) -> Result<()> {
         context.install_chart(CHART, install::NAMESPACE, "")
     })?;
     // Policies that refer to resources of the CRD must find those of the new one.
-    context.wait_until("the protection is in force again", SOON, || {
+    context.wait_until("the protection is in force again", TIME_LIMIT, || {
         protect(context, false)?;
         protected(context).map(Some)
     })
 }
 
 fn is_held(context: &Context) -> Result<()> {
-    context.wait_until("the cluster is held", SOON, || {
+    context.wait_until("the cluster is held", TIME_LIMIT, || {
         let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
         Ok(diagnosis::holds(&resource, "DeletionHeld").then_some(()))
     })
@@ -75,7 +75,7 @@ fn taken_back(context: &Context, definitions: impl FnOnce() -> Result<()>) -> Re
     install::scale(context, 0)?;
     protect(context, false)?;
     delete(context, (NAMESPACE, CLUSTER), "orphan")?;
-    context.wait_until("what the cluster owns is left behind", SOON, || {
+    context.wait_until("what the cluster owns is left behind", TIME_LIMIT, || {
         let list = context.kubectl_json(&["-n", NAMESPACE, "get", "statefulsets,services,configmaps,secrets"])?;
         let owned = |object: &Value| object.pointer("/metadata/ownerReferences/0/uid") == uid.as_ref();
         Ok((!diagnosis::items(&list).iter().any(owned)).then_some(()))
