@@ -3,7 +3,7 @@
 //! once, and their topics stay.
 
 use super::cache::TopicsCache;
-use super::reconciliation::{AT_MOST, FINALIZER_WATCH_DELAY, Reconciliation};
+use super::reconciliation::{FINALIZER_WATCH_DELAY, MAX_TOPICS_PER_RECONCILIATION, Reconciliation};
 use crate::api::{KafkaTopic, ProductionKafka, Team, TeamResource};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
@@ -79,7 +79,7 @@ pub(crate) async fn delete_topics(
         match end_of(reconciliation, &topic, &claimed) {
             End::Stays => releasable.push(topic),
             End::Wait => reconciliation.requeue.wait(PENDING_REQUEST_INTERVAL),
-            End::Delete(_) if to_delete.len() == AT_MOST => {
+            End::Delete(_) if to_delete.len() == MAX_TOPICS_PER_RECONCILIATION => {
                 reconciliation.cache.pending = true;
                 reconciliation.requeue.sooner(Duration::ZERO);
             }

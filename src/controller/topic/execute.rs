@@ -3,7 +3,7 @@
 
 use super::applied::AppliedConfig;
 use super::cache::RejectedChange;
-use super::reconciliation::{AT_MOST, Reconciliation};
+use super::reconciliation::{MAX_TOPICS_PER_RECONCILIATION, Reconciliation};
 use crate::api::{KafkaTopic, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::queue::requeue::PENDING_REQUEST_INTERVAL;
@@ -180,7 +180,7 @@ pub(crate) fn steps(
                 ready_states.insert(topic.full_name(), ready_state);
                 continue;
             }
-            Some(_) if steps.of.len() >= AT_MOST => {
+            Some(_) if steps.of.len() >= MAX_TOPICS_PER_RECONCILIATION => {
                 reconciliation.requeue.sooner(Duration::ZERO);
                 continue;
             }

@@ -16,7 +16,7 @@ pub(crate) const CHUNK: usize = 400;
 
 /// Topics that one reconciliation creates or changes at most, and as many that it deletes. A controller creates about a
 /// hundred within the time limit of a request.
-pub(crate) const AT_MOST: usize = 200;
+pub(crate) const MAX_TOPICS_PER_RECONCILIATION: usize = 200;
 
 /// How long a finalizer that was just set counts as set while the watch hasn't delivered it.
 pub(crate) const FINALIZER_WATCH_DELAY: Duration = Duration::from_secs(10);
