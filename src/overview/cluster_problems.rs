@@ -125,7 +125,9 @@ fn of_cause(cause: Cause, message: &str) -> Diagnosis {
         C::InvalidSpec | C::Failing | C::RequestUnreadable | C::ConfigRefused | C::AclsFailing => {
             is(Health::Warning).see(Runbook::OperatorDown)
         }
-        C::NodesFailing | C::PodRejected | C::NodesStarting => is(Health::Warning).see(Runbook::BrokerFailure),
+        C::NodesFailing | C::PodRejected | C::NodesStarting | C::StaleMetadata => {
+            is(Health::Warning).see(Runbook::BrokerFailure)
+        }
         C::RolloutHalted | C::RolloutWaiting | C::EvictionBlocked | C::ImageOfAnotherVersion => {
             is(Health::Warning).see(Runbook::Upgrade)
         }

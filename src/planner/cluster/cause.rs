@@ -128,6 +128,9 @@ pub enum Cause {
     /// Replicas aren't in sync.
     /// If it lasts, check the brokers of `replication.worst`.
     UnderReplicated,
+    /// A broker is behind on the metadata log, which blocks drains and the restarts of other brokers.
+    /// If it lasts, check that broker's first volume, or restart it.
+    StaleMetadata,
     /// A PVC was deleted, and its data is lost when its pod ends.
     /// See the [runbook](runbooks/deletion.md).
     VolumeDeleted,
@@ -231,9 +234,11 @@ impl Cause {
             Self::RequestUnreadable | Self::ConfigRefused => row(CORRECT, Effect::Stalls, READY),
             Self::Paused | Self::MaintenanceWindowClosed => row(WAIT, Effect::Rests, READY),
             Self::ImageOfAnotherVersion => row(CORRECT, Effect::Rests, READY),
-            Self::UnderReplicated | Self::Rebalancing | Self::ListenerChanging | Self::DeletionHeld => {
-                row(WAIT, Effect::None, READY)
-            }
+            Self::UnderReplicated
+            | Self::StaleMetadata
+            | Self::Rebalancing
+            | Self::ListenerChanging
+            | Self::DeletionHeld => row(WAIT, Effect::None, READY),
             Self::VolumeDeleted | Self::Settled => row(ACT, Effect::None, READY),
             Self::VolumeFull | Self::DataLost => row(FIX, Effect::None, READY),
             Self::AclsFailing => row(RETRY, Effect::None, READY),

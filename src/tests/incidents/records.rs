@@ -154,6 +154,10 @@ fn no_drain_is_allowed_while_a_broker_has_stale_metadata() {
         let mut simulation = Simulation::ready().await;
         simulation.kafka.state().stale_metadata.insert(101);
         assert!(simulation.until(|simulation| allowed_evictions(simulation) == 0).await);
+        wait_for(&mut simulation, "broker 101 is behind on the metadata log").await;
+
+        simulation.kafka.state().stale_metadata.clear();
+        wait_for(&mut simulation, "nothing to do").await;
     });
 }
 

@@ -100,9 +100,20 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         of_quorum(input, status),
         of_nodes(input, status),
         of_partitions(input, status),
+        of_stale_broker(input),
         capacity::full_volumes(input),
     ];
     all.into_iter().flatten().chain(others).collect()
+}
+
+/// Kafka doesn't fence such a broker, and its pod stays ready, so nothing else shows why the budget allows no eviction.
+fn of_stale_broker(input: &ClusterInput) -> Option<Notice> {
+    let broker = input.kafka()?.stale_brokers().pop_first()?;
+    let restart = input.command("restart", &format!("--node {broker}"));
+
+    Some(Cause::StaleMetadata.with(format!(
+        "broker {broker} is behind on the metadata log, which blocks drains; check its volume, or run {restart}"
+    )))
 }
 
 fn of_partitions(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {

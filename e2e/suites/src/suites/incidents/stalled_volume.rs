@@ -4,7 +4,7 @@ use super::fixture::{TIMEOUT, TestCluster};
 use anyhow::{Result, ensure};
 use local_cluster::build::packages;
 
-const STALL_SECONDS: u32 = 75;
+const STALL_SECONDS: u32 = 60;
 const METADATA_SEGMENT: &str = "/var/lib/kafka/data-0/kafka-log/__cluster_metadata-0/00000000000000000000.log";
 
 pub fn blocks_disruptions(cluster: &mut TestCluster<'_>) -> Result<()> {
@@ -12,13 +12,12 @@ pub fn blocks_disruptions(cluster: &mut TestCluster<'_>) -> Result<()> {
     cluster.create_topic("stalled", "100:101:102", 2)?;
     cluster.write("stalled", 100)?;
     wait_allowed_evictions(cluster, "1")?;
-    let uid = cluster.pod_uid(101)?;
+    let stalled_pod = cluster.pod_uid(100)?;
+    let healthy_pod = cluster.pod_uid(101)?;
 
     stall_metadata_log(cluster, 100)?;
     wait_allowed_evictions(cluster, "0")?;
-    cluster.request("restart")?;
     cluster.wait_status("nextAction", "broker 100 is behind on the metadata log")?;
-    ensure!(cluster.pod_uid(101)? == uid, "broker 101 was restarted");
 
     let described = cluster.admin.tool("kafka-topics.sh", "--describe --topic stalled")?;
     ensure!(
@@ -26,7 +25,14 @@ pub fn blocks_disruptions(cluster: &mut TestCluster<'_>) -> Result<()> {
         "Kafka has noticed the stall: {described}"
     );
 
-    cluster.wait_replaced(101, &uid)?;
+    cluster.request("restart")?;
+    cluster.wait_replaced(100, &stalled_pod)?;
+    ensure!(
+        cluster.pod_uid(101)? == healthy_pod,
+        "broker 101 was restarted before the stalled one"
+    );
+
+    cluster.wait_replaced(101, &healthy_pod)?;
     cluster.settle()?;
     cluster.expect_records("stalled", 100)?;
     cluster.delete_topic("stalled")
