@@ -38,7 +38,7 @@ pub fn overload(plugin: &Plugin<'_>) -> Result<()> {
 fn reported(plugin: &Plugin<'_>) -> Result<()> {
     let begun = Instant::now();
     let both = [
-        "Warning (NetworkBusy): the network of brokers 100, 101, 102",
+        "Warning (NetworkBusy): the traffic of brokers 100, 101, 102",
         "longer than 1 ms",
     ];
     let status = plugin
