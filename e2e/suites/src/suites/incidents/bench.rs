@@ -12,16 +12,16 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     cluster.write("records", 1000)?;
 
     let with_soak = rolling_update(&cluster, &json!({"nodePools/1/resources/limits/memory": "2900Mi"}))?;
-    let without_soak = rolling_update(
+    let with_shortest_soak = rolling_update(
         &cluster,
-        &json!({"nodePools/1/resources/limits/memory": "3Gi", "maintenance/canarySoak": "0s"}),
+        &json!({"nodePools/1/resources/limits/memory": "3Gi", "maintenance/canarySoak": "1s"}),
     )?;
     resources::clean(context, NAMESPACE)?;
 
     let mut figures = Figures::default();
     figures.add("update_of_3_brokers", with_soak, "s");
-    figures.add("update_of_3_brokers_without_canary_soak", without_soak, "s");
-    figures.add("added_by_canary_soak", with_soak - without_soak, "s");
+    figures.add("update_of_3_brokers_with_canary_soak_of_1s", with_shortest_soak, "s");
+    figures.add("added_by_default_canary_soak", with_soak - with_shortest_soak, "s");
     Ok(figures.0)
 }
 
