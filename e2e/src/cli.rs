@@ -57,6 +57,9 @@ pub enum Command {
     /// Start the cluster's programs inside its namespaces.
     #[command(hide = true)]
     Boot,
+    /// Provision volumes, inside the cluster's namespaces.
+    #[command(hide = true)]
+    Provision,
 }
 
 #[derive(Clone, Debug, Args)]

@@ -7,7 +7,7 @@ use e2e_suites::harness::inside;
 use e2e_suites::suites::readme;
 use local_cluster::args::Target;
 use local_cluster::build::{go, operator};
-use local_cluster::cluster::{Spec, boot, containerd, down, enter, up};
+use local_cluster::cluster::{Spec, boot, containerd, down, enter, provisioner, up};
 use local_cluster::paths;
 use std::fs;
 use std::process::{Command, ExitCode};
@@ -38,6 +38,7 @@ pub fn run(cli: Cli) -> Result<ExitCode> {
         cli::Command::Launch => boot::launch(name)?,
         cli::Command::Init => boot::init(name)?,
         cli::Command::Boot => boot::boot(name)?,
+        cli::Command::Provision => provisioner::run(name)?,
     }
 
     Ok(ExitCode::SUCCESS)

@@ -35,7 +35,7 @@ impl Family {
     }
 }
 
-const FAMILIES: [Family; 5] = [
+const FAMILIES: [Family; 4] = [
     Family {
         folder: "kubernetes",
         version: versions::KUBERNETES,
@@ -56,12 +56,6 @@ const FAMILIES: [Family; 5] = [
         folder: "kubernetes",
         version: versions::KUBERNETES,
         programs: &[("go.etcd.io/etcd/server/v3", "etcd")],
-        packages: &[],
-    },
-    Family {
-        folder: "programs",
-        version: "1",
-        programs: &[("./provisioner", "provisioner")],
         packages: &[],
     },
     Family {

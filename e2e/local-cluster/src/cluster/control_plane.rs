@@ -57,10 +57,8 @@ pub fn start_clients(spec: &Spec) -> Result<()> {
     let mut dns = Command::new(spec.program("coredns")?);
     daemon::start(spec, "dns", dns.arg("-conf").arg(corefile))?;
 
-    let mut provisioner = Command::new(spec.program("provisioner")?);
-    provisioner
-        .arg(kubeconfig(spec, "provisioner"))
-        .arg(format!("--folder={}", spec.folder.join("volumes").display()));
+    let mut provisioner = Command::new(std::env::current_exe().context("find this program")?);
+    provisioner.args(["--name", &spec.name, "provision"]);
     daemon::start(spec, "provisioner", &mut provisioner)
 }
 

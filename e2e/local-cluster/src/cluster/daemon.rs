@@ -16,7 +16,7 @@ pub fn start(spec: &Spec, name: &str, command: &mut Command) -> Result<()> {
     let log = spec.logs().join(format!("{name}.log"));
     let file = File::create(&log).with_context(|| format!("create {}", log.display()))?;
 
-    // All of them are Go programs. With more memory, they spend less time on garbage collection.
+    // Most of them are Go programs. With more memory, they spend less time on garbage collection.
     command.env("GOGC", "300");
     command.stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
     let child = command

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::net::SocketAddr;
+use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
@@ -20,9 +21,14 @@ fn server(spec: &Spec) -> Result<String> {
 
 /// kubectl as the administrator, for processes inside the cluster's namespaces.
 pub fn kubectl(spec: &Spec) -> Result<Command> {
+    kubectl_as(spec, &spec.admin_kubeconfig())
+}
+
+/// Like [`kubectl`], as the user of a kubeconfig file.
+pub fn kubectl_as(spec: &Spec, kubeconfig: &Path) -> Result<Command> {
     let mut kubectl = Command::new(spec.program("kubectl")?);
     kubectl
-        .arg(format!("--kubeconfig={}", spec.admin_kubeconfig().display()))
+        .arg(format!("--kubeconfig={}", kubeconfig.display()))
         .env("HOME", &spec.folder);
     Ok(kubectl)
 }

@@ -22,6 +22,7 @@ pub mod network;
 pub mod node;
 pub mod pki;
 pub mod policies;
+pub mod provisioner;
 pub mod spec;
 pub mod startup;
 pub mod state;
