@@ -20,6 +20,9 @@ pub const KUBERNETES_PACKAGES: [&str; 3] = [
     "kubernetes-node=1.34.0",
     "kubernetes-client=1.34.0",
 ];
+/// The newest etcd on conda-forge. With it, the API server reads consistent lists from etcd instead of its watch cache,
+/// and offers no streaming lists, which the operator doesn't use.
+pub const ETCD_PACKAGE: &str = "etcd=3.4.16";
 pub const COREDNS: &str = "1.14.7";
 /// The newest CoreDNS on conda-forge. It serves the same records to the local cluster, and saves a minute of compiling.
 pub const COREDNS_PACKAGE: &str = "coredns=1.8.4";

@@ -6,8 +6,8 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 
-use super::remove;
-use crate::exec;
+use super::{lock, remove};
+use crate::{exec, paths};
 
 /// Installs `programs` from `packages`, each given as `NAME=VERSION`, into the new folder `to`. Returns false if that
 /// fails, so that the caller compiles them.
@@ -30,6 +30,8 @@ pub fn unpack(packages: &[&str], unpacked: &Path) -> Result<PathBuf> {
     remove(unpacked)?;
     let prefix = unpacked.join("programs");
 
+    // All installations share one root, so that the index of the channel is downloaded and parsed once.
+    let _lock = lock("conda")?;
     let mut create = Command::new("micromamba");
     create
         .args([
@@ -41,7 +43,7 @@ pub fn unpack(packages: &[&str], unpacked: &Path) -> Result<PathBuf> {
             "conda-forge",
         ])
         .arg("--root-prefix")
-        .arg(unpacked.join("root"))
+        .arg(paths::cache()?.join("conda"))
         .arg("--prefix")
         .arg(&prefix)
         .args(packages);

@@ -56,7 +56,7 @@ const FAMILIES: [Family; 4] = [
         folder: "kubernetes",
         version: versions::KUBERNETES,
         programs: &[("go.etcd.io/etcd/server/v3", "etcd")],
-        packages: &[],
+        packages: &[versions::ETCD_PACKAGE],
     },
     Family {
         folder: "programs",
@@ -191,7 +191,8 @@ fn build(family: &Family) -> Result<PathBuf> {
     let module = source(family.folder);
     let flags = link_flags(family.folder);
     let names = family.names().collect::<Vec<_>>().join(" ");
-    let key = digest::key(&module, &[&flags, TAGS, compiler_flags(&module), &names])?;
+    let packages = family.packages.join(" ");
+    let key = digest::key(&module, &[&flags, TAGS, compiler_flags(&module), &names, &packages])?;
     let name = family.names().next().unwrap_or(family.folder);
 
     cached(&format!("{name}-{}-{key}", family.version), |scratch| {

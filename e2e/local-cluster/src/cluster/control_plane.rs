@@ -85,6 +85,11 @@ fn etcd(spec: &Spec) -> Result<()> {
         "--advertise-client-urls=http://127.0.0.1:2379",
         "--listen-peer-urls=http://127.0.0.1:2380",
     ]);
+
+    // Before version 3.5, etcd starts on Arm only with this variable.
+    if cfg!(target_arch = "aarch64") {
+        etcd.env("ETCD_UNSUPPORTED_ARCH", "arm64");
+    }
     daemon::start(spec, "etcd", &mut etcd)
 }
 
