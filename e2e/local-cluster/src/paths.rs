@@ -13,6 +13,11 @@ pub fn repository() -> PathBuf {
     member.ancestors().nth(2).unwrap_or(member).to_path_buf()
 }
 
+/// The folder where Cargo compiles this checkout.
+pub fn cargo_target() -> PathBuf {
+    repository().join(env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))
+}
+
 /// `$XDG_CACHE_HOME/productionkafka`, by default `~/.cache/productionkafka`.
 pub fn cache() -> Result<PathBuf> {
     let base = match env::var_os("XDG_CACHE_HOME").filter(|value| !value.is_empty()) {

@@ -1,7 +1,8 @@
 //! Installs the command line with `cargo install --git`, as people without a checkout do.
 
 use anyhow::{Context as _, Result, ensure};
-use local_cluster::build::{lock, remove};
+use local_cluster::build::operator::Purpose;
+use local_cluster::build::{cargo, lock, remove};
 use local_cluster::{exec, paths};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -25,13 +26,19 @@ pub fn from_git() -> Result<()> {
     let empty = work.path().join("empty");
     fs::create_dir_all(&empty)?;
 
-    let mut install = Command::new(cargo());
-    install.args(["install", "--quiet", "--locked", "--debug", "--git"]);
+    // Only the program itself is compiled. Its dependencies are those of the operator in the suites.
+    let mut install = cargo::command();
+    install.args(["install", "--quiet", "--locked", "--git"]);
     install.arg(format!("file://{}", repository.display()));
-    // Only the program itself is compiled. Its dependencies are those of the other checks.
-    install.args(["--config", "profile.dev.package.productionkafka.opt-level=0", "--root"]);
-    install.arg(&root).env("CARGO_TARGET_DIR", target()).current_dir(&empty);
-    let installed = exec::quietly(&mut install);
+    install.args(["--profile", cargo::UNOPTIMISED, &cargo::config_flag()]);
+    install.arg("--root").arg(&root);
+    install.arg("--target-dir").arg(paths::cargo_target());
+
+    // With the profile of the checkout, Cargo would take its library instead of compiling the one from Git.
+    install.env("CARGO_BUILD_INCREMENTAL", "false");
+    let installed = Purpose::Suites
+        .lock()
+        .and_then(|_lock| exec::quietly(install.current_dir(&empty)));
 
     forget()?;
     remove(&repository)?;
@@ -48,15 +55,6 @@ pub fn from_git() -> Result<()> {
         "the program says {output:?}, not {expected:?}"
     );
     Ok(())
-}
-
-fn cargo() -> PathBuf {
-    env::var_os("CARGO").map_or_else(|| "cargo".into(), PathBuf::from)
-}
-
-/// The folder where the other checks compile.
-fn target() -> PathBuf {
-    env::var_os("CARGO_TARGET_DIR").map_or_else(|| paths::repository().join("target"), PathBuf::from)
 }
 
 /// Creates a repository with the current files of this checkout. The same files always give the same commit.

@@ -18,7 +18,7 @@ use self::manifests::Kubeconform;
 use crate::cli::{CheckArgs, Part};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::operator::Purpose;
-use local_cluster::build::{crates, go, released};
+use local_cluster::build::{cargo, crates, go, released};
 use local_cluster::{digest, exec, paths, versions};
 use manifests::CHARTS;
 use std::fs;
@@ -224,10 +224,7 @@ impl Steps {
 
     /// Runs Cargo with its output on the terminal, because it is needed to fix a failure.
     fn cargo(&mut self, name: &str, arguments: &str) {
-        self.step(name, || {
-            let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-            exec::run(cargo.args(arguments.split(' ')).current_dir(paths::repository()))
-        });
+        self.step(name, || exec::run(cargo::command().args(arguments.split(' '))));
     }
 }
 

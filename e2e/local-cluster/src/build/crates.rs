@@ -3,11 +3,10 @@
 
 use std::iter;
 use std::path::PathBuf;
-use std::process::Command;
 
 use anyhow::Result;
 
-use super::{cached, conda};
+use super::{cached, cargo, conda};
 use crate::exec;
 
 /// The program of the crate `name`.
@@ -18,7 +17,7 @@ pub fn program(name: &str, version: &str) -> Result<PathBuf> {
         }
 
         println!("compiling {name} {version} (minutes the first time)");
-        let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+        let mut cargo = cargo::command();
         // A debug build: an optimised one would take longer to compile than it saves.
         cargo.args([
             "install",

@@ -7,6 +7,7 @@
 pub mod archive;
 pub mod browser;
 mod cache;
+pub mod cargo;
 pub mod conda;
 pub mod crates;
 pub mod debian;

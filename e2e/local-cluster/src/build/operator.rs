@@ -1,7 +1,7 @@
 //! Builds the operator image from this checkout. It contains only a static binary and the JMX exporter's jar.
 //! `images/operator/Dockerfile` builds an image with the same content.
 
-use std::fs;
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::thread;
@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail};
 use serde_json::json;
 
 use super::pack::{Image, docker_archive};
-use super::{cached, jdk, packages, remove};
+use super::{cached, cargo, jdk, packages, remove};
 use crate::{digest, exec, paths, versions};
 
 /// User and group of the process. 65532 is the usual id of an unprivileged user.
@@ -18,6 +18,9 @@ const USER: &str = "65532:65532";
 
 /// Each process reads the binary's relocations when it starts. This shrinks them from 2.5 MB to 20 KB.
 const PACKED_RELOCATIONS: &str = "link-arg=-Wl,-z,pack-relative-relocs";
+
+/// A static binary also runs inside the Kafka image, whatever libc that has.
+const STATIC: &str = "-Ctarget-feature=+crt-static";
 
 /// Repository of the image in the charts' default values.
 pub const REPOSITORY: &str = "localhost/productionkafka/operator";
@@ -38,8 +41,20 @@ pub enum Purpose {
 }
 
 impl Purpose {
-    /// Name of the folder in the cache where Cargo compiles, and of its lock.
-    const fn target(self) -> &'static str {
+    /// Locks the folder where Cargo compiles. Every source's binary has the same path in it.
+    pub fn lock(self) -> Result<File> {
+        super::lock(self.name())
+    }
+
+    /// The folder where Cargo compiles.
+    fn target(self) -> Result<PathBuf> {
+        match self {
+            Self::Release | Self::Measurement => Ok(paths::cache()?.join(self.name())),
+            Self::Suites => Ok(paths::cargo_target()),
+        }
+    }
+
+    const fn name(self) -> &'static str {
         match self {
             Self::Release => "operator-release",
             Self::Measurement => "operator-target",
@@ -75,8 +90,8 @@ pub fn binary() -> PathBuf {
 
 /// Compiles the binary as for a release, which takes about a quarter of an hour. It needs less memory than [`binary`].
 pub fn binary_for_release() -> Result<PathBuf> {
-    let _lock = super::lock(Purpose::Release.target())?;
-    let target = paths::cache()?.join(Purpose::Release.target());
+    let _lock = Purpose::Release.lock()?;
+    let target = Purpose::Release.target()?;
     let binary = target.join("productionkafka");
     // Another benchmark may be running it, and a running program can't be overwritten.
     remove(&binary)?;
@@ -111,11 +126,11 @@ pub fn image_named(name: &str) -> Image {
     }
 }
 
-/// Writes the image's files into a folder. It compiles in the cache, which all checkouts share.
+/// Writes the image's files into a folder. It shares compiled dependencies with other builds for this purpose.
 pub fn fill_shared(layer: &Path, source: &Path, purpose: Purpose) -> Result<()> {
     // Held until the binary is copied.
-    let _lock = super::lock(purpose.target())?;
-    fill(layer, source, &paths::cache()?.join(purpose.target()), purpose)
+    let _lock = purpose.lock()?;
+    fill(layer, source, &purpose.target()?, purpose)
 }
 
 /// Writes the image's files into the folder `layer`: the binary, compiled from `source` in `target`, and the
@@ -129,61 +144,54 @@ pub fn fill(layer: &Path, source: &Path, target: &Path, purpose: Purpose) -> Res
     Ok(())
 }
 
-/// Compiles the operator in its own target folder. Its flags differ from the usual ones, and would rebuild
-/// everything each time.
+/// Compiles the operator from `source` in the folder `target`, and copies its binary to `to`.
 fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<()> {
     fs::create_dir_all(target)?;
-    let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.current_dir(source);
-
-    // A static binary also runs inside the Kafka image, whatever libc that has.
-    let mut flags = vec!["-C target-feature=+crt-static".to_owned()];
     let dockerfile = fs::read_to_string(source.join(DOCKERFILE))
         .with_context(|| format!("read {DOCKERFILE} in {}", source.display()))?;
     let profile = match purpose {
-        Purpose::Measurement | Purpose::Suites => {
-            // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.
-            cargo.env("CARGO_PROFILE_RELEASE_LTO", "off");
-            // A released version is compiled once. The other setting also keeps its files apart from those of the
-            // checkout.
-            let is_checkout = source == paths::repository();
-            cargo.env("CARGO_PROFILE_RELEASE_INCREMENTAL", is_checkout.to_string());
-            if purpose == Purpose::Suites {
-                cargo.env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0");
-            }
-            "release"
-        }
-        Purpose::Release => {
-            let places = [(source, "/source"), (target, "/target"), (&cargo_home()?, "/cargo")];
-            flags.extend(places.map(|(path, name)| format!("--remap-path-prefix={}={name}", path.display())));
-            let mapped = places.map(|(path, name)| format!("-ffile-prefix-map={}={name}", path.display()));
-            cargo.env("CFLAGS", mapped.join(" "));
-            profile_of(&dockerfile)
-        }
+        Purpose::Release => profile_of(&dockerfile),
+        Purpose::Measurement => "release",
+        Purpose::Suites => cargo::UNOPTIMISED,
     };
 
-    cargo.args([
-        "rustc",
-        "--profile",
-        profile,
-        "--locked",
-        "--package",
-        "productionkafka",
-        "--bin",
-        "productionkafka",
-        "--target",
-        &triple,
-        "--target-dir",
-    ]);
-    cargo.arg(target);
-    if packs_relocations(&dockerfile) {
-        cargo.args(["--", "-C", PACKED_RELOCATIONS]);
+    let mut cargo = cargo::command();
+    cargo.current_dir(source);
+    cargo.args(["rustc", "--locked", "--profile", profile, &cargo::config_flag()]);
+    cargo.args(["--package", "productionkafka", "--bin", "productionkafka"]);
+    cargo.arg("--target-dir").arg(target);
+
+    let mut output = target.to_owned();
+    if purpose == Purpose::Release {
+        let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
+        cargo.args(["--target", &triple, "--"]);
+        output.push(triple);
+
+        let places = [(source, "/source"), (target, "/target"), (&cargo_home()?, "/cargo")];
+        let remap = |flag: &str| {
+            places
+                .map(|(path, name)| format!("{flag}={}={name}", path.display()))
+                .join(" ")
+        };
+        cargo.env("RUSTFLAGS", format!("{STATIC} {}", remap("--remap-path-prefix")));
+        cargo.env("CFLAGS", remap("-ffile-prefix-map"));
+    } else {
+        // This build is repeated after each change. Without LTO it takes much less time, and the binary is larger.
+        cargo.env("CARGO_PROFILE_RELEASE_LTO", "off");
+
+        // A released version is compiled once. The setting also keeps its files apart from those of the checkout.
+        let is_checkout = source == paths::repository();
+        cargo.env("CARGO_BUILD_INCREMENTAL", is_checkout.to_string());
+
+        // Only the binary gets the flag. In RUSTFLAGS, it would make Cargo compile all dependencies again.
+        cargo.args(["--", STATIC]);
     }
-    cargo.env("RUSTFLAGS", flags.join(" "));
+    if packs_relocations(&dockerfile) {
+        cargo.args(["-C", PACKED_RELOCATIONS]);
+    }
     exec::run(&mut cargo).context("compile the operator")?;
 
-    let binary = target.join(triple).join(profile).join("productionkafka");
+    let binary = output.join(profile).join("productionkafka");
     fs::copy(&binary, to).with_context(|| format!("copy {}", binary.display()))?;
     Ok(())
 }

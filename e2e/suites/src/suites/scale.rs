@@ -5,11 +5,12 @@ use crate::harness::suite::Suite;
 use crate::harness::{Context, Measurement, Report};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::args::{Network, Target, UpArgs};
+use local_cluster::build::cargo;
 use local_cluster::cluster::{Spec, down, up};
 use local_cluster::{build, exec, paths};
 use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 pub const SUITE: Suite = Suite {
     name: "scale",
@@ -82,10 +83,11 @@ struct Programs {
 impl Programs {
     /// Compiles `e2e/scale`. With `--workspace`, it shares its dependencies with the unit tests.
     fn with(operator: PathBuf) -> Result<Self> {
-        let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        cargo.args(["build", "--quiet", "--workspace", "--example", "scale"]);
-        exec::run(cargo.current_dir(paths::repository()))?;
-        let scale = std::env::current_exe()?.with_file_name("scale");
+        let mut cargo = cargo::command();
+        cargo.args(["build", "--quiet", "--workspace", "--example", "scale", "--target-dir"]);
+        exec::run(cargo.arg(paths::cargo_target()))?;
+
+        let scale = paths::cargo_target().join("debug/examples/scale");
         Ok(Self { scale, operator })
     }
 }
