@@ -128,6 +128,9 @@ pub struct CheckArgs {
     /// Run only the checks of charts and examples, which take seconds.
     #[arg(long)]
     pub manifests: bool,
+    /// Test the alert rules with the promtool of the suites' Prometheus, instead of the distribution's package.
+    #[arg(long)]
+    pub compile_promtool: bool,
     /// Run only one part of the checks.
     #[arg(long)]
     pub part: Option<Part>,
@@ -137,6 +140,7 @@ impl CheckArgs {
     pub const fn only(part: Part) -> Self {
         Self {
             manifests: false,
+            compile_promtool: false,
             part: Some(part),
         }
     }

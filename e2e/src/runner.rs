@@ -46,7 +46,7 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
 
     let passed = on_cluster(target, arguments, &suites, purpose, |context| {
         let slow = if arguments.check {
-            Some(Beside::slow_checks(arguments.full)?)
+            Some(Beside::slow_checks(arguments)?)
         } else {
             None
         };

@@ -22,16 +22,21 @@ pub struct Beside {
 }
 
 impl Beside {
-    /// Starts the checks. With `full`, the simulation is interrupted at every write and runs thousands of random
+    /// Starts the checks. With `--full`, the simulation is interrupted at every write and runs thousands of random
     /// histories, which takes more than an hour.
-    pub fn slow_checks(full: bool) -> Result<Self> {
+    pub fn slow_checks(arguments: &TestArgs) -> Result<Self> {
         // The checks get their own session, because the kernel may share CPU time between sessions whatever their
         // priorities are.
         let mut command = Command::new("setsid");
         command.args(["setpriv", "--pdeathsig", "TERM", "sh", "-c", IDLE]);
         command.arg(std::env::current_exe()?).args(["check", "--part", "slow"]);
-        if full {
+        if arguments.full {
             command.envs(THOROUGH);
+        }
+
+        // A run of all suites compiles Prometheus anyway.
+        if arguments.suites.is_empty() {
+            command.arg("--compile-promtool");
         }
 
         Self::start("slow checks", command)

@@ -18,7 +18,7 @@ use self::manifests::Kubeconform;
 use crate::cli::{CheckArgs, Part};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::operator::Purpose;
-use local_cluster::build::{cargo, crates, go, released};
+use local_cluster::build::{cargo, crates, debian, go, released};
 use local_cluster::{digest, exec, paths, versions};
 use manifests::CHARTS;
 use std::fs;
@@ -88,7 +88,7 @@ pub fn check(arguments: CheckArgs) -> Result<ExitCode> {
         quick(&mut steps)?;
     }
     if matches!(arguments.part, None | Some(Part::Slow)) {
-        slow(&mut steps, arguments.manifests);
+        slow(&mut steps, arguments);
     }
 
     println!("check: {} passed, {} failed", steps.passed, steps.failed);
@@ -133,22 +133,35 @@ fn quick(steps: &mut Steps) -> Result<()> {
 }
 
 /// Lints, unit tests, and checks whose programs take minutes to compile.
-fn slow(steps: &mut Steps, only_manifests: bool) {
-    // What later suites need comes first. On a new machine they would wait for it for minutes.
-    steps.step("alert rules: promtool", || alerts::judged(&tool("promtool")?));
-    if !only_manifests {
-        steps.step("the released operator compiles", || {
-            released::operator(versions::LAST_RELEASE, Purpose::Suites).map(drop)
-        });
+fn slow(steps: &mut Steps, arguments: CheckArgs) {
+    steps.step("alert rules: promtool", || {
+        alerts::judged(&promtool(arguments.compile_promtool)?)
+    });
+    if !arguments.manifests {
         steps.step("JavaScript: types and lints", javascript);
         let lints = "clippy --workspace --all-targets --quiet -- --deny warnings";
         steps.cargo("clippy", lints);
+        steps.step("the released operator compiles", || {
+            released::operator(versions::LAST_RELEASE, Purpose::Suites).map(drop)
+        });
         steps.cargo("unit, golden, layering and CRD tests", "test --workspace --quiet");
         steps.step("the command line installs from a Git address", install::from_git);
         steps.step("dependencies: licences, sources, one TLS provider", || {
             dependencies(OF_THE_SOURCE)
         });
     }
+}
+
+/// The distribution's promtool if it has one, because the pinned version takes minutes to compile.
+fn promtool(must_compile: bool) -> Result<PathBuf> {
+    if !must_compile {
+        // Debian 12 has it in the package of the server.
+        match debian::program("promtool", "promtool").or_else(|_| debian::program("prometheus", "promtool")) {
+            Ok(program) => return Ok(program),
+            Err(error) => println!("promtool will be compiled: {error:#}"),
+        }
+    }
+    tool("promtool")
 }
 
 fn javascript() -> Result<()> {
