@@ -3,10 +3,11 @@
 
 use crate::cli::TestArgs;
 use anyhow::{Context as _, Result};
-use local_cluster::paths;
-use std::fs::{self, File};
-use std::path::PathBuf;
+use std::io::{self, BufRead as _, BufReader};
 use std::process::{Child, Command};
+use std::sync::mpsc::{self, Receiver};
+use std::thread;
+use std::time::Duration;
 
 /// Shell script that runs its arguments with the lowest CPU priority (sched(7): autogroups, `SCHED_IDLE`).
 const IDLE: &str = r#"echo 19 2>/dev/null > /proc/self/autogroup; exec chrt --idle 0 nice -n 19 "$0" "$@""#;
@@ -14,11 +15,14 @@ const IDLE: &str = r#"echo 19 2>/dev/null > /proc/self/autogroup; exec chrt --id
 /// Environment variables that make the simulation's unit tests run many more cases.
 const THOROUGH: [(&str, &str); 2] = [("EVERY_WRITE", "1"), ("HISTORIES", "5000")];
 
-/// Another process of this program. Its output is printed when it has ended.
+/// Time for the output of a process that has ended. A child of it may keep the pipe open for ever.
+const LAST_OUTPUT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Another process of this program. Each line of its output is printed at once, with a prefix.
 pub struct Beside {
     what: &'static str,
     child: Child,
-    log: PathBuf,
+    failures: Receiver<String>,
 }
 
 impl Beside {
@@ -56,41 +60,46 @@ impl Beside {
     }
 
     fn start(what: &'static str, mut command: Command) -> Result<Self> {
-        let folder = paths::repository().join("target/e2e");
-        fs::create_dir_all(&folder)?;
-        let log = folder.join(format!("{}.log", what.replace(' ', "-")));
-        let file = File::create(&log).with_context(|| format!("write {}", log.display()))?;
-        println!("at the same time: the {what}, in {}", log.display());
+        println!("the {what} run at the same time");
 
+        let (reader, writer) = io::pipe()?;
         let child = command
-            .stdout(file.try_clone()?)
-            .stderr(file)
+            .stdout(writer.try_clone()?)
+            .stderr(writer)
             .spawn()
             .with_context(|| format!("start the {what}"))?;
-        Ok(Self { what, child, log })
+
+        let (failed, failures) = mpsc::channel();
+        thread::spawn(move || {
+            for line in BufReader::new(reader).split(b'\n').map_while(Result::ok) {
+                let line = String::from_utf8_lossy(&line);
+                println!("[{what}] {line}");
+                if let Some(failure) = line.strip_prefix("  FAILED  ") {
+                    // Nobody receives it if the run has already ended with an error.
+                    let _ = failed.send(failure.to_owned());
+                }
+            }
+        });
+        Ok(Self { what, child, failures })
     }
 
-    /// Waits for the process, prints its output, and returns its failures.
+    /// Waits for the process, and returns its failures.
     pub fn finish(mut self) -> Result<Vec<String>> {
         let status = self
             .child
             .wait()
             .with_context(|| format!("wait for the {}", self.what))?;
 
-        println!("the {}, which ran at the same time", self.what);
-        let output = String::from_utf8_lossy(&fs::read(&self.log)?).into_owned();
-        print!("{output}");
+        let mut failures = Vec::new();
+        while let Ok(failure) = self.failures.recv_timeout(LAST_OUTPUT_TIMEOUT) {
+            failures.push(failure);
+        }
 
         if status.success() {
             return Ok(Vec::new());
         }
-
-        let failed = output
-            .lines()
-            .filter_map(|line| line.strip_prefix("  FAILED  ").map(str::to_owned));
-        Ok(failed
-            .chain([format!("the {} ended with {status}", self.what)])
-            .collect())
+        failures.push(format!("the {} ended with {status}", self.what));
+        Ok(failures)
     }
 }
 
@@ -101,5 +110,19 @@ impl Drop for Beside {
             let _ = self.child.kill();
             let _ = self.child.wait();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_failures_of_the_other_process_are_returned() {
+        let mut command = Command::new("sh");
+        command.args(["-c", "echo '  ok      format'; echo '  FAILED  clippy' >&2; exit 1"]);
+
+        let failures = Beside::start("checks", command).unwrap().finish().unwrap();
+        assert_eq!(failures, ["clippy", "the checks ended with exit status: 1"]);
     }
 }
