@@ -1,24 +1,30 @@
 # Each target only calls cargo, which does the work and prints what it does.
 
-.PHONY: help demo test test-all lint e2e bench crds
+.PHONY: help runner demo test test-all lint e2e bench crds
 .DEFAULT_GOAL := help
 
 help:
 	@sed -n 's/^\([a-z0-9-]*\):.*## /make \1\t/p' $(MAKEFILE_LIST)
 
-demo: ## start a local Kubernetes cluster with the operator, a Kafka cluster, and a client that writes and reads records
+# `cargo e2e` compiles itself in silence, so this step shows every 25th line of Cargo's output. If it fails, `cargo e2e`
+# fails next, with the whole error.
+runner:
+	@echo 'compiling `cargo e2e`, which runs all other steps (about a minute the first time)'
+	@cargo build --profile unoptimised --package e2e --example e2e 2>&1 | sed -un '0~25p'
+
+demo: runner ## start a local Kubernetes cluster with the operator, a Kafka cluster, and a client that writes and reads records
 	cargo e2e demo
 
-test: ## run all checks (format, lints, unit tests, charts), and a tour of the features on real Kafka
+test: runner ## run all checks (format, lints, unit tests, charts), and a tour of the features on real Kafka
 	cargo e2e test tour --check
 
-test-all: ## run the same checks, and all end-to-end suites on a new local cluster
+test-all: runner ## run the same checks, and all end-to-end suites on a new local cluster
 	cargo e2e test --check
 
 lint: ## check the format, the lints, and the terms in documentation and messages
 	cargo fmt --all --check && cargo clippy --workspace --all-targets -- --deny warnings && cargo e2e check --part prose
 
-e2e: ## run the end-to-end suites on a new local cluster; only one of them: make e2e SUITE=smoke
+e2e: runner ## run the end-to-end suites on a new local cluster; only one of them: make e2e SUITE=smoke
 	cargo e2e test $(SUITE)
 
 bench: ## run the benchmarks and print each result as "name value unit"; only one group: make bench SUITE=smoke

@@ -8,7 +8,7 @@ use e2e_suites::suites::readme;
 use local_cluster::args::Target;
 use local_cluster::build::{go, operator};
 use local_cluster::cluster::{Spec, boot, containerd, down, enter, provisioner, up};
-use local_cluster::paths;
+use local_cluster::{paths, progress};
 use std::fs;
 use std::process::{Command, ExitCode};
 
@@ -17,6 +17,7 @@ pub fn run(cli: Cli) -> Result<ExitCode> {
     let Cli { target, command } = cli;
     let name = target.name.as_str();
     fits(&target, &command)?;
+    progress::report_in_background();
 
     match command {
         cli::Command::Up(arguments) => up::up(name, &arguments)?,

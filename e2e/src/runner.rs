@@ -10,6 +10,7 @@ use e2e_suites::suites;
 use local_cluster::args::{Target, UpArgs};
 use local_cluster::build::operator::{self, Purpose};
 use local_cluster::cluster::{Spec, containerd, down, enter, up};
+use local_cluster::progress;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::time::Instant;
@@ -187,6 +188,7 @@ pub fn bench(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
 
 /// Runs a suite. If it returns an error, that counts as one failed test.
 fn run_suite(suite: &Suite, context: &Context) -> Report {
+    let _step = progress::step(format!("suite {}", suite.name));
     match (suite.run)(context) {
         Ok(report) => report,
         Err(error) => {

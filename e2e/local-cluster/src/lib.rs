@@ -6,4 +6,5 @@ pub mod cluster;
 pub mod digest;
 pub mod exec;
 pub mod paths;
+pub mod progress;
 pub mod versions;

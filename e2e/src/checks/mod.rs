@@ -19,7 +19,7 @@ use crate::cli::{CheckArgs, Part};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::operator::Purpose;
 use local_cluster::build::{cargo, crates, debian, go, released};
-use local_cluster::{digest, exec, paths, versions};
+use local_cluster::{digest, exec, paths, progress, versions};
 use manifests::CHARTS;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -144,7 +144,11 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
         steps.step("the released operator compiles", || {
             released::operator(versions::LAST_RELEASE, Purpose::Suites).map(drop)
         });
-        steps.cargo("unit, golden, layering and CRD tests", "test --workspace --quiet");
+        steps.cargo("the tests compile", "test --workspace --quiet --no-run");
+        steps.cargo(
+            "unit, golden, layering and CRD tests",
+            "test --workspace --quiet --no-fail-fast",
+        );
         steps.step("the command line installs from a Git address", install::from_git);
         steps.step("dependencies: licences, sources, one TLS provider", || {
             dependencies(OF_THE_SOURCE)
@@ -219,6 +223,7 @@ struct Steps {
 
 impl Steps {
     fn step(&mut self, name: &str, work: impl FnOnce() -> Result<()>) {
+        let _step = progress::step(name);
         let started = Instant::now();
         let result = work();
         let seconds = started.elapsed().as_secs_f64();

@@ -9,7 +9,7 @@ use e2e_suites::harness::{Context, diagnosis, existing_cluster, install};
 use local_cluster::args::{Network, Target, UpArgs};
 use local_cluster::build::operator;
 use local_cluster::cluster::{containerd, enter, up};
-use local_cluster::versions;
+use local_cluster::{progress, versions};
 use std::time::{Duration, Instant};
 use steps::{Clock, NAMESPACE, NAMESPACES};
 
@@ -17,7 +17,7 @@ use steps::{Clock, NAMESPACE, NAMESPACES};
 const CLUSTER: &str = "demo";
 
 /// Duration of the first demo on a computer with two CPU cores. Later ones take two minutes.
-const FIRST_TIME: &str = "15 minutes";
+const FIRST_TIME: &str = "10 minutes";
 
 /// Runs the whole demo.
 pub fn demo(target: &Target) -> Result<()> {
@@ -93,7 +93,9 @@ fn on_cluster(clock: &Clock, context: &Context) -> Result<()> {
 
     steps::apply_example(context)?;
     clock.say("examples/production.yaml is applied: 3 controllers, 3 brokers, a topic, two users");
+    let starting = progress::step("starting Kafka");
     steps::wait_ready(context, clock)?;
+    drop(starting);
 
     for kind in ["KafkaTopic", "KafkaUser"] {
         steps::wait_all_ready(context, kind, Duration::from_mins(2))?;

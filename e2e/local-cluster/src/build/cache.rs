@@ -1,6 +1,6 @@
 //! The cache of built programs and images.
 
-use crate::paths;
+use crate::{paths, progress};
 use anyhow::{Context as _, Result};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -23,6 +23,7 @@ pub fn cached(name: &str, make: impl FnOnce(&Path) -> Result<()>) -> Result<Path
         return Ok(entry);
     }
 
+    let _step = progress::step(format!("preparing {name}"));
     let _lock = lock(name)?;
 
     // Another command may have built the entry while this one waited for the lock.

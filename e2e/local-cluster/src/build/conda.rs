@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result};
 
 use super::{lock, remove};
-use crate::{exec, paths};
+use crate::{exec, paths, progress};
 
 /// Installs `programs` from `packages`, each given as `NAME=VERSION`, into the new folder `to`. Returns false if that
 /// fails, so that the caller compiles them.
@@ -52,6 +52,7 @@ pub fn unpack(packages: &[&str], unpacked: &Path) -> Result<PathBuf> {
 }
 
 fn install<'a>(packages: &[&str], programs: impl Iterator<Item = &'a str>, to: &Path) -> Result<()> {
+    let _step = progress::announce(&format!("installing {} from conda-forge", packages.join(", ")));
     let unpacked = to.with_extension("unpacked");
     let prefix = unpack(packages, &unpacked)?;
 

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::pack::{Image, docker_archive};
 use super::{cached, cargo, jdk, packages, remove};
-use crate::{digest, exec, paths, versions};
+use crate::{digest, exec, paths, progress, versions};
 
 /// User and group of the process. 65532 is the usual id of an unprivileged user.
 const USER: &str = "65532:65532";
@@ -157,7 +157,14 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
 
     let mut cargo = cargo::command();
     cargo.current_dir(source);
-    cargo.args(["rustc", "--locked", "--profile", profile, &cargo::config_flag()]);
+    cargo.args([
+        "rustc",
+        "--quiet",
+        "--locked",
+        "--profile",
+        profile,
+        &cargo::config_flag(),
+    ]);
     cargo.args(["--package", "productionkafka", "--bin", "productionkafka"]);
     cargo.arg("--target-dir").arg(target);
 
@@ -189,6 +196,8 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     if packs_relocations(&dockerfile) {
         cargo.args(["-C", PACKED_RELOCATIONS]);
     }
+
+    let _step = progress::announce("compiling the operator");
     exec::run(&mut cargo).context("compile the operator")?;
 
     let binary = output.join(profile).join("productionkafka");

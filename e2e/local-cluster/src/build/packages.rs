@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, bail};
 
 use super::jdk;
-use crate::exec;
+use crate::{exec, progress};
 
 /// A Debian package, and a file or program that exists if the package is installed.
 struct Package {
@@ -118,7 +118,7 @@ fn install(packages: &[&str]) -> Result<()> {
         bail!("these programs are missing and this is not a Debian system: {names}");
     }
 
-    println!("installing packages of the operating system: {names}");
+    let _step = progress::announce(&format!("installing packages of the operating system: {names}"));
     exec::quietly(&mut apt(&["update"])).context("refresh the package lists")?;
     let mut command = apt(&["install", "--yes", "--no-install-recommends"]);
     exec::quietly(command.args(packages)).with_context(|| format!("install {names}"))

@@ -4,7 +4,7 @@ use super::spec::Spec;
 use super::{down, enter, policies};
 use crate::args::UpArgs;
 use crate::versions::{self, Kafka};
-use crate::{build, paths};
+use crate::{build, paths, progress};
 use anyhow::{Context as _, Result, bail};
 use std::fs::{self, File};
 use std::path::Path;
@@ -30,6 +30,7 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
     }
     down::clean(name)?;
 
+    let _step = progress::step(format!("starting cluster {name}"));
     let kafka: Vec<Kafka> = arguments
         .kafka
         .iter()

@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use anyhow::Result;
+use local_cluster::progress;
 
 use super::Context;
 
@@ -68,6 +69,7 @@ impl Report {
             return true;
         }
 
+        let _step = progress::step(name);
         let started = Instant::now();
         let result = check();
         let seconds = started.elapsed().as_secs_f64();
