@@ -16,6 +16,10 @@ impl Window {
     pub fn length_ms(self) -> u32 {
         self.to_ms.saturating_sub(self.from_ms)
     }
+
+    pub(super) fn contains(self, at_ms: u32) -> bool {
+        (self.from_ms..=self.to_ms).contains(&at_ms)
+    }
 }
 
 /// A period without records in a partition. Longer ones compare as greater.
@@ -29,47 +33,61 @@ pub struct Silence {
 /// The longest gap between two acknowledgements in each partition. Gaps at the start and end of the window count
 /// too.
 pub fn between_acks(sent: &[Sent], places: &[Place], window: Window) -> BTreeMap<Place, Silence> {
-    let acked = sent.iter().filter(|record| record.outcome != Outcome::Unknown);
-    let times = acked.map(|record| (record.to, record.at_ms.saturating_add(record.took_us / 1000)));
-    let times = by_place(times, places);
-    let silence = |(place, times): (Place, Vec<u32>)| (place, longest(window.from_ms, times, window.to_ms));
-    times.into_iter().map(silence).collect()
+    let ack_times = sent
+        .iter()
+        .filter(|record| record.outcome != Outcome::Unknown)
+        .map(|record| (record.to, record.at_ms.saturating_add(record.took_us / 1000)));
+
+    by_place(ack_times, places)
+        .into_iter()
+        .map(|(place, times)| (place, longest_gap(times, window)))
+        .collect()
 }
 
 /// The longest gap between two records that the consumer read in each partition. The time until its first record
 /// isn't counted, unless there is none in the whole window.
-pub fn between_reads(tail: &[Seen], places: &[Place], window: Window) -> BTreeMap<Place, Silence> {
-    let times = by_place(tail.iter().map(|seen| (seen.at, seen.ms)), places);
-    let silence = |(place, times): (Place, Vec<u32>)| {
-        let first = times.first().copied().filter(|first| *first <= window.to_ms);
-        let first = first.unwrap_or(window.from_ms);
-        (place, longest(window.from_ms.max(first), times, window.to_ms))
-    };
-    times.into_iter().map(silence).collect()
+pub fn between_reads(consumed: &[Seen], places: &[Place], window: Window) -> BTreeMap<Place, Silence> {
+    let read_times = consumed.iter().map(|seen| (seen.at, seen.ms));
+
+    let mut gaps = BTreeMap::new();
+    for (place, times) in by_place(read_times, places) {
+        let from_ms = match times.first() {
+            Some(&first) if window.contains(first) => first,
+            _ => window.from_ms,
+        };
+        gaps.insert(place, longest_gap(times, Window { from_ms, ..window }));
+    }
+    gaps
 }
 
 /// Sorted times of every partition. Partitions without any are included.
 fn by_place(times: impl Iterator<Item = (Place, u32)>, places: &[Place]) -> BTreeMap<Place, Vec<u32>> {
-    let mut all: BTreeMap<Place, Vec<u32>> = places.iter().map(|place| (*place, Vec::new())).collect();
+    let mut grouped: BTreeMap<Place, Vec<u32>> = places.iter().map(|place| (*place, Vec::new())).collect();
     for (place, time) in times {
-        all.entry(place).or_default().push(time);
+        grouped.entry(place).or_default().push(time);
     }
-    for times in all.values_mut() {
+
+    for times in grouped.values_mut() {
         times.sort_unstable();
     }
-    all
+    grouped
 }
 
-fn longest(from: u32, times: Vec<u32>, to: u32) -> Silence {
-    let mut last = from;
+/// `times` must be sorted.
+fn longest_gap(times: Vec<u32>, window: Window) -> Silence {
+    // `clamp` panics if its bounds are reversed.
+    let end = window.to_ms.max(window.from_ms);
+    let mut previous = window.from_ms;
     let mut longest = Silence::default();
-    for time in times.into_iter().chain([to]) {
-        let time = time.clamp(from, to.max(from));
-        longest = longest.max(Silence {
-            ms: time.saturating_sub(last),
-            from_ms: last,
-        });
-        last = time.max(last);
+
+    for time in times.into_iter().chain([end]) {
+        let time = time.clamp(window.from_ms, end);
+        let gap = Silence {
+            ms: time.saturating_sub(previous),
+            from_ms: previous,
+        };
+        longest = longest.max(gap);
+        previous = time.max(previous);
     }
     longest
 }
@@ -85,21 +103,22 @@ pub struct Latency {
 
 /// Latency of the records that were sent inside the window. Earlier ones include the time to connect.
 pub fn latency(sent: &[Sent], window: Window) -> Latency {
-    let inside = |at: u32| at >= window.from_ms && at <= window.to_ms;
-    let acked = sent
+    let mut latencies: Vec<u32> = sent
         .iter()
-        .filter(|record| record.outcome != Outcome::Unknown && inside(record.at_ms));
-    let mut all: Vec<u32> = acked.map(|record| record.took_us).collect();
-    all.sort_unstable();
-    let rank = |per_mille: usize| {
-        let rank = (all.len() * per_mille).div_ceil(1000).max(1);
-        all.get(rank - 1).copied().unwrap_or_default()
+        .filter(|record| record.outcome != Outcome::Unknown && window.contains(record.at_ms))
+        .map(|record| record.took_us)
+        .collect();
+    latencies.sort_unstable();
+
+    let quantile = |per_mille: usize| {
+        let rank = (latencies.len() * per_mille).div_ceil(1000).max(1);
+        latencies.get(rank - 1).copied().unwrap_or_default()
     };
     Latency {
-        p50: rank(500),
-        p99: rank(990),
-        p999: rank(999),
-        max: rank(1000),
+        p50: quantile(500),
+        p99: quantile(990),
+        p999: quantile(999),
+        max: quantile(1000),
     }
 }
 
@@ -141,6 +160,7 @@ mod tests {
             (&[(500, 0), (900, 0), (1500, 0), (5000, 0)], 500),
             (&[(1200, 0), (900, 900_000)], 600),
         ];
+
         for (times, expected) in cases {
             let sent: Vec<Sent> = times.iter().map(|(at, took)| acked(HERE, *at, *took)).collect();
             assert_eq!(between_acks(&sent, &[HERE], WINDOW)[&HERE].ms, expected, "{times:?}");
@@ -171,8 +191,10 @@ mod tests {
             sound: true,
             ms,
         };
+
         let stalls = between_reads(&[seen(1600), seen(1750)], &[HERE, THERE], WINDOW);
         assert_eq!((stalls[&HERE].ms, stalls[&THERE].ms), (250, 1000));
+
         let late = between_reads(&[seen(2500)], &[HERE], WINDOW);
         assert_eq!(late[&HERE].ms, 1000);
     }
@@ -182,6 +204,7 @@ mod tests {
         let sent: Vec<Sent> = (1..=1000).rev().map(|took| acked(HERE, 1500, took)).collect();
         let before = acked(HERE, 999, 77_000);
         let sent = [sent, vec![before]].concat();
+
         let expected = Latency {
             p50: 500,
             p99: 990,

@@ -100,8 +100,8 @@ impl Load {
         }
     }
 
-    /// Makes producers collect records for 300 ms. A request costs brokers far more CPU time than a record: with the usual
-    /// 5 ms, 600 records/s keep two cores busy.
+    /// Makes producers collect records for 300 ms. A request costs brokers far more CPU time than a record: with the
+    /// usual 5 ms, 600 records/s keep two cores busy.
     #[must_use]
     pub fn in_batches(mut self) -> Self {
         self.producer.push(("linger.ms".into(), "300".into()));
@@ -110,12 +110,16 @@ impl Load {
 
     /// All partitions of all topics.
     pub fn places(&self) -> Vec<Place> {
-        let of_topic =
-            |(topic, partitions): (u16, u16)| (0..partitions).map(move |partition| Place { topic, partition });
-        (0..)
-            .zip(self.topics.iter().map(|topic| topic.partitions))
-            .flat_map(of_topic)
-            .collect()
+        let mut places = Vec::new();
+        for (position, topic) in (0..).zip(&self.topics) {
+            for partition in 0..topic.partitions {
+                places.push(Place {
+                    topic: position,
+                    partition,
+                });
+            }
+        }
+        places
     }
 
     /// Adds the load's name as prefix and `mark` as suffix to the topic names.
@@ -128,27 +132,29 @@ impl Load {
 
     /// The settings file for the load client. Credentials are mounted at `secret`.
     pub(super) fn settings(&self, secret: &str) -> String {
-        let topics = self
+        let topics: Vec<String> = self
             .topics
             .iter()
-            .map(|topic| format!("{}:{}", topic.name, topic.partitions));
+            .map(|topic| format!("{}:{}", topic.name, topic.partitions))
+            .collect();
         let acks = match self.acks {
             Acks::All => "all",
             Acks::Leader => "1",
         };
-        let mut text = format!(
-            "topics={}\nproducers={}\nrate={}\nbytes={}\ngroup={}\nacks={acks}\nsecret={secret}\n",
-            topics.collect::<Vec<_>>().join(","),
-            self.producers,
-            self.rate,
-            self.bytes,
-            self.name
-        );
+
+        let mut lines = vec![
+            format!("topics={}\n", topics.join(",")),
+            format!("producers={}\n", self.producers),
+            format!("rate={}\n", self.rate),
+            format!("bytes={}\n", self.bytes),
+            format!("group={}\n", self.name),
+            format!("acks={acks}\n"),
+            format!("secret={secret}\n"),
+        ];
         for (key, value) in &self.producer {
-            let line = format!("producer.{key}={value}\n");
-            text.push_str(&line);
+            lines.push(format!("producer.{key}={value}\n"));
         }
-        text
+        lines.concat()
     }
 }
 
@@ -170,6 +176,7 @@ mod tests {
     fn the_settings_contain_the_marked_topic_names() {
         let mut load = Load::new("run").marked("7");
         load.producer = vec![("linger.ms".to_owned(), "0".to_owned())];
+
         let text = load.settings("/secret");
         for line in [
             "topics=run-a-7:6,run-b-7:6",

@@ -11,8 +11,8 @@ pub const SECRET: &str = "/secret";
 pub const DATA: &str = "/data";
 
 /// The load uses little CPU time, because it runs on the same machine as the cluster: the JVM uses only the C1
-/// compiler, the serial garbage collector, and the class-data archive of Kafka's tools, which needs Kafka's jars first and in
-/// byte order. The DNS cache settings are those from docs/connect-an-application.md.
+/// compiler, the serial garbage collector, and the class-data archive of Kafka's tools, which needs Kafka's jars first
+/// and in byte order. The DNS cache settings are those from docs/connect-an-application.md.
 pub const JAVA: &str = "java -Xmx192m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC \
     -XX:SharedArchiveFile=/opt/kafka/tools.jsa -Xshare:auto -Xlog:disable \
     -Dsun.net.inetaddr.ttl=5 -Dsun.net.inetaddr.negative.ttl=1 -Dlog4j2.configurationFile=/ledger/log4j2.properties \
@@ -26,14 +26,18 @@ pub fn resources(namespace: &str, cluster: &str, load: &Load) -> String {
 
 /// Records never expire, so that all can be read at the end.
 fn topic(namespace: &str, cluster: &str, wanted: &Topic) -> String {
-    let minimum = ("min.insync.replicas".to_owned(), wanted.min_insync.to_string());
-    let minimum = (!wanted.with_cluster_minimum).then_some(&minimum);
-    let config: String = minimum
-        .into_iter()
-        .chain(&wanted.config)
+    let mut settings = wanted.config.clone();
+    if !wanted.with_cluster_minimum {
+        settings.insert(0, ("min.insync.replicas".to_owned(), wanted.min_insync.to_string()));
+    }
+    let config: String = settings
+        .iter()
         .map(|(key, value)| format!("    {key}: \"{value}\"\n"))
         .collect();
-    let (name, partitions, replicas) = (&wanted.name, wanted.partitions, wanted.replicas);
+
+    let name = &wanted.name;
+    let partitions = wanted.partitions;
+    let replicas = wanted.replicas;
     format!(
         "---
 apiVersion: productionkafka.dev/v1alpha1
@@ -54,7 +58,7 @@ fn user(namespace: &str, cluster: &str, load: &Load) -> String {
         Authentication::ScramSha512 => "ScramSha512",
         Authentication::Mtls => "Mtls",
     };
-    let topics: String = load
+    let topic_acls: String = load
         .topics
         .iter()
         .map(|topic| {
@@ -62,6 +66,7 @@ fn user(namespace: &str, cluster: &str, load: &Load) -> String {
             format!("  - {{resource: {resource}, operations: [Read, Write, Describe]}}\n")
         })
         .collect();
+
     let name = &load.name;
     format!(
         "apiVersion: productionkafka.dev/v1alpha1
@@ -72,28 +77,32 @@ spec:
   authentication: {{type: {authentication}}}
   acls:
   - {{resource: {{type: Group, name: {name}, patternType: Literal}}, operations: [Read]}}
-{topics}"
+{topic_acls}"
     )
 }
 
 /// The pod keeps running after the load client has ended, so that its files can be fetched.
 pub fn pod(namespace: &str, load: &Load) -> String {
-    let (name, image) = (&load.name, kafka::image_name(DEFAULT_KAFKA));
-    let node = load.node.as_ref().map_or_else(String::new, |node| {
-        format!("  nodeSelector: {{kubernetes.io/hostname: {node}}}\n")
-    });
+    let name = &load.name;
+    let image = kafka::image_name(DEFAULT_KAFKA);
+    let node_selector = match &load.node {
+        Some(node) => format!("  nodeSelector: {{kubernetes.io/hostname: {node}}}\n"),
+        None => String::new(),
+    };
     let log = format!("-Dledger.log={DATA}/client.log");
+
     format!(
-        r"
+        "
 apiVersion: v1
 kind: Pod
 metadata: {{name: {name}, namespace: {namespace}, labels: {{app: kafka-ledger, ledger: {name}}}}}
 spec:
-{node}  restartPolicy: Never
+{node_selector}  restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
   terminationGracePeriodSeconds: 1
-  securityContext: {{runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, seccompProfile: {{type: RuntimeDefault}}}}
+  securityContext: {{runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, \
+    seccompProfile: {{type: RuntimeDefault}}}}
   containers:
   - name: ledger
     image: {image}
@@ -128,13 +137,15 @@ mod tests {
     #[test]
     fn the_user_has_acls_for_its_topics_and_its_group_only() {
         let text = resources("n", "orders", &Load::new("run").marked("7"));
-        let rights: Vec<&str> = text.lines().filter(|line| line.contains("operations")).collect();
+        let acls: Vec<&str> = text.lines().filter(|line| line.contains("operations")).collect();
         assert_eq!(
-            rights,
+            acls,
             [
                 "  - {resource: {type: Group, name: run, patternType: Literal}, operations: [Read]}",
-                "  - {resource: {type: Topic, name: run-a-7, patternType: Literal}, operations: [Read, Write, Describe]}",
-                "  - {resource: {type: Topic, name: run-b-7, patternType: Literal}, operations: [Read, Write, Describe]}",
+                "  - {resource: {type: Topic, name: run-a-7, patternType: Literal}, \
+                 operations: [Read, Write, Describe]}",
+                "  - {resource: {type: Topic, name: run-b-7, patternType: Literal}, \
+                 operations: [Read, Write, Describe]}",
             ]
         );
     }
@@ -150,6 +161,7 @@ mod tests {
     #[test]
     fn the_pod_has_a_node_selector_only_if_a_node_is_set() {
         assert!(!pod("n", &Load::new("run")).contains("nodeSelector"));
+
         let load = Load {
             node: Some("node-2".to_owned()),
             ..Load::new("run")

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use super::gaps::{self, Latency, Silence, Window};
 use super::rows::{Place, Sent};
 use super::samples::Availability;
-use super::verify::Findings;
+use super::verify::{Findings, Loss};
 use crate::harness::Measurement;
 
 /// The results of a run.
@@ -35,72 +35,80 @@ pub struct Report {
     pub retried: BTreeMap<String, u64>,
 }
 
+/// How many records have one kind of defect.
+struct Defect {
+    name: &'static str,
+    count: u64,
+}
+
 impl Report {
     /// The longest time in which some partition acknowledged no record.
     pub fn longest_ack_gap(&self) -> Duration {
-        longest(&self.ack_gaps).map_or(Duration::ZERO, |(_, gap)| Duration::from_millis(gap.ms.into()))
+        Duration::from_millis(longest_ms(&self.ack_gaps).into())
     }
 
     /// Latency of the records that were sent in this period.
     pub fn latency_between(&self, from: Timestamp, to: Timestamp) -> Latency {
-        let ms =
-            |time: Timestamp| u32::try_from(time.duration_since(self.started).as_millis().max(0)).unwrap_or(u32::MAX);
-        gaps::latency(
-            &self.sent,
-            Window {
-                from_ms: ms(from),
-                to_ms: ms(to),
-            },
-        )
+        let window = Window {
+            from_ms: self.ms_after_start(from),
+            to_ms: self.ms_after_start(to),
+        };
+        gaps::latency(&self.sent, window)
     }
 
-    /// The partition and start time of that gap. The time counts from the start of the window.
+    fn ms_after_start(&self, time: Timestamp) -> u32 {
+        let ms = time.duration_since(self.started).as_millis().max(0);
+        u32::try_from(ms).unwrap_or(u32::MAX)
+    }
+
+    /// The partition and start time of the longest gap between acknowledgements. The time counts from the start of the
+    /// window.
     pub fn where_longest(&self) -> String {
-        let Some((place, gap)) = longest(&self.ack_gaps) else {
+        let Some((place, gap)) = self.ack_gaps.iter().max_by_key(|(_, gap)| **gap) else {
             return "nowhere".to_owned();
         };
-        let from = from_ms(gap.from_ms.saturating_sub(self.window.from_ms).into());
-        format!(
-            "{} acknowledged nothing for {} ms from {from} s on",
-            self.name(place),
-            gap.ms
-        )
+
+        let partition = self.partition_name(*place);
+        let from = ms_to_seconds(gap.from_ms.saturating_sub(self.window.from_ms).into());
+        format!("{partition} acknowledged nothing for {} ms from {from} s on", gap.ms)
     }
 
     /// Fails if an acknowledged record is missing, duplicated or misplaced, or if no record was acknowledged.
     pub fn verdict(&self) -> Result<()> {
-        if self.findings.acked == 0 {
+        let findings = &self.findings;
+        if findings.acked == 0 {
             bail!("nothing was acknowledged, which proves nothing");
         }
+
         let defects: Vec<String> = self
             .defects()
             .into_iter()
-            .filter(|(_, count)| *count > 0)
-            .map(|(name, count)| format!("{count} {name}"))
+            .filter(|defect| defect.count > 0)
+            .map(|defect| format!("{} {}", defect.count, defect.name))
             .collect();
         if defects.is_empty() {
             return Ok(());
         }
-        let places: Vec<String> = self
-            .findings
+
+        let losses: Vec<String> = findings
             .losses
             .iter()
-            .map(|(place, loss)| {
-                let offset = |offset: Option<u64>| offset.map_or_else(|| "?".to_owned(), |offset| offset.to_string());
-                let (first, last) = (offset(loss.first_offset), offset(loss.last_offset));
-                format!(
-                    "{} lacks {} between offsets {first} and {last}",
-                    self.name(*place),
-                    loss.count
-                )
-            })
+            .map(|(place, loss)| self.describe_loss(*place, loss))
             .collect();
         bail!(
             "of {} acknowledged records: {}. {}",
-            self.findings.acked,
+            findings.acked,
             defects.join(", "),
-            places.join("; ")
+            losses.join("; ")
         )
+    }
+
+    fn describe_loss(&self, place: Place, loss: &Loss) -> String {
+        let offset_text = |offset: Option<u64>| offset.map_or_else(|| "?".to_owned(), |offset| offset.to_string());
+        let partition = self.partition_name(place);
+        let first = offset_text(loss.first_offset);
+        let last = offset_text(loss.last_offset);
+        format!("{partition} lacks {} between offsets {first} and {last}", loss.count)
     }
 
     /// All results as measurements.
@@ -109,8 +117,9 @@ impl Report {
             records("acked", self.findings.acked),
             records("unknown", self.findings.unknown),
         ];
-        figures.extend(self.defects().map(|(name, count)| records(name, count)));
-        let seconds = |name: &str, ms: u64| Measurement::new(name, from_ms(ms), "s");
+        figures.extend(self.defects().map(|defect| records(defect.name, defect.count)));
+
+        let seconds = |name: &str, ms: u64| Measurement::new(name, ms_to_seconds(ms), "s");
         let ms = |name: &str, us: u32| Measurement::new(name, f64::from(us) / 1000.0, "ms");
         let availability = &self.availability;
         figures.extend([
@@ -119,67 +128,75 @@ impl Report {
             ms("produce_p99", self.latency.p99),
             ms("produce_p99.9", self.latency.p999),
             ms("produce_max", self.latency.max),
-            silence("ack_gap_longest", &self.ack_gaps),
-            silence("consumer_stall_longest", &self.consumer_stalls),
-            Measurement::new("under_min_isr", from_ms(availability.under_min_isr_ms), "partition-s"),
-            Measurement::new("offline", from_ms(availability.offline_ms), "partition-s"),
+            longest_figure("ack_gap_longest", &self.ack_gaps),
+            longest_figure("consumer_stall_longest", &self.consumer_stalls),
+            Measurement::new(
+                "under_min_isr",
+                ms_to_seconds(availability.under_min_isr_ms),
+                "partition-s",
+            ),
+            Measurement::new("offline", ms_to_seconds(availability.offline_ms), "partition-s"),
             Measurement::new("leader_changes", number(availability.leader_changes), "count"),
             seconds("isr_unknown", availability.blind_ms),
         ]);
-        let counts = |prefix: &'static str, counts: &BTreeMap<String, u64>| -> Vec<Measurement> {
-            let figure =
-                |(name, count): (&String, &u64)| Measurement::new(format!("{prefix}.{name}"), number(*count), "count");
-            counts.iter().map(figure).collect()
-        };
-        figures.extend(counts("error", &self.errors));
-        figures.extend(counts("retried", &self.retried));
+
+        figures.extend(count_figures("error", &self.errors));
+        figures.extend(count_figures("retried", &self.retried));
         figures
     }
 
     /// All results as text, one `name value unit` line each, followed by the longest gap of each partition.
     pub fn text(&self) -> String {
-        let figures = self.figures().into_iter();
-        let figures = figures.map(|figure| format!("{} {} {}\n", figure.name, figure.value, figure.unit));
-        let gaps = self.ack_gaps.iter();
-        let gaps = gaps.map(|(place, gap)| format!("ack_gap.{} {} ms\n", self.name(*place), gap.ms));
+        let figures = self
+            .figures()
+            .into_iter()
+            .map(|figure| format!("{} {} {}\n", figure.name, figure.value, figure.unit));
+        let gaps = self
+            .ack_gaps
+            .iter()
+            .map(|(place, gap)| format!("ack_gap.{} {} ms\n", self.partition_name(*place), gap.ms));
         figures.chain(gaps).collect()
     }
 
-    fn defects(&self) -> [(&'static str, u64); 9] {
-        let found = &self.findings;
+    fn defects(&self) -> [Defect; 9] {
+        let findings = &self.findings;
+        let defect = |name: &'static str, count: u64| Defect { name, count };
         [
-            ("lost", found.lost),
-            ("displaced", found.displaced),
-            ("duplicated", found.duplicated),
-            ("reordered", found.reordered),
-            ("misplaced", found.misplaced),
-            ("corrupt", found.corrupt),
-            ("invented", found.invented),
-            ("rewritten", found.rewritten),
-            ("unread", found.unread),
+            defect("lost", findings.lost),
+            defect("displaced", findings.displaced),
+            defect("duplicated", findings.duplicated),
+            defect("reordered", findings.reordered),
+            defect("misplaced", findings.misplaced),
+            defect("corrupt", findings.corrupt),
+            defect("invented", findings.invented),
+            defect("rewritten", findings.rewritten),
+            defect("unread", findings.unread),
         ]
     }
 
-    fn name(&self, place: Place) -> String {
+    fn partition_name(&self, place: Place) -> String {
         let topic = self.topics.get(usize::from(place.topic)).map_or("?", String::as_str);
         format!("{topic}-{}", place.partition)
     }
 }
 
-fn longest(silences: &BTreeMap<Place, Silence>) -> Option<(Place, Silence)> {
-    silences
-        .iter()
-        .map(|(place, silence)| (*place, *silence))
-        .max_by_key(|(_, silence)| *silence)
+fn longest_ms(silences: &BTreeMap<Place, Silence>) -> u32 {
+    silences.values().map(|silence| silence.ms).max().unwrap_or(0)
 }
 
-fn silence(name: &str, silences: &BTreeMap<Place, Silence>) -> Measurement {
-    let ms = longest(silences).map_or(0, |(_, silence)| silence.ms);
-    Measurement::new(name, f64::from(ms), "ms")
+fn longest_figure(name: &str, silences: &BTreeMap<Place, Silence>) -> Measurement {
+    Measurement::new(name, f64::from(longest_ms(silences)), "ms")
+}
+
+fn count_figures(prefix: &str, counts: &BTreeMap<String, u64>) -> Vec<Measurement> {
+    counts
+        .iter()
+        .map(|(name, count)| Measurement::new(format!("{prefix}.{name}"), number(*count), "count"))
+        .collect()
 }
 
 /// Converts ms to seconds. A division gives no more than three decimals.
-fn from_ms(ms: u64) -> f64 {
+fn ms_to_seconds(ms: u64) -> f64 {
     number(ms) / 1000.0
 }
 
@@ -196,7 +213,6 @@ fn number(count: u64) -> f64 {
 mod tests {
     use super::*;
     use crate::ledger::rows::{Outcome, Value};
-    use crate::ledger::verify::Loss;
 
     fn report(findings: Findings) -> Report {
         let place = |partition| Place { topic: 0, partition };
@@ -247,6 +263,7 @@ mod tests {
             sent: (0..10).map(record).collect(),
             ..report(clean())
         };
+
         assert_eq!(report.latency_between(at(90), at(103)).max, 3);
         assert_eq!(report.latency_between(at(107), at(200)).p50, 8);
     }
@@ -262,6 +279,7 @@ mod tests {
     #[test]
     fn a_run_without_defects_passes_and_one_without_records_fails() {
         assert!(report(clean()).verdict().is_ok());
+
         let error = report(Findings::default()).verdict().unwrap_err().to_string();
         assert!(error.contains("proves nothing"), "{error}");
     }
@@ -281,6 +299,7 @@ mod tests {
             ("rewritten", |found| &mut found.rewritten),
             ("unread", |found| &mut found.unread),
         ];
+
         for (name, field) in cases {
             let mut findings = clean();
             *field(&mut findings) = 4;
@@ -297,6 +316,7 @@ mod tests {
             last_offset: Some(14),
         };
         let losses = BTreeMap::from([(Place { topic: 0, partition: 3 }, loss)]);
+
         let error = report(Findings {
             lost: 5,
             losses,
@@ -315,6 +335,7 @@ mod tests {
             report.where_longest(),
             "t-1 acknowledged nothing for 700 ms from 2.5 s on"
         );
+
         let text = report.text();
         for line in [
             "acked 100 records",

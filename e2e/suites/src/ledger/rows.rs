@@ -4,7 +4,9 @@
 use anyhow::{Context as _, Result, bail, ensure};
 
 /// Size of each row in bytes.
-const BYTES: usize = 40;
+pub const ROW_BYTES: usize = 40;
+/// Kafka's offset -1, read as an unsigned number.
+const NO_OFFSET: u64 = u64::MAX;
 
 /// A partition. `topic` is the topic's position in the load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -58,16 +60,18 @@ pub struct Seen {
 
 /// Parses the rows of `sent-*.bin`.
 pub fn sent(bytes: &[u8]) -> Result<Vec<Sent>> {
-    all(bytes, |row| {
+    parse_rows(bytes, |row| {
         let to = row.place()?;
-        let (producer, outcome, offset) = (row.short()?, row.short()?, row.long()?);
-        let value = Value {
-            producer,
-            sequence: row.long()?,
-            hash: row.long()?,
-        };
-        let outcome = match outcome {
-            0 => Outcome::Acked((offset != u64::MAX).then_some(offset)),
+        let producer = row.short()?;
+        let outcome_code = row.short()?;
+        let offset = row.long()?;
+        let value = row.value(producer)?;
+        let at_ms = row.int()?;
+        let took_us = row.int()?;
+
+        let outcome = match outcome_code {
+            0 if offset == NO_OFFSET => Outcome::Acked(None),
+            0 => Outcome::Acked(Some(offset)),
             1 => Outcome::Unknown,
             other => bail!("outcome {other} is not known"),
         };
@@ -75,43 +79,46 @@ pub fn sent(bytes: &[u8]) -> Result<Vec<Sent>> {
             to,
             value,
             outcome,
-            at_ms: row.int()?,
-            took_us: row.int()?,
+            at_ms,
+            took_us,
         })
     })
 }
 
 /// Parses the rows of `read.bin` and `tail.bin`.
 pub fn seen(bytes: &[u8]) -> Result<Vec<Seen>> {
-    all(bytes, |row| {
+    parse_rows(bytes, |row| {
         let at = row.place()?;
-        let (producer, meant_topic, offset) = (row.short()?, row.short()?, row.long()?);
-        let value = Value {
-            producer,
-            sequence: row.long()?,
-            hash: row.long()?,
-        };
+        let producer = row.short()?;
+        let meant_topic = row.short()?;
+        let offset = row.long()?;
+        let value = row.value(producer)?;
+        let meant_partition = row.short()?;
+        let sound = row.short()? == 0;
+        let ms = row.int()?;
+
         let meant = Place {
             topic: meant_topic,
-            partition: row.short()?,
+            partition: meant_partition,
         };
         Ok(Seen {
             at,
             offset,
             value,
             meant,
-            sound: row.short()? == 0,
-            ms: row.int()?,
+            sound,
+            ms,
         })
     })
 }
 
-fn all<T>(bytes: &[u8], read: impl Fn(&mut Row<'_>) -> Result<T>) -> Result<Vec<T>> {
-    let rows = bytes.chunks_exact(BYTES);
+fn parse_rows<T>(bytes: &[u8], read: impl Fn(&mut Row<'_>) -> Result<T>) -> Result<Vec<T>> {
+    let rows = bytes.chunks_exact(ROW_BYTES);
     ensure!(rows.remainder().is_empty(), "the last row is cut off");
     rows.map(|row| read(&mut Row(row))).collect()
 }
 
+/// The fields of a row that aren't read yet.
 struct Row<'a>(&'a [u8]);
 
 impl Row<'_> {
@@ -131,6 +138,14 @@ impl Row<'_> {
 
     fn long(&mut self) -> Result<u64> {
         self.take().map(u64::from_be_bytes)
+    }
+
+    fn value(&mut self, producer: u16) -> Result<Value> {
+        Ok(Value {
+            producer,
+            sequence: self.long()?,
+            hash: self.long()?,
+        })
     }
 
     fn place(&mut self) -> Result<Place> {
@@ -170,6 +185,7 @@ mod tests {
             took_us: 11,
         };
         assert_eq!(sent(&row).unwrap(), [expected]);
+
         let without_offset = bytes(&[&row[..8], &(-1i64).to_be_bytes(), &row[16..]]);
         assert_eq!(sent(&without_offset).unwrap()[0].outcome, Outcome::Acked(None));
     }
@@ -201,6 +217,7 @@ mod tests {
     #[test]
     fn half_a_row_or_an_unknown_outcome_is_an_error() {
         assert!(sent(&[0; 79]).is_err());
+
         let mut row = [0; 40];
         row[7] = 9;
         assert!(sent(&row).is_err());

@@ -5,7 +5,8 @@ use super::files;
 use super::load::Load;
 use super::manifest::{self, DATA, JAVA, SECRET};
 use super::report::Report;
-use super::samples::{self, State};
+use super::rows::ROW_BYTES;
+use super::samples::{self, State, TopicPartition};
 use crate::harness::{Context, resources};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::ledger as client;
@@ -15,14 +16,15 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Finalizers stay while Kafka is down, and kubectl would wait for a week.
-const DELETION: &str = "--timeout=2m";
+const DELETION_TIMEOUT: &str = "--timeout=2m";
 /// Producers may retry for two minutes, and the consumer has another minute to catch up.
-const FINISH: Duration = Duration::from_mins(4);
-/// Size of a row in the load client's files.
-const ROW: u64 = 40;
+const STOP_TIMEOUT: Duration = Duration::from_mins(4);
+/// For the topics, the user and the pod, each.
+const READY_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Short timeouts, so that a tool that connects to a frozen broker soon tries another one.
-const HURRY: &str = "request.timeout.ms=1500\\ndefault.api.timeout.ms=10000\\nsocket.connection.setup.timeout.ms=1000";
+const SHORT_TIMEOUTS: &str =
+    "request.timeout.ms=1500\\ndefault.api.timeout.ms=10000\\nsocket.connection.setup.timeout.ms=1000";
 
 /// A running load.
 pub struct Ledger<'a> {
@@ -43,14 +45,19 @@ impl<'a> Ledger<'a> {
             namespace: namespace.to_owned(),
             load: load.marked(&mark.to_string()),
         };
+
         ledger.remove_pod()?;
-        ledger.ready_to_write(cluster)?;
-        ledger.config_map()?;
+        ledger.create_topics_and_user(cluster)?;
+        ledger.create_config_map()?;
         context.apply(&manifest::pod(namespace, &ledger.load))?;
-        if let Err(error) = ledger.flows() {
+
+        if let Err(error) = ledger.wait_until_flowing() {
             // The load client would keep trying, and slow down later tests.
-            if let Err(left) = ledger.remove_pod() {
-                println!("          pod {} could not be deleted: {left:#}", ledger.load.name);
+            if let Err(deletion_error) = ledger.remove_pod() {
+                println!(
+                    "          pod {} could not be deleted: {deletion_error:#}",
+                    ledger.load.name
+                );
             }
             return Err(error);
         }
@@ -69,27 +76,26 @@ impl<'a> Ledger<'a> {
             "wc -c {DATA}/sent-*.bin | awk '$2 != \"total\" {{ sum += $1 }} END {{ print sum }}'"
         ))?;
         let bytes: u64 = sizes.trim().parse().with_context(|| format!("read {sizes:?}"))?;
-        Ok(bytes / ROW)
+        Ok(bytes / u64::try_from(ROW_BYTES)?)
     }
 
     /// Waits until `count` more records have an outcome.
     pub fn wait_written(&self, count: u64, timeout: Duration) -> Result<()> {
         let before = self.written()?;
-        self.context
-            .wait_until(&format!("{count} more records are written"), timeout, || {
-                let now = self.written()?;
-                if now >= before + count {
-                    return Ok(Some(()));
-                }
-                bail!("{} of them are", now - before)
-            })
+
+        let what = format!("{count} more records are written");
+        self.context.wait_until(&what, timeout, || {
+            let written = self.written()?;
+            ensure!(written >= before + count, "{} of them are", written - before);
+            Ok(Some(()))
+        })
     }
 
     /// Leader and in-sync replicas of a partition in the latest sample.
     pub fn state(&self, topic: &str, partition: u16) -> Result<State> {
         let text = self.exec(&format!("cat {DATA}/samples.txt"))?;
         let mut states = samples::latest(&text)?;
-        let state = states.remove(&(topic.to_owned(), partition));
+        let state = states.remove(&TopicPartition::new(topic, partition));
         state.with_context(|| format!("partition {partition} of {topic} was not sampled yet"))
     }
 
@@ -98,19 +104,20 @@ impl<'a> Ledger<'a> {
     pub fn wait_leader_serves(&self, position: usize, timeout: Duration) -> Result<()> {
         let topic = self.topic(position)?;
         let line = format!(
-            "(cat {SECRET}/client.properties; printf '\\n{HURRY}\\n') >/tmp/hurry.properties; \
+            "(cat {SECRET}/client.properties; printf '\\n{SHORT_TIMEOUTS}\\n') >/tmp/hurry.properties; \
              BOOTSTRAP=$(sed -n 's/^bootstrap.servers=//p' {SECRET}/client.properties | sed 's/\\\\//g'); \
              {JAVA} org.apache.kafka.tools.GetOffsetShell --bootstrap-server $BOOTSTRAP \
              --command-config /tmp/hurry.properties --topic-partitions {topic}:0"
         );
-        self.context
-            .wait_until(&format!("the leader of {topic} serves"), timeout, || {
-                let said = self.exec(&line)?;
-                if said.contains(&format!("{topic}:0:")) {
-                    return Ok(Some(()));
-                }
-                bail!("it doesn't tell where the partition ends: {said}")
-            })
+
+        let what = format!("the leader of {topic} serves");
+        self.context.wait_until(&what, timeout, || {
+            let output = self.exec(&line)?;
+            if output.contains(&format!("{topic}:0:")) {
+                return Ok(Some(()));
+            }
+            bail!("it doesn't tell where the partition ends: {output}")
+        })
     }
 
     /// Stops the load, reads all records back, and checks them. If the verdict fails, the files stay in the cluster's
@@ -126,44 +133,42 @@ impl<'a> Ledger<'a> {
         self.exec(&format!("grep -E '{pattern}' {DATA}/client.log {DATA}/out.txt || true"))
     }
 
-    /// Like [`Ledger::finish`], but keeps the pod, the user and the topics.
+    /// Like [`Ledger::finish`], but keeps the user and the topics if the run could be checked.
     pub fn finish_keeping(&self) -> Result<Report> {
         let folder = self.folder()?;
-        let report = self.end(&folder);
-        match &report {
-            Ok(report) => {
-                fs::write(folder.join("report.txt"), report.text()).context("write the report")?;
-                if report.verdict().is_ok() {
-                    self.forget(&folder)?;
-                }
+        let report = self.stop_and_verify(&folder);
+
+        if let Ok(report) = &report {
+            fs::write(folder.join("report.txt"), report.text()).context("write the report")?;
+            if report.verdict().is_ok() {
+                self.delete_row_files(&folder)?;
             }
-            Err(_) => self.evidence(&folder),
-        }
-        if report.is_err() {
-            self.remove()?;
-        } else {
             self.remove_pod()?;
+        } else {
+            // The files are in an `emptyDir`, which is deleted with the pod.
+            self.fetch_evidence(&folder);
+            self.remove()?;
         }
+
         report.with_context(|| format!("the ledger's files are in {}", folder.display()))
     }
 
-    fn ready_to_write(&self, cluster: &str) -> Result<()> {
-        self.context
-            .apply(&manifest::resources(&self.namespace, cluster, &self.load))?;
+    fn create_topics_and_user(&self, cluster: &str) -> Result<()> {
+        let manifests = manifest::resources(&self.namespace, cluster, &self.load);
+        self.context.apply(&manifests)?;
+
         let user = format!("pku/{}", self.load.name);
         let topics = self.load.topics.iter().map(|topic| format!("pkt/{}", topic.name));
         for object in topics.chain([user]) {
-            resources::wait_ready(self.context, &self.namespace, &object, Duration::from_mins(2))?;
+            resources::wait_ready(self.context, &self.namespace, &object, READY_TIMEOUT)?;
         }
         Ok(())
     }
 
-    fn config_map(&self) -> Result<()> {
-        let name = self.map_name();
+    fn create_config_map(&self) -> Result<()> {
+        let name = self.config_map_name();
         let literal = |file: &str, text: &str| format!("--from-literal={file}={text}");
         let words = [
-            "-n",
-            &self.namespace,
             "create",
             "configmap",
             &name,
@@ -171,81 +176,92 @@ impl<'a> Ledger<'a> {
             &literal("load.properties", &self.load.settings(SECRET)),
             &literal("log4j2.properties", &client::log_configuration()?),
         ];
-        self.context
-            .kubectl(&words)
-            .context("bring the load client into the cluster")
-            .map(drop)
+
+        self.kubectl(&words).context("bring the load client into the cluster")?;
+        Ok(())
     }
 
-    fn flows(&self) -> Result<()> {
+    fn wait_until_flowing(&self) -> Result<()> {
         let selector = format!("app=kafka-ledger,ledger={}", self.load.name);
         let ready = self
             .context
-            .wait_ready_pods(&self.namespace, &selector, 1, Duration::from_mins(2));
+            .wait_ready_pods(&self.namespace, &selector, 1, READY_TIMEOUT);
+
         ready.with_context(|| {
-            let said = self
+            let output = self
                 .exec(&format!("tail -n 15 {DATA}/out.txt {DATA}/client.log"))
                 .unwrap_or_default();
-            format!("wait until every partition acknowledges; the load client said: {said}")
+            format!("wait until every partition acknowledges; the load client said: {output}")
         })
     }
 
-    fn end(&self, folder: &Path) -> Result<Report> {
-        self.exec(&format!("touch {DATA}/stop"))?;
-        let exit = format!("cat {DATA}/exit");
-        let status = self
-            .context
-            .wait_until("the load client has ended", FINISH, || self.exec(&exit).map(Some))?;
-        if status.trim() != "0" {
-            let said = self.exec(&format!("tail -n 15 {DATA}/out.txt"))?;
-            bail!("the load client ended with status {}: {said}", status.trim());
-        }
-        self.exec(&format!(
-            "{JAVA} -Dledger.log={DATA}/verify.log ledger.Main verify /ledger/load.properties {DATA}"
-        ))
-        .context("read every partition back")?;
+    fn stop_and_verify(&self, folder: &Path) -> Result<Report> {
+        self.stop()?;
+
+        let verify = format!("{JAVA} -Dledger.log={DATA}/verify.log ledger.Main verify /ledger/load.properties {DATA}");
+        self.exec(&verify).context("read every partition back")?;
+
         for name in files::names(&self.load) {
             self.fetch(&name, folder).with_context(|| format!("fetch {name}"))?;
         }
         files::report(folder, &self.load)
     }
 
+    /// Asks the load client to stop, and waits until it has ended.
+    fn stop(&self) -> Result<()> {
+        self.exec(&format!("touch {DATA}/stop"))?;
+
+        let read_status = || self.exec(&format!("cat {DATA}/exit")).map(Some);
+        let status = self
+            .context
+            .wait_until("the load client has ended", STOP_TIMEOUT, read_status)?;
+        if status.trim() != "0" {
+            let output = self.exec(&format!("tail -n 15 {DATA}/out.txt"))?;
+            bail!("the load client ended with status {}: {output}", status.trim());
+        }
+        Ok(())
+    }
+
     /// Copies a file from the pod. It is compressed on the way, and the checksum at the end shows whether it is
     /// complete.
     fn fetch(&self, name: &str, folder: &Path) -> Result<()> {
-        let to = folder.join(name);
-        let (namespace, pod) = (&self.namespace, &self.load.name);
-        let unpack = format!("kubectl -n {namespace} exec {pod} -- gzip -1 -c {DATA}/{name} | gzip -d");
-        let output = fs::File::create(&to).with_context(|| format!("create {}", to.display()))?;
-        let mut command = self.context.command(&["sh", "-c", &unpack])?;
-        exec::run(command.stdout(output))?;
-        let size = self.exec(&format!("wc -c <{DATA}/{name}"))?;
+        let path = folder.join(name);
+        let file = fs::File::create(&path).with_context(|| format!("create {}", path.display()))?;
+
+        let namespace = &self.namespace;
+        let pod = &self.load.name;
+        let copy = format!("kubectl -n {namespace} exec {pod} -- gzip -1 -c {DATA}/{name} | gzip -d");
+        let mut command = self.context.command(&["sh", "-c", &copy])?;
+        exec::run(command.stdout(file))?;
+
+        let size_in_pod = self.exec(&format!("wc -c <{DATA}/{name}"))?;
+        let fetched_size = fs::metadata(&path)?.len().to_string();
         ensure!(
-            size.trim() == fs::metadata(&to)?.len().to_string(),
-            "{size} bytes in the pod, others came"
+            size_in_pod.trim() == fetched_size,
+            "{size_in_pod} bytes in the pod, others came"
         );
         Ok(())
     }
 
     /// Fetches all files that are still available after a failure.
-    fn evidence(&self, folder: &Path) {
-        let names = files::names(&self.load).into_iter();
-        for name in names.chain(["out.txt", "verify.log"].map(str::to_owned)) {
-            let fetched = self.fetch(&name, folder);
-            if let Err(error) = fetched {
+    fn fetch_evidence(&self, folder: &Path) {
+        let mut names = files::names(&self.load);
+        names.extend(["out.txt", "verify.log"].map(str::to_owned));
+
+        for name in names {
+            if let Err(error) = self.fetch(&name, folder) {
                 println!("          {name} could not be fetched: {error:#}");
             }
         }
     }
 
     /// Deletes the large row files of a run without defects. Its results stay.
-    fn forget(&self, folder: &Path) -> Result<()> {
-        for name in files::names(&self.load)
-            .into_iter()
-            .filter(|name| Path::new(name).extension() == Some("bin".as_ref()))
-        {
+    fn delete_row_files(&self, folder: &Path) -> Result<()> {
+        for name in files::names(&self.load) {
             let path = folder.join(name);
-            fs::remove_file(&path).with_context(|| format!("remove {}", path.display()))?;
+            if path.extension().is_some_and(|extension| extension == "bin") {
+                fs::remove_file(&path).with_context(|| format!("remove {}", path.display()))?;
+            }
         }
         Ok(())
     }
@@ -256,6 +272,7 @@ impl<'a> Ledger<'a> {
             Some(audit) => audit.path().with_file_name("log"),
             None => paths::cache()?,
         };
+
         let topic = self.topic(0)?;
         let folder = parent.join("ledger").join(topic);
         fs::create_dir_all(&folder).with_context(|| format!("create {}", folder.display()))?;
@@ -263,47 +280,36 @@ impl<'a> Ledger<'a> {
     }
 
     fn exec(&self, line: &str) -> Result<String> {
-        self.context
-            .kubectl(&["-n", &self.namespace, "exec", &self.load.name, "--", "sh", "-c", line])
+        self.kubectl(&["exec", &self.load.name, "--", "sh", "-c", line])
+    }
+
+    /// Runs kubectl in the load's namespace.
+    fn kubectl(&self, arguments: &[&str]) -> Result<String> {
+        let mut words = vec!["-n", self.namespace.as_str()];
+        words.extend_from_slice(arguments);
+        self.context.kubectl(&words)
     }
 
     /// Deletes pod, user and topic resources. The topics stay in Kafka, because that is their default deletion policy.
     fn remove(&self) -> Result<()> {
         self.remove_pod()?;
-        let mut words = vec!["-n", &self.namespace, "delete", "pkt", "--ignore-not-found", DELETION];
-        words.extend(self.load.topics.iter().map(|topic| topic.name.as_str()));
-        self.context.kubectl(&words)?;
-        self.context
-            .kubectl(&[
-                "-n",
-                &self.namespace,
-                "delete",
-                "pku",
-                &self.load.name,
-                "--ignore-not-found",
-                DELETION,
-            ])
-            .map(drop)
+
+        let mut delete_topics = vec!["delete", "pkt", "--ignore-not-found", DELETION_TIMEOUT];
+        delete_topics.extend(self.load.topics.iter().map(|topic| topic.name.as_str()));
+        self.kubectl(&delete_topics)?;
+
+        self.kubectl(&["delete", "pku", &self.load.name, "--ignore-not-found", DELETION_TIMEOUT])?;
+        Ok(())
     }
 
     fn remove_pod(&self) -> Result<()> {
-        let (pod, map) = (
-            format!("pod/{}", self.load.name),
-            format!("configmap/{}", self.map_name()),
-        );
-        let words = [
-            "-n",
-            &self.namespace,
-            "delete",
-            &pod,
-            &map,
-            "--ignore-not-found",
-            "--grace-period=1",
-        ];
-        self.context.kubectl(&words).map(drop)
+        let pod = format!("pod/{}", self.load.name);
+        let config_map = format!("configmap/{}", self.config_map_name());
+        self.kubectl(&["delete", &pod, &config_map, "--ignore-not-found", "--grace-period=1"])?;
+        Ok(())
     }
 
-    fn map_name(&self) -> String {
+    fn config_map_name(&self) -> String {
         format!("{}-ledger", self.load.name)
     }
 }

@@ -15,8 +15,22 @@ pub struct State {
     pub isr: Vec<i32>,
 }
 
-/// Topic name and partition number.
-pub type Partition = (String, u16);
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct TopicPartition {
+    topic: String,
+    partition: u16,
+}
+
+impl TopicPartition {
+    pub fn new(topic: &str, partition: u16) -> Self {
+        Self {
+            topic: topic.to_owned(),
+            partition,
+        }
+    }
+}
+
+pub type States = BTreeMap<TopicPartition, State>;
 
 /// Sums over all partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -32,15 +46,15 @@ pub struct Availability {
 }
 
 enum Line {
-    Change(Partition, State),
+    Change(TopicPartition, State),
     Sampled(u32),
     Failed,
 }
 
 /// The latest state of each partition. An incomplete last line is ignored.
-pub fn latest(text: &str) -> Result<BTreeMap<Partition, State>> {
+pub fn latest(text: &str) -> Result<States> {
     let mut states = BTreeMap::new();
-    for line in complete(text) {
+    for line in complete_lines(text) {
         if let Line::Change(partition, state) = parse(line)? {
             states.insert(partition, state);
         }
@@ -50,90 +64,104 @@ pub fn latest(text: &str) -> Result<BTreeMap<Partition, State>> {
 
 /// Sums up the samples inside the window. `min_isr` contains `min.insync.replicas` by topic.
 pub fn sum(text: &str, min_isr: &BTreeMap<String, usize>, window: Window) -> Result<Availability> {
-    let mut found = Availability::default();
-    let mut now: BTreeMap<Partition, State> = BTreeMap::new();
-    // Time of the last successful sample, and whether a sample has failed since.
-    let mut since: Option<u32> = None;
-    let mut failed = false;
+    let mut availability = Availability::default();
+    let mut states = States::new();
+    let mut last_sample_ms: Option<u32> = None;
+    let mut has_failed = false;
     let mut changes = Vec::new();
-    for line in complete(text) {
+
+    for line in complete_lines(text) {
         match parse(line)? {
             Line::Change(partition, state) => changes.push((partition, state)),
-            Line::Failed => failed = true,
-            Line::Sampled(at) => {
-                found.add(&now, min_isr, span(since, at, window), failed);
-                if at >= window.from_ms && at <= window.to_ms {
-                    found.samples += 1;
-                    found.leader_changes += leaders_changed(&now, &changes);
+            Line::Failed => has_failed = true,
+            Line::Sampled(at_ms) => {
+                // The time until this sample belongs to the previous states, so it is added before they change.
+                let elapsed_ms = span(last_sample_ms, at_ms, window);
+                availability.add(&states, min_isr, elapsed_ms, has_failed);
+                if window.contains(at_ms) {
+                    availability.samples += 1;
+                    availability.leader_changes += leaders_changed(&states, &changes);
                 }
-                now.extend(changes.drain(..));
-                (since, failed) = (Some(at), false);
+
+                states.extend(changes.drain(..));
+                last_sample_ms = Some(at_ms);
+                has_failed = false;
             }
         }
     }
-    found.add(&now, min_isr, span(since, window.to_ms, window), failed);
-    Ok(found)
+
+    let remaining_ms = span(last_sample_ms, window.to_ms, window);
+    availability.add(&states, min_isr, remaining_ms, has_failed);
+    Ok(availability)
 }
 
 impl Availability {
-    fn add(&mut self, held: &BTreeMap<Partition, State>, min_isr: &BTreeMap<String, usize>, ms: u64, failed: bool) {
-        for ((topic, _), one) in held {
-            let least = min_isr.get(topic).copied().unwrap_or(1);
-            self.under_min_isr_ms += if one.isr.len() < least { ms } else { 0 };
-            self.offline_ms += if one.leader.is_none() { ms } else { 0 };
+    fn add(&mut self, states: &States, min_isr: &BTreeMap<String, usize>, ms: u64, has_failed: bool) {
+        for (partition, state) in states {
+            let minimum = min_isr.get(&partition.topic).copied().unwrap_or(1);
+            if state.isr.len() < minimum {
+                self.under_min_isr_ms += ms;
+            }
+            if state.leader.is_none() {
+                self.offline_ms += ms;
+            }
         }
-        self.blind_ms += if failed { ms } else { 0 };
+
+        if has_failed {
+            self.blind_ms += ms;
+        }
     }
 }
 
 /// Counts partitions that lost or changed their leader.
-fn leaders_changed(before: &BTreeMap<Partition, State>, changes: &[(Partition, State)]) -> u64 {
+fn leaders_changed(before: &States, changes: &[(TopicPartition, State)]) -> u64 {
     let moved = changes.iter().filter(|(partition, state)| {
-        let old = before.get(partition).map(|state| state.leader);
+        let previous_leader = before.get(partition).and_then(|previous| previous.leader);
         // A leader that returns after a time without one doesn't count again.
-        old.is_some_and(|old| old.is_some() && old != state.leader)
+        previous_leader.is_some() && previous_leader != state.leader
     });
     u64::try_from(moved.count()).unwrap_or(u64::MAX)
 }
 
 /// Milliseconds between two samples, as far as they are inside the window.
 fn span(since: Option<u32>, at: u32, window: Window) -> u64 {
-    let (from, to) = (
-        since.unwrap_or(window.from_ms).max(window.from_ms),
-        at.min(window.to_ms),
-    );
+    let from = since.unwrap_or(window.from_ms).max(window.from_ms);
+    let to = at.min(window.to_ms);
     u64::from(to.saturating_sub(from))
 }
 
 /// Complete lines only. The last one may still be being written.
-fn complete(text: &str) -> impl Iterator<Item = &str> {
+fn complete_lines(text: &str) -> impl Iterator<Item = &str> {
     text.split_inclusive('\n').filter_map(|line| line.strip_suffix('\n'))
 }
 
 fn parse(line: &str) -> Result<Line> {
-    read(line).with_context(|| format!("read the sample {line:?}"))
+    parse_words(line).with_context(|| format!("read the sample {line:?}"))
 }
 
-fn read(line: &str) -> Option<Line> {
+fn parse_words(line: &str) -> Option<Line> {
     let words: Vec<&str> = line.split(' ').collect();
     match words.as_slice() {
         [at, "ok"] => Some(Line::Sampled(at.parse().ok()?)),
         [_, "fail", _] => Some(Line::Failed),
         [_, topic, partition, leader, isr] => {
+            let partition = TopicPartition::new(topic, partition.parse().ok()?);
             let leader: i32 = leader.parse().ok()?;
-            let isr = if *isr == "-" {
-                Some(Vec::new())
-            } else {
-                isr.split(',').map(|node| node.parse().ok()).collect()
-            };
             let state = State {
                 leader: (leader >= 0).then_some(leader),
-                isr: isr?,
+                isr: parse_isr(isr)?,
             };
-            Some(Line::Change(((*topic).to_owned(), partition.parse().ok()?), state))
+            Some(Line::Change(partition, state))
         }
         _ => None,
     }
+}
+
+fn parse_isr(text: &str) -> Option<Vec<i32>> {
+    if text == "-" {
+        return Some(Vec::new());
+    }
+    text.split(',').map(|node| node.parse().ok()).collect()
 }
 
 #[cfg(test)]
@@ -163,6 +191,7 @@ mod tests {
             ),
             ("4500 t 0 1 1\n4500 ok\n6000 t 0 2 1,2\n6000 ok\n", (500, 0, 0)),
         ];
+
         for (text, expected) in cases {
             let found = sums(&format!("{healthy}{text}"));
             assert_eq!(
@@ -189,7 +218,7 @@ mod tests {
     fn the_latest_state_ignores_an_incomplete_line() {
         let states = latest("1 t 0 1 1,2\n1 ok\n2 t 0 2 2\n2 ok\n3 t 0 -1").unwrap();
         assert_eq!(
-            states[&("t".to_owned(), 0)],
+            states[&TopicPartition::new("t", 0)],
             State {
                 leader: Some(2),
                 isr: vec![2]

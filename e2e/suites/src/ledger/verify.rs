@@ -2,11 +2,12 @@
 //! the run. No I/O. A record of unknown outcome may be in Kafka or not, and neither is a defect.
 
 use std::collections::{BTreeMap, HashMap};
+use std::ops::Range;
 
-use super::rows::{Outcome, Place, Seen, Sent};
+use super::rows::{Outcome, Place, Seen, Sent, Value};
 
-/// Log start offset and high watermark of each partition after the run.
-pub type Ranges = BTreeMap<Place, (u64, u64)>;
+/// The offsets of each partition after the run, from its log start offset to its high watermark.
+pub type Ranges = BTreeMap<Place, Range<u64>>;
 
 /// Numbers of records. All except `acked` and `unknown` are defects.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,144 +38,185 @@ pub struct Findings {
 }
 
 /// Lost records of one partition.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Loss {
     pub count: u64,
     pub first_offset: Option<u64>,
     pub last_offset: Option<u64>,
 }
 
-/// Compares sent, stored and consumed records. `read` are the records in Kafka after the run, `tail` those that the
-/// consumer read during the run.
-pub fn judge(sent: &[Sent], read: &[Seen], tail: &[Seen], ranges: &Ranges) -> Findings {
-    let index = Index::new(read);
+impl Loss {
+    fn include(&mut self, offset: Option<u64>) {
+        self.count += 1;
+        if let Some(offset) = offset {
+            self.first_offset = Some(self.first_offset.unwrap_or(offset).min(offset));
+            self.last_offset = Some(self.last_offset.unwrap_or(offset).max(offset));
+        }
+    }
+}
+
+/// Compares the sent records with those that are `stored` in Kafka after the run, and those `consumed` during it.
+pub fn judge(sent: &[Sent], stored: &[Seen], consumed: &[Seen], ranges: &Ranges) -> Findings {
+    let index = Index::new(stored);
+
     let mut findings = Findings::default();
-    acknowledged(sent, &index, &mut findings);
-    records(sent, &index, &mut findings);
-    order(&index, &mut findings);
-    consumer(&index, tail, ranges, &mut findings);
+    check_acknowledged(sent, &index, &mut findings);
+    check_stored(sent, &index, &mut findings);
+    check_duplicates(&index, &mut findings);
+    check_order(&index, &mut findings);
+    check_consumed(&index, consumed, ranges, &mut findings);
     findings
+}
+
+/// Identifies a record without its checksum, so that one with other content counts as corrupt and not as invented.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct RecordId {
+    producer: u16,
+    sequence: u64,
+}
+
+impl RecordId {
+    fn of(value: Value) -> Self {
+        Self {
+            producer: value.producer,
+            sequence: value.sequence,
+        }
+    }
 }
 
 /// The records in Kafka after the run, by offset and by identity.
 struct Index<'a> {
     /// Sorted by partition and offset.
-    sorted: Vec<&'a Seen>,
-    copies: HashMap<(u16, u64), Vec<&'a Seen>>,
+    by_offset: Vec<&'a Seen>,
+    copies: HashMap<RecordId, Vec<&'a Seen>>,
 }
 
 impl<'a> Index<'a> {
-    fn new(read: &'a [Seen]) -> Self {
-        let mut sorted: Vec<&Seen> = read.iter().collect();
-        sorted.sort_by_key(|seen| (seen.at, seen.offset));
-        let mut copies: HashMap<(u16, u64), Vec<&Seen>> = HashMap::with_capacity(read.len());
-        for seen in &sorted {
-            let identity = (seen.value.producer, seen.value.sequence);
-            copies.entry(identity).or_default().push(seen);
+    fn new(stored: &'a [Seen]) -> Self {
+        let mut by_offset: Vec<&Seen> = stored.iter().collect();
+        by_offset.sort_by_key(|seen| (seen.at, seen.offset));
+
+        let mut copies: HashMap<RecordId, Vec<&Seen>> = HashMap::with_capacity(stored.len());
+        for seen in &by_offset {
+            copies.entry(RecordId::of(seen.value)).or_default().push(seen);
         }
-        Self { sorted, copies }
+        Self { by_offset, copies }
     }
 
-    fn at(&self, place: Place, offset: u64) -> Option<&'a Seen> {
-        let found = self
-            .sorted
+    fn has_at_offset(&self, place: Place, offset: u64, value: Value) -> bool {
+        let position = self
+            .by_offset
             .binary_search_by_key(&(place, offset), |seen| (seen.at, seen.offset));
-        found.ok().and_then(|index| self.sorted.get(index).copied())
+        let stored = position.ok().and_then(|position| self.by_offset.get(position));
+        stored.is_some_and(|seen| seen.value == value)
     }
 
-    fn is_in(&self, place: Place, record: &Sent) -> bool {
-        let copies = self.copies.get(&(record.value.producer, record.value.sequence));
-        copies.is_some_and(|copies| copies.iter().any(|seen| seen.at == place && seen.value == record.value))
+    fn has_in_partition(&self, place: Place, value: Value) -> bool {
+        let copies = self.copies.get(&RecordId::of(value));
+        copies.is_some_and(|copies| copies.iter().any(|seen| seen.at == place && seen.value == value))
+    }
+
+    /// Whether the record's partition also has it at a lower offset.
+    fn has_earlier_copy(&self, seen: &Seen) -> bool {
+        let copies = self.copies.get(&RecordId::of(seen.value));
+        let first = copies.and_then(|copies| copies.iter().find(|copy| copy.at == seen.at));
+        first.is_some_and(|first| first.offset != seen.offset)
     }
 }
 
-fn acknowledged(sent: &[Sent], index: &Index<'_>, findings: &mut Findings) {
+/// Checks that every acknowledged record is at its offset, or anywhere in its partition if Kafka named no offset.
+fn check_acknowledged(sent: &[Sent], index: &Index<'_>, findings: &mut Findings) {
     for record in sent {
         let Outcome::Acked(offset) = record.outcome else {
             findings.unknown += 1;
             continue;
         };
         findings.acked += 1;
-        let elsewhere = index.is_in(record.to, record);
-        let kept = match offset {
-            Some(offset) => index
-                .at(record.to, offset)
-                .is_some_and(|seen| seen.value == record.value),
-            None => elsewhere,
+
+        let is_in_partition = index.has_in_partition(record.to, record.value);
+        let is_kept = match offset {
+            Some(offset) => index.has_at_offset(record.to, offset, record.value),
+            None => is_in_partition,
         };
-        if kept {
+        if is_kept {
             continue;
         }
+
         findings.lost += 1;
-        findings.displaced += u64::from(elsewhere);
-        let loss = findings.losses.entry(record.to).or_insert(Loss {
-            count: 0,
-            first_offset: offset,
-            last_offset: offset,
-        });
-        loss.count += 1;
-        loss.first_offset = loss.first_offset.into_iter().chain(offset).min();
-        loss.last_offset = loss.last_offset.max(offset);
+        findings.losses.entry(record.to).or_default().include(offset);
+        if is_in_partition {
+            findings.displaced += 1;
+        }
     }
 }
 
 /// Checks that every stored record is intact, was sent, and is in the right partition.
-fn records(sent: &[Sent], index: &Index<'_>, findings: &mut Findings) {
-    let known: HashMap<(u16, u64), &Sent> = sent
-        .iter()
-        .map(|record| ((record.value.producer, record.value.sequence), record))
-        .collect();
-    for seen in &index.sorted {
-        match known.get(&(seen.value.producer, seen.value.sequence)) {
-            _ if !seen.sound => findings.corrupt += 1,
+fn check_stored(sent: &[Sent], index: &Index<'_>, findings: &mut Findings) {
+    let sent_by_id: HashMap<RecordId, &Sent> = sent.iter().map(|record| (RecordId::of(record.value), record)).collect();
+
+    for seen in &index.by_offset {
+        if !seen.sound {
+            findings.corrupt += 1;
+            continue;
+        }
+
+        match sent_by_id.get(&RecordId::of(seen.value)) {
             None => findings.invented += 1,
             Some(record) if record.value != seen.value => findings.corrupt += 1,
             Some(record) if record.to != seen.at || seen.meant != seen.at => findings.misplaced += 1,
             Some(_) => {}
         }
     }
+}
+
+/// Damaged copies are left out, because they already count as corrupt.
+fn check_duplicates(index: &Index<'_>, findings: &mut Findings) {
     for copies in index.copies.values() {
-        let sound = copies.iter().filter(|seen| seen.sound).count();
-        findings.duplicated += u64::try_from(sound.saturating_sub(1)).unwrap_or(u64::MAX);
+        let intact = copies.iter().filter(|seen| seen.sound).count();
+        findings.duplicated += u64::try_from(intact.saturating_sub(1)).unwrap_or(u64::MAX);
     }
 }
 
 /// Checks the order of records. Only the first copy of a record counts, because later ones are already counted as
 /// duplicates.
-fn order(index: &Index<'_>, findings: &mut Findings) {
-    let mut newest: HashMap<(Place, u16), u64> = HashMap::new();
-    for seen in index.sorted.iter().filter(|seen| seen.sound) {
-        let copies = index.copies.get(&(seen.value.producer, seen.value.sequence));
-        let first = copies.and_then(|copies| copies.iter().find(|copy| copy.at == seen.at));
-        if first.is_some_and(|first| first.offset != seen.offset) {
+fn check_order(index: &Index<'_>, findings: &mut Findings) {
+    // Kafka keeps the order only among the records of one producer in one partition.
+    let mut highest_sequences: HashMap<(Place, u16), u64> = HashMap::new();
+
+    for seen in &index.by_offset {
+        if !seen.sound || index.has_earlier_copy(seen) {
             continue;
         }
-        let newest = newest
-            .entry((seen.at, seen.value.producer))
-            .or_insert(seen.value.sequence);
-        if seen.value.sequence < *newest {
+
+        let highest = highest_sequences.entry((seen.at, seen.value.producer)).or_default();
+        if seen.value.sequence < *highest {
             findings.reordered += 1;
+        } else {
+            *highest = seen.value.sequence;
         }
-        *newest = (*newest).max(seen.value.sequence);
     }
 }
 
 /// The consumer may read a record twice, but it must not miss one, or read another record at the same offset.
-fn consumer(index: &Index<'_>, tail: &[Seen], ranges: &Ranges, findings: &mut Findings) {
-    let mut got: Vec<(Place, u64)> = Vec::with_capacity(tail.len());
-    for seen in tail {
-        let start = ranges.get(&seen.at).map_or(0, |(start, _)| *start);
-        if seen.offset < start {
+fn check_consumed(index: &Index<'_>, consumed: &[Seen], ranges: &Ranges, findings: &mut Findings) {
+    let mut matching: Vec<(Place, u64)> = Vec::with_capacity(consumed.len());
+    for seen in consumed {
+        // Kafka has deleted the records before the start of the log, so there is nothing to compare them with.
+        let log_start_offset = ranges.get(&seen.at).map_or(0, |range| range.start);
+        if seen.offset < log_start_offset {
             continue;
         }
-        match index.at(seen.at, seen.offset) {
-            Some(record) if record.value == seen.value => got.push((seen.at, seen.offset)),
-            _ => findings.rewritten += 1,
+
+        if index.has_at_offset(seen.at, seen.offset, seen.value) {
+            matching.push((seen.at, seen.offset));
+        } else {
+            findings.rewritten += 1;
         }
     }
-    got.sort_unstable();
-    got.dedup();
-    let unread = index.sorted.len().saturating_sub(got.len());
+
+    matching.sort_unstable();
+    matching.dedup();
+    let unread = index.by_offset.len().saturating_sub(matching.len());
     findings.unread = u64::try_from(unread).unwrap_or(u64::MAX);
 }
 

@@ -1,7 +1,6 @@
 //! Tests with manipulated ledgers: each test changes an intact ledger, and expects exactly the defect that this
 //! causes.
 
-use super::super::rows::Value;
 use super::*;
 
 const HERE: Place = Place { topic: 0, partition: 0 };
@@ -35,7 +34,7 @@ fn seen(offset: u64, sequence: u64) -> Seen {
 }
 
 /// Ten acknowledged records at offsets 100 to 109. The consumer and the verification have read all of them.
-fn whole() -> Ledger {
+fn intact() -> Ledger {
     let sent = |sequence| Sent {
         to: HERE,
         value: value(sequence),
@@ -44,17 +43,18 @@ fn whole() -> Ledger {
         took_us: 0,
     };
     let read: Vec<Seen> = (0..10).map(|sequence| seen(100 + sequence, sequence)).collect();
+
     Ledger {
         sent: (0..10).map(sent).collect(),
         tail: read.clone(),
         read,
-        ranges: Ranges::from([(HERE, (100, 110)), (THERE, (0, 0))]),
+        ranges: Ranges::from([(HERE, 100..110), (THERE, 0..0)]),
     }
 }
 
 impl Ledger {
     /// Changes the records that the consumer and the verification have read.
-    fn both(&mut self, change: impl Fn(&mut Vec<Seen>)) {
+    fn change_both(&mut self, change: impl Fn(&mut Vec<Seen>)) {
         change(&mut self.read);
         change(&mut self.tail);
     }
@@ -81,15 +81,15 @@ fn loss(count: u64, first: u64, last: u64) -> BTreeMap<Place, Loss> {
 }
 
 #[track_caller]
-fn finds(change: impl FnOnce(&mut Ledger), expected: &Findings) {
-    let mut ledger = whole();
+fn assert_findings(change: impl FnOnce(&mut Ledger), expected: &Findings) {
+    let mut ledger = intact();
     change(&mut ledger);
     assert_eq!(&ledger.findings(), expected);
 }
 
 #[test]
 fn an_intact_ledger_has_no_defects() {
-    finds(|_| {}, &clean());
+    assert_findings(|_| {}, &clean());
 }
 
 #[test]
@@ -99,15 +99,15 @@ fn missing_acknowledged_records_are_lost() {
         losses: loss(3, 107, 109),
         ..clean()
     };
-    finds(|ledger| ledger.both(|rows| rows.truncate(7)), &expected);
+    assert_findings(|ledger| ledger.change_both(|rows| rows.truncate(7)), &expected);
 }
 
 #[test]
 fn a_record_is_lost_if_another_one_is_at_its_offset() {
     let overwritten = |ledger: &mut Ledger| {
         ledger.sent[9].outcome = Outcome::Unknown;
-        ledger.both(|rows| rows.truncate(9));
-        ledger.both(|rows| rows[8].value = value(9));
+        ledger.change_both(|rows| rows.truncate(9));
+        ledger.change_both(|rows| rows[8].value = value(9));
     };
     let expected = Findings {
         acked: 9,
@@ -116,7 +116,7 @@ fn a_record_is_lost_if_another_one_is_at_its_offset() {
         losses: loss(1, 108, 108),
         ..clean()
     };
-    finds(overwritten, &expected);
+    assert_findings(overwritten, &expected);
 }
 
 #[test]
@@ -127,15 +127,16 @@ fn an_acknowledged_record_at_another_offset_is_lost_and_displaced() {
         losses: loss(1, 109, 109),
         ..clean()
     };
-    finds(|ledger| ledger.both(|rows| rows[9].offset = 111), &expected);
+    assert_findings(|ledger| ledger.change_both(|rows| rows[9].offset = 111), &expected);
 }
 
 #[test]
 fn a_record_acknowledged_without_offset_may_be_at_any_offset() {
-    finds(|ledger| ledger.sent[9].outcome = Outcome::Acked(None), &clean());
+    assert_findings(|ledger| ledger.sent[9].outcome = Outcome::Acked(None), &clean());
+
     let gone = |ledger: &mut Ledger| {
         ledger.sent[9].outcome = Outcome::Acked(None);
-        ledger.both(|rows| rows.truncate(9));
+        ledger.change_both(|rows| rows.truncate(9));
     };
     let nowhere = Loss {
         count: 1,
@@ -147,7 +148,7 @@ fn a_record_acknowledged_without_offset_may_be_at_any_offset() {
         losses: BTreeMap::from([(HERE, nowhere)]),
         ..clean()
     };
-    finds(gone, &expected);
+    assert_findings(gone, &expected);
 }
 
 #[test]
@@ -157,12 +158,13 @@ fn a_record_of_unknown_outcome_is_never_lost() {
         unknown: 1,
         ..clean()
     };
-    finds(|ledger| ledger.sent[9].outcome = Outcome::Unknown, &expected);
+    assert_findings(|ledger| ledger.sent[9].outcome = Outcome::Unknown, &expected);
+
     let absent = |ledger: &mut Ledger| {
         ledger.sent[9].outcome = Outcome::Unknown;
-        ledger.both(|rows| rows.truncate(9));
+        ledger.change_both(|rows| rows.truncate(9));
     };
-    finds(absent, &expected);
+    assert_findings(absent, &expected);
 }
 
 #[test]
@@ -171,13 +173,13 @@ fn a_second_copy_is_a_duplicate_and_not_reordered() {
         duplicated: 1,
         ..clean()
     };
-    finds(|ledger| ledger.both(|rows| rows.push(seen(110, 4))), &expected);
+    assert_findings(|ledger| ledger.change_both(|rows| rows.push(seen(110, 4))), &expected);
 }
 
 #[test]
 fn a_record_after_a_later_one_is_reordered() {
     let swap = |ledger: &mut Ledger| {
-        ledger.both(|rows| {
+        ledger.change_both(|rows| {
             rows[5].value = value(6);
             rows[6].value = value(5);
         });
@@ -188,7 +190,7 @@ fn a_record_after_a_later_one_is_reordered() {
         reordered: 1,
         ..clean()
     };
-    finds(swap, &expected);
+    assert_findings(swap, &expected);
 }
 
 #[test]
@@ -197,9 +199,9 @@ fn the_order_of_different_producers_does_not_matter() {
         ledger.sent[2].value.producer = 2;
         ledger.sent[2].value.sequence = 99;
         let value = ledger.sent[2].value;
-        ledger.both(|rows| rows[2].value = value);
+        ledger.change_both(|rows| rows[2].value = value);
     };
-    finds(other, &clean());
+    assert_findings(other, &clean());
 }
 
 #[test]
@@ -210,7 +212,7 @@ fn a_record_in_another_topic_is_misplaced_and_lost() {
         losses: loss(1, 105, 105),
         ..clean()
     };
-    finds(|ledger| ledger.both(|rows| rows[5].at = THERE), &expected);
+    assert_findings(|ledger| ledger.change_both(|rows| rows[5].at = THERE), &expected);
 }
 
 #[test]
@@ -219,26 +221,27 @@ fn a_record_that_names_another_topic_than_it_was_sent_to_is_misplaced() {
         misplaced: 1,
         ..clean()
     };
-    finds(|ledger| ledger.both(|rows| rows[5].meant = THERE), &expected);
+    assert_findings(|ledger| ledger.change_both(|rows| rows[5].meant = THERE), &expected);
 }
 
 #[test]
 fn a_damaged_record_is_corrupt() {
     let expected = Findings { corrupt: 1, ..clean() };
-    finds(|ledger| ledger.both(|rows| rows[5].sound = false), &expected);
+    assert_findings(|ledger| ledger.change_both(|rows| rows[5].sound = false), &expected);
+
     let expected = Findings {
         corrupt: 1,
         lost: 1,
         losses: loss(1, 105, 105),
         ..clean()
     };
-    finds(|ledger| ledger.both(|rows| rows[5].value.hash += 1), &expected);
+    assert_findings(|ledger| ledger.change_both(|rows| rows[5].value.hash += 1), &expected);
 }
 
 #[test]
 fn a_record_that_was_never_sent_is_invented() {
     let expected = Findings { invented: 1, ..clean() };
-    finds(|ledger| ledger.both(|rows| rows.push(seen(110, 77))), &expected);
+    assert_findings(|ledger| ledger.change_both(|rows| rows.push(seen(110, 77))), &expected);
 }
 
 #[test]
@@ -253,8 +256,9 @@ fn a_record_that_disappears_after_the_consumer_read_it_is_rewritten() {
         ledger.sent[9].outcome = Outcome::Unknown;
         ledger.read.truncate(9);
     };
-    finds(vanished, &expected);
-    let mut ledger = whole();
+    assert_findings(vanished, &expected);
+
+    let mut ledger = intact();
     ledger.tail[3].value = value(8);
     assert_eq!((ledger.findings().rewritten, ledger.findings().unread), (1, 1));
 }
@@ -262,11 +266,11 @@ fn a_record_that_disappears_after_the_consumer_read_it_is_rewritten() {
 #[test]
 fn records_that_the_consumer_never_read_are_unread() {
     let expected = Findings { unread: 2, ..clean() };
-    finds(|ledger| drop(ledger.tail.drain(4..6)), &expected);
+    assert_findings(|ledger| drop(ledger.tail.drain(4..6)), &expected);
 }
 
 #[test]
 fn the_consumer_may_read_twice_and_before_the_logs_start() {
-    finds(|ledger| ledger.tail.extend_from_within(3..6), &clean());
-    finds(|ledger| ledger.tail.push(seen(50, 1)), &clean());
+    assert_findings(|ledger| ledger.tail.extend_from_within(3..6), &clean());
+    assert_findings(|ledger| ledger.tail.push(seen(50, 1)), &clean());
 }
