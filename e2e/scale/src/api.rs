@@ -6,23 +6,32 @@ use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind,
 use kube::runtime::{WatchStreamExt as _, watcher};
 use serde_json::{Value, json};
 
-/// API group, version and kind.
 #[derive(Clone, Copy)]
-pub struct Kind(&'static str, &'static str, pub &'static str);
+pub struct Kind {
+    group: &'static str,
+    version: &'static str,
+    pub name: &'static str,
+}
 
-pub const NAMESPACE: Kind = Kind("", "v1", "Namespace");
-pub const ACCOUNT: Kind = Kind("", "v1", "ServiceAccount");
-pub const NODE: Kind = Kind("", "v1", "Node");
-pub const POD: Kind = Kind("", "v1", "Pod");
-pub const SECRET: Kind = Kind("", "v1", "Secret");
-pub const CONFIG_MAP: Kind = Kind("", "v1", "ConfigMap");
-pub const SERVICE: Kind = Kind("", "v1", "Service");
-pub const STATEFUL_SET: Kind = Kind("apps", "v1", "StatefulSet");
-pub const JOB: Kind = Kind("batch", "v1", "Job");
-pub const BUDGET: Kind = Kind("policy", "v1", "PodDisruptionBudget");
-pub const CLUSTER: Kind = Kind("productionkafka.dev", "v1alpha1", "ProductionKafka");
-pub const TOPIC: Kind = Kind("productionkafka.dev", "v1alpha1", "KafkaTopic");
-pub const USER: Kind = Kind("productionkafka.dev", "v1alpha1", "KafkaUser");
+impl Kind {
+    const fn new(group: &'static str, version: &'static str, name: &'static str) -> Self {
+        Self { group, version, name }
+    }
+}
+
+pub const NAMESPACE: Kind = Kind::new("", "v1", "Namespace");
+pub const ACCOUNT: Kind = Kind::new("", "v1", "ServiceAccount");
+pub const NODE: Kind = Kind::new("", "v1", "Node");
+pub const POD: Kind = Kind::new("", "v1", "Pod");
+pub const SECRET: Kind = Kind::new("", "v1", "Secret");
+pub const CONFIG_MAP: Kind = Kind::new("", "v1", "ConfigMap");
+pub const SERVICE: Kind = Kind::new("", "v1", "Service");
+pub const STATEFUL_SET: Kind = Kind::new("apps", "v1", "StatefulSet");
+pub const JOB: Kind = Kind::new("batch", "v1", "Job");
+pub const BUDGET: Kind = Kind::new("policy", "v1", "PodDisruptionBudget");
+pub const CLUSTER: Kind = Kind::new("productionkafka.dev", "v1alpha1", "ProductionKafka");
+pub const TOPIC: Kind = Kind::new("productionkafka.dev", "v1alpha1", "KafkaTopic");
+pub const USER: Kind = Kind::new("productionkafka.dev", "v1alpha1", "KafkaUser");
 
 pub struct ApiServer(pub kube::Client);
 
@@ -34,11 +43,12 @@ pub struct Objects {
 
 impl ApiServer {
     /// An empty `namespace` means all of them.
-    pub fn of(&self, Kind(group, version, kind): Kind, namespace: &str) -> Objects {
-        let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
-        let api = match namespace {
-            "" => Api::all_with(self.0.clone(), &resource),
-            _ => Api::namespaced_with(self.0.clone(), namespace, &resource),
+    pub fn of(&self, kind: Kind, namespace: &str) -> Objects {
+        let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(kind.group, kind.version, kind.name));
+        let api = if namespace.is_empty() {
+            Api::all_with(self.0.clone(), &resource)
+        } else {
+            Api::namespaced_with(self.0.clone(), namespace, &resource)
         };
         Objects { api, resource }
     }
@@ -51,14 +61,16 @@ impl Objects {
 
     pub async fn create(&self, name: &str, fields: Value) -> Result<()> {
         let mut object = DynamicObject::new(name, &self.resource).data(fields);
-        if let Some(metadata) = object.data.as_object_mut().and_then(|all| all.remove("metadata")) {
+        if let Some(metadata) = object.data.as_object_mut().and_then(|fields| fields.remove("metadata")) {
             object.metadata = serde_json::from_value(metadata)?;
             object.metadata.name = Some(name.to_owned());
         }
-        let created = self.api.create(&PostParams::default(), &object).await;
-        created
-            .map(drop)
-            .with_context(|| format!("create {} {name}", self.resource.kind))
+
+        self.api
+            .create(&PostParams::default(), &object)
+            .await
+            .with_context(|| format!("create {} {name}", self.resource.kind))?;
+        Ok(())
     }
 
     pub async fn merge(&self, name: &str, fields: Value) -> Result<()> {
@@ -81,11 +93,14 @@ impl Objects {
 
     /// Every object, and again after each change.
     pub fn changes(self) -> impl Stream<Item = Value> {
-        let objects = watcher(self.api, watcher::Config::default())
+        watcher(self.api, watcher::Config::default())
             .default_backoff()
-            .applied_objects();
-        objects
-            .filter_map(|object| std::future::ready(object.ok().and_then(|object| serde_json::to_value(object).ok())))
+            .applied_objects()
+            .filter_map(|change| {
+                // The watcher retries after an error.
+                let object = change.ok().and_then(|object| serde_json::to_value(object).ok());
+                std::future::ready(object)
+            })
     }
 }
 

@@ -35,10 +35,12 @@ struct Arguments {
 async fn main() -> Result<()> {
     let arguments = Arguments::parse();
     let _ = tokio_rustls::rustls::crypto::aws_lc_rs::default_provider().install_default();
+
     let api = api::ApiServer(kube::Client::try_default().await?);
     let kafka = Arc::new(kafka::state::Clusters::with_topics(arguments.size.existing_topics));
     let operator = operator::Operator::start(&arguments.operator, &arguments.audit_log, &arguments.memory_limit)?;
     let run = measure::Run::new(&api, &kafka, &operator, &arguments.size);
+
     tokio::select! {
         ended = tokio::spawn(kafka::server::serve(Arc::clone(&kafka))) => ended?,
         ended = Box::pin(kubernetes::play(&api, &kafka)) => ended,

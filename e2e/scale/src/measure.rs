@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
@@ -15,12 +15,15 @@ use crate::operator::{self, Operator};
 use crate::resources::{NAME, Size, namespace};
 
 /// A run fails if nothing has happened for this time.
-const LIMIT: Duration = Duration::from_mins(10);
+const PROGRESS_TIMEOUT: Duration = Duration::from_mins(10);
 /// Time in which the operator finishes what follows a change.
-const SETTLE: Duration = Duration::from_secs(10);
+const SETTLE_TIME: Duration = Duration::from_secs(10);
 /// The operator repeats each of its checks within this time.
-const IDLE: Duration = Duration::from_mins(1);
+const IDLE_TIME: Duration = Duration::from_mins(1);
 const SAMPLES: u32 = 5;
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const MAX_CONCURRENT_CREATIONS: usize = 8;
 
 pub struct Run<'a> {
     api: &'a ApiServer,
@@ -43,11 +46,14 @@ impl<'a> Run<'a> {
         self.create().await?;
         self.settle().await?;
         self.idle().await?;
+
         sampled("edit_to_effect", async |sample| self.edit(sample).await).await?;
         sampled("deleted_service_back", async |sample| self.repair(sample).await).await?;
+
         if self.size.has_separate_controllers() {
             sampled("broker_restart", async |sample| self.restart(sample).await).await?;
             self.decommission().await?;
+
             let rsa = json!({"spec": {"security": {"tls": {"keyAlgorithm": "Rsa4096"}}}});
             self.api.of(CLUSTER, &namespace(0)).merge(NAME, rsa).await?;
             sampled("deleted_service_back_during_rsa_keys", async |sample| {
@@ -55,6 +61,7 @@ impl<'a> Run<'a> {
             })
             .await?;
         }
+
         print("memory_peak", self.operator.memory("VmHWM")?, "MiB");
         let abandoned = operator::abandoned_reconciliations().await?;
         ensure!(abandoned == 0.0, "{abandoned} reconciliations took too long");
@@ -62,65 +69,75 @@ impl<'a> Run<'a> {
     }
 
     async fn create(&self) -> Result<()> {
-        let (begun, clusters) = (Instant::now(), self.size.clusters);
-        let one = async |number| self.size.create(self.api, &namespace(number)).await;
+        let begun = Instant::now();
+        let clusters = self.size.clusters;
+        let create_cluster = async |number| self.size.create(self.api, &namespace(number)).await;
         stream::iter(0..clusters)
             .map(Ok)
-            .try_for_each_concurrent(8, one)
+            .try_for_each_concurrent(MAX_CONCURRENT_CREATIONS, create_cluster)
             .await?;
+
         self.until_ready(CLUSTER, clusters).await?;
         for kind in [TOPIC, USER] {
             self.until_ready(kind, clusters * self.size.applications).await?;
         }
+
         print("all_ready", begun.elapsed().as_secs_f64(), "s");
         print("all_ready_operator_cpu", self.operator.cpu()?, "s");
         let requests = self.operator.requests_since(0)?;
-        print(
-            "all_ready_requests",
-            (requests.reads + requests.writes).into(),
-            "requests",
-        );
+        let total = requests.reads + requests.writes;
+        print("all_ready_requests", total.into(), "requests");
         Ok(())
     }
 
     async fn until_ready(&self, kind: Kind, count: u32) -> Result<()> {
         let mut changes = pin!(self.api.of(kind, "").changes());
-        let (mut ready, mut waiting) = (HashSet::new(), None);
+        let mut ready: HashSet<String> = HashSet::new();
+        let mut unready_status: Option<String> = None;
+
         while ready.len() < usize::try_from(count)? {
-            let object = timeout(LIMIT, changes.next()).await.ok().flatten();
-            let object =
-                object.with_context(|| format!("{} of {count} {}s are Ready: {waiting:?}", ready.len(), kind.2))?;
+            let Ok(Some(object)) = timeout(PROGRESS_TIMEOUT, changes.next()).await else {
+                bail!(
+                    "{} of {count} {}s are Ready: {unready_status:?}",
+                    ready.len(),
+                    kind.name
+                );
+            };
+
             if is_ready(&object) {
                 ready.insert(text(&object, "/metadata/uid").to_owned());
             } else {
-                waiting = object.get("status").map(Value::to_string);
+                unready_status = object.get("status").map(Value::to_string);
             }
         }
         Ok(())
     }
 
-    /// After `Ready`, each StatefulSet loses its initial voters. With many clusters, that waits in the queue for a while.
+    /// After `Ready`, each StatefulSet loses its initial voters. With many clusters, that waits in the queue for a
+    /// while.
     async fn settle(&self) -> Result<()> {
         let begun = Instant::now();
         loop {
             let position = self.operator.audit_position()?;
-            sleep(SETTLE).await;
+            sleep(SETTLE_TIME).await;
             if self.operator.requests_since(position)?.writes == 0 {
                 return Ok(());
             }
-            ensure!(begun.elapsed() < LIMIT, "the operator still writes after {LIMIT:?}");
+            ensure!(
+                begun.elapsed() < PROGRESS_TIMEOUT,
+                "the operator still writes after {PROGRESS_TIMEOUT:?}"
+            );
         }
     }
 
     async fn idle(&self) -> Result<()> {
-        let (position, cpu) = (self.operator.audit_position()?, self.operator.cpu()?);
-        sleep(IDLE).await;
+        let position = self.operator.audit_position()?;
+        let cpu_before = self.operator.cpu()?;
+        sleep(IDLE_TIME).await;
+
         let requests = self.operator.requests_since(position)?;
-        print(
-            "idle_cpu",
-            (self.operator.cpu()? - cpu) / IDLE.as_secs_f64() * 1000.0,
-            "milli-cores",
-        );
+        let cpu_used = self.operator.cpu()? - cpu_before;
+        print("idle_cpu", cpu_used / IDLE_TIME.as_secs_f64() * 1000.0, "milli-cores");
         print("idle_reads", requests.reads.into(), "requests/min");
         print("idle_writes", requests.writes.into(), "requests/min");
         print("idle_memory", self.operator.memory("VmRSS")?, "MiB");
@@ -136,88 +153,98 @@ impl<'a> Run<'a> {
     /// Changes a setting in the resource, and waits until Kafka has it.
     async fn edit(&self, sample: u32) -> Result<()> {
         const KEY: &str = "log.retention.ms";
-        let (namespace, value) = (self.namespace(sample), (100_000_000 + sample).to_string());
+
+        let namespace = self.namespace(sample);
+        let value = (100_000_000 + sample).to_string();
         let edit = json!({"spec": {"tuning": {"config": {KEY: value}}}});
         self.api.of(CLUSTER, &namespace).merge(NAME, edit).await?;
+
         let cluster = self.kafka.of(&namespace);
         until(async || cluster.lock().default_setting(KEY) == Some(&value)).await
     }
 
+    /// Deletes a Service, and waits until the operator has created it again.
     async fn repair(&self, sample: u32) -> Result<()> {
-        let (services, name) = (self.api.of(SERVICE, &self.namespace(sample)), format!("{NAME}-nodes"));
+        let services = self.api.of(SERVICE, &self.namespace(sample));
+        let name = format!("{NAME}-nodes");
+
         services.delete(&name).await?;
         until(async || services.get(&name).await.is_ok()).await
     }
 
-    /// Removes a tenth of the brokers from the resource, waits until Kafka gets the first moves of the plan, and puts the
-    /// brokers back.
+    /// Removes a tenth of the brokers from the resource, waits until Kafka gets the first moves of the plan, and puts
+    /// the brokers back.
     async fn decommission(&self) -> Result<()> {
-        let (resources, cluster) = (self.api.of(CLUSTER, &namespace(0)), self.kafka.of(&namespace(0)));
+        let resources = self.api.of(CLUSTER, &namespace(0));
+        let cluster = self.kafka.of(&namespace(0));
         let smaller = Size {
             brokers: self.size.brokers * 9 / 10,
             ..self.size.clone()
         };
-        sleep(SETTLE).await;
-        let (begun, cpu) = (Instant::now(), self.operator.cpu()?);
+        sleep(SETTLE_TIME).await;
+
+        let begun = Instant::now();
+        let cpu_before = self.operator.cpu()?;
         resources.merge(NAME, smaller.cluster()).await?;
         until(async || cluster.lock().is_reassigned).await?;
+
         print("decommission_to_first_moves", begun.elapsed().as_secs_f64(), "s");
-        print(
-            "decommission_to_first_moves_operator_cpu",
-            self.operator.cpu()? - cpu,
-            "s",
-        );
+        let cpu_used = self.operator.cpu()? - cpu_before;
+        print("decommission_to_first_moves_operator_cpu", cpu_used, "s");
+
         resources.merge(NAME, self.size.cluster()).await?;
-        sleep(SETTLE).await;
+        sleep(SETTLE_TIME).await;
         Ok(())
     }
 
-    /// Asks for the restart of one broker, and waits for its new pod. A scripted broker starts at once, so this is the time
-    /// of the operator's checks.
+    /// Asks for the restart of one broker, and waits for its new pod. A scripted broker starts at once, so this is the
+    /// time of the operator's checks.
     async fn restart(&self, sample: u32) -> Result<()> {
-        let (pods, name) = (
-            self.api.of(POD, &namespace(0)),
-            format!("{NAME}-brokers0-{}-0", 100 + sample),
-        );
+        let pods = self.api.of(POD, &namespace(0));
+        let name = format!("{NAME}-brokers0-{}-0", 100 + sample);
         let before = pods.get(&name).await?;
+
         let request = json!({"metadata": {"annotations": {"productionkafka.dev/restart": "now"}}});
         pods.merge(&name, request).await?;
+
         let is_new = |pod: Value| text(&pod, "/metadata/uid") != text(&before, "/metadata/uid") && is_ready(&pod);
         until(async || pods.get(&name).await.is_ok_and(is_new)).await
     }
 }
 
 fn is_ready(object: &Value) -> bool {
-    let mut conditions = items(object, "/status/conditions").iter();
-    conditions.any(|one| text(one, "/type") == "Ready" && text(one, "/status") == "True")
+    items(object, "/status/conditions")
+        .iter()
+        .any(|condition| text(condition, "/type") == "Ready" && text(condition, "/status") == "True")
 }
 
-async fn until(is_so: impl AsyncFn() -> bool) -> Result<()> {
+async fn until(condition: impl AsyncFn() -> bool) -> Result<()> {
     let begun = Instant::now();
-    while !is_so().await {
-        ensure!(begun.elapsed() < LIMIT, "no effect after {LIMIT:?}");
-        sleep(Duration::from_millis(20)).await;
+    while !condition().await {
+        ensure!(
+            begun.elapsed() < PROGRESS_TIMEOUT,
+            "no effect after {PROGRESS_TIMEOUT:?}"
+        );
+        sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }
 
 /// Prints the median and the longest time of a step.
 async fn sampled(name: &str, step: impl AsyncFn(u32) -> Result<()>) -> Result<()> {
-    let mut times = Vec::new();
+    let mut times: Vec<Duration> = Vec::new();
     for sample in 0..SAMPLES {
-        sleep(Duration::from_millis(500)).await;
+        sleep(SAMPLE_INTERVAL).await;
         let begun = Instant::now();
         step(sample).await.with_context(|| format!("measure {name}"))?;
         times.push(begun.elapsed());
     }
+
     times.sort();
-    for (which, time) in [("median", times.get(times.len() / 2)), ("max", times.last())] {
-        print(
-            &format!("{name}_{which}"),
-            time.context("no samples")?.as_secs_f64(),
-            "s",
-        );
-    }
+    let median = times.get(times.len() / 2).context("no samples")?;
+    let longest = times.last().context("no samples")?;
+    print(&format!("{name}_median"), median.as_secs_f64(), "s");
+    print(&format!("{name}_max"), longest.as_secs_f64(), "s");
     Ok(())
 }
 

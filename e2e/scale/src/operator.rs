@@ -11,7 +11,7 @@ use tokio::process::{Child, Command};
 
 use crate::api::text;
 
-const METRICS: &str = "127.0.0.1:8080";
+const METRICS_ADDRESS: &str = "127.0.0.1:8080";
 
 /// The settings of glibc's allocator in the chart's Deployment.
 const ALLOCATOR: [(&str, &str); 3] = [
@@ -36,36 +36,41 @@ impl Operator {
     /// The process ends when the value is dropped.
     pub fn start(program: &Path, audit_log: &Path, memory_limit: &str) -> Result<Self> {
         let log = File::create(audit_log.with_file_name("operator.log"))?;
-        let mut command = Command::new(program);
-        command.env("MEMORY_LIMIT", memory_limit).envs(ALLOCATOR);
-        command
-            .args(["run", "--http-address", METRICS])
+        let process = Command::new(program)
+            .args(["run", "--http-address", METRICS_ADDRESS])
+            .env("MEMORY_LIMIT", memory_limit)
+            .envs(ALLOCATOR)
             .stdout(log.try_clone()?)
-            .stderr(log);
+            .stderr(log)
+            .kill_on_drop(true)
+            .spawn()
+            .context("start the operator")?;
+
         Ok(Self {
-            process: command.kill_on_drop(true).spawn().context("start the operator")?,
+            process,
             audit_log: audit_log.to_owned(),
         })
     }
 
-    fn read(&self, file: &str) -> Result<String> {
+    fn read_proc_file(&self, file: &str) -> Result<String> {
         let id = self.process.id().context("the operator has ended")?;
         Ok(fs::read_to_string(format!("/proc/{id}/{file}"))?)
     }
 
-    /// A line of `/proc/PID/status` in MiB: `VmRSS` is the resident memory, `VmHWM` its peak, and `RssAnon` the part that
-    /// isn't mapped from the binary's file.
+    /// A line of `/proc/PID/status` in MiB: `VmRSS` is the resident memory, `VmHWM` its peak, and `RssAnon` the part
+    /// that isn't mapped from the binary's file.
     pub fn memory(&self, name: &str) -> Result<f64> {
-        let status = self.read("status")?;
+        let status = self.read_proc_file("status")?;
         let kib = status
             .lines()
-            .find_map(|line| line.strip_prefix(name)?.split_whitespace().nth(1));
-        Ok(kib.context("the operator has ended")?.parse::<f64>()? / 1024.0)
+            .find_map(|line| line.strip_prefix(name)?.split_whitespace().nth(1))
+            .context("the operator has ended")?;
+        Ok(kib.parse::<f64>()? / 1024.0)
     }
 
     /// CPU time in seconds: fields 14 and 15 of proc_pid_stat(5), in hundredths.
     pub fn cpu(&self) -> Result<f64> {
-        let stat = self.read("stat")?;
+        let stat = self.read_proc_file("stat")?;
         let ticks = stat.split_whitespace().skip(13).take(2).map(str::parse::<f64>);
         Ok(ticks.sum::<Result<f64, _>>()? / 100.0)
     }
@@ -78,8 +83,10 @@ impl Operator {
     pub fn requests_since(&self, position: u64) -> Result<Requests> {
         let mut log = BufReader::new(File::open(&self.audit_log)?);
         log.seek(SeekFrom::Start(position))?;
-        let own = |line: &String| line.contains(r#""userAgent":"productionkafka/"#) && !line.contains("/leases");
-        let lines = log.lines().map_while(Result::ok).filter(own);
+
+        let is_counted = |line: &String| line.contains(r#""userAgent":"productionkafka/"#) && !line.contains("/leases");
+        let lines = log.lines().map_while(Result::ok).filter(is_counted);
+
         let mut requests = Requests::default();
         for entry in lines.filter_map(|line| serde_json::from_str(&line).ok()) {
             match text(&entry, "/verb") {
@@ -94,7 +101,7 @@ impl Operator {
 
 /// Number of reconciliations that were cancelled because they took too long.
 pub async fn abandoned_reconciliations() -> Result<f64> {
-    let mut connection = TcpStream::connect(METRICS).await?;
+    let mut connection = TcpStream::connect(METRICS_ADDRESS).await?;
     connection.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await?;
     let mut metrics = String::new();
     connection.read_to_string(&mut metrics).await?;
@@ -102,9 +109,10 @@ pub async fn abandoned_reconciliations() -> Result<f64> {
         metrics.contains("\"completed\""),
         "the operator reports no reconciliations"
     );
-    let lines = metrics
+
+    let counts = metrics
         .lines()
-        .filter(|line| line.contains("_total{") && line.contains("\"abandoned\""));
-    let counts = lines.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok());
+        .filter(|line| line.contains("_total{") && line.contains("\"abandoned\""))
+        .filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok());
     Ok(counts.fold(0.0, |sum, count| sum + count))
 }

@@ -7,6 +7,8 @@ use crate::api::{ACCOUNT, ApiServer, CLUSTER, NAMESPACE, TOPIC, USER};
 
 /// Name of every cluster.
 pub const NAME: &str = "orders";
+/// A pool can't have more nodes.
+const MAX_POOL_SIZE: u32 = 100;
 
 #[derive(Clone, clap::Args)]
 pub struct Size {
@@ -39,10 +41,12 @@ impl Size {
         api.of(NAMESPACE, "").create(namespace, json!({})).await?;
         api.of(ACCOUNT, namespace).create("default", json!({})).await?;
         api.of(CLUSTER, namespace).create(NAME, self.cluster()).await?;
+
         for number in 0..self.applications {
             let name = format!("application-{number}");
             let topic = json!({"spec": {"cluster": NAME, "partitions": 3}});
             api.of(TOPIC, namespace).create(&name, topic).await?;
+
             let user = json!({"spec": {
                 "cluster": NAME,
                 "authentication": {"type": "ScramSha512"},
@@ -54,27 +58,30 @@ impl Size {
     }
 
     pub fn cluster(&self) -> Value {
-        let pool = |name: &str, roles: &[&str], replicas: u32| json!({"name": name, "roles": roles, "replicas": replicas, "storage": {"volumes": [{"size": "100Gi"}]}});
-        let mut pools = Vec::new();
-        if self.has_separate_controllers() {
-            pools.push(pool("controllers", &["Controller"], 3));
-            // A pool has at most 100 nodes.
-            for (index, first) in (0..self.brokers).step_by(100).enumerate() {
-                pools.push(pool(
-                    &format!("brokers{index}"),
-                    &["Broker"],
-                    (self.brokers - first).min(100),
-                ));
-            }
-        } else {
-            pools.push(pool("nodes", &["Controller", "Broker"], self.brokers));
-        }
         json!({"spec": {
             "version": "4.3.2",
-            "nodePools": pools,
+            "nodePools": self.pools(),
             "highAvailability": {"replicationFactor": self.brokers.min(3), "minInSyncReplicas": self.brokers.min(2)},
             "security": {"tls": {"keyAlgorithm": self.key_algorithm}},
             "listeners": [{"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}}],
         }})
     }
+
+    fn pools(&self) -> Vec<Value> {
+        if !self.has_separate_controllers() {
+            return vec![pool("nodes", &["Controller", "Broker"], self.brokers)];
+        }
+
+        let mut pools = vec![pool("controllers", &["Controller"], 3)];
+        for index in 0..self.brokers.div_ceil(MAX_POOL_SIZE) {
+            let remaining = self.brokers - index * MAX_POOL_SIZE;
+            let replicas = remaining.min(MAX_POOL_SIZE);
+            pools.push(pool(&format!("brokers{index}"), &["Broker"], replicas));
+        }
+        pools
+    }
+}
+
+fn pool(name: &str, roles: &[&str], replicas: u32) -> Value {
+    json!({"name": name, "roles": roles, "replicas": replicas, "storage": {"volumes": [{"size": "100Gi"}]}})
 }

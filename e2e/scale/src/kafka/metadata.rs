@@ -24,25 +24,32 @@ const FEATURES: [(&str, i16); 2] = [("metadata.version", 30), ("kraft.version", 
 /// Endpoint type of KIP-919.
 const CONTROLLERS: i8 = 2;
 /// Kafka's pages have 2000 partitions, and the existing topics have 10.
-const TOPICS_OF_PAGE: usize = 200;
-const LOG_END: i64 = 1000;
+const TOPICS_PER_PAGE: usize = 200;
+const LOG_END_OFFSET: i64 = 1000;
+const MIB: i64 = 1 << 20;
 const GIB: i64 = 1 << 30;
 
 pub fn api_versions() -> ApiVersionsResponse {
     let mut response = ApiVersionsResponse::default().with_finalized_features_epoch(1);
     for api in ApiKey::iter() {
-        let (one, range) = (ApiVersion::default().with_api_key(api as i16), api.valid_versions());
-        response
-            .api_keys
-            .push(one.with_min_version(range.min).with_max_version(range.max));
+        let range = api.valid_versions();
+        let versions = ApiVersion::default()
+            .with_api_key(api as i16)
+            .with_min_version(range.min)
+            .with_max_version(range.max);
+        response.api_keys.push(versions);
     }
+
     for (name, level) in FEATURES {
-        let supported = SupportedFeatureKey::default().with_name(name.into());
-        response.supported_features.push(supported.with_max_version(level));
-        let finalized = FinalizedFeatureKey::default().with_name(name.into());
-        response
-            .finalized_features
-            .push(finalized.with_max_version_level(level));
+        let supported = SupportedFeatureKey::default()
+            .with_name(name.into())
+            .with_max_version(level);
+        response.supported_features.push(supported);
+
+        let finalized = FinalizedFeatureKey::default()
+            .with_name(name.into())
+            .with_max_version_level(level);
+        response.finalized_features.push(finalized);
     }
     response
 }
@@ -55,7 +62,8 @@ impl Topic {
     /// Up to three brokers in a row. The first one leads.
     fn replicas(self, partition: i32, brokers: &[BrokerId]) -> impl Iterator<Item = BrokerId> {
         let first = self.number + partition.unsigned_abs() as usize;
-        (0..brokers.len().min(3)).filter_map(move |next| brokers.get((first + next) % brokers.len()).copied())
+        let replication_factor = brokers.len().min(3);
+        (first..first + replication_factor).filter_map(move |position| brokers.get(position % brokers.len()).copied())
     }
 }
 
@@ -76,6 +84,7 @@ impl Cluster {
         let nodes = ids
             .into_iter()
             .map(|id| DescribeClusterBroker::default().with_broker_id(id));
+
         DescribeClusterResponse::default()
             .with_cluster_id(self.id.clone().into())
             .with_controller_id(self.active_controller())
@@ -88,17 +97,19 @@ impl Cluster {
             ReplicaState::default()
                 .with_replica_id(BrokerId(*id))
                 .with_replica_directory_id(self.voters.get(id).copied().unwrap_or_default())
-                .with_log_end_offset(LOG_END)
+                .with_log_end_offset(LOG_END_OFFSET)
                 .with_last_fetch_timestamp(now)
                 .with_last_caught_up_timestamp(now)
         };
+
         let observers = self.brokers.iter().filter(|id| !self.voters.contains_key(id));
         let log = PartitionData::default()
             .with_leader_id(self.active_controller())
             .with_leader_epoch(1)
-            .with_high_watermark(LOG_END)
+            .with_high_watermark(LOG_END_OFFSET)
             .with_current_voters(self.voters.keys().map(replica).collect())
             .with_observers(observers.map(replica).collect());
+
         let topic = TopicData::default().with_topic_name(TopicName("__cluster_metadata".into()));
         DescribeQuorumResponse::default().with_topics(vec![topic.with_partitions(vec![log])])
     }
@@ -114,16 +125,21 @@ impl Cluster {
                     .with_isr_nodes(replicas().collect())
                     .with_replica_nodes(replicas().collect())
             });
-            let answer = MetadataResponseTopic::default().with_name(Some(name.clone().into()));
-            answer.with_topic_id(topic.id()).with_partitions(partitions.collect())
+
+            MetadataResponseTopic::default()
+                .with_name(Some(name.clone().into()))
+                .with_topic_id(topic.id())
+                .with_partitions(partitions.collect())
         });
         MetadataResponse::default().with_topics(topics.collect())
     }
 
     pub fn partition_page(&self, request: DescribeTopicPartitionsRequest) -> DescribeTopicPartitionsResponse {
         let brokers = self.broker_ids();
-        let mut rest = self.topics.range(request.cursor.unwrap_or_default().topic_name.0..);
-        let topics = rest.by_ref().take(TOPICS_OF_PAGE).map(|(name, topic)| {
+        let first_topic = request.cursor.unwrap_or_default().topic_name.0;
+        let mut rest = self.topics.range(first_topic..);
+
+        let topics = rest.by_ref().take(TOPICS_PER_PAGE).map(|(name, topic)| {
             let partitions = (0..topic.partitions).map(|index| {
                 let replicas = || topic.replicas(index, &brokers);
                 DescribeTopicPartitionsResponsePartition::default()
@@ -132,38 +148,59 @@ impl Cluster {
                     .with_isr_nodes(replicas().collect())
                     .with_replica_nodes(replicas().collect())
             });
-            let answer = DescribeTopicPartitionsResponseTopic::default().with_name(Some(name.clone().into()));
-            answer.with_topic_id(topic.id()).with_partitions(partitions.collect())
+
+            DescribeTopicPartitionsResponseTopic::default()
+                .with_name(Some(name.clone().into()))
+                .with_topic_id(topic.id())
+                .with_partitions(partitions.collect())
         });
         let page = DescribeTopicPartitionsResponse::default().with_topics(topics.collect());
-        page.with_next_cursor(
-            rest.next()
-                .map(|(name, _)| Cursor::default().with_topic_name(name.clone().into())),
-        )
+
+        let next_cursor = rest
+            .next()
+            .map(|(name, _)| Cursor::default().with_topic_name(name.clone().into()));
+        page.with_next_cursor(next_cursor)
     }
 
     pub fn log_dirs(&self, broker: i32, request: &DescribeLogDirsRequest) -> DescribeLogDirsResponse {
-        let brokers = self.broker_ids();
-        let wanted = self.topics.iter().filter(|_| request.topics.is_none());
-        let topics = wanted.filter_map(|(name, topic)| {
-            let own = (0..topic.partitions).filter(|index| topic.replicas(*index, &brokers).any(|id| id == broker));
-            let log = |index| {
-                DescribeLogDirsPartition::default()
-                    .with_partition_index(index)
-                    .with_partition_size(1 << 20)
-            };
-            let logs: Vec<_> = own.map(log).collect();
-            (!logs.is_empty()).then(|| {
-                DescribeLogDirsTopic::default()
-                    .with_name(name.clone().into())
-                    .with_partitions(logs)
-            })
-        });
+        // A request without a list asks for all topics. Lists aren't scripted, and get only the size of the volume.
+        let topics = if request.topics.is_none() {
+            self.logs_of(broker)
+        } else {
+            Vec::new()
+        };
+
         let directory = DescribeLogDirsResult::default()
             .with_log_dir(self.files.get("log.dirs").cloned().unwrap_or_default().into())
             .with_total_bytes(100 * GIB)
             .with_usable_bytes(90 * GIB)
-            .with_topics(topics.collect());
+            .with_topics(topics);
         DescribeLogDirsResponse::default().with_results(vec![directory])
+    }
+
+    /// The replicas on a broker, by topic.
+    fn logs_of(&self, broker: i32) -> Vec<DescribeLogDirsTopic> {
+        let broker_ids = self.broker_ids();
+
+        let mut topics = Vec::new();
+        for (name, topic) in &self.topics {
+            let logs: Vec<_> = (0..topic.partitions)
+                .filter(|index| topic.replicas(*index, &broker_ids).any(|id| id == broker))
+                .map(|index| {
+                    DescribeLogDirsPartition::default()
+                        .with_partition_index(index)
+                        .with_partition_size(MIB)
+                })
+                .collect();
+            if logs.is_empty() {
+                continue;
+            }
+
+            let described = DescribeLogDirsTopic::default()
+                .with_name(name.clone().into())
+                .with_partitions(logs);
+            topics.push(described);
+        }
+        topics
     }
 }

@@ -29,6 +29,7 @@ const CLIENT_PORT: u16 = 9094;
 pub fn acceptor(keystore: &str) -> Result<TlsAcceptor> {
     let chain = CertificateDer::pem_slice_iter(keystore.as_bytes()).collect::<Result<_, _>>()?;
     let key = PrivateKeyDer::from_pem_slice(keystore.as_bytes())?;
+
     let config = ServerConfig::builder()
         .with_no_client_auth()
         .with_single_cert(chain, key)?;
@@ -46,27 +47,33 @@ async fn listen(clusters: &Clusters, port: u16) -> Result<()> {
     loop {
         let (stream, _) = listener.accept().await?;
         if let Some(node) = clusters.node_at(stream.local_addr()?.ip()) {
-            tokio::spawn(converse(stream, node, port));
+            tokio::spawn(serve_connection(stream, node, port));
         }
     }
 }
 
 /// Ends with an error when the operator closes the connection.
-async fn converse(stream: TcpStream, node: Node, port: u16) -> Result<()> {
+async fn serve_connection(stream: TcpStream, node: Node, port: u16) -> Result<()> {
     stream.set_nodelay(true)?;
-    let for_clients = node.for_clients.as_ref().filter(|_| port == CLIENT_PORT);
-    let mut stream = for_clients.unwrap_or(&node.internal).accept(stream).await?;
+    let tls = match &node.for_clients {
+        Some(for_clients) if port == CLIENT_PORT => for_clients,
+        _ => &node.internal,
+    };
+    let mut stream = tls.accept(stream).await?;
+
     loop {
-        let mut request = vec![0; stream.read_u32().await?.try_into()?];
+        let length = usize::try_from(stream.read_u32().await?)?;
+        let mut request = vec![0; length];
         stream.read_exact(&mut request).await?;
-        let response = frame(&node, request.into()).inspect_err(|error| eprintln!("scripted Kafka: {error:#}"))?;
+
+        let response = respond(&node, request.into()).inspect_err(|error| eprintln!("scripted Kafka: {error:#}"))?;
         stream.write_all(&response).await?;
         stream.flush().await?;
     }
 }
 
 /// The response with its length and header.
-fn frame(node: &Node, mut body: Bytes) -> Result<Vec<u8>> {
+fn respond(node: &Node, mut body: Bytes) -> Result<Vec<u8>> {
     let header = decode_request_header_from_buffer(&mut body)?;
     let api = ApiKey::try_from(header.request_api_key)
         .ok()
@@ -77,12 +84,15 @@ fn frame(node: &Node, mut body: Bytes) -> Result<Vec<u8>> {
         node: node.id,
         body,
     };
-    let body = request.cached_response(&mut node.cluster.lock())?;
-    let mut head = BytesMut::new();
-    let answer = ResponseHeader::default().with_correlation_id(header.correlation_id);
-    answer.encode(&mut head, api.response_header_version(request.version))?;
-    let length = u32::try_from(head.len() + body.len())?.to_be_bytes();
-    Ok([length.as_slice(), &head, &body].concat())
+
+    let response_body = request.cached_response(&mut node.cluster.lock())?;
+    let mut response_header = BytesMut::new();
+    ResponseHeader::default()
+        .with_correlation_id(header.correlation_id)
+        .encode(&mut response_header, api.response_header_version(request.version))?;
+
+    let length = u32::try_from(response_header.len() + response_body.len())?.to_be_bytes();
+    Ok([length.as_slice(), &response_header, &response_body].concat())
 }
 
 struct Request {
@@ -99,14 +109,16 @@ impl Request {
             ApiKey::DescribeLogDirs => Some(self.node),
             _ => return self.response(cluster),
         };
+
         let key = ResponseKey {
             api: self.api as i16,
             node,
             request: self.body.clone(),
         };
-        if let Some(known) = cluster.responses.get(&key) {
-            return Ok(known.clone());
+        if let Some(cached) = cluster.responses.get(&key) {
+            return Ok(cached.clone());
         }
+
         let response = self.response(cluster)?;
         cluster.responses.insert(key, response.clone());
         Ok(response)
@@ -154,6 +166,7 @@ fn empty_logs(request: ListOffsetsRequest) -> ListOffsetsResponse {
     let empty = ListOffsetsPartitionResponse::default()
         .with_offset(0)
         .with_leader_epoch(0);
+
     let topics = request.topics.into_iter().map(|topic| {
         let partitions = topic
             .partitions

@@ -9,25 +9,31 @@ use kafka_protocol::messages::describe_configs_response::{
 };
 use kafka_protocol::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
 use kafka_protocol::messages::{
-    CreateTopicsRequest, CreateTopicsResponse, DescribeConfigsRequest, DescribeConfigsResponse,
+    ApiKey, CreateTopicsRequest, CreateTopicsResponse, DescribeConfigsRequest, DescribeConfigsResponse,
     IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,
 };
 use kafka_protocol::protocol::StrBytes;
 
-use super::state::{Cluster, Settings};
+use super::state::{Cluster, ConfigResource, Settings};
 
 /// Types of resources (`ConfigResource.Type`).
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 /// Sources of values (`DescribeConfigsResponse.ConfigSource`).
-const OF_TOPIC: i8 = 1;
-const OF_BROKER: i8 = 2;
-const OF_CLUSTER: i8 = 3;
-const OF_FILE: i8 = 4;
+const DYNAMIC_TOPIC_CONFIG: i8 = 1;
+const DYNAMIC_BROKER_CONFIG: i8 = 2;
+const DYNAMIC_DEFAULT_BROKER_CONFIG: i8 = 3;
+const STATIC_BROKER_CONFIG: i8 = 4;
+
+/// The settings that a resource gets from one source.
+struct Layer<'a> {
+    source: i8,
+    settings: Option<&'a Settings>,
+}
 
 impl Cluster {
     fn defaults(&self) -> Option<&Settings> {
-        self.dynamic.get(&(BROKER, StrBytes::default()))
+        self.dynamic.get(&ConfigResource::new(BROKER, StrBytes::default()))
     }
 
     /// A dynamic setting of all brokers.
@@ -45,40 +51,53 @@ impl Cluster {
         DescribeConfigsResponse::default().with_results(results.collect())
     }
 
+    /// The sources of a resource's settings, in their order of precedence.
+    fn layers<'a>(&'a self, resource: &DescribeConfigsResource) -> Vec<Layer<'a>> {
+        let key = ConfigResource::new(resource.resource_type, resource.resource_name.clone());
+        let own = self.dynamic.get(&key);
+
+        let layer = |source: i8, settings: Option<&'a Settings>| Layer { source, settings };
+        match resource.resource_type {
+            TOPIC => vec![
+                layer(DYNAMIC_TOPIC_CONFIG, own),
+                layer(DYNAMIC_DEFAULT_BROKER_CONFIG, self.defaults()),
+            ],
+            BROKER if !resource.resource_name.is_empty() => vec![
+                layer(DYNAMIC_BROKER_CONFIG, own),
+                layer(DYNAMIC_DEFAULT_BROKER_CONFIG, self.defaults()),
+                layer(STATIC_BROKER_CONFIG, Some(&self.files)),
+            ],
+            _ => vec![layer(DYNAMIC_DEFAULT_BROKER_CONFIG, own)],
+        }
+    }
+
     fn settings_of(
         &self,
         resource: &DescribeConfigsResource,
         with_synonyms: bool,
     ) -> Vec<DescribeConfigsResourceResult> {
-        let own = self
-            .dynamic
-            .get(&(resource.resource_type, resource.resource_name.clone()));
-        let sources = match (resource.resource_type, resource.resource_name.is_empty()) {
-            (TOPIC, _) => vec![(OF_TOPIC, own), (OF_CLUSTER, self.defaults())],
-            (BROKER, false) => vec![
-                (OF_BROKER, own),
-                (OF_CLUSTER, self.defaults()),
-                (OF_FILE, Some(&self.files)),
-            ],
-            _ => vec![(OF_CLUSTER, own)],
-        };
         let keys = resource.configuration_keys.as_ref();
         let is_asked = |key: &str| keys.is_none_or(|keys| keys.iter().any(|asked| asked.as_str() == key));
+
         let mut entries = BTreeMap::new();
-        for (source, settings) in sources {
-            for (key, value) in settings.into_iter().flatten().filter(|(key, _)| is_asked(key)) {
-                let (name, value) = (StrBytes::from(key.clone()), Some(StrBytes::from(value.clone())));
+        for layer in self.layers(resource) {
+            for (key, value) in layer.settings.into_iter().flatten().filter(|(key, _)| is_asked(key)) {
+                let name = StrBytes::from(key.clone());
+                let value = Some(StrBytes::from(value.clone()));
+
+                // The first source that has the key gives its value. Later ones only appear as synonyms.
                 let first = DescribeConfigsResourceResult::default()
                     .with_name(name.clone())
-                    .with_value(value.clone());
-                let entry = entries.entry(key).or_insert(first.with_config_source(source));
+                    .with_value(value.clone())
+                    .with_config_source(layer.source);
+                let entry = entries.entry(key).or_insert(first);
+
                 if with_synonyms {
-                    entry.synonyms.push(
-                        DescribeConfigsSynonym::default()
-                            .with_name(name)
-                            .with_value(value)
-                            .with_source(source),
-                    );
+                    let synonym = DescribeConfigsSynonym::default()
+                        .with_name(name)
+                        .with_value(value)
+                        .with_source(layer.source);
+                    entry.synonyms.push(synonym);
                 }
             }
         }
@@ -88,20 +107,22 @@ impl Cluster {
     pub fn alter_settings(&mut self, request: IncrementalAlterConfigsRequest) -> IncrementalAlterConfigsResponse {
         let mut response = IncrementalAlterConfigsResponse::default();
         for resource in request.resources {
-            let settings = self
-                .dynamic
-                .entry((resource.resource_type, resource.resource_name.clone()))
-                .or_default();
-            for change in resource.configs.into_iter().filter(|_| !request.validate_only) {
-                set(settings, &change.name, change.value);
+            let key = ConfigResource::new(resource.resource_type, resource.resource_name.clone());
+            let settings = self.dynamic.entry(key).or_default();
+            if !request.validate_only {
+                for change in resource.configs {
+                    set(settings, &change.name, change.value);
+                }
             }
-            let result = AlterConfigsResourceResponse::default().with_resource_type(resource.resource_type);
-            response
-                .responses
-                .push(result.with_resource_name(resource.resource_name));
+
+            let result = AlterConfigsResourceResponse::default()
+                .with_resource_type(resource.resource_type)
+                .with_resource_name(resource.resource_name);
+            response.responses.push(result);
         }
+
         self.responses
-            .retain(|key, _| key.api != kafka_protocol::messages::ApiKey::DescribeConfigs as i16);
+            .retain(|key, _| key.api != ApiKey::DescribeConfigs as i16);
         response
     }
 
@@ -109,13 +130,15 @@ impl Cluster {
         let mut response = CreateTopicsResponse::default();
         for topic in request.topics {
             self.add_topic(topic.name.0.clone(), topic.num_partitions);
-            let settings = self.dynamic.entry((TOPIC, topic.name.0.clone())).or_default();
+
+            let key = ConfigResource::new(TOPIC, topic.name.0.clone());
+            let settings = self.dynamic.entry(key).or_default();
             for setting in topic.configs {
                 set(settings, &setting.name, setting.value);
             }
-            response
-                .topics
-                .push(CreatableTopicResult::default().with_name(topic.name));
+
+            let result = CreatableTopicResult::default().with_name(topic.name);
+            response.topics.push(result);
         }
         response
     }

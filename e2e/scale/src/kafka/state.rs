@@ -49,8 +49,8 @@ pub struct Cluster {
     pub topics: BTreeMap<StrBytes, Topic>,
     /// Settings in the brokers' files.
     pub files: Settings,
-    /// Dynamic settings by type and name of their resource.
-    pub dynamic: HashMap<(i8, StrBytes), Settings>,
+    /// Dynamic settings.
+    pub dynamic: HashMap<ConfigResource, Settings>,
     /// Iterations by user and mechanism.
     pub passwords: BTreeMap<StrBytes, BTreeMap<i8, i32>>,
     pub acls: Vec<AclCreation>,
@@ -58,6 +58,19 @@ pub struct Cluster {
     pub is_reassigned: bool,
     /// Encoded responses that list all partitions, so that this program leaves the CPU to the operator.
     pub responses: HashMap<ResponseKey, Bytes>,
+}
+
+#[derive(PartialEq, Eq, Hash)]
+pub struct ConfigResource {
+    resource_type: i8,
+    /// Empty for the defaults of all brokers.
+    name: StrBytes,
+}
+
+impl ConfigResource {
+    pub fn new(resource_type: i8, name: StrBytes) -> Self {
+        Self { resource_type, name }
+    }
 }
 
 #[derive(PartialEq, Eq, Hash)]
@@ -75,6 +88,20 @@ pub struct Topic {
     pub partitions: i32,
 }
 
+struct Voter {
+    id: i32,
+    directory_id: Uuid,
+}
+
+impl Voter {
+    fn parse(text: &str) -> Option<Self> {
+        let id = text.split('@').next()?.parse::<i32>().ok()?;
+        let directory = BASE64_URL_SAFE_NO_PAD.decode(text.rsplit(':').next()?).ok()?;
+        let directory_id = Uuid::from_slice(&directory).ok()?;
+        Some(Self { id, directory_id })
+    }
+}
+
 impl Clusters {
     /// Each cluster begins with this number of topics.
     pub fn with_topics(existing_topics: u32) -> Self {
@@ -84,15 +111,21 @@ impl Clusters {
         }
     }
 
+    /// The cluster in this namespace. The first call creates it.
     pub fn of(&self, namespace: &str) -> Arc<Locked<Cluster>> {
-        let new = || {
-            let mut cluster = Cluster::default();
-            for number in 0..self.existing_topics {
-                cluster.add_topic(format!("department.service.events-{number}").into(), 10);
-            }
-            Arc::new(Locked(Mutex::new(cluster)))
-        };
-        Arc::clone(self.by_namespace.lock().entry(namespace.to_owned()).or_insert_with(new))
+        let mut clusters = self.by_namespace.lock();
+        let cluster = clusters
+            .entry(namespace.to_owned())
+            .or_insert_with(|| self.new_cluster());
+        Arc::clone(cluster)
+    }
+
+    fn new_cluster(&self) -> Arc<Locked<Cluster>> {
+        let mut cluster = Cluster::default();
+        for number in 0..self.existing_topics {
+            cluster.add_topic(format!("department.service.events-{number}").into(), 10);
+        }
+        Arc::new(Locked(Mutex::new(cluster)))
     }
 
     /// Returns the address at which the node answers from now on.
@@ -113,20 +146,19 @@ impl Cluster {
     /// `voters` is a list of `id@host:port:directory`, as `kafka-storage format` takes it.
     pub fn format(&mut self, id: &str, voters: &str) {
         id.clone_into(&mut self.id);
-        self.voters.extend(voters.split(',').filter_map(|voter| {
-            let directory = BASE64_URL_SAFE_NO_PAD.decode(voter.rsplit(':').next()?).ok()?;
-            Some((
-                voter.split('@').next()?.parse::<i32>().ok()?,
-                Uuid::from_slice(&directory).ok()?,
-            ))
-        }));
+        for voter in voters.split(',').filter_map(Voter::parse) {
+            self.voters.insert(voter.id, voter.directory_id);
+        }
     }
 
     pub fn add_broker<'a>(&mut self, id: i32, properties: impl Iterator<Item = &'a str>) {
-        let pairs = properties.filter_map(|line| line.split_once('='));
-        self.files
-            .extend(pairs.map(|(key, value)| (key.to_owned(), value.to_owned())));
-        if self.brokers.insert(id) {
+        for (key, value) in properties.filter_map(|line| line.split_once('=')) {
+            self.files.insert(key.to_owned(), value.to_owned());
+        }
+
+        // The replicas of every partition follow from the list of brokers.
+        let is_new = self.brokers.insert(id);
+        if is_new {
             self.responses.clear();
         }
     }

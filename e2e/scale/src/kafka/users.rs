@@ -43,14 +43,13 @@ impl Cluster {
     }
 
     pub fn set_passwords(&mut self, request: AlterUserScramCredentialsRequest) -> AlterUserScramCredentialsResponse {
-        let results = request.upsertions.into_iter().map(|one| {
-            self.passwords
-                .entry(one.name.clone())
-                .or_default()
-                .insert(one.mechanism, one.iterations);
-            AlterUserScramCredentialsResult::default().with_user(one.name)
-        });
-        AlterUserScramCredentialsResponse::default().with_results(results.collect())
+        let mut results = Vec::new();
+        for upsertion in request.upsertions {
+            let passwords = self.passwords.entry(upsertion.name.clone()).or_default();
+            passwords.insert(upsertion.mechanism, upsertion.iterations);
+            results.push(AlterUserScramCredentialsResult::default().with_user(upsertion.name));
+        }
+        AlterUserScramCredentialsResponse::default().with_results(results)
     }
 
     pub fn describe_acls(&self, request: &DescribeAclsRequest) -> DescribeAclsResponse {
@@ -59,6 +58,7 @@ impl Cluster {
             .acls
             .iter()
             .filter(|acl| principal.is_none_or(|name| *name == acl.principal));
+
         let resources = acls.cloned().map(|acl| {
             let entry = AclDescription::default()
                 .with_principal(acl.principal)
@@ -85,6 +85,7 @@ impl Cluster {
         let managed = items(document, "/managedPrincipals");
         self.acls
             .retain(|acl| !managed.iter().any(|name| name == acl.principal.as_str()));
+
         self.acls.extend(items(document, "/bindings").iter().map(|acl| {
             AclCreation::default()
                 .with_principal(text(acl, "/principal").to_owned().into())
