@@ -123,6 +123,7 @@ fn is_checked(input: &ClusterInput, restart: &Restart, plan: &mut Plan) -> bool 
     let as_before = restart.as_before;
     let mut is_checked = true;
     for node in restart.pods.iter().filter_map(|pod| input.node(pod.node)) {
+        // Kubernetes keeps a deleted PVC only while a pod uses it, so the restart would complete the deletion.
         for claim in restart_input::kept_claims(input, &node) {
             is_checked &= plan.read_claim(input, claim).is_some();
         }

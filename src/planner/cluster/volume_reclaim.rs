@@ -28,6 +28,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         replaced.extend(claims.map(|claim| Action::DeleteVolume { node: node.id, claim }));
     }
 
+    // Until the new volumes have caught up, a previous one may have the last copy of some records.
     let is_safe = |kafka: &KafkaView| kafka.partitions.iter().all(is_whole);
     if !replaced.is_empty() && input.is_settled() && plan.read_kafka(input).is_some_and(is_safe) {
         plan.actions.extend(replaced);

@@ -180,6 +180,8 @@ fn add_missing_voter(input: &PlannerInput<'_>, seen: &QuorumSnapshot) -> (Option
             continue;
         }
 
+        // Kafka uses the new set of voters at once (KIP-853). Without a majority of that set, nothing is committed any
+        // more, not even this change.
         let voters = seen.voters.len() + 1;
         let caught_up = seen.caught_up_without(None) + 1;
         if caught_up < majority(voters) {

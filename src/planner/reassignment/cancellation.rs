@@ -37,6 +37,8 @@ pub fn to_cancel(input: &PlannerInput, policy: &CancellationPolicy<'_>) -> Vec<P
         // Cancelling deletes the new replicas. One that is in sync may stand in for an old one that isn't.
         let needs_new_replica =
             ongoing.adding.iter().any(|id| partition.isr.contains(id)) && input.lagging(partition).next().is_some();
+        // With an empty ISR, cancelling is an unclean election of the first old replica, whatever records it has
+        // (`PartitionReassignmentRevert`).
         if (is_futile || is_unwanted) && !needs_new_replica && !partition.isr.is_empty() {
             cancelled.push(partition.id.clone());
         }

@@ -124,6 +124,7 @@ fn grow_batch<'p, 'a>(
     mut warnings: Vec<BlockedReason>,
 ) -> (Vec<&'p OutdatedPod<'a>>, Vec<BlockedReason>) {
     let mut batch = alone(first);
+    // Until a node of the pool is healthy with the new revision, a bad edit must not stop more than one broker.
     let may_join = |due: &OutdatedPod<'_>| {
         due.node.is_ready()
             && !due.node.roles.controller

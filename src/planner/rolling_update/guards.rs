@@ -105,6 +105,7 @@ pub(crate) fn judge(
     for outdated in &proposal.go {
         check_own_pod(outdated, against);
     }
+    // A node stays down if Kubernetes rejects its next pod, and loses its records if its PVC is being deleted.
     for reason in due.iter().filter_map(|due| refusal(due.node)) {
         against.push(reason);
     }
@@ -221,6 +222,7 @@ fn check_batch_shape(input: &PlannerInput<'_>, ids: &[i32], against: &mut Blocke
 /// Requires that the pod itself doesn't recover its logs, and that its Kubernetes node responds.
 fn check_own_pod(due: &OutdatedPod<'_>, against: &mut BlockedReasons) {
     let node = due.node.id;
+    // An interrupted log recovery begins again, so a broker that is restarted for being slow might never finish it.
     match &due.pod.phase {
         Phase::Starting { recovery, .. } if due.node.pod_request != Some(PodRequest::Force) => match recovery {
             Recovery::Progressing { logs_left } => against.push(BlockedReason::Recovering {
@@ -345,6 +347,7 @@ fn check_controller(
         });
     }
 
+    // If the active controller restarted earlier, its successor might still be due, which costs a second election.
     let is_other_controller =
         |due: &OutdatedPod<'_>| due.node.roles.controller && due.node.id != id && due.may_begin(input);
     if kafka.quorum.leader == Some(id) && due.iter().any(is_other_controller) {

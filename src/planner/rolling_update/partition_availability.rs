@@ -41,6 +41,7 @@ pub(crate) fn restart_impact(
 
     let mut losses = Losses::default();
     for partition in index.hosted_by(batch) {
+        // Stopping a replica that is out of sync doesn't shrink the ISR, so its partition must not block the repair.
         if !is_repair || partition.isr.iter().any(|id| batch.contains(id)) {
             losses.judge(partition, &down, policy);
         }
@@ -70,6 +71,8 @@ impl Losses {
 
         let has_no_spare_replica = partition.replicas.len().saturating_sub(partition.adding.len()) <= required;
         if has_no_spare_replica {
+            // Waiting can't keep such a partition writable. The policy may allow that outage, but a partition with
+            // several replicas must still keep a running one that has all its records.
             let is_fully_in_sync = partition.lagging().next().is_none();
             let stops_at_most_one = partition.isr.len() - left <= 1;
             let may_be_unavailable = matches!(

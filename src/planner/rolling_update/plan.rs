@@ -50,6 +50,8 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
         return restart(input, state, &[failed], true, Vec::new());
     }
 
+    // Nodes with expired certificates restart together. They keep their revision, because a new one could fail on all
+    // of them.
     let ended = batches::ended(index, state, due);
     if !ended.is_empty() {
         let decision = restart(input, state, &ended, true, Vec::new());
@@ -57,6 +59,7 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
     }
 
     let crash = canary::crashed(input, state, due);
+    // This node keeps its revision, too: the new one may be why the rolling update is halted or stuck.
     if let Some(requested) = batches::out_of_turn(index, state, due, crash.is_some()) {
         return as_before(restart(input, state, &[requested], false, Vec::new()));
     }

@@ -155,6 +155,7 @@ pub fn plan_ca(
     let problem = match live.secret(&name)?.as_ref().map(parse) {
         Some(Err(problem)) => problem,
         Some(Ok(rotation)) => {
+            // Nodes would reject every certificate of a CA that they don't trust, so such a CA must not sign.
             let is_known = |pem: &str| !trusts(pem).is_disjoint(&trusts(&rotation.signer.own_pem()));
             if !has_started || trusted.as_deref().is_none_or(is_known) {
                 return Ok(CaAction::Use(StoredCa::whole(rotation)));

@@ -156,6 +156,8 @@ pub fn plan_rotation(
         asked: if external.is_none() { requested } else { None },
         before,
         after,
+        // A node that is a step behind would reject the next CA's certificates, or be rejected with the former one's.
+        // Between nodes, only the cluster CA is used.
         shown: served.to_clients && (role == CaRole::Clients || served.between_nodes),
         own: external.is_none() && present.signer.facts().organisation.as_deref() == Some(ORGANISATION),
     };
