@@ -1,18 +1,19 @@
-//! Reads samples of the objects back, and deletes those that no checkpoint needs. Checkpoints are deleted first, so each one that
-//! exists can be restored.
+//! Reads samples of the objects back, and deletes those that have expired. Checkpoints are deleted first, so each one
+//! that exists can be restored.
 
+use super::expiry::{self, DirectoryExpiry};
 use crate::backup::bucket::{Bucket, checkpoint_path};
 use crate::backup::checkpoint::{Checkpoint, Partition, RECORDS};
 use crate::backup::error::BackupError;
 use crate::backup::segment::{Segment, pieces};
 use crate::kafka::TopicPartition;
 use jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
+use std::ops::Range;
 
-/// Each partition has its turn within this time, and at least this many have it in each round.
-pub const CYCLE: SignedDuration = SignedDuration::from_hours(12);
-const FEWEST: usize = 2;
+/// Each partition is checked once within this time.
+pub const CHECK_CYCLE: SignedDuration = SignedDuration::from_hours(12);
+const MIN_CHECKS_PER_ROUND: usize = 2;
 
 /// The first of these checkpoints that can be read, or an empty one.
 pub async fn first_intact(
@@ -25,115 +26,126 @@ pub async fn first_intact(
             // Another pod has just deleted it.
             Err(BackupError::Missing(_)) => {}
             Err(error @ BackupError::Damaged(_)) => problems.push(format!("{error}: delete it")),
-            read => return read,
+            result => return result,
         }
     }
+
     Ok(Checkpoint::default())
 }
 
-/// Deletes the checkpoints before the last one that `cutoff` needs.
+/// Deletes the checkpoints before the last one that `cutoff` needs, and removes them from `times`.
 pub async fn expire(bucket: &Bucket, times: &mut Vec<Timestamp>, cutoff: Timestamp) -> Result<(), BackupError> {
-    let count = times.partition_point(|time| *time <= cutoff).saturating_sub(1);
-    bucket
-        .delete(times.iter().take(count).copied().map(checkpoint_path).collect())
-        .await?;
+    let count = expiry::expired_checkpoints(times, cutoff);
+    let paths = times.iter().take(count).copied().map(checkpoint_path).collect();
+    bucket.delete(paths).await?;
+
+    // After a failure they stay in `times`, so that their records are kept, too.
     times.drain(..count);
     Ok(())
 }
 
-/// Checks the partitions whose last turn is longest ago. Each is tried; returns the first error.
+/// Checks the partitions whose last check is longest ago. Each is tried; returns the first error.
 pub async fn check_samples(
     bucket: &Bucket,
     state: &mut Checkpoint,
-    own: &[TopicPartition],
+    own_partitions: &[TopicPartition],
     oldest: &Checkpoint,
     interval: SignedDuration,
 ) -> Result<(), BackupError> {
-    let rounds = usize::try_from(CYCLE.as_secs() / interval.as_secs().max(1))
-        .unwrap_or(1)
-        .max(1);
-    let mut due: Vec<_> = own
-        .iter()
-        .filter_map(|id| Some((state.partition_mut(id)?.verified, id)))
-        .collect();
-    due.sort();
-    let mut checked = Ok(());
-    for (_, id) in due.into_iter().take(own.len().div_ceil(rounds).max(FEWEST)) {
+    let mut by_last_check = Vec::new();
+    for id in own_partitions {
         if let Some(partition) = state.partition_mut(id) {
-            checked = checked.and(check_partition(bucket, id, partition, oldest).await);
+            by_last_check.push((partition.verified, id));
         }
     }
-    checked
+    by_last_check.sort();
+    by_last_check.truncate(checks_per_round(own_partitions.len(), interval));
+
+    let mut outcome = Ok(());
+    for (_, id) in by_last_check {
+        if let Some(partition) = state.partition_mut(id) {
+            let checked = check_partition(bucket, id, partition, oldest).await;
+            outcome = outcome.and(checked);
+        }
+    }
+    outcome
 }
 
-/// Checks that no segment is missing and that one is intact, and deletes the old ones. Otherwise the partition is saved again.
+fn checks_per_round(partitions: usize, interval: SignedDuration) -> usize {
+    let rounds_per_cycle = CHECK_CYCLE.as_secs() / interval.as_secs().max(1);
+    let rounds_per_cycle = usize::try_from(rounds_per_cycle).unwrap_or(1).max(1);
+    partitions.div_ceil(rounds_per_cycle).max(MIN_CHECKS_PER_ROUND)
+}
+
+/// Checks the segments of a partition, and deletes the expired ones. If one is missing or damaged, nothing is deleted,
+/// and the partition is saved again.
 pub async fn check_partition(
     bucket: &Bucket,
     id: &TopicPartition,
     partition: &mut Partition,
     oldest: &Checkpoint,
 ) -> Result<(), BackupError> {
-    let (directory, now) = (partition.directory(id), Timestamp::now());
-    let floor = oldest
-        .same(id, partition.generation)
-        .map_or(0, |then| then.start.min(partition.start).min(partition.next));
-    (partition.first, partition.verified) = (partition.first.max(floor), Some(now));
-    let (old, kept): (Vec<Segment>, Vec<Segment>) = Segment::list(bucket, &directory)
-        .await?
-        .iter()
-        .partition(|segment| segment.next <= partition.first);
-    partition.bytes = kept.iter().map(|segment| segment.bytes).sum();
-    let sampled = async {
-        let (all, random) = (
-            pieces(&kept, partition.first..partition.next, &bucket.url_of(&directory))?,
-            RandomState::new(),
-        );
-        match all.iter().min_by_key(|piece| random.hash_one(piece.offsets.start)) {
-            Some(piece) => piece.segment.verify(bucket, &directory).await,
-            None => Ok(()),
-        }
-    };
-    if let Err(error) = sampled.await {
-        if matches!(error, BackupError::Missing(_) | BackupError::Damaged(_)) {
-            partition.begin_again(
-                Some(format!(
-                    "{id} is saved again, and earlier moments may not be restorable: {error}"
-                )),
-                now,
-            );
-        }
-        return Err(error);
+    let directory = partition.directory(id);
+    let now = Timestamp::now();
+
+    partition.first = expiry::first_needed_offset(id, partition, oldest);
+    partition.verified = Some(now);
+
+    let segments = Segment::list(bucket, &directory).await?;
+    let segments = expiry::split_segments(segments, partition.first);
+    partition.bytes = segments.kept.iter().map(|segment| segment.bytes).sum();
+
+    let verified = verify_sample(bucket, &directory, &segments.kept, partition.first..partition.next).await;
+    // Other errors, such as a timeout, say nothing about the objects.
+    if let Err(error @ (BackupError::Missing(_) | BackupError::Damaged(_))) = &verified {
+        let loss = format!("{id} is saved again, and earlier moments may not be restorable: {error}");
+        partition.begin_again(Some(loss), now);
     }
-    bucket
-        .delete(old.iter().map(|segment| segment.path(&directory)).collect())
-        .await
+    verified?;
+
+    delete_segments(bucket, &directory, &segments.expired).await
 }
 
-/// Deletes the directories of former topics and generations. One that is older than the oldest checkpoint, and isn't in it, is in
-/// no later one either.
+/// Checks that the segments cover the offsets, and that a random one is intact.
+async fn verify_sample(
+    bucket: &Bucket,
+    directory: &str,
+    segments: &[Segment],
+    offsets: Range<i64>,
+) -> Result<(), BackupError> {
+    let candidates = pieces(segments, offsets, &bucket.url_of(directory))?;
+
+    let random = RandomState::new();
+    let sample = candidates
+        .iter()
+        .min_by_key(|piece| random.hash_one(piece.offsets.start));
+    match sample {
+        Some(piece) => piece.segment.verify(bucket, directory).await,
+        None => Ok(()),
+    }
+}
+
+/// Deletes the expired directories of former topics and generations.
 pub async fn sweep(
     bucket: &Bucket,
     oldest: &Checkpoint,
     current: &Checkpoint,
     interval: SignedDuration,
 ) -> Result<(), BackupError> {
-    let used: BTreeSet<String> = oldest
-        .partitions()
-        .chain(current.partitions())
-        .map(|(id, it)| it.directory(&id))
-        .collect();
-    let born = |directory: &str| Timestamp::from_millisecond(directory.rsplit_once('-')?.1.parse().ok()?).ok();
+    let directories = DirectoryExpiry::new(oldest, current, interval);
+
     for topic in bucket.directories(RECORDS).await? {
         for directory in bucket.directories(&topic).await? {
-            if !used.contains(&directory)
-                && born(&directory).is_some_and(|born| oldest.time.duration_since(born) > interval * 3)
-            {
+            if directories.is_expired(&directory) {
                 let segments = Segment::list(bucket, &directory).await?;
-                bucket
-                    .delete(segments.iter().map(|segment| segment.path(&directory)).collect())
-                    .await?;
+                delete_segments(bucket, &directory, &segments).await?;
             }
         }
     }
     Ok(())
+}
+
+async fn delete_segments(bucket: &Bucket, directory: &str, segments: &[Segment]) -> Result<(), BackupError> {
+    let paths = segments.iter().map(|segment| segment.path(directory)).collect();
+    bucket.delete(paths).await
 }

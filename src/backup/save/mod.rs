@@ -1,8 +1,10 @@
 //! The pod of a `KafkaBackup`. It works in rounds, and Kafka is the buffer between them.
 //!
-//! Each pod saves its share of the partitions, and notes its progress in an object of its own. The first pod joins those into a
-//! checkpoint. Two pods that save the same partition for a while do no harm, because a restore skips overlaps.
+//! Each pod saves its share of the partitions, and notes its progress in an object of its own. The first pod joins
+//! those into a checkpoint. Two pods that save the same partition for a while do no harm, because a restore skips
+//! overlaps.
 
+pub(super) mod expiry;
 mod maintenance;
 mod observe;
 mod partitions;

@@ -1,9 +1,9 @@
 //! One round after the other: observe, save, write a checkpoint, check samples, delete what is old, report.
 
 use super::partitions::{self, PendingLogEnds};
-use super::{maintenance, observe};
+use super::{expiry, maintenance, observe};
 use crate::backup::bucket::{Bucket, FORMAT, Owner, checkpoint_path};
-use crate::backup::checkpoint::{Checkpoint, FormerTopic};
+use crate::backup::checkpoint::Checkpoint;
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
 use crate::backup::report::{BackupReport, LISTED, listed};
@@ -14,15 +14,16 @@ use crate::kafka::bootstrap::ConnectionError;
 use jiff::{RoundMode, SignedDuration, Timestamp, TimestampRound, Unit};
 use std::path::Path;
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 const PROGRESS: &str = "progress";
-/// Wait after a round that has failed. It doubles up to the interval.
-const RETRY: Duration = Duration::from_secs(5);
+/// Wait after a round that had problems. It doubles up to the interval.
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+/// The first pod reads the progress of the others at least this often while it waits for them.
+const MAX_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The clocks of two pods may differ by this.
-const SKEW: SignedDuration = SignedDuration::from_secs(2);
-/// Former topics that a checkpoint names. The others can still be restored.
-const FORMER: usize = 1_000;
+const MAX_CLOCK_SKEW: SignedDuration = SignedDuration::from_secs(2);
+const MAX_SWEEP_INTERVAL: Duration = Duration::from_hours(6);
 
 struct Pod<'a> {
     settings: &'a Settings,
@@ -30,7 +31,7 @@ struct Pod<'a> {
     number: i32,
     clients: Clients,
     pending: PendingLogEnds,
-    swept: Option<Instant>,
+    last_sweep: Option<Instant>,
     /// Rounds in a row that couldn't write.
     failures: u32,
     report: BackupReport,
@@ -45,59 +46,74 @@ pub async fn run(
     secret: &Path,
 ) -> Result<(), ConnectionError> {
     let clients = Clients::new(settings, number, tls).await?;
-    let (url, generation) = (settings.storage.url.clone(), settings.generation);
-    let last = Some(clients.last_report::<BackupReport>().await).filter(|last| last.url == url);
-    let report = BackupReport {
-        generation,
-        url,
-        ..last.unwrap_or_default()
+
+    // A report about another address says nothing about what this one has.
+    let mut report: BackupReport = clients.last_report().await;
+    if report.url != settings.storage.url {
+        report = BackupReport {
+            url: settings.storage.url.clone(),
+            ..BackupReport::default()
+        };
+    }
+    report.generation = settings.generation;
+
+    let mut pod = Pod {
+        settings,
+        schedule,
+        number,
+        clients,
+        pending: PendingLogEnds::default(),
+        last_sweep: None,
+        failures: 0,
+        report,
     };
-    let (mut pod, mut retry) = (
-        Pod {
-            settings,
-            schedule,
-            number,
-            clients,
-            pending: PendingLogEnds::default(),
-            swept: None,
-            failures: 0,
-            report,
-        },
-        RETRY,
-    );
+    let mut retry_interval = RETRY_INTERVAL;
     loop {
-        // All pods begin their rounds at the same times.
-        let interval = schedule.interval.as_millis().max(1);
-        let rest = interval - i128::from(Timestamp::now().as_millisecond()) % interval;
-        let next = Instant::now() + Duration::from_millis(rest.try_into().unwrap_or_default());
+        let wait = time_to_next_round(Timestamp::now(), schedule.interval);
+        let mut next_round = Instant::now() + wait;
+
         let mut problems = Vec::new();
-        let failure = pod.round(secret, &mut problems).await.err();
-        pod.report.is_stalled = matches!(failure, Some(BackupError::Invalid(_)));
-        problems.splice(0..0, failure.map(|error| error.to_string()));
+        let outcome = pod.round(secret, &mut problems).await;
+        pod.report.is_stalled = matches!(outcome, Err(BackupError::Invalid(_)));
+        if let Err(error) = outcome {
+            problems.insert(0, error.to_string());
+        }
         for problem in &problems {
             tracing::warn!("{problem}");
         }
-        let wake = if problems.is_empty() {
-            next
+
+        if problems.is_empty() {
+            retry_interval = RETRY_INTERVAL;
         } else {
-            next.min(Instant::now() + retry)
-        };
-        retry = if problems.is_empty() {
-            RETRY
-        } else {
-            (retry * 2).min(schedule.interval.unsigned_abs())
-        };
+            next_round = next_round.min(Instant::now() + retry_interval);
+            retry_interval = (retry_interval * 2).min(schedule.interval.unsigned_abs());
+        }
+
         pod.report.problems = listed(problems);
         pod.clients.report(&pod.report).await;
-        tokio::time::sleep_until(wake).await;
+        sleep_until(next_round).await;
     }
 }
 
-/// Rounded up, so that it can be the name of a checkpoint.
-fn now() -> Timestamp {
-    let now = Timestamp::now();
-    now.round(TimestampRound::new().smallest(Unit::Millisecond).mode(RoundMode::Ceil))
-        .unwrap_or(now)
+/// Rounds begin at multiples of the interval, so that all pods begin them at the same times.
+fn time_to_next_round(now: Timestamp, interval: SignedDuration) -> Duration {
+    let interval_ms = interval.as_millis().max(1);
+    let remaining_ms = interval_ms - i128::from(now.as_millisecond()) % interval_ms;
+    Duration::from_millis(remaining_ms.try_into().unwrap_or_default())
+}
+
+/// The time of a checkpoint is also its name, so it has whole milliseconds. It is later than the last one even if the
+/// clock was set back, so that no checkpoint is overwritten or sorted before an older one.
+fn checkpoint_time(observed: Timestamp, last: Option<Timestamp>) -> Timestamp {
+    let round_up = TimestampRound::new().smallest(Unit::Millisecond).mode(RoundMode::Ceil);
+    let time = observed.round(round_up).unwrap_or(observed);
+
+    if let Some(last) = last
+        && let Ok(earliest) = last.checked_add(SignedDuration::from_millis(1))
+    {
+        return time.max(earliest);
+    }
+    time
 }
 
 fn progress_path(pod: i32) -> String {
@@ -105,53 +121,70 @@ fn progress_path(pod: i32) -> String {
 }
 
 impl Pod<'_> {
-    fn owns(&self, id: &TopicPartition) -> bool {
-        (i64::from(crc32c::crc32c(id.topic.as_bytes())) + i64::from(id.partition))
-            .checked_rem(self.schedule.pods.into())
-            == Some(self.number.into())
+    /// The first pod also saves settings and groups, writes and deletes checkpoints, and deletes directories.
+    fn is_first(&self) -> bool {
+        self.number == 0
     }
 
-    fn own(&self, state: &Checkpoint) -> Vec<TopicPartition> {
-        let ids = state
-            .topics
-            .iter()
-            .flat_map(|(name, topic)| (0..topic.partition_count).map(move |number| TopicPartition::new(name, number)));
-        ids.filter(|id| self.owns(id)).collect()
+    fn owns(&self, id: &TopicPartition) -> bool {
+        let topic_hash = i64::from(crc32c::crc32c(id.topic.as_bytes()));
+        let owner = (topic_hash + i64::from(id.partition)).checked_rem(i64::from(self.schedule.pods));
+        owner == Some(i64::from(self.number))
+    }
+
+    fn own_partitions(&self, state: &Checkpoint) -> Vec<TopicPartition> {
+        let mut own = Vec::new();
+        for (name, topic) in &state.topics {
+            let ids = (0..topic.partition_count).map(|number| TopicPartition::new(name, number));
+            own.extend(ids.filter(|id| self.owns(id)));
+        }
+        own
     }
 
     /// Each round begins with what the bucket has, so nothing depends on how the last one has ended.
     async fn round(&mut self, secret: &Path, problems: &mut Vec<String>) -> Result<(), BackupError> {
-        let (begun, storage) = (Timestamp::now(), &self.settings.storage);
+        let begun = Timestamp::now();
+
+        // The Secret is read in each round, so changed keys need no restart.
+        let storage = &self.settings.storage;
         let bucket = &Bucket::open(storage, &Credentials::read(storage, secret)?)?;
-        let mut layout = self.clients.layout(None).await?;
-        bucket
-            .claim(&Owner {
-                format: FORMAT,
-                cluster_id: layout.cluster_id.clone(),
-                backup: self.settings.name.clone(),
-            })
-            .await?;
+
+        let mut metadata = self.clients.layout(None).await?;
+        let owner = Owner {
+            format: FORMAT,
+            cluster_id: metadata.cluster_id.clone(),
+            backup: self.settings.name.clone(),
+        };
+        bucket.claim(&owner).await?;
+
         let mut times = bucket.checkpoints().await?;
         let last = maintenance::first_intact(bucket, times.iter().rev(), problems).await?;
-        let mut state = observe::topics(&self.clients, self.settings, &mut layout, &last, problems).await?;
-        if self.number == 0 {
-            observe::settings_and_groups(&self.clients, self.settings, &layout, &mut state).await;
+
+        let mut state = observe::topics(&self.clients, self.settings, &mut metadata, &last, problems).await?;
+        if self.is_first() {
+            observe::settings_and_groups(&self.clients, self.settings, &metadata, &mut state).await;
             problems.extend(state.problems.clone());
         }
         state.begun = begun;
         self.merge_progress(bucket, &mut state).await?;
-        let logs = observe::ranges(&self.clients, &layout, &self.own(&state), &mut state, problems).await?;
+
+        let logs = observe::ranges(
+            &self.clients,
+            &metadata,
+            &self.own_partitions(&state),
+            &mut state,
+            problems,
+        )
+        .await?;
+        let observed = Timestamp::now();
+
         // This names new directories before they have objects. Without a time, it isn't the end of a round.
-        let observed = now();
-        let is_noted = self.write_progress(bucket, &state).await;
-        state.time = observed.max(
-            times
-                .last()
-                .and_then(|last| last.checked_add(SignedDuration::from_millis(1)).ok())
-                .unwrap_or(observed),
-        );
-        let saved = async {
-            is_noted?;
+        let directories_noted = self.write_progress(bucket, &state).await;
+        state.time = checkpoint_time(observed, times.last().copied());
+
+        let save = async {
+            directories_noted?;
+
             let job = partitions::Job {
                 clients: &self.clients,
                 bucket,
@@ -160,31 +193,45 @@ impl Pod<'_> {
             };
             problems.extend(job.save(logs, &mut state, &mut self.pending).await);
             self.write_progress(bucket, &state).await?;
-            self.checkpoint(bucket, &mut state, last, &mut times).await
+
+            if self.is_first() {
+                self.wait_for_other_pods(bucket, &mut state).await?;
+                self.write_checkpoint(bucket, &mut state, last, &mut times).await?;
+                self.delete_progress_of_removed_pods(bucket).await?;
+            }
+            Ok::<(), BackupError>(())
         };
-        let saved = saved.await;
+        let saved = save.await;
         self.failures = if saved.is_ok() { 0 } else { self.failures + 1 };
+
         // Also if nothing could be written: only this makes room in a full bucket.
         let maintained = self.maintain(bucket, &mut state, times, problems).await;
         saved.and(maintained)
     }
 
-    /// Returns whether all other pods have ended a round that began with this one.
+    /// Returns whether all pods have ended a round that began with this one.
     async fn merge_progress(&self, bucket: &Bucket, state: &mut Checkpoint) -> Result<bool, BackupError> {
-        let mut ended = 0;
+        let mut finished_pods = 0;
         for entry in bucket.list(PROGRESS).await? {
             let progress = match bucket.read_checkpoint(&format!("{PROGRESS}/{}", entry.name)).await {
                 // The last checkpoint stands in for it.
                 Err(BackupError::Missing(_) | BackupError::Damaged(_)) => continue,
                 progress => progress?,
             };
-            ended += i32::from(state.begun.duration_since(progress.time) < SKEW);
-            if state.time != Timestamp::UNIX_EPOCH {
+
+            if state.begun.duration_since(progress.time) < MAX_CLOCK_SKEW {
+                finished_pods += 1;
+            }
+
+            // All ends in a checkpoint were read before its time, also those that other pods have read.
+            let has_time = state.time != Timestamp::UNIX_EPOCH;
+            if has_time {
                 state.time = state.time.max(progress.time);
             }
             state.merge(progress);
         }
-        Ok(ended >= self.schedule.pods)
+
+        Ok(finished_pods >= self.schedule.pods)
     }
 
     async fn write_progress(&self, bucket: &Bucket, state: &Checkpoint) -> Result<(), BackupError> {
@@ -193,65 +240,60 @@ impl Pod<'_> {
             ..Checkpoint::default()
         };
         for (name, topic) in &state.topics {
-            let own = topic
-                .partitions
-                .iter()
-                .filter(|(number, _)| self.owns(&TopicPartition::new(name, **number)));
             let entry = progress.topics.entry(name.clone()).or_default();
-            (entry.id, entry.partitions) = (
-                topic.id.clone(),
-                own.map(|(number, it)| (*number, it.clone())).collect(),
-            );
+            entry.id.clone_from(&topic.id);
+
+            for (number, partition) in &topic.partitions {
+                if self.owns(&TopicPartition::new(name, *number)) {
+                    entry.partitions.insert(*number, partition.clone());
+                }
+            }
         }
+
         bucket.write_checkpoint(&progress_path(self.number), &progress).await
     }
 
-    async fn checkpoint(
+    /// Waits at most until the middle of the interval: a pod that is down must not stop the checkpoints.
+    async fn wait_for_other_pods(&self, bucket: &Bucket, state: &mut Checkpoint) -> Result<(), BackupError> {
+        let timeout = self.schedule.interval / 2;
+        let poll_interval = (timeout.unsigned_abs() / 10).min(MAX_POLL_INTERVAL);
+
+        loop {
+            let all_finished = self.merge_progress(bucket, state).await?;
+            if all_finished || Timestamp::now().duration_since(state.begun) >= timeout {
+                return Ok(());
+            }
+            sleep(poll_interval).await;
+        }
+    }
+
+    async fn write_checkpoint(
         &mut self,
         bucket: &Bucket,
         state: &mut Checkpoint,
         last: Checkpoint,
         times: &mut Vec<Timestamp>,
     ) -> Result<(), BackupError> {
-        if self.number != 0 {
-            return Ok(());
-        }
-        let patience = self.schedule.interval / 2;
-        while !self.merge_progress(bucket, state).await? && Timestamp::now().duration_since(state.begun) < patience {
-            sleep((patience.unsigned_abs() / 10).min(RETRY)).await;
-        }
-        let gone = last
-            .topics
-            .into_iter()
-            .filter(|(name, old)| state.topics.get(name).is_none_or(|new| new.id != old.id));
-        let former = gone
-            .map(|(name, old)| FormerTopic {
-                name,
-                id: old.id,
-                until: last.time,
-            })
-            .chain(last.former);
-
-        state.former = former
-            .filter(|topic| Some(&topic.until) >= times.first())
-            .take(FORMER)
-            .collect();
+        state.former = expiry::former_topics(last, state, times.first().copied());
         bucket.write_checkpoint(&checkpoint_path(state.time), state).await?;
         times.push(state.time);
+
         self.report.complete_until = state.complete_until();
-        self.report.bytes = Some(state.partitions().map(|(_, it)| it.bytes).sum());
-        let pods = bucket
-            .list(PROGRESS)
-            .await?
-            .into_iter()
-            .filter_map(|entry| entry.name.strip_suffix(".json.gz")?.parse().ok());
-        bucket
-            .delete(
-                pods.filter(|pod| *pod >= self.schedule.pods)
-                    .map(progress_path)
-                    .collect(),
-            )
-            .await
+        self.report.bytes = Some(state.partitions().map(|(_, partition)| partition.bytes).sum());
+        Ok(())
+    }
+
+    /// Call this after the checkpoint is written, which has what those pods have saved.
+    async fn delete_progress_of_removed_pods(&self, bucket: &Bucket) -> Result<(), BackupError> {
+        let entries = bucket.list(PROGRESS).await?;
+        let paths = entries
+            .iter()
+            .filter_map(|entry| entry.name.strip_suffix(".json.gz")?.parse::<i32>().ok())
+            .filter(|pod| *pod >= self.schedule.pods)
+            .map(progress_path)
+            .collect();
+
+        bucket.delete(paths).await
     }
 
     async fn maintain(
@@ -261,45 +303,52 @@ impl Pod<'_> {
         mut times: Vec<Timestamp>,
         problems: &mut Vec<String>,
     ) -> Result<(), BackupError> {
-        let cutoff = Timestamp::now()
-            .checked_sub(self.schedule.retention)
-            .unwrap_or(Timestamp::MIN);
-        if self.number == 0 {
-            problems.extend(
-                maintenance::expire(bucket, &mut times, cutoff)
-                    .await
-                    .err()
-                    .map(|error| error.to_string()),
-            );
+        let cutoff = expiry::cutoff(Timestamp::now(), self.schedule.retention);
+        if self.is_first() {
+            if let Err(error) = maintenance::expire(bucket, &mut times, cutoff).await {
+                problems.push(error.to_string());
+            }
             self.report.restorable_from = times.first().copied();
         }
         let oldest = maintenance::first_intact(bucket, times.iter(), problems).await?;
+
         // A full bucket can't note whose turn it is, so now and then all partitions have it.
-        let share = if self.failures % 100 == 3 {
-            maintenance::CYCLE
+        let checks_all = self.failures % 100 == 3;
+        let interval = if checks_all {
+            maintenance::CHECK_CYCLE
         } else {
             self.schedule.interval
         };
-        let checked = maintenance::check_samples(bucket, state, &self.own(state), &oldest, share).await;
+        let own_partitions = self.own_partitions(state);
+        let checked = maintenance::check_samples(bucket, state, &own_partitions, &oldest, interval).await;
         self.note_losses(state, cutoff);
-        let sweep = self.schedule.retention.unsigned_abs().min(Duration::from_hours(24)) / 4;
-        if self.number == 0 && self.swept.is_none_or(|last| last.elapsed() > sweep) {
+
+        if self.is_first() && self.is_sweep_due() {
             maintenance::sweep(bucket, &oldest, state, self.schedule.interval).await?;
-            self.swept = Some(Instant::now());
+            self.last_sweep = Some(Instant::now());
         }
+
+        // A failed check may have begun a new directory, which the next round only learns from the progress.
         self.write_progress(bucket, state).await?;
         checked?;
+
         self.report.verified_at = Some(Timestamp::now());
         Ok(())
+    }
+
+    fn is_sweep_due(&self) -> bool {
+        let sweep_interval = (self.schedule.retention.unsigned_abs() / 4).min(MAX_SWEEP_INTERVAL);
+        self.last_sweep.is_none_or(|last| last.elapsed() > sweep_interval)
     }
 
     fn note_losses(&mut self, state: &Checkpoint, cutoff: Timestamp) {
         let mut losses: Vec<_> = state
             .partitions()
-            .filter_map(|(_, it)| it.loss.clone())
+            .filter_map(|(_, partition)| partition.loss.clone())
             .filter(|loss| loss.at >= cutoff)
             .collect();
         losses.sort();
+
         self.report.loss_count = losses.len();
         self.report.losses = losses.into_iter().rev().take(LISTED).collect();
     }
