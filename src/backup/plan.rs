@@ -1,7 +1,9 @@
 //! Which records belong to a moment.
 //!
-//! The last checkpoint before it gives the topics, their settings, the groups and all records up to its ends. Then each partition
-//! continues up to its first record with a later time, and at most to its end in the next checkpoint.
+//! The last checkpoint before it gives the topics, their settings, the groups and all records up to its ends. Then each
+//! partition continues up to its first record with a later time, and at most to its end in the next checkpoint.
+//!
+//! `Timeline` and `Planner` decide without a clock or I/O. [`Plan::new`] reads the checkpoints that they ask for.
 
 use super::bucket::Bucket;
 use super::checkpoint::{Checkpoint, FormerTopic, Partition, Topic};
@@ -10,12 +12,13 @@ use super::segment::{Content, Piece, Segment, pieces};
 use crate::api::Pattern;
 use crate::kafka::TopicPartition;
 use jiff::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 pub struct Plan {
-    /// The time of the checkpoint before the moment, and of the last one that exists.
+    /// The time of the checkpoint before the moment.
     pub checkpoint: Timestamp,
+    /// The time of the last checkpoint that exists.
     pub last_checkpoint: Timestamp,
     pub topics: BTreeMap<String, Topic>,
     pub partitions: BTreeMap<TopicPartition, Selection>,
@@ -30,14 +33,35 @@ pub struct Plan {
 pub struct Selection {
     pub directory: String,
     generation: i64,
-    offsets: Range<i64>,
+    pub(super) offsets: Range<i64>,
     /// Records before this offset belong to the moment, whatever their times.
-    certain: i64,
+    certain_end: i64,
     /// The backup has the records before this offset.
-    saved: i64,
+    saved_end: i64,
     /// The end is that of this time, so a later checkpoint has to give it.
     stale_since: Option<Timestamp>,
-    until: Timestamp,
+    moment: Timestamp,
+}
+
+/// A moment, and the times of the checkpoints around it.
+pub(super) struct Timeline {
+    moment: Timestamp,
+    oldest: Timestamp,
+    /// The last checkpoint that isn't after the moment.
+    pub base: Timestamp,
+    later: Vec<Timestamp>,
+    newest: Timestamp,
+}
+
+/// Makes a plan from one checkpoint at a time, because a backup can have 100,000 and most plans need one or two.
+pub(super) struct Planner<'a> {
+    timeline: &'a Timeline,
+    patterns: &'a [Pattern],
+    plan: Plan,
+    /// Number of later checkpoints that were added.
+    added: usize,
+    /// No further checkpoint can change the plan.
+    is_final: bool,
 }
 
 impl Plan {
@@ -48,186 +72,277 @@ impl Plan {
         until: Option<Timestamp>,
         last: Option<Timestamp>,
     ) -> Result<Self, BackupError> {
+        // This rejects a format that this version doesn't know.
         bucket.owner().await?;
-        let mut times = bucket.checkpoints().await?;
-        times.retain(|time| last.is_none_or(|last| *time <= last));
-        let Some((first, &newest)) = times.first().zip(times.last()) else {
-            return Err(BackupError::Invalid(format!(
-                "there is no checkpoint in {}: check the url",
-                bucket.url_of("")
-            )));
-        };
-        let moment = until.unwrap_or(newest);
-        let (earlier, later) = times.split_at(times.partition_point(|time| *time <= moment));
-        let base = earlier
-            .last()
-            .ok_or_else(|| BackupError::Invalid(format!("the backup begins at {first}: choose a later moment")))?;
-        let is_named = |name: &str| topics.iter().any(|pattern| pattern.matches(name));
-        let read = async |time: Timestamp| {
-            let mut checkpoint = bucket.checkpoint(time).await?;
-            checkpoint.topics.retain(|name, _| is_named(name));
-            Ok::<_, BackupError>(checkpoint)
-        };
-        let mut plan = Self::of(read(*base).await?, moment, newest);
-        for (index, time) in later.iter().enumerate() {
-            let is_exact = |it: &Selection| it.saved >= it.offsets.end && it.stale_since.is_none();
-            if moment == *base && plan.partitions.values().all(is_exact) {
-                break;
-            }
-            let checkpoint = read(*time).await?;
-            if index == 0 && moment > *base {
-                plan.extend(&checkpoint, moment);
-            }
-            if !plan.fill(&checkpoint) {
-                break;
-            }
+
+        let times = bucket.checkpoints().await?;
+        let timeline = Timeline::new(times, until, last, &bucket.url_of(""))?;
+
+        let base = bucket.checkpoint(timeline.base).await?;
+        let mut planner = Planner::new(&timeline, topics, base);
+        while let Some(time) = planner.next_checkpoint() {
+            let later = bucket.checkpoint(time).await?;
+            planner.add_checkpoint(later);
         }
-        if moment > newest {
-            plan.gaps.push(format!(
-                "the backup ends at {newest}, so what was written after that is missing"
-            ));
-        }
-        // It only gives hints, so it must not keep an earlier moment from being restored.
-        let former = match read(last.unwrap_or(newest)).await {
+
+        // The last checkpoint only gives hints here, so it must not keep an earlier moment from being restored.
+        let former = match bucket.checkpoint(last.unwrap_or(timeline.newest)).await {
             Err(BackupError::Damaged(_)) => Vec::new(),
             checkpoint => checkpoint?.former,
         };
-        let former = former
-            .into_iter()
-            .filter(|topic| is_named(&topic.name) && topic.until >= *first);
-        plan.finish(topics, &former.collect::<Vec<_>>())
+        planner.finish(former)
+    }
+}
+
+impl Timeline {
+    /// `times`: of all checkpoints at `url`, the oldest first. Without `until`, the moment is that of the newest.
+    pub fn new(
+        mut times: Vec<Timestamp>,
+        until: Option<Timestamp>,
+        last: Option<Timestamp>,
+        url: &str,
+    ) -> Result<Self, BackupError> {
+        // A restore continues by counting the records in Kafka, so each of its attempts must select the same ones.
+        if let Some(last) = last {
+            times.retain(|time| *time <= last);
+        }
+        let (Some(&oldest), Some(&newest)) = (times.first(), times.last()) else {
+            return Err(BackupError::Invalid(format!(
+                "there is no checkpoint in {url}: check the url"
+            )));
+        };
+
+        let moment = until.unwrap_or(newest);
+        let up_to_moment = times.partition_point(|time| *time <= moment);
+        let later = times.split_off(up_to_moment);
+        let Some(&base) = times.last() else {
+            return Err(BackupError::Invalid(format!(
+                "the backup begins at {oldest}: choose a later moment"
+            )));
+        };
+
+        Ok(Self {
+            moment,
+            oldest,
+            base,
+            later,
+            newest,
+        })
     }
 
-    fn of(base: Checkpoint, until: Timestamp, last_checkpoint: Timestamp) -> Self {
+    fn is_at_checkpoint(&self) -> bool {
+        self.moment == self.base
+    }
+}
+
+impl<'a> Planner<'a> {
+    pub fn new(timeline: &'a Timeline, patterns: &'a [Pattern], mut base: Checkpoint) -> Self {
+        base.topics.retain(|name, _| is_named(patterns, name));
+
         let mut partitions = BTreeMap::new();
-        for (id, it) in base.partitions() {
+        for (id, partition) in base.partitions() {
             let selection = Selection {
-                directory: it.directory(&id),
-                generation: it.generation,
-                offsets: it.start..it.end,
-                certain: it.end,
-                saved: it.next,
-                stale_since: base.stale_since(it),
-                until,
+                directory: partition.directory(&id),
+                generation: partition.generation,
+                offsets: partition.start..partition.end,
+                certain_end: partition.end,
+                saved_end: partition.next,
+                stale_since: base.stale_since(partition),
+                moment: timeline.moment,
             };
             partitions.insert(id, selection);
         }
-        Self {
+
+        let plan = Plan {
             checkpoint: base.time,
-            last_checkpoint,
+            last_checkpoint: timeline.newest,
             topics: base.topics,
             partitions,
             gaps: base.problems,
             notes: Vec::new(),
+        };
+        let is_final = timeline.is_at_checkpoint() && plan.partitions.values().all(Selection::is_complete);
+        Self {
+            timeline,
+            patterns,
+            plan,
+            added: 0,
+            is_final,
+        }
+    }
+
+    /// The checkpoint that has to be added next. `None` if the plan can be finished.
+    pub fn next_checkpoint(&self) -> Option<Timestamp> {
+        if self.is_final {
+            return None;
+        }
+        self.timeline.later.get(self.added).copied()
+    }
+
+    pub fn add_checkpoint(&mut self, mut later: Checkpoint) {
+        later.topics.retain(|name, _| is_named(self.patterns, name));
+
+        if self.added == 0 && !self.timeline.is_at_checkpoint() {
+            self.note_ended_topics(&later);
+            self.extend_to(&later);
+        }
+        self.added += 1;
+
+        // Records of the moment may have been saved many rounds later, but only while their directory was in use.
+        self.is_final = true;
+        for (id, selection) in &mut self.plan.partitions {
+            let Some(partition) = later.same(id, selection.generation) else {
+                continue;
+            };
+
+            selection.saved_end = partition.next;
+            if selection.stale_since.is_some() {
+                selection.extend_to(&later, partition);
+            }
+            if !selection.is_complete() {
+                self.is_final = false;
+            }
+        }
+    }
+
+    /// Notes a gap for each topic with a directory that the next checkpoint doesn't continue.
+    fn note_ended_topics(&mut self, next: &Checkpoint) {
+        let mut ended = BTreeSet::new();
+        for (id, selection) in &self.plan.partitions {
+            if next.same(id, selection.generation).is_none() {
+                ended.insert(&id.topic);
+            }
+        }
+
+        let time = self.plan.checkpoint;
+        for name in ended {
+            let gap = format!("topic {name} was last saved at {time}, so what was written after that is missing");
+            self.plan.gaps.push(gap);
         }
     }
 
     /// Adds what was written and created up to the next checkpoint.
-    fn extend(&mut self, next: &Checkpoint, until: Timestamp) {
-        let ended = self
-            .partitions
-            .iter()
-            .filter(|(id, it)| next.same(id, it.generation).is_none());
-        let ended: std::collections::BTreeSet<&String> = ended.map(|(id, _)| &id.topic).collect();
-        let time = self.checkpoint;
-        self.gaps.extend(
-            ended.iter().map(|name| {
-                format!("topic {name} was last saved at {time}, so what was written after that is missing")
-            }),
-        );
-        for (name, theirs) in &next.topics {
-            let ours = self.topics.entry(name.clone()).or_insert_with(|| Topic {
+    fn extend_to(&mut self, next: &Checkpoint) {
+        for (name, next_topic) in &next.topics {
+            // Offsets that were committed after the moment could make a group skip records.
+            let topic = self.plan.topics.entry(name.clone()).or_insert_with(|| Topic {
                 groups: BTreeMap::new(),
-                ..theirs.clone()
+                ..next_topic.clone()
             });
-            if ours.id != theirs.id {
+            if topic.id != next_topic.id {
                 continue;
             }
-            ours.partition_count = ours.partition_count.max(theirs.partition_count);
-            for (number, it) in &theirs.partitions {
-                let (id, first) = (TopicPartition::new(name, *number), it.first);
-                let new = Selection {
-                    directory: it.directory(&id),
-                    generation: it.generation,
-                    offsets: first..first,
-                    certain: first,
-                    saved: first,
-                    stale_since: None,
-                    until,
-                };
-                let selection = self.partitions.entry(id).or_insert(new);
-                if selection.generation == it.generation {
-                    selection.extend(next, it);
+            topic.partition_count = topic.partition_count.max(next_topic.partition_count);
+
+            for (number, partition) in &next_topic.partitions {
+                let id = TopicPartition::new(name, *number);
+                let empty = Selection::empty(&id, partition, self.timeline.moment);
+                let selection = self.plan.partitions.entry(id).or_insert(empty);
+
+                // In another directory, the same offset may mean another record.
+                if selection.generation == partition.generation {
+                    selection.extend_to(next, partition);
                 }
             }
         }
     }
 
-    /// Notes what a later checkpoint has saved. Returns whether a still later one may have more.
-    fn fill(&mut self, later: &Checkpoint) -> bool {
-        let mut is_behind = false;
-        for (id, selection) in &mut self.partitions {
-            if let Some(it) = later.same(id, selection.generation) {
-                selection.saved = it.next;
-                if selection.stale_since.is_some() {
-                    selection.extend(later, it);
-                }
-                is_behind |= it.next < selection.offsets.end || selection.stale_since.is_some();
+    /// `former`: the former topics that the last checkpoint names.
+    pub fn finish(mut self, mut former: Vec<FormerTopic>) -> Result<Plan, BackupError> {
+        let newest = self.timeline.newest;
+        if self.timeline.moment > newest {
+            let gap = format!("the backup ends at {newest}, so what was written after that is missing");
+            self.plan.gaps.push(gap);
+        }
+
+        former.retain(|topic| is_named(self.patterns, &topic.name) && topic.until >= self.timeline.oldest);
+        self.check_patterns(&former)?;
+
+        for old in &former {
+            let is_restored = self.plan.topics.get(&old.name).is_some_and(|topic| topic.id == old.id);
+            if !is_restored {
+                self.plan.notes.push(restore_hint(old));
             }
         }
-        is_behind
+
+        self.limit_to_saved_offsets();
+        Ok(self.plan)
     }
 
-    fn finish(mut self, patterns: &[Pattern], former: &[FormerTopic]) -> Result<Self, BackupError> {
-        let hint = |topic: &FormerTopic| {
-            format!(
-                "until: {} restores the former topic {} with id {}",
-                topic.until, topic.name, topic.id
-            )
+    /// Fails if a pattern matches no topic.
+    fn check_patterns(&self, former: &[FormerTopic]) -> Result<(), BackupError> {
+        let has_topic = |pattern: &Pattern| self.plan.topics.keys().any(|name| pattern.matches(name));
+        let Some(unmatched) = self.patterns.iter().find(|pattern| !has_topic(pattern)) else {
+            return Ok(());
         };
-        if let Some(pattern) = patterns
-            .iter()
-            .find(|pattern| !self.topics.keys().any(|name| pattern.matches(name)))
-        {
-            let advice = former
-                .iter()
-                .find(|topic| pattern.matches(&topic.name))
-                .map_or_else(|| "check the name".to_owned(), hint);
-            return Err(BackupError::Invalid(format!(
-                "{} matches no topic in the checkpoint of {}; {advice}",
-                pattern.name, self.checkpoint
-            )));
-        }
-        self.notes = former
-            .iter()
-            .filter(|old| self.topics.get(&old.name).is_none_or(|topic| topic.id != old.id))
-            .map(hint)
-            .collect();
-        for (name, topic) in &self.topics {
-            for id in (0..topic.partition_count).map(|number| TopicPartition::new(name, number)) {
-                match self.partitions.get_mut(&id) {
-                    None => self.gaps.push(format!("{id} wasn't saved yet")),
-                    Some(it) if it.saved < it.offsets.end => {
-                        self.gaps.push(format!(
-                            "{id}: the offsets {} to {} weren't saved yet",
-                            it.saved,
-                            it.offsets.end - 1
-                        ));
-                        it.offsets.end = it.saved;
-                    }
-                    Some(it) => self.gaps.extend(
-                        it.stale_since
-                            .map(|time| format!("{id}: what was written after {time:.0} may be missing")),
-                    ),
+
+        let advice = match former.iter().find(|topic| unmatched.matches(&topic.name)) {
+            Some(topic) => restore_hint(topic),
+            None => "check the name".to_owned(),
+        };
+        Err(BackupError::Invalid(format!(
+            "{} matches no topic in the checkpoint of {}; {advice}",
+            unmatched.name, self.plan.checkpoint
+        )))
+    }
+
+    /// Ends each selection where the backup ends, and notes the rest as a gap.
+    fn limit_to_saved_offsets(&mut self) {
+        let gaps = &mut self.plan.gaps;
+        for (name, topic) in &self.plan.topics {
+            for number in 0..topic.partition_count {
+                let id = TopicPartition::new(name, number);
+                let Some(selection) = self.plan.partitions.get_mut(&id) else {
+                    gaps.push(format!("{id} wasn't saved yet"));
+                    continue;
+                };
+
+                if selection.saved_end < selection.offsets.end {
+                    gaps.push(format!(
+                        "{id}: the offsets {} to {} weren't saved yet",
+                        selection.saved_end,
+                        selection.offsets.end - 1
+                    ));
+                    selection.offsets.end = selection.saved_end;
+                } else if let Some(time) = selection.stale_since {
+                    gaps.push(format!("{id}: what was written after {time:.0} may be missing"));
                 }
             }
         }
-        Ok(self)
     }
 }
 
+fn is_named(patterns: &[Pattern], topic: &str) -> bool {
+    patterns.iter().any(|pattern| pattern.matches(topic))
+}
+
+fn restore_hint(topic: &FormerTopic) -> String {
+    format!(
+        "until: {} restores the former topic {} with id {}",
+        topic.until, topic.name, topic.id
+    )
+}
+
 impl Selection {
-    fn extend(&mut self, later: &Checkpoint, partition: &Partition) {
+    /// For a partition that the checkpoint before the moment doesn't have.
+    fn empty(id: &TopicPartition, partition: &Partition, moment: Timestamp) -> Self {
+        Self {
+            directory: partition.directory(id),
+            generation: partition.generation,
+            offsets: partition.first..partition.first,
+            certain_end: partition.first,
+            saved_end: partition.first,
+            stale_since: None,
+            moment,
+        }
+    }
+
+    /// Whether its end is known, and everything before that is saved.
+    fn is_complete(&self) -> bool {
+        self.saved_end >= self.offsets.end && self.stale_since.is_none()
+    }
+
+    fn extend_to(&mut self, later: &Checkpoint, partition: &Partition) {
         self.offsets.end = self.offsets.end.max(partition.end);
         self.stale_since = later.stale_since(partition);
     }
@@ -236,26 +351,35 @@ impl Selection {
         if self.offsets.is_empty() {
             return Ok(Vec::new());
         }
-        pieces(
-            &Segment::list(bucket, &self.directory).await?,
-            self.offsets.clone(),
-            &bucket.url_of(&self.directory),
-        )
+
+        let segments = Segment::list(bucket, &self.directory).await?;
+        pieces(&segments, self.offsets.clone(), &bucket.url_of(&self.directory))
     }
 
     /// Whether the piece has all records of its segment, and all of them belong to the moment.
     pub fn takes_whole(&self, piece: &Piece) -> bool {
-        piece.offsets == (piece.segment.first..piece.segment.next) && piece.offsets.end <= self.certain
+        piece.offsets == (piece.segment.first..piece.segment.next) && piece.offsets.end <= self.certain_end
     }
 
     /// The offset of the first record that is too late. The partition ends there.
     pub fn stop(&self, piece: &Piece, content: &Content) -> Result<Option<i64>, BackupError> {
-        let uncertain = piece.offsets.start.max(self.certain)..piece.offsets.end;
+        let uncertain = self.uncertain_offsets(piece);
         if uncertain.is_empty() {
             return Ok(None);
         }
+
         content.find(uncertain, |record| {
-            (record.time > self.until.as_millisecond()).then_some(record.offset)
+            self.is_too_late(record.time).then_some(record.offset)
         })
+    }
+
+    /// The offsets at which timestamps decide. Producers can set any timestamp, so it doesn't count for a record that
+    /// Kafka is known to have had before the moment.
+    pub(super) fn uncertain_offsets(&self, piece: &Piece) -> Range<i64> {
+        piece.offsets.start.max(self.certain_end)..piece.offsets.end
+    }
+
+    pub(super) fn is_too_late(&self, timestamp_ms: i64) -> bool {
+        timestamp_ms > self.moment.as_millisecond()
     }
 }
