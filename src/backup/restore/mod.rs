@@ -1,12 +1,13 @@
 //! The pod of a `KafkaRestore`.
 //!
-//! It writes to empty partitions, so the n-th record gets the offset n, and the end of a partition says where to continue. All
-//! attempts use the same producer id, with the offset as the sequence number. So Kafka itself rejects a record that it has already,
-//! and no consumer sees one twice, whatever its isolation level.
+//! It writes to empty partitions, so the n-th record gets the offset n, and the end of a partition says where to
+//! continue. All attempts use the same producer id, with the offset as the sequence number. So Kafka itself rejects a
+//! record that it has already, and no consumer sees one twice, whatever its isolation level.
 
 mod attempt;
 mod groups;
 mod partition;
 mod topics;
+mod translation;
 
 pub use attempt::run;

@@ -1,6 +1,7 @@
-//! Writes the records of one partition that Kafka doesn't have yet, and finds the new offsets of groups.
+//! Writes the records of one partition that Kafka doesn't have yet, and finds the target offsets of groups.
 
 use super::topics;
+use super::translation::Translation;
 use crate::backup::bucket::Bucket;
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
@@ -14,8 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-/// Pauses in milliseconds after Kafka has failed. A broker that has crashed is replaced after 9 seconds.
-const PAUSES: [u64; 6] = [100, 300, 1_000, 2_000, 4_000, 8_000];
+/// Waits after Kafka has failed. A broker that has crashed is replaced after 9 seconds (`broker.session.timeout.ms`).
+const RETRY_INTERVALS_MS: [u64; 6] = [100, 300, 1_000, 2_000, 4_000, 8_000];
 
 pub struct Writer<'a> {
     pub clients: &'a Clients,
@@ -28,163 +29,168 @@ pub struct Writer<'a> {
     pub restored: &'a Cell<i64>,
 }
 
-/// The partition in Kafka when a pass begins.
-struct Destination {
+/// The partition in Kafka when a try begins.
+struct TargetLog {
     log: Log,
-    /// Number of its records.
-    present: i64,
+    /// Also the number of records that were written to it.
+    end_offset: i64,
     sizes: Sizes,
 }
 
-/// One pass through the saved records.
-#[derive(Default)]
-struct Cursor {
-    /// Number of records so far, which is also the new offset of the next one.
-    count: i64,
-    /// Old offsets of groups that aren't reached yet, and the new offsets of the others.
-    wanted: BTreeSet<i64>,
-    translated: BTreeMap<i64, i64>,
-}
-
-impl Cursor {
-    /// Passes consecutive records with these old offsets.
-    fn pass(&mut self, offsets: Range<i64>) {
-        while let Some(offset) = self.wanted.first().copied().filter(|offset| *offset < offsets.end) {
-            self.translated
-                .insert(offset, self.count + (offset - offsets.start).max(0));
-            self.wanted.remove(&offset);
-        }
-        self.count += offsets.end - offsets.start;
-    }
-}
-
 impl Writer<'_> {
-    /// Returns the new offset for each of these old ones.
-    pub async fn write(&self, offsets: BTreeSet<i64>) -> Result<BTreeMap<i64, i64>, BackupError> {
-        let (pieces, mut pauses) = (self.selection.pieces(self.bucket).await?, PAUSES.into_iter());
-        let mut cursor = Cursor::default();
+    /// Returns the target offset for each of these source offsets.
+    pub async fn write(&self, source_offsets: BTreeSet<i64>) -> Result<BTreeMap<i64, i64>, BackupError> {
+        let pieces = self.selection.pieces(self.bucket).await?;
+
+        let mut retry_intervals = RETRY_INTERVALS_MS.into_iter();
         loop {
-            let before = std::mem::replace(
-                &mut cursor,
-                Cursor {
-                    wanted: offsets.clone(),
-                    ..Cursor::default()
-                },
-            );
-            self.restored.update(|count| count - before.count);
-            // With the second code, Kafka has got a batch that wasn't acknowledged.
-            let is_passing = |error: &KafkaError| {
-                error.is_transient()
-                    || error
-                        .code()
-                        .is_none_or(|code| code == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER)
+            let mut translation = Translation::new(source_offsets.clone());
+            let Err(error) = self.try_write(&pieces, &mut translation).await else {
+                return Ok(translation.finish());
             };
-            match (self.pass(&pieces, &mut cursor).await, pauses.next()) {
-                (Err(BackupError::Kafka(error)), Some(pause)) if is_passing(&error) => {
-                    tokio::time::sleep(Duration::from_millis(pause)).await;
-                }
-                (Err(error), _) => return Err(error),
-                (Ok(()), _) => break,
+
+            match retry_intervals.next() {
+                Some(wait) if is_retriable(&error) => tokio::time::sleep(Duration::from_millis(wait)).await,
+                _ => return Err(error),
             }
+
+            // The next try counts these records again.
+            self.restored.update(|count| count - translation.target_offset());
         }
-        cursor
-            .translated
-            .extend(cursor.wanted.iter().map(|offset| (*offset, cursor.count)));
-        Ok(cursor.translated)
     }
 
-    async fn pass(&self, pieces: &[Piece], cursor: &mut Cursor) -> Result<(), BackupError> {
+    async fn try_write(&self, pieces: &[Piece], translation: &mut Translation) -> Result<(), BackupError> {
         if pieces.is_empty() {
             return Ok(());
         }
-        let (id, selection) = (&self.target, self.selection);
-        let log = self.clients.layout(Some(vec![id.topic.clone()])).await?.log(id);
-        let log = log.ok_or_else(|| KafkaError::missing("Metadata", &format!("a leader of {id}")))?;
-        let present = self.client.log_offset(Edge::End, &log).await?;
-        let batch = topics::config(self.clients, &id.topic)
-            .await?
-            .largest_batch()
-            .unwrap_or(LARGEST_BATCH);
-        let to = Destination {
-            log,
-            present,
-            sizes: Sizes {
-                batch,
-                record: LARGEST_BATCH,
-            },
-        };
+
+        let target = self.describe_target().await?;
         for piece in pieces {
-            let has_group = cursor.wanted.first().is_some_and(|offset| *offset < piece.offsets.end);
-            if selection.takes_whole(piece) && !has_group && cursor.count + piece.segment.records < present {
-                cursor.count += piece.segment.records;
-                self.restored.update(|count| count + piece.segment.records);
+            // The segment with Kafka's last record is always read, because that record is compared.
+            let records = piece.segment.records;
+            let is_before_last_record = translation.target_offset() + records < target.end_offset;
+            let has_group = translation.has_pending_before(piece.offsets.end);
+            if self.selection.takes_whole(piece) && is_before_last_record && !has_group {
+                translation.pass_unread(records);
+                self.restored.update(|count| count + records);
                 continue;
             }
-            let content = piece.segment.read(self.bucket, &selection.directory).await?;
-            let stop = selection.stop(piece, &content)?;
+
+            let content = piece.segment.read(self.bucket, &self.selection.directory).await?;
+            let stop = self.selection.stop(piece, &content)?;
             let mut offsets = piece.offsets.start..stop.unwrap_or(piece.offsets.end);
-            if cursor.count < present {
-                offsets.start = self.skip(&to, &content, offsets.clone(), cursor).await?;
+
+            if translation.target_offset() < target.end_offset {
+                offsets.start = self
+                    .skip_written(&target, &content, offsets.clone(), translation)
+                    .await?;
             }
-            self.append(&to, &content, offsets, cursor).await?;
+            self.append(&target, &content, offsets, translation).await?;
+
             if stop.is_some() {
                 break;
             }
         }
-        if cursor.count < present {
-            Err(self.other_writer())
-        } else {
-            Ok(())
+
+        // Kafka has more records than the restore would write.
+        if translation.target_offset() < target.end_offset {
+            return Err(self.other_writer());
         }
+        Ok(())
     }
 
-    /// Passes the records that Kafka has, and compares the last one. Returns the old offset after them.
-    async fn skip(
+    async fn describe_target(&self) -> Result<TargetLog, KafkaError> {
+        let id = &self.target;
+        let metadata = self.clients.layout(Some(vec![id.topic.clone()])).await?;
+        let Some(log) = metadata.log(id) else {
+            return Err(KafkaError::missing("Metadata", &format!("a leader of {id}")));
+        };
+
+        let end_offset = self.client.log_offset(Edge::End, &log).await?;
+
+        let config = topics::config(self.clients, &id.topic).await?;
+        let sizes = Sizes {
+            batch: config.largest_batch().unwrap_or(LARGEST_BATCH),
+            record: LARGEST_BATCH,
+        };
+        Ok(TargetLog { log, end_offset, sizes })
+    }
+
+    /// Passes the records that Kafka has, and compares the last one. Returns the source offset after them.
+    async fn skip_written(
         &self,
-        to: &Destination,
+        target: &TargetLog,
         content: &Content,
         offsets: Range<i64>,
-        cursor: &mut Cursor,
+        translation: &mut Translation,
     ) -> Result<i64, BackupError> {
-        let (log, present) = (&to.log, to.present);
-        let last = content.find(offsets.clone(), |record| {
-            cursor.pass(record.offset..record.offset + 1);
+        let last_written = content.find(offsets.clone(), |record| {
+            translation.pass(record.offset..record.offset + 1);
             self.restored.update(|count| count + 1);
-            (cursor.count == present).then(|| (record.offset, record.fingerprint()))
+
+            if translation.target_offset() == target.end_offset {
+                Some((record.offset, record.fingerprint()))
+            } else {
+                None
+            }
         })?;
-        let Some((offset, fingerprint)) = last else {
+        let Some((source_offset, fingerprint)) = last_written else {
             return Ok(offsets.end);
         };
-        if self.client.log_offset(Edge::Start, log).await? < present {
-            let part = self.client.fetch_one(log, present - 1, 1).await?;
-            let found = segment::find(&part, present - 1..present, |record: &Record<'_>| {
-                Some(record.fingerprint())
-            });
-            if part.stable < present || !found.is_ok_and(|found| found.is_none_or(|found| found == fingerprint)) {
-                return Err(self.other_writer());
-            }
+
+        self.check_last_record(target, fingerprint).await?;
+        Ok(source_offset + 1)
+    }
+
+    /// Fails unless the log ends with this record. For each record of another producer, a saved one would be skipped.
+    async fn check_last_record(&self, target: &TargetLog, expected: u64) -> Result<(), BackupError> {
+        let log_start_offset = self.client.log_offset(Edge::Start, &target.log).await?;
+        if log_start_offset >= target.end_offset {
+            return Ok(());
         }
-        Ok(offset + 1)
+
+        let last_offset = target.end_offset - 1;
+        let fetched = self.client.fetch_one(&target.log, last_offset, 1).await?;
+        let found = segment::find(&fetched, last_offset..target.end_offset, |record: &Record<'_>| {
+            Some(record.fingerprint())
+        });
+        let differs = match found {
+            Ok(Some(fingerprint)) => fingerprint != expected,
+            Ok(None) => false,
+            Err(_) => true,
+        };
+
+        // A restore uses no transactions, so an open one belongs to another producer.
+        let has_open_transaction = fetched.stable < target.end_offset;
+        if has_open_transaction || differs {
+            return Err(self.other_writer());
+        }
+        Ok(())
     }
 
     async fn append(
         &self,
-        to: &Destination,
+        target: &TargetLog,
         content: &Content,
         mut offsets: Range<i64>,
-        cursor: &mut Cursor,
+        translation: &mut Translation,
     ) -> Result<(), BackupError> {
         while !offsets.is_empty() {
-            let extracted = extract_before(&content.part, LogPosition::at(offsets.start), offsets.end, to.sizes);
+            let extracted = extract_before(&content.part, LogPosition::at(offsets.start), offsets.end, target.sizes);
             if extracted.unreadable.is_some() {
                 return Err(content.damaged());
             }
-            let Some(last) = extracted.batches.last() else { break };
-            offsets.start = last.end.offset;
+
+            let Some(last_batch) = extracted.batches.last() else {
+                break;
+            };
+            offsets.start = last_batch.end.offset;
+
             for batch in extracted.batches {
-                self.produce(&to.log, &batch, cursor.count).await?;
+                self.produce(&target.log, &batch, translation.target_offset()).await?;
+
                 for run in &batch.runs {
-                    cursor.pass(run.from..run.from + run.count);
+                    translation.pass(run.from..run.from + run.count);
                 }
                 self.restored.update(|count| count + i64::from(batch.count));
             }
@@ -192,23 +198,22 @@ impl Writer<'_> {
         Ok(())
     }
 
-    async fn produce(&self, log: &Log, batch: &Batch, offset: i64) -> Result<(), BackupError> {
+    async fn produce(&self, log: &Log, batch: &Batch, target_offset: i64) -> Result<(), BackupError> {
         // Kafka's sequence numbers begin at 0 again after the largest one.
-        let sequence = i32::try_from(offset & i64::from(i32::MAX)).unwrap_or_default();
-        let bytes = batch.encode(Some(Origin {
+        let sequence = i32::try_from(target_offset & i64::from(i32::MAX)).unwrap_or_default();
+        let origin = Origin {
             producer: self.producer,
             sequence,
             is_transactional: false,
-        }));
-        let written = self
-            .client
-            .produce(log.leader.id, vec![(log.partition.clone(), bytes)], None)
-            .await?
-            .remove(&log.partition);
-        match written.ok_or_else(|| KafkaError::missing("Produce", &log.partition))? {
-            Ok(written) if written == offset => Ok(()),
-            Ok(_) => Err(self.other_writer()),
-            Err(error) => Err(KafkaError::rejected("Produce", log.leader.id, error).into()),
+        };
+        let batches = vec![(log.partition.clone(), batch.encode(Some(origin)))];
+
+        let mut outcomes = self.client.produce(log.leader.id, batches, None).await?;
+        match outcomes.remove(&log.partition) {
+            Some(Ok(base_offset)) if base_offset == target_offset => Ok(()),
+            Some(Ok(_)) => Err(self.other_writer()),
+            Some(Err(error)) => Err(KafkaError::rejected("Produce", log.leader.id, error).into()),
+            None => Err(KafkaError::missing("Produce", &log.partition).into()),
         }
     }
 
@@ -218,4 +223,16 @@ impl Writer<'_> {
             self.target
         ))
     }
+}
+
+fn is_retriable(error: &BackupError) -> bool {
+    let BackupError::Kafka(error) = error else {
+        return false;
+    };
+
+    // The sequence is out of order if Kafka has got a batch that wasn't acknowledged.
+    error.is_transient()
+        || error
+            .code()
+            .is_none_or(|code| code == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER)
 }
