@@ -1,5 +1,9 @@
 //! Plans, checks and deletions in a directory. The suite `backup` has Kafka and the servers.
 
+mod expiry;
+mod history;
+mod plan;
+
 use super::bucket::{Bucket, FORMAT, Owner, checkpoint_path};
 use super::checkpoint::{Checkpoint, Partition, Topic};
 use super::plan::Plan;
