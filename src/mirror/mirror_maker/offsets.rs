@@ -126,3 +126,82 @@ fn note_offset(
     copied.next = Some(next);
     Some(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use serde_json::json;
+
+    const OFFSET_KEY: &[u8] = br#"["source",{"topic":"orders","partition":3}]"#;
+    const SYNC_KEY: &[u8] = b"\x00\x06orders\x00\x00\x00\x03";
+
+    fn settings() -> Settings {
+        let spec = json!({
+            "cluster": "west",
+            "source": {"bootstrapServers": [], "authentication": {"type": "None"}},
+            "topics": [{"name": "*"}],
+            "topicPrefix": "east.",
+        });
+        serde_json::from_value(json!({"name": "east", "bootstrap": [], "spec": spec})).unwrap()
+    }
+
+    /// Key and value have fewer than 64 bytes, so each length is a varint of one byte.
+    fn content(key: &[u8], value: &[u8]) -> Vec<u8> {
+        let mut content = Vec::new();
+        for field in [key, value] {
+            content.push(u8::try_from(field.len() * 2).unwrap());
+            content.extend_from_slice(field);
+        }
+        content
+    }
+
+    fn record(content: &[u8]) -> Record<'_> {
+        Record {
+            offset: 0,
+            time: 0,
+            content,
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn the_oldest_sync_and_the_furthest_are_kept_in_order(
+            delays in proptest::collection::vec(0_i64..4, 1..80),
+        ) {
+            let settings = settings();
+            let mut partitions = BTreeMap::new();
+            let mut written = Vec::new();
+            for (from, delay) in (100_i64..).zip(delays) {
+                let to = from - delay;
+                let value = [from.to_be_bytes(), to.to_be_bytes()].concat();
+                note_sync(&settings, &record(&content(SYNC_KEY, &value)), &mut partitions);
+                written.push(Run { from, to, count: 1 });
+            }
+
+            let syncs = &partitions[&TopicPartition::new("east.orders", 3)].syncs;
+            prop_assert!(syncs.len() <= SYNCS);
+            prop_assert!(syncs.is_sorted_by(|earlier, later| earlier.to < later.to));
+            prop_assert!(syncs.iter().all(|sync| written.contains(sync)));
+            prop_assert_eq!(syncs.first(), written.first());
+            prop_assert_eq!(syncs.last().map(|sync| sync.to), written.iter().map(|sync| sync.to).max());
+        }
+
+        #[test]
+        fn the_last_offset_counts_and_the_first_rewind_is_remembered(
+            committed in proptest::collection::vec(0_i64..10, 1..6),
+        ) {
+            let settings = settings();
+            let mut partitions = BTreeMap::new();
+            for offset in &committed {
+                let value = json!({"offset": offset}).to_string();
+                note_offset(&settings, &record(&content(OFFSET_KEY, value.as_bytes())), &mut partitions);
+            }
+
+            let progress = &partitions[&TopicPartition::new("east.orders", 3)];
+            let first_rewind = committed.windows(2).find(|pair| pair[1] < pair[0]);
+            prop_assert_eq!(progress.next, committed.last().map(|last| last + 1));
+            prop_assert_eq!(progress.rewound, first_rewind.map(|pair| pair[0] + 1));
+        }
+    }
+}

@@ -339,3 +339,64 @@ async fn fingerprint(client: &KafkaClient, log: &Log, offset: i64, largest: usiz
     let _breaks = batch.each_record(offset, largest, first).map_err(|_| unreadable())?;
     Ok(found)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Check, CopyProgress, Log, LogPosition, Run, StoredPosition};
+    use crate::kafka::{Leader, TopicId, TopicPartition};
+    use crate::mirror::offset_map::OffsetMap;
+    use proptest::prelude::*;
+
+    /// The position of a partition that MirrorMaker has copied from its beginning.
+    fn advanced(progress: CopyProgress) -> StoredPosition {
+        let log = Log {
+            partition: TopicPartition::new("orders", 0),
+            topic: TopicId::default(),
+            leader: Leader { id: 1, epoch: None },
+        };
+        let stored = StoredPosition {
+            next: LogPosition::at(0),
+            primary_epoch: 0,
+            topic: TopicId::default(),
+            map: OffsetMap::parse("0 0 0").unwrap(),
+        };
+
+        let mut check = Check::new(log, None, stored, progress);
+        check.advance();
+        check.stored
+    }
+
+    proptest! {
+        #[test]
+        fn both_sides_of_a_position_are_after_the_same_records_whichever_syncs_are_lost(
+            steps in proptest::collection::vec((1_i64..4, 1_i64..4, any::<bool>()), 1..60),
+            is_at_rest in any::<bool>(),
+        ) {
+            let mut progress = CopyProgress::default();
+            let mut records = Vec::new();
+            let mut last = Run { from: -1, to: -1, count: 1 };
+            for (source_step, target_step, is_synced) in steps {
+                last.from += source_step;
+                last.to += target_step;
+                records.push(last);
+                if is_synced {
+                    progress.syncs.push(last);
+                }
+            }
+            progress.next = Some(last.from + 1);
+            if is_at_rest {
+                // A transaction marker follows the last record.
+                progress.end = Some(last.to + 2);
+            }
+
+            let stored = advanced(progress);
+
+            for record in records {
+                let is_passed = record.from < stored.next.offset;
+                prop_assert_eq!(is_passed, record.to < stored.copy_end());
+                prop_assert!(is_passed || !is_at_rest);
+                prop_assert!(stored.map.translate(record.from).offset <= record.to, "a group would skip it");
+            }
+        }
+    }
+}

@@ -1,6 +1,7 @@
 //! Runs a mirror between two clusters that exist in memory.
 
 mod fake_cluster;
+mod positions;
 
 use super::clients::Clients;
 use super::report::Report;
