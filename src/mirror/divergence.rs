@@ -9,8 +9,11 @@ use crate::kafka::log_client::{Log, by_leader};
 use crate::kafka::{KafkaError, TopicPartition};
 use std::collections::BTreeMap;
 
-/// Counts them while this cluster is replaced. Applications may write until the ACLs that deny it exist, so the numbers can
-/// still grow.
+/// Partitions of a topic whose first offset a problem names.
+const MAX_NAMED_PARTITIONS: usize = 10;
+
+/// Counts them while this cluster is replaced. Applications may write until the ACLs that deny it exist, so the numbers
+/// can still grow.
 #[derive(Default)]
 pub struct Divergence(BTreeMap<TopicPartition, Scan>);
 
@@ -25,45 +28,55 @@ pub struct DivergenceCheck {
 impl Divergence {
     /// `peer`: name of the mirror that copied from here to the other cluster.
     pub async fn check(&mut self, clients: &Clients, peer: &str) -> Result<DivergenceCheck, KafkaError> {
-        let (mut logs, mut unknown) = (Vec::new(), Vec::new());
+        let mut logs = Vec::new();
+        let mut uncompared = Vec::new();
         for (name, topic) in clients.target.layout(None).await?.topics {
             if clients.settings.original_of(&name).is_none() {
                 continue;
             }
-            for (number, one) in topic.partitions {
-                let (partition, topic) = (TopicPartition::new(name.clone(), number), topic.id);
-                match one.leader {
+            for (index, layout) in topic.partitions {
+                let partition = TopicPartition::new(name.clone(), index);
+                match layout.leader {
                     Some(leader) => logs.push(Log {
                         partition,
-                        topic,
+                        topic: topic.id,
                         leader,
                     }),
-                    None => unknown.push(not_compared(&partition, "it has no leader here")),
+                    None => uncompared.push(not_compared(&partition, "it has no leader here")),
                 }
             }
         }
+
         let ids: Vec<TopicPartition> = logs.iter().map(|log| log.partition.clone()).collect();
-        let copied = position::read(&clients.source, &own_name(peer), &ids).await?;
+        let peer_positions = position::read(&clients.source, &own_name(peer), &ids).await?;
         let mut ranges = clients.target.log_ranges(&by_leader(&logs)).await;
-        let mut earlier = std::mem::take(&mut self.0);
+
+        let mut earlier_scans = std::mem::take(&mut self.0);
         for log in logs {
             let id = log.partition.clone();
-            // Without a position, nothing was copied.
-            let stored = copied.get(&id).filter(|stored| stored.topic == log.topic);
-            let from = stored.map_or(0, |stored| stored.next.offset);
-            match ranges.remove(&id).transpose() {
-                Ok(range) => {
-                    let scan = range.map(|range| Scan::continued(earlier.remove(&id), log, from, range));
-                    self.0.extend(scan.map(|scan| (id, scan)));
+            let first_uncopied = match peer_positions.get(&id) {
+                Some(stored) if stored.topic == log.topic => stored.next.offset,
+                // Without a position in the topic with this id, nothing of it was copied.
+                _ => 0,
+            };
+
+            match ranges.remove(&id) {
+                Some(Ok(range)) => {
+                    let scan = Scan::continued(earlier_scans.remove(&id), log, first_uncopied, range);
+                    self.0.insert(id, scan);
                 }
-                Err(error) => unknown.push(not_compared(&id, &error.explain())),
+                Some(Err(error)) => uncompared.push(not_compared(&id, &error.explain())),
+                None => {}
             }
         }
-        let largest = clients.settings.largest_batch();
-        scan::advance(&clients.target, self.0.values_mut().collect(), largest).await;
+
+        let largest_batch = clients.settings.largest_batch();
+        scan::advance(&clients.target, self.0.values_mut().collect(), largest_batch).await;
+
         let mut problems = by_topic(self.0.values());
         let is_diverged = !problems.is_empty();
-        problems.extend(self.0.values().filter_map(unfinished).chain(unknown));
+        problems.extend(self.0.values().filter_map(unfinished));
+        problems.extend(uncompared);
         Ok(DivergenceCheck { problems, is_diverged })
     }
 }
@@ -75,39 +88,50 @@ fn not_compared(id: &TopicPartition, why: &str) -> Problem {
 
 /// Why a scan hasn't ended, if it hasn't.
 pub fn unfinished(scan: &Scan) -> Option<Problem> {
+    if scan.is_done() {
+        return None;
+    }
+
     let why = scan
         .error
         .as_deref()
         .unwrap_or("its records are being counted, or a transaction is open");
-    (!scan.is_done()).then(|| not_compared(&scan.log.partition, why))
+    Some(not_compared(&scan.log.partition, why))
 }
 
 /// One problem for each topic in which these scans have found records.
 pub fn by_topic<'a>(scans: impl Iterator<Item = &'a Scan>) -> Vec<Problem> {
-    /// Partitions whose first offset is named.
-    const NAMED: usize = 10;
     let mut topics: BTreeMap<&str, Vec<&Scan>> = BTreeMap::new();
     for scan in scans.filter(|scan| scan.found > 0) {
         topics.entry(&scan.log.partition.topic).or_default().push(scan);
     }
-    let problem = |(topic, scans): (&str, Vec<&Scan>)| {
-        let records: i64 = scans.iter().map(|scan| scan.found).sum();
-        let place = |scan: &&Scan| format!("{}:{}", scan.log.partition.partition, scan.first.unwrap_or_default());
-        let mut places: Vec<String> = scans.iter().take(NAMED).map(place).collect();
-        places.extend((scans.len() > NAMED).then(|| "and more".to_owned()));
-        let least = if scans.iter().all(|scan| scan.is_done()) {
-            ""
-        } else {
-            "at least "
-        };
-        let text = format!(
-            "{topic}: {least}{records} records in {} partitions exist only here, because the other cluster took over before it \
-             had them (from partition:offset {}); these partitions aren't copied until you delete the topic here, or keep \
-             the records with a new spec.acknowledge",
-            scans.len(),
-            places.join(", ")
-        );
-        Problem::new(Severity::Missing, topic, text)
-    };
-    topics.into_iter().map(problem).collect()
+
+    topics
+        .into_iter()
+        .map(|(topic, scans)| diverged_topic(topic, &scans))
+        .collect()
+}
+
+fn diverged_topic(topic: &str, scans: &[&Scan]) -> Problem {
+    let mut places: Vec<String> = scans
+        .iter()
+        .take(MAX_NAMED_PARTITIONS)
+        .map(|scan| format!("{}:{}", scan.log.partition.partition, scan.first.unwrap_or_default()))
+        .collect();
+    if scans.len() > MAX_NAMED_PARTITIONS {
+        places.push("and more".to_owned());
+    }
+
+    let records: i64 = scans.iter().map(|scan| scan.found).sum();
+    let is_exact = scans.iter().all(|scan| scan.is_done());
+    let least = if is_exact { "" } else { "at least " };
+
+    let text = format!(
+        "{topic}: {least}{records} records in {} partitions exist only here, because the other cluster took over \
+         before it had them (from partition:offset {}); these partitions aren't copied until you delete the topic \
+         here, or keep the records with a new spec.acknowledge",
+        scans.len(),
+        places.join(", ")
+    );
+    Problem::new(Severity::Missing, topic, text)
 }

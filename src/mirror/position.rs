@@ -7,11 +7,10 @@ use crate::kafka::records::Run;
 use crate::kafka::{CommittedOffset, KafkaClient, KafkaError, LogPosition, TopicId, TopicPartition};
 use std::collections::BTreeMap;
 
-/// Partitions that one request names.
-const NAMED: usize = 5_000;
+const PARTITIONS_PER_REQUEST: usize = 5_000;
 
-/// The next offset to read in the source, and in the note what else the mirror needs to continue. The mirror of the other
-/// cluster reads it, too, and may be of another version.
+/// The next offset to read in the source, and in the note what else the mirror needs to continue. The mirror of the
+/// other cluster reads it, too, and may be of another version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredPosition {
     pub next: LogPosition,
@@ -73,19 +72,21 @@ impl StoredPosition {
 pub async fn read(
     client: &KafkaClient,
     group: &str,
-    of: &[TopicPartition],
+    partitions: &[TopicPartition],
 ) -> Result<BTreeMap<TopicPartition, StoredPosition>, KafkaError> {
-    let mut all = BTreeMap::new();
-    for partitions in of.chunks(NAMED) {
-        let positions = client.positions(group, Some(partitions.to_vec())).await?;
-        let positions = positions.into_iter();
-        all.extend(positions.filter_map(|(id, position)| Some((id, StoredPosition::parse(&position)?))));
+    let mut positions = BTreeMap::new();
+    for chunk in partitions.chunks(PARTITIONS_PER_REQUEST) {
+        for (id, committed) in client.positions(group, Some(chunk.to_vec())).await? {
+            if let Some(stored) = StoredPosition::parse(&committed) {
+                positions.insert(id, stored);
+            }
+        }
     }
-    Ok(all)
+    Ok(positions)
 }
 
-/// Stores the positions of a group again, because Kafka deletes those that haven't changed for `offsets.retention.minutes`.
-/// Nothing else may change them meanwhile.
+/// Stores the positions of a group again, because Kafka deletes those that haven't changed for
+/// `offsets.retention.minutes`. Nothing else may change them meanwhile.
 pub async fn renew(client: &KafkaClient, group: &str) -> Result<(), KafkaError> {
     let positions = client.positions(group, None).await?;
     client.set_positions(&mut Coordinator::of_group(group), positions).await
@@ -111,6 +112,7 @@ mod tests {
             let stored = StoredPosition::parse(&position).unwrap();
             assert_eq!((stored.primary_epoch, stored.to_position()), (2, position));
         }
+
         let foreign = CommittedOffset {
             next: LogPosition::at(3),
             note: "by hand".into(),

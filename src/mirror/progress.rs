@@ -6,12 +6,19 @@ use std::collections::VecDeque;
 
 /// Observations that wait to be reached. If there are more, the newest are left out, so the result is too early, never
 /// too late.
-const MOST: usize = 64;
+const MAX_PENDING: usize = 64;
+
+/// The source's log had this end at a time not before `asked`.
+#[derive(Clone, Copy, Debug)]
+struct ObservedEnd {
+    asked: Timestamp,
+    end: i64,
+}
 
 #[derive(Clone, Debug, Default)]
 pub struct Progress {
-    /// Ends of the source's log that aren't copied yet, with the time before which they were read.
-    pending: VecDeque<(Timestamp, i64)>,
+    /// Ends of the source's log that aren't copied yet, in ascending order.
+    pending: VecDeque<ObservedEnd>,
     complete: Option<Timestamp>,
     /// The last end that was observed.
     end: i64,
@@ -32,15 +39,19 @@ impl Progress {
 
     /// The log had this end at a time not before `asked`.
     pub fn observe(&mut self, asked: Timestamp, end: i64) {
+        // The answer to a later request has already arrived.
         if self.observed > Some(asked) {
             return;
         }
-        (self.end, self.observed) = (end, Some(asked));
+        self.end = end;
+        self.observed = Some(asked);
+
         // An end that hasn't changed has a later time now. A larger one belongs to a log that was truncated since.
-        while self.pending.pop_back_if(|(_, earlier)| *earlier >= end).is_some() {}
-        if self.pending.len() < MOST {
-            self.pending.push_back((asked, end));
+        self.pending.retain(|earlier| earlier.end < end);
+        if self.pending.len() < MAX_PENDING {
+            self.pending.push_back(ObservedEnd { asked, end });
         }
+
         self.settle();
     }
 
@@ -51,8 +62,10 @@ impl Progress {
     }
 
     fn settle(&mut self) {
-        while let Some((asked, _)) = self.pending.front().filter(|(_, end)| *end <= self.copied) {
-            self.complete = Some(*asked);
+        while let Some(oldest) = self.pending.front()
+            && oldest.end <= self.copied
+        {
+            self.complete = Some(oldest.asked);
             self.pending.pop_front();
         }
     }
@@ -87,13 +100,17 @@ mod tests {
         let at = |second| Timestamp::from_second(second).unwrap();
         let mut progress = Progress::at(5, 5);
         assert_eq!(progress.complete_until(), None);
+
         progress.observe(at(1), 5);
         assert_eq!(progress.complete_until(), Some(at(1)));
+
         progress.observe(at(2), 10);
         progress.observe(at(3), 20);
         assert_eq!((progress.complete_until(), progress.missing()), (Some(at(1)), 15));
+
         progress.copy(12);
         assert_eq!((progress.complete_until(), progress.missing()), (Some(at(2)), 8));
+
         for second in 4..1_000 {
             progress.observe(at(second), 20 + second);
         }
@@ -102,6 +119,7 @@ mod tests {
             progress.complete_until() < Some(at(100)),
             "left out observations don't count"
         );
+
         progress.observe(at(1_000), 2_000);
         assert_eq!(progress.complete_until(), Some(at(1_000)));
     }

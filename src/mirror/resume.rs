@@ -22,7 +22,9 @@ pub struct Facts<'a> {
     pub id: &'a TopicPartition,
     /// The topic in the source.
     pub topic: TopicId,
+    /// The offsets that the source has.
     pub theirs: LogRange,
+    /// The offsets that the target has.
     pub ours: LogRange,
     pub restart: Option<Restart>,
     /// The entries of `spec.skip` for this partition, in order.
@@ -34,53 +36,84 @@ pub fn resume(stored: &mut StoredPosition, facts: &Facts<'_>) -> Vec<String> {
     if stored.map.end().is_none() {
         stored.continue_at(facts.ours.end);
     }
-    let mut losses = Vec::from_iter(shortened(stored, facts));
+
+    // This comes first, because all other steps continue at the end of the copy.
+    let mut losses = Vec::new();
+    losses.extend(follow_shortened_copy(stored, facts));
+
     // Kafka 2.8 may have no ids, and then gets them with an upgrade.
-    let has_ids = ![stored.topic, facts.topic].contains(&TopicId::default());
-    if std::mem::replace(&mut stored.topic, facts.topic) != facts.topic && has_ids {
-        let end = stored.copy_end();
-        (stored.next, stored.map) = (LogPosition::at(facts.theirs.start), OffsetMap::default());
-        stored.continue_at(end);
-        losses.push(format!(
-            "{}: the topic was deleted and created again on the other cluster; its new records follow the old ones here, from \
-             offset {end} on: to have only the new ones, delete the topic here",
-            facts.id
-        ));
+    let has_ids = stored.topic != TopicId::default() && facts.topic != TopicId::default();
+    let is_recreated = has_ids && stored.topic != facts.topic;
+    stored.topic = facts.topic;
+    if is_recreated {
+        losses.push(start_over(stored, facts));
         return losses;
     }
-    losses.extend(out_of_range(stored, facts));
+
+    losses.extend(move_into_range(stored, facts));
     for skip in &facts.skip {
-        let (first, last) = (stored.next.offset, skip.to.min(facts.theirs.end - 1));
-        if (skip.from..=last).contains(&first) {
-            stored.jump(LogPosition::at(last + 1));
-            losses.push(format!(
-                "{}: what the other cluster has at offsets {first} to {last} was left out, as spec.skip says",
-                facts.id
-            ));
-        }
+        losses.extend(apply_skip(stored, facts, skip));
     }
     losses
 }
 
-fn shortened(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String> {
+/// Reads a recreated topic from its beginning. The stored offsets belong to the records of the deleted one.
+fn start_over(stored: &mut StoredPosition, facts: &Facts<'_>) -> String {
+    let end = stored.copy_end();
+    stored.next = LogPosition::at(facts.theirs.start);
+    stored.map = OffsetMap::default();
+    stored.continue_at(end);
+
+    format!(
+        "{}: the topic was deleted and created again on the other cluster; its new records follow the old ones here, \
+         from offset {end} on: to have only the new ones, delete the topic here",
+        facts.id
+    )
+}
+
+/// Moves past an entry of `spec.skip` if the position is inside of it.
+fn apply_skip(stored: &mut StoredPosition, facts: &Facts<'_>, skip: &SkippedRecords) -> Option<String> {
+    let first = stored.next.offset;
+    // A position after the end of the source's log would be out of range.
+    let last = skip.to.min(facts.theirs.end - 1);
+    if !(skip.from..=last).contains(&first) {
+        return None;
+    }
+
+    stored.jump(LogPosition::at(last + 1));
+    Some(format!(
+        "{}: what the other cluster has at offsets {first} to {last} was left out, as spec.skip says",
+        facts.id
+    ))
+}
+
+/// Continues at the end of a copy that has lost records. Those aren't copied again.
+fn follow_shortened_copy(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String> {
     let end = match facts.restart {
+        // The copy may have grown again since it was found too short.
         Some(Restart::Shortened(end)) => end.min(facts.ours.end),
         _ => facts.ours.end,
     };
-    let copied = stored.copy_end();
-    (end < copied).then(|| {
-        stored.continue_at(end);
-        format!(
-            "{}: this cluster has lost the records at its offsets {end} to {}, which the other one has: to have them copied \
-             again, delete the topic here",
-            facts.id,
-            copied - 1
-        )
-    })
+    let expected_end = stored.copy_end();
+    if end >= expected_end {
+        return None;
+    }
+
+    stored.continue_at(end);
+    Some(format!(
+        "{}: this cluster has lost the records at its offsets {end} to {}, which the other one has: to have them \
+         copied again, delete the topic here",
+        facts.id,
+        expected_end - 1
+    ))
 }
 
-fn out_of_range(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String> {
-    let (id, next, LogRange { start, end }) = (facts.id, stored.next.offset, facts.theirs);
+/// Moves a position that the source doesn't have to the nearest one that it has.
+fn move_into_range(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String> {
+    let id = facts.id;
+    let next = stored.next.offset;
+    let LogRange { start, end } = facts.theirs;
+
     if next < start {
         stored.jump(LogPosition::at(start));
         return Some(format!(
@@ -89,10 +122,12 @@ fn out_of_range(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String
             start - 1
         ));
     }
-    // Otherwise the next fetch finds out where the logs diverge.
+
+    // Unless the source has rejected the position, the next fetch finds out where the logs diverge.
     if facts.restart != Some(Restart::OutOfRange) {
         return None;
     }
+
     stored.jump(LogPosition::at(next.min(end)));
     let lost = if next > end {
         truncated(id, end, next)
@@ -100,7 +135,8 @@ fn out_of_range(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String
         format!("{id}: the other cluster doesn't have the log that was copied up to offset {next} any more")
     };
     Some(format!(
-        "{lost}; it was restored or truncated, and earlier records may differ, too: to have an exact copy, delete the topic here"
+        "{lost}; it was restored or truncated, and earlier records may differ, too: to have an exact copy, delete \
+         the topic here"
     ))
 }
 
@@ -115,8 +151,15 @@ mod tests {
     use super::*;
     use uuid::Uuid;
 
-    /// Offsets 0 to 99 were copied. Returns where the source is read next, where the copy ends, and the losses.
-    fn resumed(change: impl FnOnce(&mut Facts<'_>), skip: &[SkippedRecords]) -> (i64, i64, String) {
+    #[derive(Debug)]
+    struct Outcome {
+        next: i64,
+        copy_end: i64,
+        losses: String,
+    }
+
+    /// Resumes a partition whose offsets 0 to 99 were copied.
+    fn resumed(change: impl FnOnce(&mut Facts<'_>), skip: &[SkippedRecords]) -> Outcome {
         let topic = TopicId(Uuid::from_u128(1));
         let mut stored = StoredPosition {
             next: LogPosition::at(100),
@@ -132,36 +175,51 @@ mod tests {
             restart: None,
             skip: skip.iter().collect(),
         };
+
         change(&mut facts);
         let losses = resume(&mut stored, &facts);
-        (stored.next.offset, stored.copy_end(), losses.join("\n"))
+        Outcome {
+            next: stored.next.offset,
+            copy_end: stored.copy_end(),
+            losses: losses.join("\n"),
+        }
     }
 
     #[test]
     fn each_change_of_a_position_is_a_loss_with_its_offsets() {
         type Change = fn(&mut Facts<'_>);
+        let truncate_source: Change = |facts| {
+            facts.theirs.end = 90;
+            facts.restart = Some(Restart::OutOfRange);
+        };
         let cases: [(Change, i64, i64, &str); 8] = [
             (|_| (), 100, 100, ""),
-            (|it| it.theirs.start = 120, 120, 100, "(offsets 100 to 119)"),
-            (|it| it.theirs.end = 90, 100, 100, ""),
+            (|facts| facts.theirs.start = 120, 120, 100, "(offsets 100 to 119)"),
+            (|facts| facts.theirs.end = 90, 100, 100, ""),
+            (truncate_source, 90, 100, "offsets 90 to 99"),
             (
-                |it| (it.theirs.end, it.restart) = (90, Some(Restart::OutOfRange)),
-                90,
+                |facts| facts.restart = Some(Restart::OutOfRange),
                 100,
-                "offsets 90 to 99",
+                100,
+                "was restored",
             ),
-            (|it| it.restart = Some(Restart::OutOfRange), 100, 100, "was restored"),
-            (|it| it.ours.end = 80, 100, 80, "its offsets 80 to 99"),
-            (|it| it.topic = TopicId(Uuid::from_u128(2)), 0, 100, "created again"),
-            (|it| it.topic = TopicId::default(), 100, 100, ""),
+            (|facts| facts.ours.end = 80, 100, 80, "its offsets 80 to 99"),
+            (
+                |facts| facts.topic = TopicId(Uuid::from_u128(2)),
+                0,
+                100,
+                "created again",
+            ),
+            (|facts| facts.topic = TopicId::default(), 100, 100, ""),
         ];
-        for (change, next, end, text) in cases {
-            let found = resumed(change, &[]);
-            assert_eq!((found.0, found.1), (next, end), "{found:?}");
-            assert!(
-                found.2.contains(text) && found.2.is_empty() == text.is_empty(),
-                "{found:?}"
-            );
+
+        for (change, next, copy_end, loss) in cases {
+            let outcome = resumed(change, &[]);
+
+            assert_eq!(outcome.next, next, "{outcome:?}");
+            assert_eq!(outcome.copy_end, copy_end, "{outcome:?}");
+            assert!(outcome.losses.contains(loss), "{outcome:?}");
+            assert_eq!(outcome.losses.is_empty(), loss.is_empty(), "{outcome:?}");
         }
     }
 
@@ -173,8 +231,8 @@ mod tests {
             from,
             to,
         };
-        assert_eq!(resumed(|_| (), &[skip(90, 99), skip(101, 110)]).0, 100);
-        assert_eq!(resumed(|_| (), &[skip(100, 100), skip(101, 110)]).0, 111);
-        assert_eq!(resumed(|_| (), &[skip(0, i64::MAX)]).0, 200);
+        assert_eq!(resumed(|_| (), &[skip(90, 99), skip(101, 110)]).next, 100);
+        assert_eq!(resumed(|_| (), &[skip(100, 100), skip(101, 110)]).next, 111);
+        assert_eq!(resumed(|_| (), &[skip(0, i64::MAX)]).next, 200);
     }
 }

@@ -1,5 +1,5 @@
-//! Counts the committed records in ranges of offsets. Offsets alone don't tell, because aborted records and the markers of
-//! transactions take some, too.
+//! Counts the committed records in ranges of offsets. Offsets alone don't tell, because aborted records and the markers
+//! of transactions take some, too.
 
 use crate::kafka::log_client::{Log, LogRange};
 use crate::kafka::records::{CommittedBatches, Unreadable};
@@ -10,8 +10,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Time for one call. A long range needs several.
-const STEP: Duration = Duration::from_secs(2);
-const BYTES: usize = 1024 * 1024;
+const TIME_LIMIT: Duration = Duration::from_secs(2);
+const FETCH_BYTES: usize = 1024 * 1024;
 
 #[derive(Clone, Debug)]
 pub struct Scan {
@@ -38,10 +38,14 @@ impl Scan {
 
     /// Continues an earlier scan of the same log, which has this range now. Without one, it begins at `from`.
     pub fn continued(earlier: Option<Self>, log: Log, from: i64, range: LogRange) -> Self {
-        let earlier = earlier.filter(|earlier| earlier.log.topic == log.topic);
-        let mut scan = earlier.unwrap_or_else(|| Self::new(log.clone(), from, from));
-        (scan.log, scan.rest.end) = (log, range.end);
+        let mut scan = match earlier {
+            // What was counted in a deleted topic says nothing about a new one with its name.
+            Some(earlier) if earlier.log.topic == log.topic => Self { log, ..earlier },
+            _ => Self::new(log, from, from),
+        };
+
         scan.rest.start = scan.rest.start.max(range.start);
+        scan.rest.end = range.end;
         scan
     }
 
@@ -49,16 +53,19 @@ impl Scan {
         self.rest.start >= self.rest.end
     }
 
-    fn read(&mut self, part: &FetchedPartition, largest: usize) -> Result<(), Unreadable> {
-        for batch in CommittedBatches::of(part) {
+    fn read(&mut self, fetched: &FetchedPartition, largest_batch: usize) -> Result<(), Unreadable> {
+        for batch in CommittedBatches::of(fetched) {
             let batch = batch?;
             if batch.first >= self.rest.end {
                 self.rest.start = self.rest.end;
                 break;
             }
+
             if batch.is_visible {
-                let count = batch.count_from(self.rest.start, largest)?;
-                self.first = self.first.or((count > 0).then_some(batch.first.max(self.rest.start)));
+                let count = batch.count_from(self.rest.start, largest_batch)?;
+                if count > 0 && self.first.is_none() {
+                    self.first = Some(batch.first.max(self.rest.start));
+                }
                 self.found += count;
             }
             self.rest.start = self.rest.start.max(batch.end().offset);
@@ -68,44 +75,62 @@ impl Scan {
 }
 
 /// Reads on in each of these scans, for a few seconds at most. Each is of another partition.
-pub async fn advance(client: &KafkaClient, scans: Vec<&mut Scan>, largest: usize) {
+pub async fn advance(client: &KafkaClient, scans: Vec<&mut Scan>, largest_batch: usize) {
     let mut by_leader: BTreeMap<i32, BTreeMap<TopicPartition, &mut Scan>> = BTreeMap::new();
     for scan in scans {
         scan.error = None;
         let leader = by_leader.entry(scan.log.leader.id).or_default();
         leader.insert(scan.log.partition.clone(), scan);
     }
-    let mut leaders = Vec::new();
+
+    let mut reads = Vec::new();
     for (leader, scans) in by_leader {
-        leaders.push(advance_at(client, leader, scans, largest));
+        reads.push(advance_at(client, leader, scans, largest_batch));
     }
-    join_all(leaders).await;
+    join_all(reads).await;
 }
 
-async fn advance_at(client: &KafkaClient, leader: i32, mut scans: BTreeMap<TopicPartition, &mut Scan>, largest: usize) {
-    let deadline = Instant::now() + STEP;
-    let mut has_advanced = true;
-    while has_advanced && Instant::now() < deadline {
+async fn advance_at(
+    client: &KafkaClient,
+    leader: i32,
+    mut scans: BTreeMap<TopicPartition, &mut Scan>,
+    largest_batch: usize,
+) {
+    let deadline = Instant::now() + TIME_LIMIT;
+    while Instant::now() < deadline {
         scans.retain(|_, scan| !scan.is_done() && scan.error.is_none());
-        let from = scans
-            .values()
-            .map(|scan| scan.log.from(LogPosition::at(scan.rest.start)));
-        let from: Vec<_> = from.collect();
-        if from.is_empty() {
+        if scans.is_empty() {
             return;
         }
-        let parts = match client.fetch(leader, from, BYTES, Duration::ZERO).await {
-            Ok(parts) => parts,
-            Err(error) => return scans.values_mut().for_each(|scan| scan.error = Some(error.explain())),
+
+        let positions: Vec<_> = scans
+            .values()
+            .map(|scan| scan.log.from(LogPosition::at(scan.rest.start)))
+            .collect();
+        let response = match client.fetch(leader, positions, FETCH_BYTES, Duration::ZERO).await {
+            Ok(response) => response,
+            Err(error) => {
+                for scan in scans.values_mut() {
+                    scan.error = Some(error.explain());
+                }
+                return;
+            }
         };
-        has_advanced = false;
-        for (id, part) in parts {
+
+        let mut has_advanced = false;
+        for (id, outcome) in response {
             let Some(scan) = scans.get_mut(&id) else { continue };
-            let before = scan.rest.start;
-            let part = part.map_err(|error| error.to_string());
-            let read = part.and_then(|part| scan.read(&part, largest).map_err(|error| error.to_string()));
-            scan.error = read.err();
-            has_advanced |= scan.rest.start > before;
+            let start_before = scan.rest.start;
+            scan.error = match outcome {
+                Ok(fetched) => scan.read(&fetched, largest_batch).err().map(|error| error.to_string()),
+                Err(error) => Some(error.to_string()),
+            };
+            has_advanced |= scan.rest.start > start_before;
+        }
+
+        // Behind an open transaction, Kafka returns nothing until it ends.
+        if !has_advanced {
+            return;
         }
     }
 }
