@@ -1,8 +1,8 @@
-//! Stores the source's values of settings that a copy has differently on purpose, and restores them when this cluster takes
-//! over. The source may be gone by then.
+//! Stores the source's values of settings that a copy has differently on purpose, and restores them when this cluster
+//! takes over. The source may be gone by then.
 //!
-//! They are the notes of a consumer group of their own, as JSON in the first partition of each topic. So Kafka deletes them
-//! with the topic.
+//! They are the notes of a consumer group of their own, as JSON in the first partition of each topic. So Kafka deletes
+//! them with the topic.
 
 use super::clients::Clients;
 use super::settings::{Settings, own_prefix};
@@ -21,51 +21,65 @@ pub fn group(settings: &Settings) -> String {
 }
 
 pub async fn read(clients: &Clients) -> Result<Overrides, KafkaError> {
-    let notes = clients
-        .target
-        .positions(&group(&clients.settings), None)
-        .await?
-        .into_iter();
-    let notes = notes.filter_map(|(id, position)| Some((id.topic, serde_json::from_str(&position.note).ok()?)));
-    Ok(notes
-        .filter(|(_, originals): &(String, Originals)| !originals.is_empty())
-        .collect())
+    let positions = clients.target.positions(&group(&clients.settings), None).await?;
+
+    let mut overrides = Overrides::new();
+    for (id, position) in positions {
+        if let Ok(originals) = serde_json::from_str::<Originals>(&position.note)
+            && !originals.is_empty()
+        {
+            overrides.insert(id.topic, originals);
+        }
+    }
+    Ok(overrides)
 }
 
 pub async fn store(clients: &Clients, overrides: &Overrides) -> Result<(), KafkaError> {
-    let note = |(topic, originals): (&String, &Originals)| {
+    let mut positions = BTreeMap::new();
+    for (topic, originals) in overrides {
         let position = CommittedOffset {
             next: LogPosition::at(0),
             note: serde_json::to_string(originals).unwrap_or_default(),
         };
-        (TopicPartition::new(topic.clone(), 0), position)
-    };
-    let positions = overrides.iter().map(note).collect();
-    let mut group = Coordinator::of_group(&group(&clients.settings));
-    clients.target.set_positions(&mut group, positions).await
+        positions.insert(TopicPartition::new(topic.clone(), 0), position);
+    }
+
+    let mut coordinator = Coordinator::of_group(&group(&clients.settings));
+    clients.target.set_positions(&mut coordinator, positions).await
 }
 
 /// Gives the copies the values that their originals had.
 pub async fn restore(clients: &Clients) -> Result<(), KafkaError> {
-    let changes = read(clients).await?.into_iter().map(|(topic, originals)| ConfigChange {
-        resource: ConfigResource::Topic(topic),
-        ops: originals.into_iter().map(|(name, value)| change(name, value)).collect(),
-    });
-    let changes: Vec<ConfigChange> = changes.collect();
-    let (mut done, mut rejected) = (Overrides::new(), Ok(()));
+    let mut changes = Vec::new();
+    for (topic, originals) in read(clients).await? {
+        changes.push(ConfigChange {
+            resource: ConfigResource::Topic(topic),
+            ops: originals.into_iter().map(|(name, value)| change(name, value)).collect(),
+        });
+    }
+
+    let mut restored = Overrides::new();
+    let mut result = Ok(());
     for (resource, outcome) in clients.target.incremental_alter_configs(changes, false).await? {
         let ConfigResource::Topic(topic) = resource else {
             continue;
         };
-        match outcome {
-            // Without the ACL, a `KafkaTopic` manages the topic, and the mirror has changed nothing.
-            Err(error) if error.code != ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
-                let (api, address) = ("IncrementalAlterConfigs", format!("the cluster for topic {topic}"));
-                rejected = Err(KafkaError::Broker { api, address, error });
-            }
-            _ => drop(done.insert(topic, Originals::new())),
+
+        // Without the ACL, a `KafkaTopic` manages the topic, and the mirror has changed nothing.
+        if let Err(error) = outcome
+            && error.code != ErrorCode::TOPIC_AUTHORIZATION_FAILED
+        {
+            result = Err(KafkaError::Broker {
+                api: "IncrementalAlterConfigs",
+                address: format!("the cluster for topic {topic}"),
+                error,
+            });
+        } else {
+            restored.insert(topic, Originals::new());
         }
     }
-    store(clients, &done).await?;
-    rejected
+
+    // The notes of restored topics are emptied, so that another call doesn't undo later changes of their settings.
+    store(clients, &restored).await?;
+    result
 }

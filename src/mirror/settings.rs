@@ -10,9 +10,9 @@ use std::time::Duration;
 /// Beginning of the names of the topic with the mirror's report, of its groups and of its transactional ids.
 pub const PREFIX: &str = "__productionkafka-mirror-";
 /// The pod's memory limit unless `spec.resources` has another one, in bytes.
-const MEMORY: u64 = 256 * 1024 * 1024;
+const DEFAULT_MEMORY_LIMIT: u64 = 256 * 1024 * 1024;
 /// Kafka's default of `offsets.retention.minutes`.
-const OFFSETS_RETENTION: u32 = 7 * 24 * 60;
+const DEFAULT_OFFSETS_RETENTION_MINUTES: u32 = 7 * 24 * 60;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -41,7 +41,8 @@ pub struct WorkerSettings {
     pub workers: Vec<Worker>,
     /// Directory with the certificate for their REST API.
     pub tls: PathBuf,
-    /// The settings `source.cluster.*` and `target.cluster.*` of the connector. They refer to files that the workers have.
+    /// The settings `source.cluster.*` and `target.cluster.*` of the connector. They refer to files that the workers
+    /// have.
     pub logins: BTreeMap<String, String>,
 }
 
@@ -62,8 +63,8 @@ pub fn own_prefix(mirror: &str) -> String {
     format!("{PREFIX}{mirror}:")
 }
 
-/// The group of the mirror's workers, and the beginning of their topics and transactional ids. No name of a resource has an
-/// underscore.
+/// The group of the mirror's workers, and the beginning of their topics and transactional ids. No name of a resource
+/// has an underscore.
 pub fn workers_prefix(mirror: &str) -> String {
     format!("__productionkafka-mm2-{mirror}_")
 }
@@ -80,18 +81,21 @@ impl Settings {
 
     /// Name of the copy of this topic of the source; `None` if it isn't copied. Internal topics never are.
     pub fn copy_of(&self, topic: &str) -> Option<String> {
-        let is_internal = topic
-            .strip_prefix("mm2-offset-syncs.")
-            .unwrap_or(topic)
-            .starts_with("__");
-        let is_named = !is_internal && self.spec.topics.iter().any(|pattern| pattern.matches(topic));
-        is_named.then(|| format!("{}{topic}", self.prefix()))
+        // The offset syncs of a mirror have its internal name after MirrorMaker's own prefix.
+        let name = topic.strip_prefix("mm2-offset-syncs.").unwrap_or(topic);
+        let is_internal = name.starts_with("__");
+        if is_internal || !self.spec.topics.iter().any(|pattern| pattern.matches(topic)) {
+            return None;
+        }
+
+        Some(format!("{}{topic}", self.prefix()))
     }
 
     /// Name of the source's topic that is copied into this one, if there can be one.
     pub fn original_of<'a>(&self, copy: &'a str) -> Option<&'a str> {
         let original = copy.strip_prefix(self.prefix())?;
-        self.copy_of(original).map(|_| original)
+        let is_copied = self.copy_of(original).is_some();
+        is_copied.then_some(original)
     }
 
     pub fn prefix(&self) -> &str {
@@ -105,15 +109,20 @@ impl Settings {
 
     /// The largest record batch that is copied, in bytes. All other limits on memory follow from it.
     pub fn largest_batch(&self) -> usize {
-        const LEAST: u64 = 4 * 1024 * 1024;
-        const MOST: u64 = 1024 * 1024 * 1024;
-        let bytes = (self.memory.unwrap_or(MEMORY) / 8).clamp(LEAST, MOST);
+        const MIN_BYTES: u64 = 4 * 1024 * 1024;
+        const MAX_BYTES: u64 = 1024 * 1024 * 1024;
+
+        let bytes = (self.memory.unwrap_or(DEFAULT_MEMORY_LIMIT) / 8).clamp(MIN_BYTES, MAX_BYTES);
         usize::try_from(bytes).unwrap_or(usize::MAX)
     }
 
     /// Time after which unchanged positions are stored again, so that Kafka doesn't delete them.
     pub fn renewal(&self) -> Duration {
-        let minutes = self.offsets_retention_minutes.unwrap_or(OFFSETS_RETENTION).max(1);
-        (Duration::from_mins(minutes.into()) / 4).min(Duration::from_hours(6))
+        let minutes = self
+            .offsets_retention_minutes
+            .unwrap_or(DEFAULT_OFFSETS_RETENTION_MINUTES)
+            .max(1);
+        let retention = Duration::from_mins(minutes.into());
+        (retention / 4).min(Duration::from_hours(6))
     }
 }

@@ -5,24 +5,24 @@
 use crate::kafka::{ConfigEntry, ConfigOp, ConfigSource};
 use std::collections::{BTreeMap, BTreeSet};
 
-const POLICY: &str = "cleanup.policy";
-const LARGEST_BATCH: &str = "max.message.bytes";
-const TIME_TYPE: &str = "message.timestamp.type";
+const CLEANUP_POLICY: &str = "cleanup.policy";
+const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
+const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
-const TIME_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.after.max.ms"];
+const TIMESTAMP_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.after.max.ms"];
 
 /// Settings that decide which records a topic accepts and keeps. They always follow. Others do if one of the two topics
 /// has a value of its own.
 const ESSENTIAL: [&str; 9] = [
-    POLICY,
+    CLEANUP_POLICY,
     "retention.ms",
     "retention.bytes",
     "delete.retention.ms",
     "min.compaction.lag.ms",
     "max.compaction.lag.ms",
-    LARGEST_BATCH,
+    MAX_MESSAGE_BYTES,
     "compression.type",
-    TIME_TYPE,
+    TIMESTAMP_TYPE,
 ];
 /// Beginnings of the names of settings that belong to a cluster, not to the topic's records.
 const NOT_COPIED: [&str; 6] = [
@@ -51,7 +51,8 @@ pub struct Config {
     own: BTreeSet<String>,
 }
 
-/// The source's values of the settings that the copy has differently on purpose. `None` if the source has no such setting.
+/// The source's values of the settings that the copy has differently on purpose. `None` if the source has no such
+/// setting.
 pub type Originals = BTreeMap<String, Option<String>>;
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -69,10 +70,13 @@ impl Config {
         let mut config = Self::default();
         for entry in entries {
             let Some(mut value) = entry.value else { continue };
-            if entry.name == POLICY {
-                let words: BTreeSet<&str> = value.split(',').map(str::trim).collect();
-                value = Vec::from_iter(words).join(",");
+
+            // `compact,delete` and `delete,compact` mean the same.
+            if entry.name == CLEANUP_POLICY {
+                let policies: BTreeSet<&str> = value.split(',').map(str::trim).collect();
+                value = Vec::from_iter(policies).join(",");
             }
+
             if entry.source == ConfigSource::DynamicTopic {
                 config.own.insert(entry.name.clone());
             }
@@ -87,23 +91,23 @@ impl Config {
 
     /// The settings that belong to the topic's records, in whichever cluster it is.
     pub fn portable(mut self) -> BTreeMap<String, String> {
-        let is_portable = |name: &str| !NOT_COPIED.iter().any(|start| name.starts_with(start));
-        self.values
-            .retain(|name, _| ESSENTIAL.contains(&name.as_str()) || (self.own.contains(name) && is_portable(name)));
+        self.values.retain(|name, _| {
+            ESSENTIAL.contains(&name.as_str()) || (self.own.contains(name) && !belongs_to_cluster(name))
+        });
         self.values
     }
 
     pub fn largest_batch(&self) -> Option<usize> {
-        self.get(LARGEST_BATCH)?.parse().ok()
+        self.get(MAX_MESSAGE_BYTES)?.parse().ok()
     }
 
     pub fn min_in_sync(&self) -> Option<usize> {
         self.get("min.insync.replicas")?.parse().ok()
     }
 
-    /// Kafka rejects `DeleteRecords` for other topics.
+    /// Whether the cleanup policy deletes old records. Kafka rejects `DeleteRecords` for other topics.
     pub fn deletes(&self) -> bool {
-        self.get(POLICY).is_some_and(|policy| policy != "compact")
+        self.get(CLEANUP_POLICY).is_some_and(|policy| policy != "compact")
     }
 
     /// Notes changes that Kafka has accepted.
@@ -117,25 +121,39 @@ impl Config {
 }
 
 /// The settings with which the copy of this topic is created.
-pub fn initial(theirs: &Config) -> BTreeMap<String, String> {
-    let known = ESSENTIAL.iter().filter_map(|name| Some((*name, theirs.get(name)?)));
-    let known = known.map(|(name, value)| (name, value.to_owned()));
-    let all = known.chain(overrides(theirs, &BTreeSet::new(), 0));
-    all.map(|(name, value)| (name.to_owned(), value)).collect()
+pub fn initial(source: &Config) -> BTreeMap<String, String> {
+    let mut values = BTreeMap::new();
+    for name in ESSENTIAL {
+        if let Some(value) = source.get(name) {
+            values.insert(name.to_owned(), value.to_owned());
+        }
+    }
+
+    for (name, value) in overrides(source, &BTreeSet::new(), 0) {
+        values.insert(name.to_owned(), value);
+    }
+    values
 }
 
-/// The values that the copy has differently on purpose. With the broker's time, it would replace the times of the records.
-fn overrides(theirs: &Config, lifts: &BTreeSet<Lift>, largest: usize) -> BTreeMap<&'static str, String> {
-    let mut values = BTreeMap::from([(TIME_TYPE, "CreateTime".to_owned())]);
+fn belongs_to_cluster(name: &str) -> bool {
+    NOT_COPIED.iter().any(|prefix| name.starts_with(prefix))
+}
+
+/// The values that the copy has differently on purpose.
+fn overrides(source: &Config, lifts: &BTreeSet<Lift>, largest: usize) -> BTreeMap<&'static str, String> {
+    // With `LogAppendTime`, the copy would replace the times of the records.
+    let mut values = BTreeMap::from([(TIMESTAMP_TYPE, "CreateTime".to_owned())]);
+
     for lift in lifts {
         match lift {
-            Lift::Times => values.extend(TIME_LIMITS.map(|name| (name, i64::MAX.to_string()))),
+            Lift::Times => values.extend(TIMESTAMP_LIMITS.map(|name| (name, i64::MAX.to_string()))),
             Lift::Size => {
-                let size = largest.max(theirs.largest_batch().unwrap_or(0));
-                values.insert(LARGEST_BATCH, size.to_string());
+                let size = largest.max(source.largest_batch().unwrap_or(0));
+                values.insert(MAX_MESSAGE_BYTES, size.to_string());
             }
             Lift::Keys => {
-                values.insert(POLICY, "delete".to_owned());
+                // With this policy, retention would delete old records that the compacted source keeps.
+                values.insert(CLEANUP_POLICY, "delete".to_owned());
                 values.extend(RETENTION.map(|name| (name, "-1".to_owned())));
             }
         }
@@ -144,32 +162,41 @@ fn overrides(theirs: &Config, lifts: &BTreeSet<Lift>, largest: usize) -> BTreeMa
 }
 
 /// What has to change in the copy. `largest`: the largest batch that the mirror copies, in bytes.
-pub fn plan(theirs: &Config, ours: &Config, lifts: &BTreeSet<Lift>, largest: usize) -> Plan {
-    let overrides = overrides(theirs, lifts, largest);
-    let own = theirs.own.iter().chain(&ours.own).map(String::as_str);
+pub fn plan(source: &Config, target: &Config, lifts: &BTreeSet<Lift>, largest: usize) -> Plan {
+    let overrides = overrides(source, lifts, largest);
+    let own = source.own.iter().chain(&target.own).map(String::as_str);
     let names: BTreeSet<&str> = own.chain(ESSENTIAL).chain(overrides.keys().copied()).collect();
+
     let mut plan = Plan::default();
     for name in names {
-        if NOT_COPIED.iter().any(|start| name.starts_with(start)) {
+        if belongs_to_cluster(name) {
             continue;
         }
-        let original = theirs.get(name);
-        let Some(current) = ours.get(name) else {
-            plan.unknown.extend(original.map(|_| name.to_owned()));
+
+        let original = source.get(name);
+        let Some(current) = target.get(name) else {
+            if original.is_some() {
+                plan.unknown.push(name.to_owned());
+            }
             continue;
         };
+
         let wanted = overrides.get(name).map(String::as_str).or(original);
         if wanted != original {
             plan.originals.insert(name.to_owned(), original.map(str::to_owned));
         }
-        if wanted != Some(current) && (wanted.is_some() || TIME_LIMITS.contains(&name)) {
-            let is_essential = ESSENTIAL.contains(&name) || overrides.contains_key(name);
-            let list = if is_essential {
-                &mut plan.essential
-            } else {
-                &mut plan.other
-            };
-            list.push(change(name.to_owned(), wanted.map(str::to_owned)));
+
+        // A setting that the source doesn't have stays as it is, except for the limits that `Lift::Times` sets.
+        let is_managed = wanted.is_some() || TIMESTAMP_LIMITS.contains(&name);
+        if !is_managed || wanted == Some(current) {
+            continue;
+        }
+
+        let op = change(name.to_owned(), wanted.map(str::to_owned));
+        if ESSENTIAL.contains(&name) || overrides.contains_key(name) {
+            plan.essential.push(op);
+        } else {
+            plan.other.push(op);
         }
     }
     plan
@@ -192,30 +219,33 @@ pub fn setting(op: &ConfigOp) -> (String, Option<String>) {
 }
 
 /// What these changes would have corrected, for a message.
-pub fn differences(ours: &Config, ops: &[ConfigOp]) -> String {
-    let difference = |(name, wanted): (String, Option<String>)| {
-        let (current, wanted) = (
-            ours.get(&name).unwrap_or_default(),
-            wanted.as_deref().unwrap_or("the default"),
-        );
-        format!("{name} is {current} here and should be {wanted}")
-    };
-    ops.iter().map(setting).map(difference).collect::<Vec<_>>().join(", ")
+pub fn differences(target: &Config, ops: &[ConfigOp]) -> String {
+    let mut differences = Vec::new();
+    for (name, wanted) in ops.iter().map(setting) {
+        let current = target.get(&name).unwrap_or_default();
+        let wanted = wanted.as_deref().unwrap_or("the default");
+        differences.push(format!("{name} is {current} here and should be {wanted}"));
+    }
+    differences.join(", ")
 }
 
 /// Whether the copy deletes records without these changes that it would keep with them.
-pub fn keeps_less(ours: &Config, ops: &[ConfigOp]) -> bool {
-    // A negative limit is none.
+pub fn keeps_less(target: &Config, ops: &[ConfigOp]) -> bool {
+    // A negative value means that there is no limit.
     let limit = |value: &str| value.parse().unwrap_or(u64::MAX);
-    ops.iter()
-        .map(setting)
-        .any(|(name, wanted)| match ours.get(&name).zip(wanted) {
-            Some((current, wanted)) if name == POLICY => current.split(',').any(|policy| !wanted.contains(policy)),
-            Some((current, wanted)) => {
-                RETENTION.contains(&name.as_str()) && ours.deletes() && limit(current) < limit(&wanted)
-            }
-            None => false,
-        })
+
+    ops.iter().map(setting).any(|(name, wanted)| {
+        let (Some(current), Some(wanted)) = (target.get(&name), wanted) else {
+            return false;
+        };
+
+        if name == CLEANUP_POLICY {
+            // Each policy removes records that the other one keeps.
+            current.split(',').any(|policy| !wanted.contains(policy))
+        } else {
+            RETENTION.contains(&name.as_str()) && target.deletes() && limit(current) < limit(&wanted)
+        }
+    })
 }
 
 #[cfg(test)]
@@ -240,38 +270,45 @@ mod tests {
                 synonyms: Vec::new(),
             }
         };
+
         Config::of(text.split_whitespace().map(entry).collect())
     }
 
     #[test]
     fn effective_values_follow_unless_they_belong_to_the_cluster_or_are_unknown_here() {
-        let theirs = config(
+        let source = config(
             "retention.ms=-1 cleanup.policy=delete,compact !segment.ms=5 flush.ms=1 !min.insync.replicas=1 \
              !message.format.version=2.8",
         );
-        let ours = config("retention.ms=7 cleanup.policy=compact,delete segment.ms=9 flush.ms=2 min.insync.replicas=2");
-        let plan = plan(&theirs, &ours, &BTreeSet::new(), 0);
+        let target =
+            config("retention.ms=7 cleanup.policy=compact,delete segment.ms=9 flush.ms=2 min.insync.replicas=2");
+
+        let plan = plan(&source, &target, &BTreeSet::new(), 0);
         assert_eq!(
-            differences(&ours, &plan.essential),
+            differences(&target, &plan.essential),
             "retention.ms is 7 here and should be -1"
         );
-        assert_eq!(differences(&ours, &plan.other), "segment.ms is 9 here and should be 5");
+        assert_eq!(
+            differences(&target, &plan.other),
+            "segment.ms is 9 here and should be 5"
+        );
         assert_eq!(plan.unknown, ["message.format.version"]);
-        let names: Vec<String> = initial(&theirs).into_keys().collect();
-        assert_eq!(names, [POLICY, TIME_TYPE, "retention.ms"]);
+
+        let names: Vec<String> = initial(&source).into_keys().collect();
+        assert_eq!(names, [CLEANUP_POLICY, TIMESTAMP_TYPE, "retention.ms"]);
     }
 
     #[test]
     fn a_copy_that_may_not_be_changed_keeps_less_only_if_it_deletes_more() {
-        let theirs = config("retention.ms=7 cleanup.policy=delete");
-        for (ours, is_less) in [
+        let source = config("retention.ms=7 cleanup.policy=delete");
+        for (target, is_less) in [
             ("retention.ms=6 cleanup.policy=delete", true),
             ("retention.ms=-1 cleanup.policy=delete", false),
             ("retention.ms=7 cleanup.policy=compact", true),
         ] {
-            let ours = config(ours);
+            let target = config(target);
             assert_eq!(
-                keeps_less(&ours, &plan(&theirs, &ours, &BTreeSet::new(), 0).essential),
+                keeps_less(&target, &plan(&source, &target, &BTreeSet::new(), 0).essential),
                 is_less
             );
         }
@@ -279,19 +316,21 @@ mod tests {
 
     #[test]
     fn lifted_limits_keep_all_records_and_can_be_restored() {
-        let theirs = config("cleanup.policy=compact retention.ms=7 message.timestamp.type=LogAppendTime");
-        let mut ours = config(
+        let source = config("cleanup.policy=compact retention.ms=7 message.timestamp.type=LogAppendTime");
+        let mut target = config(
             "cleanup.policy=compact retention.ms=7 message.timestamp.type=CreateTime !message.timestamp.after.max.ms=1",
         );
-        let lifted = plan(&theirs, &ours, &[Lift::Keys, Lift::Times].into(), 0);
-        ours.apply(&lifted.essential);
+
+        let lifted = plan(&source, &target, &[Lift::Keys, Lift::Times].into(), 0);
+        target.apply(&lifted.essential);
         assert_eq!(
-            (ours.get(POLICY), ours.get("retention.ms")),
+            (target.get(CLEANUP_POLICY), target.get("retention.ms")),
             (Some("delete"), Some("-1"))
         );
         let originals: Vec<_> = lifted.originals.values().map(Option::as_deref).collect();
         assert_eq!(originals, [Some("compact"), None, Some("LogAppendTime"), Some("7")]);
-        let later = plan(&theirs, &ours, &BTreeSet::new(), 0);
+
+        let later = plan(&source, &target, &BTreeSet::new(), 0);
         assert_eq!(
             (later.essential.len(), later.other.len(), later.originals.len()),
             (2, 1, 1)
