@@ -1,5 +1,5 @@
-//! The credentials for the other cluster. Each new connection reads them from the files of the Secret, so a new password or
-//! certificate needs no restart.
+//! The credentials for the other cluster. Each new connection reads them from the files of the Secret, so a new
+//! password or certificate needs no restart.
 
 use super::token::{self, TokenError, TokenRequest, Tokens};
 use crate::api::{MirrorAuthenticationType, MirrorSource, MirrorTls};
@@ -63,6 +63,7 @@ impl SecretFiles {
             }
             _ => Some(tls::anonymous(&self.ca().await?, self.trust())?),
         };
+
         let login = self.login().await?;
         Ok(Access { tls, login })
     }
@@ -75,6 +76,7 @@ impl SecretFiles {
         }
     }
 
+    /// `ca.crt` is optional if the public CAs are trusted.
     async fn ca(&self) -> Result<Vec<u8>, ConnectionError> {
         match read(&self.dir.join("ca.crt")).await {
             Err(ConnectionError::Read { source, .. })
@@ -94,6 +96,7 @@ impl SecretFiles {
             MirrorAuthenticationType::ScramSha256 => Some(ScramMechanism::Sha256),
             MirrorAuthenticationType::ScramSha512 => Some(self.mechanism().await),
         };
+
         let Account { name: user, password } = self.account("username", "password").await?;
         Ok(Some(match mechanism {
             None => Login::Plain { user, password },
@@ -116,26 +119,30 @@ impl SecretFiles {
             tls: tls::anonymous(&self.ca().await?, self.trust())?,
             proxy: token::proxy(|name| std::env::var(name).ok()),
         };
+
         Ok(Login::Token {
             token: self.tokens.current(request).await?,
             extensions: authentication.extensions.clone(),
         })
     }
 
-    async fn account(&self, name: &str, password: &str) -> Result<Account, ConnectionError> {
-        let name = read(&self.dir.join(name)).await?;
-        let mut password = read(&self.dir.join(password)).await?;
+    async fn account(&self, name_key: &str, password_key: &str) -> Result<Account, ConnectionError> {
+        let name = read(&self.dir.join(name_key)).await?;
+        let mut password = read(&self.dir.join(password_key)).await?;
+
+        // A Secret that was created from a file often ends with a newline.
         while password.last() == Some(&b'\n') {
             password.pop();
         }
+
         Ok(Account {
             name: String::from_utf8_lossy(&name).trim().to_owned(),
             password: Secret::new(password),
         })
     }
 
-    /// The mechanism of the current password. In the Secret of a `KafkaUser` it alternates with each new password, and the
-    /// properties for Java clients name it.
+    /// The mechanism of the current password. In the Secret of a `KafkaUser` it alternates with each new password, and
+    /// the properties for Java clients name it.
     async fn mechanism(&self) -> ScramMechanism {
         let properties = read(&self.dir.join("client.properties")).await.unwrap_or_default();
         if String::from_utf8_lossy(&properties).contains("SCRAM-SHA-256") {

@@ -20,11 +20,13 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 /// Time for the whole request.
-const LIMIT: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// New connections use the same token for this time, or for half of its life if that is shorter.
-const REUSE: Duration = Duration::from_mins(1);
+const MAX_REUSE: Duration = Duration::from_mins(1);
+/// The same if the provider doesn't say when the token expires.
+const DEFAULT_REUSE: Duration = Duration::from_secs(10);
 /// Maximum size of the response, in bytes.
-const LARGEST: usize = 64 * 1024;
+const MAX_RESPONSE_BYTES: usize = 64 * 1024;
 
 #[derive(Debug, Error)]
 #[error("get a token from {endpoint}: {problem}")]
@@ -39,6 +41,16 @@ struct Answer {
     /// Seconds. Some providers send them as text.
     #[serde(default)]
     expires_in: serde_json::Value,
+}
+
+impl Answer {
+    fn lifetime(&self) -> Option<Duration> {
+        let seconds = match self.expires_in.as_str() {
+            Some(text) => text.parse::<u64>().ok()?,
+            None => self.expires_in.as_u64()?,
+        };
+        Some(Duration::from_secs(seconds))
+    }
 }
 
 pub struct TokenRequest<'a> {
@@ -67,22 +79,30 @@ pub struct Tokens(Mutex<Option<Token>>);
 impl Tokens {
     /// Returns an access token.
     pub async fn current(&self, request: TokenRequest<'_>) -> Result<Secret, TokenError> {
-        let mut last = self.0.lock().await;
+        // The lock is held during the request, so that other connections wait for its token.
+        let mut cached = self.0.lock().await;
         let now = Instant::now();
-        if let Some(token) = last.as_ref().filter(|token| token.usable_until > now) {
+        if let Some(token) = cached.as_ref()
+            && token.usable_until > now
+        {
             return Ok(token.value.clone());
         }
-        let answer = tokio::time::timeout(LIMIT, send(&request)).await;
-        let answer = answer.unwrap_or_else(|_| Err(format!("no answer within {LIMIT:?}")));
-        let answer = answer.map_err(|problem| TokenError {
-            endpoint: request.endpoint.to_owned(),
-            problem,
-        })?;
-        let seconds = answer.expires_in.as_u64();
-        let seconds = seconds.or_else(|| answer.expires_in.as_str()?.parse().ok());
-        let token = last.insert(Token {
+
+        let answer = tokio::time::timeout(REQUEST_TIMEOUT, send(&request))
+            .await
+            .unwrap_or_else(|_| Err(format!("no answer within {REQUEST_TIMEOUT:?}")))
+            .map_err(|problem| TokenError {
+                endpoint: request.endpoint.to_owned(),
+                problem,
+            })?;
+
+        let reuse = match answer.lifetime() {
+            Some(lifetime) => MAX_REUSE.min(lifetime / 2),
+            None => DEFAULT_REUSE,
+        };
+        let token = cached.insert(Token {
             value: Secret::new(answer.access_token),
-            usable_until: now + seconds.map_or(LIMIT, |seconds| REUSE.min(Duration::from_secs(seconds) / 2)),
+            usable_until: now + reuse,
         });
         Ok(token.value.clone())
     }
@@ -129,8 +149,8 @@ fn headers(request: &TokenRequest<'_>) -> Result<HeaderMap, String> {
 async fn read_body(mut response: Response) -> Result<Vec<u8>, String> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(describe)? {
-        if body.len() + chunk.len() > LARGEST {
-            return Err(format!("the answer has more than {LARGEST} bytes"));
+        if body.len() + chunk.len() > MAX_RESPONSE_BYTES {
+            return Err(format!("the answer has more than {MAX_RESPONSE_BYTES} bytes"));
         }
         body.extend_from_slice(&chunk);
     }

@@ -1,4 +1,4 @@
-use super::{LARGEST, TokenRequest, Tokens, proxy};
+use super::{MAX_RESPONSE_BYTES, TokenRequest, Tokens, proxy};
 use crate::kafka::Secret;
 use crate::kafka::tls::{self, Trust};
 use crate::runtime::http_client::tests::{Server, response};
@@ -88,7 +88,7 @@ async fn a_provider_in_no_proxy_is_asked_directly() {
 
 #[tokio::test]
 async fn a_refusal_a_redirect_and_an_oversized_answer_are_errors() {
-    let oversized = " ".repeat(LARGEST) + TOKEN;
+    let oversized = " ".repeat(MAX_RESPONSE_BYTES) + TOKEN;
     for (status, body, reason) in [
         ("401 Unauthorized", "invalid_client", "401 Unauthorized: invalid_client"),
         (
