@@ -4,12 +4,12 @@ use crate::kafka::KafkaError;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Losses that a report lists. The log has all of them.
-const MOST: usize = 100;
+const MAX_LISTED_LOSSES: usize = 100;
 
 /// What a problem is about if the source can't be reached.
 pub const SOURCE: &str = "the other cluster";
 
-/// Something that may end.
+/// Something that isn't copied, or differs. Unlike a loss, it is only reported while it lasts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     /// A topic, a group, or a part of the mirror. Only the first problem about the same thing is reported.
@@ -85,8 +85,9 @@ impl Losses {
         if list.texts.contains(&text) {
             return;
         }
+
         tracing::warn!("{text}");
-        if list.texts.len() < MOST {
+        if list.texts.len() < MAX_LISTED_LOSSES {
             list.texts.push(text);
         } else {
             list.more += 1;
@@ -102,7 +103,8 @@ impl Losses {
         self.lock().saved = count;
     }
 
-    /// Until then no position may move past a loss, or the next process would know nothing of it.
+    /// Whether a stored report has all losses. Until then no position may move past a loss, or the next process would
+    /// know nothing of it.
     pub fn are_saved(&self) -> bool {
         let list = self.lock();
         list.saved >= list.count()

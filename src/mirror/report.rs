@@ -50,8 +50,8 @@ pub struct Report {
     pub effect: PromotionEffect,
     pub behind: Vec<TopicBehind>,
     pub copied: Option<CopiedCounts>,
-    /// All topics, settings and groups were checked, or this cluster is the primary one and there is nothing to check. Without
-    /// it, the absence of problems proves nothing.
+    /// All topics, settings and groups were checked, or this cluster is the primary one and there is nothing to check.
+    /// Without it, the absence of problems proves nothing.
     pub checked: bool,
     /// What isn't copied at the moment, or differs. Those that block a switch come first.
     pub problems: Vec<String>,
@@ -88,8 +88,8 @@ impl Report {
         serde_json::from_slice(value).ok()
     }
 
-    /// The last report of a deleted `KafkaMirror`. No mirror of another cluster takes it for its peer's. A new `KafkaMirror` of
-    /// the same name continues with its role.
+    /// The last report of a deleted `KafkaMirror`. No mirror of another cluster takes it for its peer's. A new
+    /// `KafkaMirror` of the same name continues with its role.
     #[must_use]
     pub fn retired(self) -> Self {
         Self {

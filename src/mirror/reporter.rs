@@ -3,7 +3,7 @@
 use super::clients::Clients;
 use super::problems::Problem;
 use super::report::{PendingDecision, Report};
-use super::report_topic::{self, LastReport, ReportError, ReportWriter};
+use super::report_topic::{self, ReportError, ReportWriter};
 use super::roles::{self, Mark};
 use super::session::Summary;
 use super::settings::Settings;
@@ -14,22 +14,23 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Time between two reports, and between two that say the same.
-const REPORT: Duration = Duration::from_secs(2);
-const REPEAT: Duration = Duration::from_secs(15);
-const PAUSE: Duration = Duration::from_millis(500);
+/// Time between two reports, unless a change is urgent.
+const REPORT_INTERVAL: Duration = Duration::from_secs(2);
+/// Time between two reports that say the same.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(15);
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// Time for the first report. A new topic has no leader at first, and the pod's ACLs may be new, too.
-const START: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// Problems that a report lists, and characters of each.
-const MOST: usize = 50;
-const LONGEST: usize = 1_000;
+const MAX_PROBLEMS: usize = 50;
+const MAX_PROBLEM_CHARS: usize = 1_000;
 
 pub struct Reporter {
     clients: Arc<Clients>,
     writer: ReportWriter,
     pub report: Report,
-    /// The last report that was written, and when.
-    written: Option<(Report, Instant)>,
+    last_written: Report,
+    written_at: Instant,
     /// The problems that were logged.
     logged: BTreeSet<String>,
 }
@@ -37,32 +38,35 @@ pub struct Reporter {
 impl Reporter {
     /// Continues with the last report, and fences the pod that has written it.
     pub async fn start(clients: Arc<Clients>) -> Result<Self, ReportError> {
-        let deadline = Instant::now() + START;
+        let deadline = Instant::now() + START_TIMEOUT;
         loop {
             match Self::take_over(Arc::clone(&clients)).await {
                 Err(error @ ReportError::Kafka(_)) if Instant::now() < deadline => tracing::debug!("{error}"),
                 outcome => return outcome,
             }
-            sleep(PAUSE).await;
+            sleep(RETRY_INTERVAL).await;
         }
     }
 
     async fn take_over(clients: Arc<Clients>) -> Result<Self, ReportError> {
         let Clients { settings, target, .. } = &*clients;
         let cluster_id = target.layout(Some(Vec::new())).await?.cluster_id;
-        let (mut writer, mut last) = ReportWriter::start(target, settings).await?;
-        let mut report = continued(last.report.take(), settings, &cluster_id);
+
+        let (mut writer, last) = ReportWriter::start(target, settings).await?;
+        let mut report = continued(last.report, settings, &cluster_id);
         let offset = writer.write(target, &stamped(&report)).await?;
+
+        // The earlier pod has written once more before it was fenced. That report may have a new mark or loss.
         if offset > last.end {
-            // The earlier pod has written once more before it was fenced.
-            let LastReport { report: later, .. } =
-                report_topic::read(target, &settings.own_name(), Some(offset)).await?;
-            report = continued(later, settings, &cluster_id);
+            let missed = report_topic::read(target, &settings.own_name(), Some(offset)).await?;
+            report = continued(missed.report, settings, &cluster_id);
             writer.write(target, &stamped(&report)).await?;
         }
+
         clients.losses.restore(report.lost.clone(), report.more_lost);
         Ok(Self {
-            written: Some((report.clone(), Instant::now())),
+            last_written: report.clone(),
+            written_at: Instant::now(),
             clients,
             writer,
             report,
@@ -72,42 +76,63 @@ impl Reporter {
 
     /// Notes what the mirror's work has found, with these problems of the mirror itself.
     pub fn update(&mut self, summary: Summary, mut problems: Vec<Problem>) {
-        let own: BTreeSet<String> = problems.iter().map(|problem| problem.about.clone()).collect();
-        problems.extend(
-            summary
-                .problems
-                .into_iter()
-                .filter(|problem| !own.contains(&problem.about)),
-        );
-        problems.sort_by_key(|problem| !problem.blocks_switch());
+        let own_subjects: BTreeSet<String> = problems.iter().map(|problem| problem.about.clone()).collect();
+        for problem in summary.problems {
+            if !own_subjects.contains(&problem.about) {
+                problems.push(problem);
+            }
+        }
+        self.set_problems(problems);
+
         let report = &mut self.report;
-        let first = problems.first().filter(|first| first.blocks_switch());
-        report.blocks_switch = first.map(|first| format!("{:.LONGEST$}", first.text));
-        let texts: Vec<String> = problems.iter().map(|one| format!("{:.LONGEST$}", one.text)).collect();
+        report.checked = summary.is_checked;
+
+        // Until the partitions are known, the last figures count.
+        let Some(lag) = summary.lag else { return };
+        if lag.has_begun {
+            report.is_new = false;
+        }
+        report.complete_until = lag.complete_until;
+        report.counted_at = lag.counted_at;
+        report.effect.lost_records = lag.missing;
+        if let Some(reread) = lag.reread {
+            report.effect.reread_records = reread;
+        }
+        report.behind = lag.behind;
+        report.copied = Some(lag.copied);
+    }
+
+    /// Lists those that block a switch first, and logs the new ones.
+    fn set_problems(&mut self, mut problems: Vec<Problem>) {
+        problems.sort_by_key(|problem| !problem.blocks_switch());
+        let texts: Vec<String> = problems.iter().map(shortened_text).collect();
+
+        self.report.blocks_switch = problems
+            .iter()
+            .find(|problem| problem.blocks_switch())
+            .map(shortened_text);
+        self.report.problems = texts.iter().take(MAX_PROBLEMS).cloned().collect();
+        self.report.more_problems = texts.len().saturating_sub(MAX_PROBLEMS);
+
         for text in texts.iter().filter(|text| !self.logged.contains(*text)) {
             tracing::warn!("{text}");
         }
-        report.more_problems = texts.len().saturating_sub(MOST);
-        report.problems = texts.iter().take(MOST).cloned().collect();
         self.logged = texts.into_iter().collect();
-        report.checked = summary.is_checked;
-        if let Some(lag) = summary.lag {
-            report.is_new &= !lag.has_begun;
-            (report.complete_until, report.counted_at) = (lag.complete_until, lag.counted_at);
-            report.effect.lost_records = lag.missing;
-            report.effect.reread_records = lag.reread.unwrap_or(report.effect.reread_records);
-            (report.behind, report.copied) = (lag.behind, Some(lag.copied));
-        }
     }
 
     /// Writes the report if it says something new, or the last one is old.
     pub async fn write_if_due(&mut self) -> Result<(), ReportError> {
-        let report = &self.report;
-        let is_due = self.written.as_ref().is_none_or(|(last, at)| {
-            let is_urgent = essence(last) != essence(report) || !self.clients.losses.are_saved();
-            is_urgent || at.elapsed() >= REPEAT || (at.elapsed() >= REPORT && last != report)
-        });
-        if is_due { self.write().await } else { Ok(()) }
+        if self.is_due() { self.write().await } else { Ok(()) }
+    }
+
+    fn is_due(&self) -> bool {
+        // No position moves past a loss until a report has it.
+        if has_urgent_change(&self.last_written, &self.report) || !self.clients.losses.are_saved() {
+            return true;
+        }
+
+        let age = self.written_at.elapsed();
+        age >= HEARTBEAT_INTERVAL || (age >= REPORT_INTERVAL && self.last_written != self.report)
     }
 
     /// Writes the report, however long that takes. It only fails if this pod was replaced.
@@ -115,17 +140,20 @@ impl Reporter {
         loop {
             let losses = self.clients.losses.list();
             let count = losses.count();
-            (self.report.lost, self.report.more_lost) = (losses.texts, losses.more);
+            self.report.lost = losses.texts;
+            self.report.more_lost = losses.more;
+
             match self.writer.write(&self.clients.target, &stamped(&self.report)).await {
                 Ok(_) => {
                     self.clients.losses.note_saved(count);
-                    self.written = Some((self.report.clone(), Instant::now()));
+                    self.last_written = self.report.clone();
+                    self.written_at = Instant::now();
                     return Ok(());
                 }
                 Err(error @ ReportError::Kafka(_)) => tracing::warn!("{error}"),
                 Err(error) => return Err(error),
             }
-            sleep(PAUSE).await;
+            sleep(RETRY_INTERVAL).await;
         }
     }
 }
@@ -137,15 +165,19 @@ fn stamped(report: &Report) -> Report {
     }
 }
 
-/// What is written at once when it changes.
-fn essence(report: &Report) -> impl PartialEq {
-    let flags = [
-        report.open,
-        report.checked,
-        report.is_new,
-        report.complete_until.is_some(),
-    ];
-    (report.phase, flags, &report.problems, &report.source_id)
+/// Whether something has changed that is written at once.
+fn has_urgent_change(last: &Report, current: &Report) -> bool {
+    last.phase != current.phase
+        || last.open != current.open
+        || last.checked != current.checked
+        || last.is_new != current.is_new
+        || last.complete_until.is_some() != current.complete_until.is_some()
+        || last.problems != current.problems
+        || last.source_id != current.source_id
+}
+
+fn shortened_text(problem: &Problem) -> String {
+    format!("{:.MAX_PROBLEM_CHARS$}", problem.text)
 }
 
 /// The report with which a new process begins.
@@ -158,19 +190,25 @@ fn continued(last: Option<Report>, settings: &Settings, cluster_id: &str) -> Rep
         acknowledged: spec.acknowledge.clone(),
         ..Report::default()
     });
+
+    // The time doesn't hold for topics that were added to the spec since. A report of format 1 names no topics.
     if !report.topics.is_empty() && spec.copies().iter().any(|topic| !report.topics.contains(topic)) {
         report.complete_until = None;
     }
+
     // An `Accept` that stays in the manifest stays used. Otherwise the next planned switch would lose records.
     if spec.role == MirrorRole::Standby && spec.promotion.loss != PromotionLoss::Accept {
         report.accepted = None;
     } else if roles::uses_up(report.mark, spec.promotion.loss) {
         report.accepted = Some(spec.promotion.request.clone());
     }
+
+    // Each value counts once, so one that stays in the manifest doesn't hide later losses.
     if !spec.acknowledge.is_empty() && spec.acknowledge != report.acknowledged {
         acknowledge(&mut report);
         report.acknowledged.clone_from(&spec.acknowledge);
     }
+
     Report {
         mirror: settings.name.clone(),
         revision: settings.revision.clone(),
@@ -183,9 +221,15 @@ fn continued(last: Option<Report>, settings: &Settings, cluster_id: &str) -> Rep
 }
 
 fn acknowledge(report: &mut Report) {
-    (report.lost, report.more_lost) = (Vec::new(), 0);
+    report.lost.clear();
+    report.more_lost = 0;
+
     match report.undecided.take() {
-        Some(PendingDecision::OtherSource) => (report.source_id, report.complete_until) = (String::new(), None),
+        Some(PendingDecision::OtherSource) => {
+            // Without an id, the next cluster that answers becomes the source.
+            report.source_id.clear();
+            report.complete_until = None;
+        }
         Some(PendingDecision::Divergence) => report.accepted_divergence = Some(report.primary_epoch),
         None => {}
     }
