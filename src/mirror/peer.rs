@@ -3,7 +3,7 @@
 use super::clients::Clients;
 use super::problems::{Problem, Severity, no_answer};
 use super::report::Report;
-use super::settings::PREFIX;
+use super::settings::{PREFIX, own_name};
 use super::task::Task;
 use crate::api::Pattern;
 use crate::kafka::KafkaError;
@@ -15,20 +15,26 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 /// Time between two observations: of a peer's report, and of a cluster in which each one searches for it.
-const WITH_PEER: Duration = Duration::from_secs(1);
-const WITHOUT_PEER: Duration = Duration::from_secs(2);
+const INTERVAL_WITH_PEER: Duration = Duration::from_secs(1);
+const INTERVAL_WITHOUT_PEER: Duration = Duration::from_secs(2);
 /// Time between two searches while there is a peer.
-const SEARCH: Duration = Duration::from_secs(30);
+const SEARCH_INTERVAL: Duration = Duration::from_secs(30);
 /// A mirror writes a report every 15 seconds.
-const SILENT: Duration = Duration::from_mins(2);
+const SILENT_AFTER: Duration = Duration::from_mins(2);
 
 #[derive(Clone)]
 pub struct Observation {
     pub begun: Instant,
-    /// The id of the other cluster, and when it answered.
-    pub cluster: Option<(String, Timestamp)>,
+    /// `None` if the other cluster didn't answer.
+    pub cluster: Option<SourceCluster>,
     /// An error is a message.
     pub mirrors: Result<Mirrors, String>,
+}
+
+#[derive(Clone)]
+pub struct SourceCluster {
+    pub id: String,
+    pub answered_at: Timestamp,
 }
 
 /// The mirrors of the other cluster that copy from this one.
@@ -52,9 +58,9 @@ struct Observer {
     clients: Arc<Clients>,
     own_id: String,
     known: Mirrors,
-    searched: Instant,
+    searched_at: Instant,
     /// When the peer's report was last new.
-    changed: Instant,
+    changed_at: Instant,
 }
 
 impl PeerWatch {
@@ -65,59 +71,100 @@ impl PeerWatch {
             clients,
             own_id,
             known: Mirrors::default(),
-            searched: Instant::now(),
-            changed: Instant::now(),
+            searched_at: Instant::now(),
+            changed_at: Instant::now(),
         };
+
         let task = Task::spawn(async move {
             loop {
                 sender.send_replace(Some(observer.observe().await));
-                sleep(observer.known.peer.as_ref().map_or(WITHOUT_PEER, |_| WITH_PEER)).await;
+                sleep(observer.interval()).await;
             }
         });
+
         Self { last, _task: task }
     }
 }
 
 impl Observer {
+    fn interval(&self) -> Duration {
+        if self.known.peer.is_some() {
+            INTERVAL_WITH_PEER
+        } else {
+            INTERVAL_WITHOUT_PEER
+        }
+    }
+
     async fn observe(&mut self) -> Observation {
         let begun = Instant::now();
-        let (cluster, mirrors) = match self.clients.source.layout(Some(Vec::new())).await {
-            Ok(layout) => {
-                self.clients.source.use_brokers(&layout);
-                let cluster = (layout.cluster_id, Timestamp::now());
-                let unread = |error: KafkaError| {
+
+        match self.clients.source.layout(Some(Vec::new())).await {
+            Ok(metadata) => {
+                self.clients.source.use_brokers(&metadata);
+                let cluster = SourceCluster {
+                    id: metadata.cluster_id,
+                    answered_at: Timestamp::now(),
+                };
+
+                let mirrors = self.mirrors().await.map_err(|error| {
                     let what = "the reports of the other cluster's mirrors can't be read";
                     format!("{what}, so its role isn't known: {}", error.explain())
-                };
-                (Some(cluster), self.mirrors().await.map_err(unread))
+                });
+                Observation {
+                    begun,
+                    cluster: Some(cluster),
+                    mirrors,
+                }
             }
-            Err(error) => (None, Err(no_answer("the other cluster", &error))),
-        };
-        Observation {
-            begun,
-            cluster,
-            mirrors,
+            Err(error) => Observation {
+                begun,
+                cluster: None,
+                mirrors: Err(no_answer("the other cluster", &error)),
+            },
         }
     }
 
     async fn mirrors(&mut self) -> Result<Mirrors, KafkaError> {
-        let topics = self.clients.settings.spec.copies();
-        let before = self.known.peer.as_ref().map(|peer| (peer.mirror.clone(), peer.at));
-        let mut peer = None;
-        if let Some((name, _)) = before.as_ref().filter(|_| self.searched.elapsed() < SEARCH) {
-            peer = choose(self.report(&super::settings::own_name(name)).await?, &topics);
+        let peer = self.find_peer().await?;
+
+        let has_changed = match (&self.known.peer, &peer) {
+            (Some(last), Some(current)) => last.mirror != current.mirror || last.at != current.at,
+            (None, None) => false,
+            _ => true,
+        };
+        if has_changed {
+            self.changed_at = Instant::now();
         }
-        if peer.is_none() {
-            let reports = self.search().await?;
-            self.known.prefixes = reports.iter().filter_map(|one| one.topic_prefix.clone()).collect();
-            peer = choose(reports, &topics).filter(|_| self.clients.settings.spec.topic_prefix.is_none());
-        }
-        if peer.as_ref().map(|peer| (peer.mirror.clone(), peer.at)) != before {
-            self.changed = Instant::now();
-        }
-        self.known.is_silent = peer.is_some() && self.changed.elapsed() > SILENT;
+
+        self.known.is_silent = peer.is_some() && self.changed_at.elapsed() > SILENT_AFTER;
         self.known.peer = peer;
         Ok(self.known.clone())
+    }
+
+    async fn find_peer(&mut self) -> Result<Option<Report>, KafkaError> {
+        let topics = self.clients.settings.spec.copies();
+
+        // A search lists all topics, so between two of them only the known peer is read.
+        if let Some(known) = &self.known.peer
+            && self.searched_at.elapsed() < SEARCH_INTERVAL
+        {
+            let report = self.report(&own_name(&known.mirror)).await?;
+            if let Some(peer) = choose(report, &topics) {
+                return Ok(Some(peer));
+            }
+        }
+
+        let reports = self.search().await?;
+        self.known.prefixes = reports
+            .iter()
+            .filter_map(|report| report.topic_prefix.clone())
+            .collect();
+
+        // A mirror that renames topics can't fail back, so it has no peer.
+        if self.clients.settings.spec.topic_prefix.is_some() {
+            return Ok(None);
+        }
+        Ok(choose(reports, &topics))
     }
 
     async fn search(&mut self) -> Result<Vec<Report>, KafkaError> {
@@ -127,7 +174,8 @@ impl Observer {
                 reports.extend(self.report(&topic).await?);
             }
         }
-        self.searched = Instant::now();
+
+        self.searched_at = Instant::now();
         Ok(reports)
     }
 
@@ -139,17 +187,20 @@ impl Observer {
     }
 }
 
-fn are_same(one: &[Pattern], other: &[Pattern]) -> bool {
-    one.iter().all(|pattern| other.contains(pattern)) && other.iter().all(|pattern| one.contains(pattern))
+fn are_same(left: &[Pattern], right: &[Pattern]) -> bool {
+    left.iter().all(|pattern| right.contains(pattern)) && right.iter().all(|pattern| left.contains(pattern))
 }
 
-/// The peer of a mirror with these topics: one with the same topics, or else with some of them, or else one whose report
-/// has format 1 and names none.
+/// The peer of a mirror with these topics: one with the same topics, or else with some of them, or else one whose
+/// report has format 1 and names none.
 fn choose(reports: impl IntoIterator<Item = Report>, topics: &[Pattern]) -> Option<Report> {
-    let overlaps = |theirs: &Pattern| topics.iter().any(|ours| ours.overlaps(theirs));
-    let candidates = reports.into_iter().filter(|report| report.topic_prefix.is_none());
-    let candidates = candidates.filter(|report| report.topics.is_empty() || report.topics.iter().any(overlaps));
-    candidates.min_by_key(|report| (!are_same(&report.topics, topics), report.topics.is_empty()))
+    let overlaps = |pattern: &Pattern| topics.iter().any(|own| own.overlaps(pattern));
+
+    reports
+        .into_iter()
+        .filter(|report| report.topic_prefix.is_none())
+        .filter(|report| report.topics.is_empty() || report.topics.iter().any(overlaps))
+        .min_by_key(|report| (!are_same(&report.topics, topics), report.topics.is_empty()))
 }
 
 impl Mirrors {
@@ -158,19 +209,21 @@ impl Mirrors {
         let mut problems = Vec::new();
         let Some(peer) = &self.peer else { return problems };
         let name = &peer.mirror;
+
         if !peer.topics.is_empty() && !are_same(&peer.topics, topics) {
             let names: Vec<&str> = peer.topics.iter().map(|pattern| pattern.name.as_str()).collect();
             let text = format!(
-                "the two mirrors name different topics, so a switch would lose records: KafkaMirror {name} of the other \
-                 cluster has {:.300}; give both the same spec.topics",
+                "the two mirrors name different topics, so a switch would lose records: KafkaMirror {name} of the \
+                 other cluster has {:.300}; give both the same spec.topics",
                 names.join(", ")
             );
             problems.push(Problem::new(Severity::Missing, "topics of the peer", text));
         }
+
         if self.is_silent {
             let text = format!(
-                "KafkaMirror {name} of the other cluster has stopped reporting, and its last role still counts: start its \
-                 pod; if it was deleted, delete topic {PREFIX}{name} there"
+                "KafkaMirror {name} of the other cluster has stopped reporting, and its last role still counts: \
+                 start its pod; if it was deleted, delete topic {PREFIX}{name} there"
             );
             problems.push(Problem::new(Severity::Difference, "report of the peer", text));
         }
@@ -204,15 +257,16 @@ mod tests {
             report("some", &["payments"]),
             report("same", &["stock", "pay"]),
         ];
-        let ours = prefixes(&["pay", "stock"]);
+        let topics = prefixes(&["pay", "stock"]);
+
         for (count, name, is_blocked) in [(2, "released", false), (3, "some", true), (4, "same", false)] {
             let mirrors = Mirrors {
-                peer: choose(all[..count].to_vec(), &ours),
+                peer: choose(all[..count].to_vec(), &topics),
                 ..Mirrors::default()
             };
             assert_eq!(mirrors.peer.as_ref().unwrap().mirror, name);
-            assert_eq!(mirrors.problems(&ours).iter().any(Problem::blocks_switch), is_blocked);
+            assert_eq!(mirrors.problems(&topics).iter().any(Problem::blocks_switch), is_blocked);
         }
-        assert_eq!(choose(all[..1].to_vec(), &ours), None);
+        assert_eq!(choose(all[..1].to_vec(), &topics), None);
     }
 }

@@ -6,9 +6,10 @@
 
 use crate::api::{MirrorRole, PromotionLoss};
 use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
 
 /// The epoch of a cluster that accepted writes before it had a mirror.
-const FIRST: i64 = 1;
+const FIRST_EPOCH: i64 = 1;
 
 /// What a cluster stores about its role.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +38,7 @@ impl Mark {
     pub const fn new(role: MirrorRole) -> Self {
         match role {
             MirrorRole::Standby => Self::of(State::Follows, 0),
-            MirrorRole::Primary => Self::of(State::Leads, FIRST),
+            MirrorRole::Primary => Self::of(State::Leads, FIRST_EPOCH),
         }
     }
 
@@ -133,19 +134,23 @@ pub fn uses_up(mark: Mark, loss: PromotionLoss) -> bool {
     mark.state == State::Leads && loss == PromotionLoss::Accept
 }
 
-pub fn next(now: &Situation) -> Step {
-    match now.role {
-        MirrorRole::Standby => standby(now),
-        MirrorRole::Primary => primary(now),
+pub fn next(situation: &Situation) -> Step {
+    match situation.role {
+        MirrorRole::Standby => standby(situation),
+        MirrorRole::Primary => primary(situation),
     }
 }
 
-fn standby(now: &Situation) -> Step {
-    let mark = now.mark;
+fn standby(situation: &Situation) -> Step {
+    let mark = situation.mark;
+
+    // A claim that stayed could keep the other cluster from taking over.
     if mark.claims {
         return store(Mark::of(mark.state, mark.epoch), Notice::NobodyLeads);
     }
-    match (mark.state, now.peer) {
+
+    match (mark.state, situation.peer) {
+        // `Closed` tells the other cluster to copy the rest before it takes over, so it stays until that has happened.
         (State::Leads, _) => store(Mark::of(State::Closed, mark.epoch), Notice::NobodyLeads),
         (State::Closed, Peer::Known(other)) if other.state == State::Leads && other.epoch > mark.epoch => {
             store(Mark::of(State::Follows, other.epoch), Notice::Copying)
@@ -162,55 +167,79 @@ fn standby(now: &Situation) -> Step {
     }
 }
 
-fn primary(now: &Situation) -> Step {
-    let mark = now.mark;
-    let other = match now.peer {
-        Peer::Known(other) => Some(other),
-        _ => None,
-    };
-    let newer = other.filter(|other| other.state != State::Follows && other.epoch > mark.epoch);
-    // A follower that has never seen the other mark doesn't know the first epoch.
-    let highest = other.map_or(FIRST, |other| other.epoch).max(mark.epoch).max(FIRST);
-    let takes_over = store(Mark::of(State::Leads, highest + 1), Notice::Leading);
+fn primary(situation: &Situation) -> Step {
+    let mark = situation.mark;
     if mark.state == State::Leads {
-        return leader(now, other);
+        return leader(situation);
     }
-    match now.loss {
-        PromotionLoss::Accept if !now.is_used => return takes_over,
+
+    match situation.loss {
+        PromotionLoss::Accept if !situation.is_used => return take_over(situation),
         PromotionLoss::Drill if mark.state == State::Follows => return say(Notice::Drill),
         _ => {}
     }
-    match (mark.state, now.peer) {
-        (State::Closed, _) if newer.is_some() => say(Notice::Replaced),
+
+    match (mark.state, situation.peer) {
+        // The other cluster has led since this one did, so it may have records that are missing here.
+        (State::Closed, Peer::Known(other)) if other.state != State::Follows && other.epoch > mark.epoch => {
+            say(Notice::Replaced)
+        }
+        // A cluster that can't be reached may still accept writes.
         (_, Peer::Unreachable) => say(Notice::SourceGone),
         (State::Follows, Peer::Known(other)) if other.state == State::Leads => copy(Notice::OtherLeads),
-        (State::Follows, Peer::Known(other)) if other.state == State::Closed && !now.is_drained => {
+        (State::Follows, Peer::Known(other)) if other.state == State::Closed && !situation.is_drained => {
             copy(Notice::Draining)
         }
-        (State::Follows, Peer::Foreign) if !now.is_drained => copy(Notice::Draining),
-        (_, Peer::Foreign) => takes_over,
+        (State::Follows, Peer::Foreign) if !situation.is_drained => copy(Notice::Draining),
+        (_, Peer::Foreign) => take_over(situation),
         // The other cluster doesn't accept writes, and has nothing that is missing here.
-        (_, Peer::Known(other)) => match (mark.claims, other.claims) {
-            (true, false) => takes_over,
-            (true, true) if !now.has_priority => store(Mark::of(mark.state, mark.epoch), Notice::Claiming),
-            (true, true) => say(Notice::Claiming),
-            (false, true) if !now.has_priority => say(Notice::Claiming),
-            (false, _) => store(Mark { claims: true, ..mark }, Notice::Claiming),
-        },
+        (_, Peer::Known(other)) => claim(situation, other),
     }
 }
 
+/// Takes over once only this cluster has stored a claim. Of two claims, the one without priority is withdrawn.
+fn claim(situation: &Situation, other: Mark) -> Step {
+    let mark = situation.mark;
+    if mark.claims && !other.claims {
+        return take_over(situation);
+    }
+
+    let claims = situation.has_priority || !other.claims;
+    if claims == mark.claims {
+        say(Notice::Claiming)
+    } else {
+        store(Mark { claims, ..mark }, Notice::Claiming)
+    }
+}
+
+/// Leads in an epoch that is higher than all known ones.
+fn take_over(situation: &Situation) -> Step {
+    // A follower that has never seen the other mark doesn't know the first epoch.
+    let mut highest = situation.mark.epoch.max(FIRST_EPOCH);
+    if let Peer::Known(other) = situation.peer {
+        highest = highest.max(other.epoch);
+    }
+
+    store(Mark::of(State::Leads, highest + 1), Notice::Leading)
+}
+
 /// A cluster that accepts writes, until another one has taken over.
-fn leader(now: &Situation, other: Option<Mark>) -> Step {
-    let mark = now.mark;
-    match other.filter(|other| other.state == State::Leads) {
-        Some(other) if other.epoch > mark.epoch => store(Mark::of(State::Closed, mark.epoch), Notice::Replaced),
-        // Both were told to accept a loss while they couldn't see each other.
-        Some(other) if other.epoch == mark.epoch && mark.epoch > FIRST && !now.has_priority => {
-            store(Mark::of(State::Closed, mark.epoch - 1), Notice::Replaced)
+fn leader(situation: &Situation) -> Step {
+    let epoch = situation.mark.epoch;
+    let other_epoch = match situation.peer {
+        Peer::Known(other) if other.state == State::Leads => other.epoch,
+        _ => return say(Notice::Leading),
+    };
+
+    match other_epoch.cmp(&epoch) {
+        Ordering::Greater => store(Mark::of(State::Closed, epoch), Notice::Replaced),
+        // Both have accepted a loss while they couldn't see each other. With the lower epoch, this cluster counts as
+        // replaced from now on.
+        Ordering::Equal if epoch > FIRST_EPOCH && !situation.has_priority => {
+            store(Mark::of(State::Closed, epoch - 1), Notice::Replaced)
         }
-        Some(other) if other.epoch == mark.epoch => say(Notice::TwoPrimaries),
-        _ => say(Notice::Leading),
+        Ordering::Equal => say(Notice::TwoPrimaries),
+        Ordering::Less => say(Notice::Leading),
     }
 }
 
@@ -282,7 +311,9 @@ mod tests {
     }
 
     fn decide(sites: &[Site; 2], own: usize, peer: Peer) -> Step {
-        let (site, other) = (sites[own], sites[1 - own]);
+        let site = sites[own];
+        let other = sites[1 - own];
+
         next(&Situation {
             mark: site.mark,
             role: site.role,
@@ -295,13 +326,13 @@ mod tests {
     }
 
     fn happen(sites: &mut [Site; 2], own: usize, event: Event) {
-        let peer = Peer::Known(sites[1 - own].mark);
-        let (copies, other) = (decide(sites, own, peer).copies, sites[1 - own]);
-        let step = match event {
-            Event::Decide => Some(decide(sites, own, peer)),
-            Event::DecideAlone => Some(decide(sites, own, Peer::Unreachable)),
-            _ => None,
+        let other = sites[1 - own];
+        let peer = match event {
+            Event::DecideAlone => Peer::Unreachable,
+            _ => Peer::Known(other.mark),
         };
+        let step = decide(sites, own, peer);
+
         let site = &mut sites[own];
         match event {
             Event::Edit(role) => site.wanted = role,
@@ -311,7 +342,7 @@ mod tests {
             }
             // A mirror stores what it has decided before it decides again.
             Event::Decide | Event::DecideAlone if site.decided.is_none() => {
-                site.decided = step.and_then(|step| step.mark);
+                site.decided = step.mark;
             }
             Event::Store => {
                 if let Some(mark) = site.decided.take() {
@@ -321,15 +352,16 @@ mod tests {
             }
             Event::Crash => site.decided = None,
             Event::Write if site.mark.state == State::Leads && !site.is_fenced => site.records += 1,
-            Event::Copy if copies => site.records = site.records.max(other.records),
+            Event::Copy if step.copies => site.records = site.records.max(other.records),
             Event::AcceptLoss => {
-                (site.loss, site.is_used) = (PromotionLoss::Accept, uses_up(site.mark, PromotionLoss::Accept));
+                site.loss = PromotionLoss::Accept;
+                site.is_used = uses_up(site.mark, PromotionLoss::Accept);
             }
             _ => {}
         }
     }
 
-    fn lead(sites: &[Site; 2]) -> usize {
+    fn count_leaders(sites: &[Site; 2]) -> usize {
         sites.iter().filter(|site| site.mark.state == State::Leads).count()
     }
 
@@ -344,8 +376,9 @@ mod tests {
             for (own, event) in events {
                 let before = sites;
                 happen(&mut sites, own, event);
-                prop_assert!(lead(&sites) <= 1, "{event:?} on {own}");
-                if lead(&before) == 0 && lead(&sites) == 1 {
+
+                prop_assert!(count_leaders(&sites) <= 1, "{event:?} on {own}");
+                if count_leaders(&before) == 0 && count_leaders(&sites) == 1 {
                     let leader = usize::from(sites[1].mark.state == State::Leads);
                     prop_assert!(sites[leader].records >= sites[1 - leader].records, "{event:?} on {own}");
                 }
@@ -360,6 +393,7 @@ mod tests {
             for (own, event) in events {
                 happen(&mut sites, own, event);
             }
+
             for _ in 0..4 {
                 for own in [0, 1] {
                     for event in [Event::Decide, Event::Store, Event::Fence] {
@@ -367,7 +401,8 @@ mod tests {
                     }
                 }
             }
-            prop_assert!(lead(&sites) <= 1);
+
+            prop_assert!(count_leaders(&sites) <= 1);
         }
     }
 
@@ -383,15 +418,18 @@ mod tests {
                 }
             }
         };
+
         for leader in [1, 0, 1] {
             sites[1 - leader].wanted = MirrorRole::Standby;
             settle(&mut sites);
-            assert_eq!(lead(&sites), 0, "nobody leads before the second edit");
+            assert_eq!(count_leaders(&sites), 0, "nobody leads before the second edit");
+
             sites[leader].wanted = MirrorRole::Primary;
             settle(&mut sites);
             let states = [sites[leader].mark.state, sites[1 - leader].mark.state];
             assert_eq!(states, [State::Leads, State::Follows]);
         }
+
         assert_eq!(sites[0].mark.epoch, 4);
     }
 }

@@ -4,9 +4,9 @@ use super::clients::Clients;
 use super::mirror_maker;
 use super::notices::{self, NoticeReport};
 use super::overrides;
-use super::peer::{Mirrors, Observation, PeerWatch};
+use super::peer::{Mirrors, Observation, PeerWatch, SourceCluster};
 use super::problems::{Problem, SOURCE, Severity};
-use super::report::{Engine, PendingDecision};
+use super::report::{Engine, PendingDecision, Report};
 use super::report_topic::ReportError;
 use super::reporter::Reporter;
 use super::roles::{self, Mark, Notice, Peer, Situation, State, Step};
@@ -25,13 +25,13 @@ use thiserror::Error;
 use tokio::time::{Instant, sleep};
 
 /// Time between two decisions.
-const TURN: Duration = Duration::from_millis(250);
+const DECISION_INTERVAL: Duration = Duration::from_millis(250);
 /// Pause after copying was interrupted.
-const PAUSE: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The other cluster counts as gone if it hasn't answered for this time.
-const GONE: SignedDuration = SignedDuration::from_secs(10);
-/// The phase is `Mirroring` while the copy is less old.
-const NEAR: SignedDuration = SignedDuration::from_secs(10);
+const SOURCE_GONE_AFTER: SignedDuration = SignedDuration::from_secs(10);
+/// With more lag, the phase is `CatchingUp`.
+const MAX_MIRRORING_LAG: SignedDuration = SignedDuration::from_secs(10);
 
 #[derive(Debug, Error)]
 pub enum RunError {
@@ -41,10 +41,11 @@ pub enum RunError {
     Report(#[from] ReportError),
 }
 
-/// Runs until a shutdown is requested, or another pod replaces this one. `tls` and `source` are folders with the credentials
-/// for the two clusters.
+/// Runs until a shutdown is requested, or another pod replaces this one. `tls` and `source` are folders with the
+/// credentials for the two clusters.
 pub async fn run(settings: Settings, tls: &Path, source: &Path, shutdown: &Shutdown) -> Result<(), RunError> {
-    run_until(Clients::new(settings, tls, source).await?, shutdown.requested()).await
+    let clients = Clients::new(settings, tls, source).await?;
+    run_until(clients, shutdown.requested()).await
 }
 
 pub(super) async fn run_until(clients: Clients, stop: impl Future<Output = ()>) -> Result<(), RunError> {
@@ -53,10 +54,12 @@ pub(super) async fn run_until(clients: Clients, stop: impl Future<Output = ()>) 
         () = &mut stop => return Ok(()),
         mirror = Mirror::start(Arc::new(clients)) => mirror?,
     };
+
     tokio::select! {
         () = stop => {}
         error = mirror.follow_role() => return Err(error.into()),
     }
+
     mirror.work.stop().await;
     Ok(())
 }
@@ -67,157 +70,211 @@ struct Mirror {
     peer: PeerWatch,
     work: Work,
     /// When the mark was stored. Only later observations of the other cluster count.
-    marked: Instant,
+    marked_at: Instant,
     /// Since when the other cluster has accepted no writes.
-    closed: Option<Timestamp>,
-    /// Why copying was interrupted, and when.
-    interruption: Option<(Problem, Instant)>,
+    source_closed_at: Option<Timestamp>,
+    interruption: Option<Interruption>,
+}
+
+/// Why copying was interrupted, and when.
+struct Interruption {
+    problem: Problem,
+    at: Instant,
 }
 
 /// The other cluster, as far as it counts for a decision.
-struct Other {
+struct SourceState {
     /// `None` if it can't be reached, or is the wrong cluster.
     mirrors: Option<Mirrors>,
     is_wrong: bool,
     problems: Vec<Problem>,
 }
 
+impl SourceState {
+    fn peer(&self) -> Option<&Report> {
+        self.mirrors.as_ref()?.peer.as_ref()
+    }
+}
+
 impl Mirror {
     async fn start(clients: Arc<Clients>) -> Result<Self, ReportError> {
         let reporter = Reporter::start(Arc::clone(&clients)).await?;
         Ok(Self {
-            marked: Instant::now(),
+            marked_at: Instant::now(),
             peer: PeerWatch::start(Arc::clone(&clients), reporter.report.cluster_id.clone()),
             clients,
             reporter,
             work: Work::None,
-            closed: None,
+            source_closed_at: None,
             interruption: None,
         })
     }
 
     async fn follow_role(&mut self) -> ReportError {
         loop {
+            // The other mark must be read after the own one was stored. Otherwise both clusters could miss the other's
+            // claim, and both take over.
             let observation = self.peer.last.borrow().clone();
-            let turn = match observation.filter(|observation| observation.begun >= self.marked) {
-                Some(observation) => self.turn(observation).await,
-                None => Ok(()),
-            };
-            if let Err(error) = turn {
+            if let Some(observation) = observation
+                && observation.begun >= self.marked_at
+                && let Err(error) = self.turn(observation).await
+            {
                 return error;
             }
+
             if let Err(error) = self.reporter.write_if_due().await {
                 return error;
             }
-            sleep(TURN).await;
+            sleep(DECISION_INTERVAL).await;
         }
     }
 
     async fn turn(&mut self, observation: Observation) -> Result<(), ReportError> {
-        let mut other = self.identify(observation);
-        let drain = self.drain(other.mirrors.as_ref());
+        let mut source = self.identify(observation);
+        self.note_closing(&source);
+
+        let drain = self.drain(&source);
         if let Work::Copying(session) = &mut self.work {
             session.set_drain(drain);
             if let Some(error) = session.failure().await {
                 self.interrupt(&error);
             }
         }
+
+        // The session doesn't know the problems of the pair, such as topics that only the other mirror names.
         let summary = self.work.summary();
-        let is_drained = summary.is_drained && !other.problems.iter().any(Problem::blocks_switch);
-        let step = roles::next(&self.situation(other.mirrors.as_ref(), is_drained));
+        let is_drained = summary.is_drained && !source.problems.iter().any(Problem::blocks_switch);
+        let step = roles::next(&self.situation(&source, is_drained));
         if let Some(mark) = step.mark {
             return self.adopt(mark, step.notice).await;
         }
+
+        // An interruption is reported until the next session has checked everything.
         if summary.is_checked {
             self.interruption = None;
         }
-        other
-            .problems
-            .extend(self.interruption.iter().map(|(problem, _)| problem.clone()));
-        self.note_undecided(&other, &summary);
-        self.reporter.update(summary, std::mem::take(&mut other.problems));
-        self.say(step.notice, other.is_wrong);
-        self.choose_work(step, &other).await
+        let mut problems = std::mem::take(&mut source.problems);
+        if let Some(interruption) = &self.interruption {
+            problems.push(interruption.problem.clone());
+        }
+
+        self.note_undecided(&source, &summary);
+        self.reporter.update(summary, problems);
+        self.note_phase(step.notice, source.is_wrong);
+
+        self.choose_work(step, &source).await
+    }
+
+    /// Ignores the mirrors of a wrong cluster, as if it couldn't be reached.
+    fn identify(&mut self, observation: Observation) -> SourceState {
+        let identity = match observation.cluster {
+            Some(cluster) => self.accept_source(cluster),
+            None => Ok(()),
+        };
+        let is_wrong = identity.is_err();
+
+        match identity.and(observation.mirrors) {
+            Ok(mirrors) => SourceState {
+                problems: mirrors.problems(&self.reporter.report.topics),
+                mirrors: Some(mirrors),
+                is_wrong,
+            },
+            Err(text) => SourceState {
+                problems: vec![Problem::new(Severity::Missing, SOURCE, text)],
+                mirrors: None,
+                is_wrong,
+            },
+        }
     }
 
     /// Checks that the other cluster is the same as before, and not this one.
-    fn identify(&mut self, observation: Observation) -> Other {
+    fn accept_source(&mut self, cluster: SourceCluster) -> Result<(), String> {
+        let SourceCluster { id, answered_at } = cluster;
         let report = &mut self.reporter.report;
-        let mut wrong = None;
-        match observation.cluster {
-            Some((id, _)) if id == report.cluster_id => {
-                wrong = Some(format!(
-                    "nothing is copied: the cluster in spec.source is this cluster itself ({id}); correct its address"
-                ));
-            }
-            Some((id, _)) if !report.source_id.is_empty() && id != report.source_id => {
-                wrong = Some(format!(
-                    "nothing is copied: the cluster in spec.source has another cluster id ({id}) than before ({}); correct its \
-                     address, or accept the new cluster with a new spec.acknowledge",
-                    report.source_id
-                ));
-            }
-            Some((id, at)) => (report.source_id, report.source_seen) = (id, Some(at)),
-            None => {}
+        if id == report.cluster_id {
+            return Err(format!(
+                "nothing is copied: the cluster in spec.source is this cluster itself ({id}); correct its address"
+            ));
         }
-        let is_wrong = wrong.is_some();
-        let mirrors = wrong.map_or(observation.mirrors, Err);
-        let problems = match &mirrors {
-            Ok(mirrors) => mirrors.problems(&report.topics),
-            Err(text) => vec![Problem::new(Severity::Missing, SOURCE, text.clone())],
-        };
-        Other {
-            mirrors: mirrors.ok(),
-            is_wrong,
-            problems,
+
+        // The stored positions are offsets in the earlier cluster.
+        if !report.source_id.is_empty() && id != report.source_id {
+            return Err(format!(
+                "nothing is copied: the cluster in spec.source has another cluster id ({id}) than before ({}); correct \
+                 its address, or accept the new cluster with a new spec.acknowledge",
+                report.source_id
+            ));
+        }
+
+        report.source_id = id;
+        report.source_seen = Some(answered_at);
+        Ok(())
+    }
+
+    fn note_closing(&mut self, source: &SourceState) {
+        // In a drill, a cluster accepts writes although it doesn't lead.
+        let is_closed = source
+            .peer()
+            .is_some_and(|peer| peer.mark.state != State::Leads && !peer.open);
+
+        if !is_closed {
+            self.source_closed_at = None;
+        } else if self.source_closed_at.is_none() {
+            self.source_closed_at = Some(Timestamp::now());
         }
     }
 
     /// What a takeover without a loss waits for, if one is wanted and the other cluster allows it.
-    fn drain(&mut self, mirrors: Option<&Mirrors>) -> Option<Drain> {
-        let peer = mirrors.map(|mirrors| mirrors.peer.as_ref());
-        let is_closed = peer
-            .flatten()
-            .is_some_and(|peer| peer.mark.state != State::Leads && !peer.open);
-        self.closed = is_closed.then(|| self.closed.unwrap_or_else(Timestamp::now));
+    fn drain(&self, source: &SourceState) -> Option<Drain> {
         if self.clients.settings.spec.role != MirrorRole::Primary {
             return None;
         }
-        peer?.map_or(Some(Drain::Quiet), |_| self.closed.map(Drain::Closed))
+
+        let mirrors = source.mirrors.as_ref()?;
+        if mirrors.peer.is_some() {
+            self.source_closed_at.map(Drain::Closed)
+        } else {
+            Some(Drain::Quiet)
+        }
     }
 
-    fn situation(&self, mirrors: Option<&Mirrors>, is_drained: bool) -> Situation {
-        let (report, spec) = (&self.reporter.report, &self.clients.settings.spec);
+    fn situation(&self, source: &SourceState, is_drained: bool) -> Situation {
+        let report = &self.reporter.report;
+        let spec = &self.clients.settings.spec;
+        let peer = match source.peer() {
+            Some(peer) => Peer::Known(self.effective_mark(peer)),
+            None if source.mirrors.is_some() => Peer::Foreign,
+            None => Peer::Unreachable,
+        };
+
         Situation {
             mark: report.mark,
             role: spec.role,
             loss: spec.promotion.loss,
             is_used: report.accepted.as_ref() == Some(&spec.promotion.request),
-            peer: match mirrors.map(|mirrors| &mirrors.peer) {
-                None => Peer::Unreachable,
-                Some(None) => Peer::Foreign,
-                // It was closed, and has given up waiting because this mirror was deleted and created again. It may still have
-                // records that are missing here.
-                Some(Some(peer))
-                    if spec.role == MirrorRole::Primary
-                        && peer.mark.state == State::Follows
-                        && peer.primary_epoch > report.primary_epoch =>
-                {
-                    Peer::Known(Mark {
-                        state: State::Closed,
-                        ..peer.mark
-                    })
-                }
-                Some(Some(peer)) => Peer::Known(peer.mark),
-            },
+            peer,
             is_drained,
             has_priority: report.cluster_id < report.source_id,
         }
     }
 
-    fn note_undecided(&mut self, other: &Other, summary: &Summary) {
+    fn effective_mark(&self, peer: &Report) -> Mark {
+        let mut mark = peer.mark;
+
+        // A follower that was the last to lead was closed, and has stopped waiting because this mirror was deleted and
+        // created again. It may still have records that are missing here.
+        if self.clients.settings.spec.role == MirrorRole::Primary
+            && mark.state == State::Follows
+            && peer.primary_epoch > self.reporter.report.primary_epoch
+        {
+            mark.state = State::Closed;
+        }
+        mark
+    }
+
+    fn note_undecided(&mut self, source: &SourceState, summary: &Summary) {
         let undecided = &mut self.reporter.report.undecided;
-        if other.is_wrong {
+        if source.is_wrong {
             *undecided = Some(PendingDecision::OtherSource);
         } else if summary.is_diverged {
             *undecided = Some(PendingDecision::Divergence);
@@ -233,9 +290,12 @@ impl Mirror {
             self.work.stop().await;
             self.reporter.update(Summary::default(), Vec::new());
         }
+
+        // MirrorMaker outlives its session, and must not write to topics that applications write to.
         if !matches!(self.work, Work::Copying(_)) && !self.fence_mirror_maker().await? {
             return Ok(());
         }
+
         if mark.state == State::Leads
             && let Err(error) = self.prepare_for_writes().await
         {
@@ -244,153 +304,203 @@ impl Mirror {
                 "this cluster takes over before it is fully prepared"
             );
         }
-        let (report, promotion) = (&mut self.reporter.report, &self.clients.settings.spec.promotion);
+
+        let report = &mut self.reporter.report;
+        let promotion = &self.clients.settings.spec.promotion;
         if mark.state == State::Leads {
-            (report.primary_epoch, report.is_new, report.effect) = (mark.epoch, false, PromotionEffect::default());
-            (report.complete_until, report.counted_at, report.behind) = (None, None, Vec::new());
+            report.primary_epoch = mark.epoch;
+            report.is_new = false;
+            report.effect = PromotionEffect::default();
+            report.complete_until = None;
+            report.counted_at = None;
+            report.behind.clear();
         }
         if roles::uses_up(mark, promotion.loss) {
             report.accepted = Some(promotion.request.clone());
         }
         report.mark = mark;
-        self.say(notice, false);
+        self.note_phase(notice, false);
+
         self.reporter.write().await?;
-        self.marked = Instant::now();
+        self.marked_at = Instant::now();
         Ok(())
     }
 
-    /// Aborts a transaction that an earlier pod has left open, so that readers don't wait for it, and restores the settings of
-    /// the copies.
+    /// Aborts a transaction that an earlier pod has left open, so that readers don't wait for it, and restores the
+    /// settings of the copies.
     async fn prepare_for_writes(&self) -> Result<(), KafkaError> {
         let clients = &self.clients;
         let aborted = clients.target.start_producer(&clients.settings.own_name()).await;
-        overrides::restore(clients).await.and(aborted.map(drop))
+
+        // The settings are restored even if the transaction wasn't aborted.
+        overrides::restore(clients).await?;
+        aborted.map(drop)
     }
 
-    async fn choose_work(&mut self, step: Step, other: &Other) -> Result<(), ReportError> {
-        let (report, mirrors) = (&self.reporter.report, other.mirrors.as_ref());
-        let peer = mirrors.and_then(|mirrors| Some(mirrors.peer.as_ref()?.mirror.clone()));
+    async fn choose_work(&mut self, step: Step, source: &SourceState) -> Result<(), ReportError> {
+        let report = &self.reporter.report;
+        let peer = source.peer().map(|peer| peer.mirror.clone());
+        let accepts_divergence = report.accepted_divergence == Some(report.primary_epoch);
+
         if step.copies {
+            let has_led = report.primary_epoch > 0;
+            let prefixes = source.mirrors.as_ref().map(|mirrors| mirrors.prefixes.clone());
             let terms = Terms {
                 source_id: report.source_id.clone(),
                 primary_epoch: report.primary_epoch,
-                peer: peer.filter(|_| report.primary_epoch > 0),
-                accepts_divergence: report.accepted_divergence == Some(report.primary_epoch),
-                excluded: mirrors.map(|mirrors| mirrors.prefixes.clone()).unwrap_or_default(),
+                peer: if has_led { peer } else { None },
+                accepts_divergence,
+                excluded: prefixes.unwrap_or_default(),
             };
             return self.copy(terms).await;
         }
-        // The broker with the peer's report may be the only one that doesn't answer.
-        let may_continue = matches!(step.notice, Notice::SourceGone | Notice::Claiming) && !other.is_wrong;
-        let reason = match (report.mark.state, peer, &self.work) {
-            (_, _, Work::Copying(_)) if may_continue => return Ok(()),
-            (State::Leads, ..) => Reason::Primary,
-            (_, Some(peer), _)
-                if step.notice == Notice::Replaced && report.accepted_divergence != Some(report.primary_epoch) =>
-            {
-                Reason::Replaced(peer)
-            }
-            _ => Reason::Waiting,
-        };
-        if !matches!(&self.work, Work::Idle(idle) if idle.reason == reason) {
-            self.work.stop().await;
-            if !self.fence_mirror_maker().await? {
-                return Ok(());
-            }
-            self.interruption = None;
-            self.work = Work::Idle(Idle::start(Arc::clone(&self.clients), reason));
-        }
-        Ok(())
-    }
 
-    async fn copy(&mut self, terms: Terms) -> Result<(), ReportError> {
-        let is_paused = self.interruption.as_ref().is_some_and(|(_, at)| at.elapsed() < PAUSE);
-        if is_paused || matches!(&self.work, Work::Copying(session) if *session.terms() == terms) {
+        // The broker with the peer's report may be the only one that doesn't answer.
+        let may_continue = matches!(step.notice, Notice::SourceGone | Notice::Claiming) && !source.is_wrong;
+        if may_continue && matches!(self.work, Work::Copying(_)) {
             return Ok(());
         }
+
+        let reason = if report.mark.state == State::Leads {
+            Reason::Primary
+        } else if let Some(peer) = peer
+            && step.notice == Notice::Replaced
+            && !accepts_divergence
+        {
+            Reason::Replaced(peer)
+        } else {
+            Reason::Waiting
+        };
+        self.idle(reason).await
+    }
+
+    async fn idle(&mut self, reason: Reason) -> Result<(), ReportError> {
+        if matches!(&self.work, Work::Idle(idle) if idle.reason == reason) {
+            return Ok(());
+        }
+
         self.work.stop().await;
         if !self.fence_mirror_maker().await? {
             return Ok(());
         }
-        let clients = Arc::clone(&self.clients);
-        match clients.target.start_producer(&clients.settings.own_name()).await {
-            Ok(producer) => {
-                if clients.settings.mirror_maker.is_some() {
-                    self.reporter.report.engine = Engine::MirrorMaker;
-                }
-                // A pod that was replaced finds that out here, and ends before it copies anything.
-                self.reporter.write().await?;
-                self.work = Work::Copying(Session::start(clients, producer, terms, &self.reporter.report));
-            }
-            Err(error) => self.interrupt(&error.explain()),
-        }
+
+        self.interruption = None;
+        self.work = Work::Idle(Idle::start(Arc::clone(&self.clients), reason));
         Ok(())
     }
 
-    /// Makes sure that MirrorMaker doesn't copy, and that the positions say how far it has. Returns false if that has to be tried again.
+    async fn copy(&mut self, terms: Terms) -> Result<(), ReportError> {
+        let is_paused = self
+            .interruption
+            .as_ref()
+            .is_some_and(|interruption| interruption.at.elapsed() < RETRY_INTERVAL);
+        if is_paused || matches!(&self.work, Work::Copying(session) if *session.terms() == terms) {
+            return Ok(());
+        }
+
+        // A session starts at the stored positions, so it would repeat what MirrorMaker has copied beyond them.
+        self.work.stop().await;
+        if !self.fence_mirror_maker().await? {
+            return Ok(());
+        }
+
+        let clients = Arc::clone(&self.clients);
+        let producer = match clients.target.start_producer(&clients.settings.own_name()).await {
+            Ok(producer) => producer,
+            Err(error) => {
+                self.interrupt(&error.explain());
+                return Ok(());
+            }
+        };
+
+        // The engine is stored before the connector exists, so that the next pod fences it after a crash.
+        if clients.settings.mirror_maker.is_some() {
+            self.reporter.report.engine = Engine::MirrorMaker;
+        }
+        // A pod that was replaced finds that out here, and ends before it copies anything.
+        self.reporter.write().await?;
+
+        self.work = Work::Copying(Session::start(clients, producer, terms, &self.reporter.report));
+        Ok(())
+    }
+
+    /// Makes sure that MirrorMaker doesn't copy, and that the positions say how far it has. Returns false if that has
+    /// to be tried again.
     async fn fence_mirror_maker(&mut self) -> Result<bool, ReportError> {
         if self.reporter.report.engine == Engine::BuiltIn {
             return Ok(true);
         }
+
         // Each report shows that this pod wasn't replaced. The second one also saves the losses.
         self.reporter.write().await?;
         let clients = Arc::clone(&self.clients);
         let fenced = async {
-            Ok((
-                clients.target.start_producer(&clients.settings.own_name()).await?,
-                mirror_maker::fence(&clients).await?,
-            ))
-        };
-        let fenced = fenced.await;
+            let producer = clients.target.start_producer(&clients.settings.own_name()).await?;
+            let positions = mirror_maker::fence(&clients).await?;
+            Ok::<_, KafkaError>((producer, positions))
+        }
+        .await;
         self.reporter.write().await?;
-        let stored = match fenced {
+
+        let committed = match fenced {
             Ok((mut producer, positions)) => mirror_maker::commit(&clients, &mut producer, &positions, None).await,
             Err(error) => Err(error),
         };
-        if let Err(error) = &stored {
-            let problem = Problem::new(
-                Severity::Missing,
-                "copying",
-                format!("MirrorMaker can't be stopped safely yet: {}", error.explain()),
-            );
+        if let Err(error) = &committed {
+            let text = format!("MirrorMaker can't be stopped safely yet: {}", error.explain());
+            let problem = Problem::new(Severity::Missing, "copying", text);
             self.reporter.report.next = format!("retry: {}", problem.text);
             self.reporter.update(Summary::default(), vec![problem.clone()]);
-            self.interruption = Some((problem, Instant::now()));
-            sleep(PAUSE).await;
+            self.interruption = Some(Interruption {
+                problem,
+                at: Instant::now(),
+            });
+
+            sleep(RETRY_INTERVAL).await;
             return Ok(false);
         }
+
         self.reporter.report.engine = Engine::BuiltIn;
         Ok(true)
     }
 
     fn interrupt(&mut self, why: &str) {
         let text = format!("copying was interrupted and starts again: {why}");
-        self.interruption = Some((Problem::new(Severity::Missing, "copying", text), Instant::now()));
+        self.interruption = Some(Interruption {
+            problem: Problem::new(Severity::Missing, "copying", text),
+            at: Instant::now(),
+        });
         self.work = Work::None;
     }
 
     /// Notes the phase, and what it waits for.
-    fn say(&mut self, notice: Notice, is_wrong_source: bool) {
-        let (report, now) = (&mut self.reporter.report, Timestamp::now());
+    fn note_phase(&mut self, notice: Notice, is_wrong_source: bool) {
+        let now = Timestamp::now();
+        let report = &mut self.reporter.report;
         report.open = report.mark.state == State::Leads || notice == Notice::Drill;
-        let is_gone = report.source_seen.is_none_or(|seen| now.duration_since(seen) > GONE);
+
         // A short interruption is no reason to leave the phases of copying.
+        let is_gone = report
+            .source_seen
+            .is_none_or(|seen| now.duration_since(seen) > SOURCE_GONE_AFTER);
         let is_copying =
             matches!(self.work, Work::Copying(_)) && self.clients.settings.spec.role == MirrorRole::Standby;
         let is_brief = notice == Notice::SourceGone && !is_gone && !is_wrong_source && is_copying;
-        let NoticeReport { phase, next } = notices::say(if is_brief { Notice::Copying } else { notice });
-        let is_near = report
+        let NoticeReport { phase, next } = notices::describe(if is_brief { Notice::Copying } else { notice });
+
+        let is_caught_up = report
             .complete_until
-            .is_some_and(|until| now.duration_since(until) < NEAR);
-        report.phase = phase.unwrap_or(if is_near {
-            MirrorPhase::Mirroring
-        } else {
-            MirrorPhase::CatchingUp
-        });
+            .is_some_and(|until| now.duration_since(until) < MAX_MIRRORING_LAG);
+        report.phase = match phase {
+            Some(phase) => phase,
+            None if is_caught_up => MirrorPhase::Mirroring,
+            None => MirrorPhase::CatchingUp,
+        };
+
         let is_blocked = notice == Notice::Draining || (notice == Notice::SourceGone && is_wrong_source);
-        report.next = match report.blocks_switch.as_ref().filter(|_| is_blocked) {
-            Some(problem) => format!("fix: {problem}"),
-            None => next.to_owned(),
+        report.next = match &report.blocks_switch {
+            Some(problem) if is_blocked => format!("fix: {problem}"),
+            _ => next.to_owned(),
         };
     }
 }

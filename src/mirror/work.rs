@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 /// Time between two rounds while nothing is copied.
-const ROUND: Duration = Duration::from_secs(3);
+const ROUND_INTERVAL: Duration = Duration::from_secs(3);
 
 pub enum Work {
     None,
@@ -62,16 +62,18 @@ impl Idle {
         let mut rounds = Rounds {
             clients,
             reason: reason.clone(),
-            renewed: None,
+            renewed_at: None,
             is_restored: false,
             divergence: Divergence::default(),
         };
+
         let task = Task::spawn(async move {
             loop {
                 sender.send_replace(rounds.round().await);
-                sleep(ROUND).await;
+                sleep(ROUND_INTERVAL).await;
             }
         });
+
         Self {
             reason,
             summary,
@@ -83,7 +85,8 @@ impl Idle {
 struct Rounds {
     clients: Arc<Clients>,
     reason: Reason,
-    renewed: Option<Instant>,
+    renewed_at: Option<Instant>,
+    /// The copies have the settings of their originals again.
     is_restored: bool,
     divergence: Divergence,
 }
@@ -91,9 +94,10 @@ struct Rounds {
 impl Rounds {
     async fn round(&mut self) -> Summary {
         let mut summary = Summary::default();
-        if let Err(error) = self.renew().await {
+        if let Err(error) = self.renew_if_due().await {
             summary.problems.push(position::not_renewed(&error));
         }
+
         match &self.reason {
             Reason::Primary if !self.is_restored => match overrides::restore(&self.clients).await {
                 Ok(()) => self.is_restored = true,
@@ -103,9 +107,9 @@ impl Rounds {
                 }
             },
             Reason::Replaced(peer) => match self.divergence.check(&self.clients, peer).await {
-                Ok(found) => {
-                    summary.is_diverged = found.is_diverged;
-                    summary.problems.extend(found.problems);
+                Ok(check) => {
+                    summary.is_diverged = check.is_diverged;
+                    summary.problems.extend(check.problems);
                 }
                 Err(error) => {
                     let what = "the records of the two clusters can't be compared";
@@ -114,17 +118,23 @@ impl Rounds {
             },
             Reason::Primary | Reason::Waiting => {}
         }
+
         summary.is_checked = self.reason != Reason::Waiting;
         summary
     }
 
-    async fn renew(&mut self) -> Result<(), KafkaError> {
+    async fn renew_if_due(&mut self) -> Result<(), KafkaError> {
         let Clients { settings, target, .. } = &*self.clients;
-        if self.renewed.is_none_or(|last| last.elapsed() >= settings.renewal()) {
-            position::renew(target, &settings.own_name()).await?;
-            position::renew(target, &overrides::group(settings)).await?;
-            self.renewed = Some(Instant::now());
+        if self
+            .renewed_at
+            .is_some_and(|renewed_at| renewed_at.elapsed() < settings.renewal())
+        {
+            return Ok(());
         }
+
+        position::renew(target, &settings.own_name()).await?;
+        position::renew(target, &overrides::group(settings)).await?;
+        self.renewed_at = Some(Instant::now());
         Ok(())
     }
 }
