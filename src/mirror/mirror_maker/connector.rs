@@ -12,24 +12,24 @@ use tokio::time::{Instant, sleep, timeout};
 pub const NAME: &str = "source";
 
 /// Time for a request that only reads, and for a change with all its attempts.
-const READ: Duration = Duration::from_secs(3);
-const CHANGE: Duration = Duration::from_secs(30);
+const READ_TIMEOUT: Duration = Duration::from_secs(3);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time for tasks to commit and end.
-const GRACE: Duration = Duration::from_secs(8);
-const PAUSE: Duration = Duration::from_millis(250);
+const STOP_TIMEOUT: Duration = Duration::from_secs(8);
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// Bytes of a batch, unless a topic accepts fewer.
-const BATCH: usize = 512 * 1024;
+const BATCH_BYTES: usize = 512 * 1024;
 
-const BYTES: &str = "org.apache.kafka.connect.converters.ByteArrayConverter";
-const FIXED: [(&str, &str); 23] = [
+const BYTE_ARRAY_CONVERTER: &str = "org.apache.kafka.connect.converters.ByteArrayConverter";
+const FIXED_CONFIG: [(&str, &str); 23] = [
     ("name", NAME),
     (
         "connector.class",
         "org.apache.kafka.connect.mirror.MirrorSourceConnector",
     ),
-    ("key.converter", BYTES),
-    ("value.converter", BYTES),
-    ("header.converter", BYTES),
+    ("key.converter", BYTE_ARRAY_CONVERTER),
+    ("value.converter", BYTE_ARRAY_CONVERTER),
+    ("header.converter", BYTE_ARRAY_CONVERTER),
     ("exactly.once.support", "required"),
     ("source.consumer.isolation.level", "read_committed"),
     ("source.consumer.max.poll.records", "5000"),
@@ -40,7 +40,8 @@ const FIXED: [(&str, &str); 23] = [
     ("offset-syncs.topic.replication.factor", "-1"),
     // It also notes the last record of each transaction.
     ("offset.lag.max", "100000"),
-    // The mirror's pod does all this. Nothing else keeps MirrorMaker from creating topics than a factor that no cluster has.
+    // The mirror's pod does all this. Nothing else keeps MirrorMaker from creating topics than a factor that no cluster
+    // has.
     ("replication.factor", "32767"),
     ("refresh.topics.enabled", "false"),
     ("sync.topic.acls.enabled", "false"),
@@ -64,14 +65,16 @@ impl Workers {
         let tls = bootstrap::tls_config(&settings.tls)
             .await
             .map_err(|error| error.to_string())?;
+
         let mut checks = Vec::new();
         for worker in &settings.workers {
-            let client = ConnectClient::new(worker.clone(), tls.clone(), READ);
+            let client = ConnectClient::new(worker.clone(), tls.clone(), READ_TIMEOUT);
             checks.push(Box::pin(async move { client.health().await.map(|()| client) }));
         }
         if checks.is_empty() {
             return Err("it has no workers".to_owned());
         }
+
         let (client, _others) = select_ok(checks).await.map_err(|error| error.explain())?;
         Ok(Self(client))
     }
@@ -84,47 +87,57 @@ impl Workers {
         tasks: usize,
         largest_batch: usize,
     ) -> Result<(), ConnectError> {
-        let (client, alias) = (self.0.with_limit(CHANGE), workers_prefix(&settings.name));
+        let alias = workers_prefix(&settings.name);
+        // MirrorMaker takes the names for regular expressions.
         let topics: BTreeSet<String> = next.keys().map(|id| id.topic.replace('.', r"\.")).collect();
-        let own = [
+        let own_config = [
             ("source.cluster.alias", alias.clone()),
             ("topics", Vec::from_iter(topics).join(",")),
             ("tasks.max", tasks.to_string()),
-            ("producer.override.batch.size", BATCH.min(largest_batch / 2).to_string()),
+            (
+                "producer.override.batch.size",
+                BATCH_BYTES.min(largest_batch / 2).to_string(),
+            ),
             ("transforms.rename.replacement", format!("{}$1", settings.prefix())),
         ];
-        let all = FIXED.map(|(key, value)| (key, value.to_owned())).into_iter().chain(own);
-        let mut config = Config(all.map(|(key, value)| (key.to_owned(), value)).collect());
-        config
-            .0
-            .extend(settings.mirror_maker.iter().flat_map(|workers| workers.logins.clone()));
-        // MirrorMaker stores the last record that it has copied.
-        let offset = |(id, next): (&TopicPartition, &i64)| Offset {
-            partition: json!({"cluster": alias, "partition": id.partition, "topic": id.topic}),
-            offset: json!((*next > 0).then(|| json!({"offset": next - 1}))),
-        };
-        let offsets: Vec<Offset> = next.iter().map(offset).collect();
-        repeat(|| client.create(NAME, &config, TargetState::Stopped)).await?;
-        repeat(|| client.set_offsets(NAME, &offsets)).await?;
-        repeat(|| client.set_state(NAME, TargetState::Running)).await
+
+        let mut entries = BTreeMap::from(FIXED_CONFIG.map(|(key, value)| (key.to_owned(), value.to_owned())));
+        entries.extend(own_config.map(|(key, value)| (key.to_owned(), value)));
+        if let Some(workers) = &settings.mirror_maker {
+            entries.extend(workers.logins.clone());
+        }
+        let config = Config(entries);
+        let offsets: Vec<Offset> = next
+            .iter()
+            .map(|(id, offset)| connect_offset(&alias, id, *offset))
+            .collect();
+
+        // The connector must not run before it has its offsets, or it would copy records again.
+        let client = self.0.with_limit(CHANGE_TIMEOUT);
+        retry(|| client.create(NAME, &config, TargetState::Stopped)).await?;
+        retry(|| client.set_offsets(NAME, &offsets)).await?;
+        retry(|| client.set_state(NAME, TargetState::Running)).await
     }
 
     /// Restarts what has failed, and returns why it has.
     pub async fn check(&self) -> Result<(), String> {
-        let mut all = self.0.connectors().await.map_err(|error| error.explain())?;
-        let connector = all.remove(NAME).ok_or("its connector hasn't started")?;
+        let mut connectors = self.0.connectors().await.map_err(|error| error.explain())?;
+        let connector = connectors.remove(NAME).ok_or("its connector hasn't started")?;
+
         let Some(failed) = connector.failure() else {
-            return connector
-                .tasks
-                .first()
-                .map(drop)
-                .ok_or_else(|| format!("it has no tasks: see the log of worker {}", connector.instance.pod()));
+            if connector.tasks.is_empty() {
+                return Err(format!(
+                    "it has no tasks: see the log of worker {}",
+                    connector.instance.pod()
+                ));
+            }
+            return Ok(());
         };
-        let restart = self
-            .0
-            .restart_failed(NAME)
-            .await
-            .map_or_else(|error| error.explain(), |()| "it is restarted".to_owned());
+
+        let restart = match self.0.restart_failed(NAME).await {
+            Ok(()) => "it is restarted".to_owned(),
+            Err(error) => error.explain(),
+        };
         Err(format!(
             "a task has failed on worker {}: {}; {restart}",
             failed.pod(),
@@ -132,18 +145,23 @@ impl Workers {
         ))
     }
 
-    /// Lets the tasks commit. Fencing aborts their transactions, and consumers that read uncommitted records get those twice.
+    /// Lets the tasks commit. Fencing aborts their transactions, and consumers that read uncommitted records get those
+    /// twice.
     pub async fn drain(&self) {
         let stopped = async {
-            self.0.with_limit(GRACE).set_state(NAME, TargetState::Stopped).await?;
+            self.0
+                .with_limit(STOP_TIMEOUT)
+                .set_state(NAME, TargetState::Stopped)
+                .await?;
             while let Some(connector) = self.0.connectors().await?.remove(NAME)
                 && connector.instances().any(|instance| instance.state == State::Running)
             {
-                sleep(PAUSE).await;
+                sleep(RETRY_INTERVAL).await;
             }
             Ok::<(), ConnectError>(())
         };
-        match timeout(GRACE, stopped).await {
+
+        match timeout(STOP_TIMEOUT, stopped).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => tracing::warn!(error = error.explain(), "MirrorMaker wasn't stopped in order"),
             Err(_) => tracing::warn!("MirrorMaker didn't stop in time"),
@@ -151,12 +169,23 @@ impl Workers {
     }
 }
 
+/// MirrorMaker stores the last record that it has copied. Without one, it starts at the beginning.
+fn connect_offset(alias: &str, id: &TopicPartition, next: i64) -> Offset {
+    let partition = json!({"cluster": alias, "partition": id.partition, "topic": id.topic});
+    let offset = if next > 0 {
+        json!({"offset": next - 1})
+    } else {
+        json!(null)
+    };
+    Offset { partition, offset }
+}
+
 /// Workers reject requests while they rebalance, and until they have read the previous change.
-async fn repeat<F: Future<Output = Result<(), ConnectError>>>(request: impl Fn() -> F) -> Result<(), ConnectError> {
-    let deadline = Instant::now() + CHANGE / 3;
+async fn retry<F: Future<Output = Result<(), ConnectError>>>(request: impl Fn() -> F) -> Result<(), ConnectError> {
+    let deadline = Instant::now() + CHANGE_TIMEOUT / 3;
     loop {
         match request().await {
-            Err(error) if error.status().is_some() && Instant::now() < deadline => sleep(PAUSE).await,
+            Err(error) if error.status().is_some() && Instant::now() < deadline => sleep(RETRY_INTERVAL).await,
             outcome => return outcome,
         }
     }

@@ -1,8 +1,8 @@
 //! Lets Kafka's MirrorMaker 2 copy the records, on Connect workers.
 //!
-//! The mirror's own positions stay the truth, for both engines and for the mirror of the other cluster. A connector starts at these
-//! positions, and they follow it while it runs. Before anything else relies on them, the connector is fenced and they catch up.
-//! That needs only this cluster: neither the workers nor the other cluster have to answer.
+//! The mirror's own positions stay the truth, for both engines and for the mirror of the other cluster. A connector
+//! starts at these positions, and they follow it while it runs. Before anything else relies on them, the connector is
+//! fenced and they catch up. That needs only this cluster: neither the workers nor the other cluster have to answer.
 
 mod connector;
 mod fence;

@@ -1,8 +1,8 @@
 //! How far MirrorMaker has copied, according to two topics of this cluster.
 //!
-//! Connect's offsets are committed with the records, but don't say where those are in the copy. Offset syncs say that, but are
-//! written afterwards and can be lost. So a busy partition follows the syncs, and one at rest pairs Connect's offset with the end
-//! of the copy.
+//! Connect's offsets are committed with the records, but don't say where those are in the copy. Offset syncs say that,
+//! but are written afterwards and can be lost. So a busy partition follows the syncs, and one at rest pairs Connect's
+//! offset with the end of the copy.
 
 use super::tail::Tail;
 use crate::kafka::log_client::{ByLeader, Edge};
@@ -16,7 +16,7 @@ use serde::de::IgnoredAny;
 use std::collections::BTreeMap;
 
 /// Syncs that are kept for a partition: the oldest ones, and the newest.
-const SYNCS: usize = 16;
+const MAX_SYNCS: usize = 16;
 
 /// What MirrorMaker has done in one partition since its connector started.
 #[derive(Clone, Debug, Default)]
@@ -39,92 +39,128 @@ pub struct Offsets {
 }
 
 impl Offsets {
-    /// Reads on, and checks which of these copies are at rest. Returns false if an open transaction hides later offsets.
+    /// Reads on, and checks which of these copies are at rest. Returns false if an open transaction hides later
+    /// offsets.
     pub async fn read(&mut self, clients: &Clients, copies: &ByLeader) -> Result<bool, KafkaError> {
-        let (Clients { settings, target, .. }, all) = (clients, &mut self.partitions);
-        for copied in all.values_mut() {
-            copied.end = None;
+        let Clients { settings, target, .. } = clients;
+        let partitions = &mut self.partitions;
+        for progress in partitions.values_mut() {
+            progress.end = None;
         }
+
         self.syncs
-            .read(target, |record| note_sync(settings, record, all).unwrap_or_default())
+            .read(target, |record| note_sync(settings, record, partitions))
             .await?;
-        let before = target.log_offsets(Edge::Stable, copies).await;
-        if !self
+
+        // Connect's offset only belongs to the end of a copy if no transaction has written there while it was read. So
+        // the last stable offset from before must be the high watermark afterwards.
+        let stable_offsets = target.log_offsets(Edge::Stable, copies).await;
+        let is_complete = self
             .committed
-            .read(target, |record| note_offset(settings, record, all).unwrap_or_default())
-            .await?
-        {
+            .read(target, |record| note_offset(settings, record, partitions))
+            .await?;
+        if !is_complete {
             return Ok(false);
         }
-        for (id, end) in target.log_offsets(Edge::End, copies).await {
-            let end = end
-                .ok()
-                .filter(|end| matches!(before.get(&id), Some(Ok(stable)) if stable == end));
-            all.entry(id).or_default().end = end;
+
+        for (id, high_watermark) in target.log_offsets(Edge::End, copies).await {
+            let end_at_rest = match (stable_offsets.get(&id), high_watermark) {
+                (Some(Ok(stable)), Ok(end)) if *stable == end => Some(end),
+                _ => None,
+            };
+            partitions.entry(id).or_default().end = end_at_rest;
         }
         Ok(true)
     }
 
     /// Forgets the syncs before this offset of the copy.
     pub fn forget_before(&mut self, id: &TopicPartition, end: i64) {
-        if let Some(copied) = self.partitions.get_mut(id) {
-            copied.syncs.retain(|sync| sync.to >= end);
+        if let Some(progress) = self.partitions.get_mut(id) {
+            progress.syncs.retain(|sync| sync.to >= end);
         }
     }
 }
 
 /// Also counts topics that the spec no longer names, so that they can be added again.
-fn copy_of(settings: &Settings, topic: &str, partition: i32) -> TopicPartition {
-    TopicPartition::new(format!("{}{topic}", settings.prefix()), partition)
+fn copy_of(settings: &Settings, source: &SourcePartition) -> TopicPartition {
+    TopicPartition::new(format!("{}{}", settings.prefix(), source.topic), source.partition)
 }
 
-/// The format is that of Kafka's class `OffsetSync`.
-fn note_sync(settings: &Settings, record: &Record<'_>, all: &mut BTreeMap<TopicPartition, CopyProgress>) -> Option<()> {
-    let (mut key, mut value) = (record.key()?, record.value()?);
-    let length = usize::from(key.try_get_u16().ok()?);
-    let topic = str::from_utf8(key.split_off(..length)?).ok()?;
-    let run = Run {
-        from: value.try_get_i64().ok()?,
-        to: value.try_get_i64().ok()?,
-        count: 1,
+#[derive(Deserialize)]
+struct SourcePartition {
+    topic: String,
+    partition: i32,
+}
+
+/// The offsets of one record in both clusters.
+struct OffsetSync {
+    source: SourcePartition,
+    run: Run,
+}
+
+impl OffsetSync {
+    /// The format is that of Kafka's class `OffsetSync`.
+    fn parse(record: &Record<'_>) -> Option<Self> {
+        let mut key = record.key()?;
+        let length = usize::from(key.try_get_u16().ok()?);
+        let topic = str::from_utf8(key.split_off(..length)?).ok()?.to_owned();
+        let partition = key.try_get_i32().ok()?;
+
+        let mut value = record.value()?;
+        let from = value.try_get_i64().ok()?;
+        let to = value.try_get_i64().ok()?;
+
+        Some(Self {
+            source: SourcePartition { topic, partition },
+            run: Run { from, to, count: 1 },
+        })
+    }
+}
+
+fn note_sync(settings: &Settings, record: &Record<'_>, partitions: &mut BTreeMap<TopicPartition, CopyProgress>) {
+    let Some(OffsetSync { source, run }) = OffsetSync::parse(record) else {
+        return;
     };
-    let syncs = &mut all
-        .entry(copy_of(settings, topic, key.try_get_i32().ok()?))
-        .or_default()
-        .syncs;
-    if syncs.last().is_none_or(|last| last.to < run.to) {
-        syncs.truncate(SYNCS - 1);
-        syncs.push(run);
+
+    let progress = partitions.entry(copy_of(settings, &source)).or_default();
+    if progress.syncs.last().is_none_or(|last| last.to < run.to) {
+        progress.syncs.truncate(MAX_SYNCS - 1);
+        progress.syncs.push(run);
     }
-    Some(())
 }
 
-/// A tombstone is ignored: it only says that a partition starts at its beginning.
-fn note_offset(
-    settings: &Settings,
-    record: &Record<'_>,
-    all: &mut BTreeMap<TopicPartition, CopyProgress>,
-) -> Option<()> {
-    #[derive(Deserialize)]
-    struct Source {
-        topic: String,
-        partition: i32,
+/// Where MirrorMaker continues in a partition, according to Connect's offset topic.
+struct ConnectOffset {
+    source: SourcePartition,
+    next: i64,
+}
+
+impl ConnectOffset {
+    /// A tombstone is ignored: it only says that a partition starts at its beginning.
+    fn parse(record: &Record<'_>) -> Option<Self> {
+        #[derive(Deserialize)]
+        struct LastRecord {
+            offset: i64,
+        }
+
+        let (_connector, source): (IgnoredAny, SourcePartition) = serde_json::from_slice(record.key()?).ok()?;
+        let last: LastRecord = serde_json::from_slice(record.value()?).ok()?;
+        let next = last.offset.checked_add(1)?;
+        Some(Self { source, next })
     }
-    #[derive(Deserialize)]
-    struct Last {
-        offset: i64,
+}
+
+fn note_offset(settings: &Settings, record: &Record<'_>, partitions: &mut BTreeMap<TopicPartition, CopyProgress>) {
+    let Some(ConnectOffset { source, next }) = ConnectOffset::parse(record) else {
+        return;
+    };
+
+    let progress = partitions.entry(copy_of(settings, &source)).or_default();
+    let goes_back = progress.next.is_some_and(|previous| previous > next);
+    if goes_back && progress.rewound.is_none() {
+        progress.rewound = progress.next;
     }
-    let (_connector, source): (IgnoredAny, Source) = serde_json::from_slice(record.key()?).ok()?;
-    let next = serde_json::from_slice::<Last>(record.value()?)
-        .ok()?
-        .offset
-        .checked_add(1)?;
-    let copied = all
-        .entry(copy_of(settings, &source.topic, source.partition))
-        .or_default();
-    copied.rewound = copied.rewound.or(copied.next.filter(|before| *before > next));
-    copied.next = Some(next);
-    Some(())
+    progress.next = Some(next);
 }
 
 #[cfg(test)]
@@ -180,7 +216,7 @@ mod tests {
             }
 
             let syncs = &partitions[&TopicPartition::new("east.orders", 3)].syncs;
-            prop_assert!(syncs.len() <= SYNCS);
+            prop_assert!(syncs.len() <= MAX_SYNCS);
             prop_assert!(syncs.is_sorted_by(|earlier, later| earlier.to < later.to));
             prop_assert!(syncs.iter().all(|sync| written.contains(sync)));
             prop_assert_eq!(syncs.first(), written.first());

@@ -7,10 +7,10 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 use tokio::time::sleep;
 
-const BYTES: usize = 1024 * 1024;
+const FETCH_BYTES: usize = 1024 * 1024;
 /// How often, and how long, an open transaction is waited for.
-const WAITS: u32 = 20;
-const WAIT: Duration = Duration::from_millis(50);
+const MAX_RETRIES: u32 = 20;
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 pub struct Tail {
     pub topic: String,
@@ -31,26 +31,35 @@ impl Tail {
         let Some(log) = client.first_log(&self.topic).await? else {
             return Ok(true);
         };
-        let (end, mut waits) = (client.log_offset(Edge::End, &log).await?, 0);
+        let high_watermark = client.log_offset(Edge::End, &log).await?;
         let unreadable = |_| KafkaError::missing("Fetch", &log.partition);
-        while self.next < end && waits < WAITS {
-            let (part, before) = (client.fetch_one(&log, self.next, BYTES).await?, self.next);
-            for batch in CommittedBatches::of(&part) {
+
+        let mut retries = 0;
+        while self.next < high_watermark && retries < MAX_RETRIES {
+            let fetch_offset = self.next;
+            let fetched = client.fetch_one(&log, fetch_offset, FETCH_BYTES).await?;
+
+            for batch in CommittedBatches::of(&fetched) {
                 let batch = batch.map_err(unreadable)?;
-                let each = |record: Record<'_>| {
-                    visit(&record);
-                    ControlFlow::Continue(())
-                };
                 if batch.is_visible {
-                    let _never_breaks = batch.each_record(self.next, BYTES, each).map_err(unreadable)?;
+                    let visit_all = |record: Record<'_>| {
+                        visit(&record);
+                        ControlFlow::Continue(())
+                    };
+                    let _never_breaks = batch
+                        .each_record(self.next, FETCH_BYTES, visit_all)
+                        .map_err(unreadable)?;
                 }
                 self.next = self.next.max(batch.end().offset);
             }
-            if self.next == before {
-                waits += 1;
-                sleep(WAIT).await;
+
+            // Behind an open transaction, Kafka returns nothing until it ends.
+            if self.next == fetch_offset {
+                retries += 1;
+                sleep(RETRY_INTERVAL).await;
             }
         }
-        Ok(self.next >= end)
+
+        Ok(self.next >= high_watermark)
     }
 }

@@ -1,5 +1,5 @@
-//! Moves positions to where MirrorMaker is, after checking them against the source. MirrorMaker itself passes over expired records
-//! and truncated logs in silence.
+//! Moves positions to where MirrorMaker is, after checking them against the source. MirrorMaker itself passes over
+//! expired records and truncated logs in silence.
 
 use super::offsets::CopyProgress;
 use crate::kafka::log_client::{Edge, Log};
@@ -17,21 +17,22 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// What one check reads from a broker, and how long it waits for that.
-const BYTES: usize = 256 * 1024;
-const LIMIT: Duration = Duration::from_secs(5);
+const FETCH_BYTES: usize = 256 * 1024;
+const FETCH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// One partition, before and after it was checked.
 pub struct Check {
+    /// The copy.
     pub log: Log,
     pub stored: StoredPosition,
     pub verdict: Verdict,
     /// `None` while it has no leader.
     source: Option<Log>,
-    copied: CopyProgress,
+    progress: CopyProgress,
 }
 
 pub enum Verdict {
-    /// The position is valid in the source, which has these offsets.
+    /// The position is valid in the source, which has this log start offset, last stable offset and high watermark.
     Valid {
         start: i64,
         stable: i64,
@@ -46,43 +47,51 @@ pub enum Verdict {
 }
 
 /// `is_fenced`: MirrorMaker doesn't move any more. The positions then catch up even if the source doesn't answer.
-pub async fn verify(clients: &Clients, copies: &mut [Check], is_fenced: bool) {
-    let (mut by_leader, mut checks) = (BTreeMap::<i32, Vec<&mut Check>>::new(), Vec::new());
-    for copy in copies.iter_mut() {
-        if let Some(source) = &copy.source {
-            by_leader.entry(source.leader.id).or_default().push(copy);
+pub async fn verify(clients: &Clients, checks: &mut [Check], is_fenced: bool) {
+    let mut by_leader: BTreeMap<i32, Vec<&mut Check>> = BTreeMap::new();
+    for check in checks.iter_mut() {
+        if let Some(source) = &check.source {
+            by_leader.entry(source.leader.id).or_default().push(check);
         }
     }
-    for (leader, copies) in by_leader {
-        checks.push(verify_at(clients, leader, copies, is_fenced));
+
+    let mut requests = Vec::new();
+    for (leader, checks) in by_leader {
+        requests.push(verify_at(clients, leader, checks, is_fenced));
     }
-    join_all(checks).await;
-    for copy in copies.iter_mut().filter(|_| is_fenced) {
-        copy.note_rewind(clients);
-        copy.advance();
+    join_all(requests).await;
+
+    if is_fenced {
+        for check in checks {
+            check.note_rewind(clients);
+            check.advance();
+        }
     }
 }
 
-async fn verify_at(clients: &Clients, leader: i32, mut copies: Vec<&mut Check>, is_fenced: bool) {
+async fn verify_at(clients: &Clients, leader: i32, mut checks: Vec<&mut Check>, is_fenced: bool) {
     // Only partitions at rest need their records, and a broker fills its response in this order.
-    copies.sort_by_key(|copy| copy.next() > copy.stored.next.offset);
-    let from = copies
+    checks.sort_by_key(|check| check.next() > check.stored.next.offset);
+    let positions = checks
         .iter()
-        .filter_map(|copy| Some(copy.source.as_ref()?.from(copy.furthest())))
+        .filter_map(|check| Some(check.source.as_ref()?.from(check.furthest())))
         .collect();
+
     let broker = format!("broker {leader} of the other cluster");
-    let mut parts = match timeout(LIMIT, clients.source.fetch(leader, from, BYTES, Duration::ZERO)).await {
-        Ok(parts) => parts
+    let fetch = clients.source.fetch(leader, positions, FETCH_BYTES, Duration::ZERO);
+    let mut response = match timeout(FETCH_TIMEOUT, fetch).await {
+        Ok(outcome) => outcome
             .map(BTreeMap::from_iter)
             .map_err(|error| no_answer(&broker, &error)),
         Err(_) => Err(format!("{broker} doesn't answer, or is very slow")),
     };
-    for copy in copies {
-        let Some(source) = copy.source.clone() else { continue };
-        copy.verdict = match parts.as_mut().map(|parts| parts.remove(&source.partition)) {
-            Ok(Some(Ok(part))) => {
-                let checked = copy.check(clients, &source, &part, is_fenced).await;
-                checked.unwrap_or_else(|error| Verdict::Failed(error.explain()))
+
+    for check in checks {
+        let Some(source) = check.source.clone() else { continue };
+        check.verdict = match response.as_mut().map(|partitions| partitions.remove(&source.partition)) {
+            Ok(Some(Ok(fetched))) => {
+                let verdict = check.compare(clients, &source, &fetched, is_fenced).await;
+                verdict.unwrap_or_else(|error| Verdict::Failed(error.explain()))
             }
             Ok(Some(Err(error))) => Verdict::Rejected(error),
             Ok(None) => Verdict::Unknown,
@@ -92,203 +101,264 @@ async fn verify_at(clients: &Clients, leader: i32, mut copies: Vec<&mut Check>, 
 }
 
 impl Check {
-    pub fn new(log: Log, source: Option<Log>, stored: StoredPosition, mut copied: CopyProgress) -> Self {
-        copied.syncs.retain(|sync| sync.to >= stored.copy_end());
+    pub fn new(log: Log, source: Option<Log>, stored: StoredPosition, mut progress: CopyProgress) -> Self {
+        progress.syncs.retain(|sync| sync.to >= stored.copy_end());
         Self {
             log,
             stored,
             verdict: Verdict::Unknown,
             source,
-            copied,
+            progress,
         }
     }
 
     /// The furthest offset of the source whose place in the copy is known.
     fn next(&self) -> i64 {
-        let at_rest = self.copied.end.and(self.copied.next);
-        let synced = self.copied.syncs.last().map(|sync| sync.from + 1);
-        at_rest.or(synced).unwrap_or(0).max(self.stored.next.offset)
+        let is_at_rest = self.progress.end.is_some();
+        let known = match self.progress.next {
+            Some(next) if is_at_rest => next,
+            _ => self.progress.syncs.last().map_or(0, |sync| sync.from + 1),
+        };
+        known.max(self.stored.next.offset)
     }
 
     /// With the stored epoch, a fetch from here shows whether the source has had another leader since.
     fn furthest(&self) -> LogPosition {
-        let synced = self.copied.syncs.iter().map(|sync| sync.from + 1);
+        let synced = self.progress.syncs.iter().map(|sync| sync.from + 1);
         LogPosition {
             offset: synced.fold(self.next(), i64::max),
             ..self.stored.next
         }
     }
 
+    /// Moves the stored position to [`Self::next`]. A second call changes nothing.
     fn advance(&mut self) {
-        let (next, stored) = (self.next(), &mut self.stored);
-        let CopyProgress { syncs, end, .. } = std::mem::take(&mut self.copied);
-        if std::mem::replace(&mut stored.next.offset, next) == next {
+        let next = self.next();
+        let progress = std::mem::take(&mut self.progress);
+        let stored = &mut self.stored;
+        if stored.next.offset == next {
             return;
         }
-        syncs
-            .into_iter()
-            .filter(|sync| sync.from < next)
-            .for_each(|sync| stored.map.add(sync));
-        // A copy that is shorter than before is reported when the partition starts again.
-        if let Some(end) =
-            end.filter(|end| *end >= stored.copy_end() && stored.map.end().is_none_or(|last| last.from < next))
+
+        stored.next.offset = next;
+        for sync in progress.syncs {
+            if sync.from < next {
+                stored.map.add(sync);
+            }
+        }
+
+        // If the last record has no sync, the end of the copy takes its place. A copy that is shorter than before is
+        // reported when the partition starts again.
+        let is_map_behind = stored.map.end().is_none_or(|map_end| map_end.from < next);
+        if let Some(end) = progress.end
+            && end >= stored.copy_end()
+            && is_map_behind
         {
             stored.continue_at(end);
         }
     }
 
-    /// `part`: what the source has from [`Self::furthest`] on.
-    async fn check(
+    /// `fetched`: what the source has from [`Self::furthest`] on.
+    async fn compare(
         &mut self,
         clients: &Clients,
         source: &Log,
-        part: &FetchedPartition,
+        fetched: &FetchedPartition,
         is_fenced: bool,
     ) -> Result<Verdict, KafkaError> {
-        let before = self.stored.next;
-        if let Some(at) = part.diverges
-            && let Some(lost) = self.last_lost(clients, source, at.offset).await?
+        // Each new leader ends the stored epoch, so only the records show whether some were replaced.
+        if let Some(divergence) = fetched.diverges
+            && let Some(lost) = self.last_lost(clients, source, divergence.offset).await?
         {
             if is_fenced {
-                self.truncate(clients, source, at, lost).await;
+                self.truncate(clients, source, divergence, lost).await;
             }
             return Ok(Verdict::Diverged);
         }
-        if self.copied.rewound.is_some() {
+        if self.progress.rewound.is_some() {
             return Ok(Verdict::Diverged);
         }
+
+        // MirrorMaker stores no leader epochs, and without one a later fetch couldn't tell where the logs diverge.
+        let before = self.stored.next;
         let next = self.next();
-        if part.diverges.is_some() || (before.epoch.is_none() && next > before.offset) {
-            self.stored.next.epoch = epoch_before(&clients.source, source, next, part.start).await?;
+        let has_moved = next > before.offset;
+        if fetched.diverges.is_some() || (before.epoch.is_none() && has_moved) {
+            self.stored.next.epoch = epoch_before(&clients.source, source, next, fetched.start).await?;
         }
+
         let copy_start = self.stored.copy_end();
         self.advance();
-        if part.start > before.offset && next > before.offset {
-            self.note_expiry(clients, before.offset..part.start.min(next), copy_start)
-                .await;
+        if has_moved && fetched.start > before.offset {
+            let deleted = before.offset..fetched.start.min(next);
+            self.note_expiry(clients, deleted, copy_start).await;
         }
-        // MirrorMaker's offset stays before markers and aborted records.
-        for batch in CommittedBatches::of(part)
-            .map_while(Result::ok)
-            .take_while(|batch| !batch.is_visible || batch.count_from(next, BYTES) == Ok(0))
-        {
+
+        // MirrorMaker's offset stays before markers and aborted records, which would count as lag for ever.
+        for batch in CommittedBatches::of(fetched).map_while(Result::ok) {
+            if batch.is_visible && batch.count_from(next, FETCH_BYTES) != Ok(0) {
+                break;
+            }
             self.stored.next = batch.end();
         }
-        Ok(match part.diverges {
-            Some(_) => Verdict::Unknown,
-            None => Verdict::Valid {
-                start: part.start,
-                stable: part.stable,
-                end: part.end,
-            },
+
+        if fetched.diverges.is_some() {
+            return Ok(Verdict::Unknown);
+        }
+        Ok(Verdict::Valid {
+            start: fetched.start,
+            stable: fetched.stable,
+            end: fetched.end,
         })
     }
 
-    /// The end of the copied records that the source has replaced since this offset, where the stored epoch ends. Records
-    /// that MirrorMaker has read from a later leader are the same on both sides.
-    async fn last_lost(&self, clients: &Clients, source: &Log, end: i64) -> Result<Option<Run>, KafkaError> {
-        let (stored, largest) = (&self.stored, clients.settings.largest_batch());
-        let mut lost = (stored.next.offset > end).then(|| Run {
-            from: stored.next.offset,
-            to: stored.copy_end(),
-            count: 0,
-        });
-        for record in stored
-            .map
-            .last_record()
-            .iter()
-            .chain(&self.copied.syncs)
-            .filter(|record| record.from >= end)
-        {
-            let theirs = fingerprint(&clients.source, source, record.from, largest).await?;
-            let ours = fingerprint(&clients.target, &self.log, record.to, largest).await?;
-            let is_same = theirs == ours || [theirs, ours].contains(&Fingerprint::Removed);
-            match (is_same, record.to < stored.copy_end()) {
-                (true, true) => return Ok(None),
-                (true, false) => break,
-                (false, true) => {}
-                (false, false) => {
-                    lost = Some(Run {
-                        from: record.from + 1,
-                        to: record.to + 1,
-                        count: 0,
-                    });
-                }
+    /// The end of the copied records that the source has replaced since this offset, where the stored epoch ends.
+    /// Records that MirrorMaker has read from a later leader are the same on both sides.
+    async fn last_lost(&self, clients: &Clients, source: &Log, epoch_end: i64) -> Result<Option<Run>, KafkaError> {
+        let stored = &self.stored;
+        let mut lost = if stored.next.offset > epoch_end {
+            Some(Run {
+                from: stored.next.offset,
+                to: stored.copy_end(),
+                count: 0,
+            })
+        } else {
+            None
+        };
+
+        let last_stored = stored.map.last_record();
+        for record in last_stored.iter().chain(&self.progress.syncs) {
+            if record.from < epoch_end {
+                continue;
+            }
+
+            let is_stored = record.to < stored.copy_end();
+            if self.is_same_record(clients, source, *record).await? {
+                return Ok(if is_stored { None } else { lost });
+            }
+            if !is_stored {
+                lost = Some(Run {
+                    from: record.from + 1,
+                    to: record.to + 1,
+                    count: 0,
+                });
             }
         }
         Ok(lost)
     }
 
-    /// Kafka's consumer usually continues where the logs diverge. Unless the copy proves that, everything is copied again from there.
-    async fn truncate(&mut self, clients: &Clients, source: &Log, at: LogPosition, lost: Run) {
-        let (id, copied) = (&self.log.partition, std::mem::take(&mut self.copied));
-        clients.losses.add(resume::truncated(id, at.offset, lost.from));
-        let (next, end) = (copied.next.unwrap_or(at.offset), copied.end.unwrap_or(lost.to));
-        let ours = count(clients, &clients.target, &self.log, lost.to..end).await;
-        self.stored.next = at;
-        self.stored.continue_at(lost.to);
-        if ours == Some(0) {
-            return;
-        }
-        if ours.is_some() && ours == count(clients, &clients.source, source, at.offset..next).await {
-            self.stored.next = LogPosition::at(next);
-        } else {
-            clients.losses.add(twice(&self.log, lost.to));
-        }
-        self.stored.continue_at(end);
+    /// A record that retention or compaction has removed on either side proves no difference.
+    async fn is_same_record(&self, clients: &Clients, source: &Log, record: Run) -> Result<bool, KafkaError> {
+        let largest_batch = clients.settings.largest_batch();
+        let original = fingerprint(&clients.source, source, record.from, largest_batch).await?;
+        let copy = fingerprint(&clients.target, &self.log, record.to, largest_batch).await?;
+
+        Ok(original == copy || original == Fingerprint::Removed || copy == Fingerprint::Removed)
     }
 
+    /// Kafka's consumer usually continues where the logs diverge. Unless the copy proves that, everything is copied
+    /// again from there.
+    async fn truncate(&mut self, clients: &Clients, source: &Log, divergence: LogPosition, lost: Run) {
+        clients
+            .losses
+            .add(resume::truncated(&self.log.partition, divergence.offset, lost.from));
+
+        let progress = std::mem::take(&mut self.progress);
+        let source_next = progress.next.unwrap_or(divergence.offset);
+        let target_end = progress.end.unwrap_or(lost.to);
+        let copied_since = count_records(clients, &clients.target, &self.log, lost.to..target_end).await;
+
+        self.stored.next = divergence;
+        self.stored.continue_at(lost.to);
+        if copied_since == Some(0) {
+            return;
+        }
+
+        let has_copied_all = copied_since.is_some()
+            && copied_since == count_records(clients, &clients.source, source, divergence.offset..source_next).await;
+        if has_copied_all {
+            self.stored.next = LogPosition::at(source_next);
+        } else {
+            clients.losses.add(possible_duplicates(&self.log, lost.to));
+        }
+        self.stored.continue_at(target_end);
+    }
+
+    /// Continues where MirrorMaker has stopped if it went back in the source, and reports possible duplicates.
     fn note_rewind(&mut self, clients: &Clients) {
-        if let CopyProgress {
+        let CopyProgress {
             rewound: Some(_),
             next: Some(next),
             end: Some(end),
             ..
-        } = self.copied
-        {
-            clients.losses.add(twice(&self.log, self.stored.copy_end()));
-            (self.stored.next, self.copied) = (LogPosition::at(next), CopyProgress::default());
-            self.stored.continue_at(end);
-        }
+        } = self.progress
+        else {
+            return;
+        };
+
+        clients
+            .losses
+            .add(possible_duplicates(&self.log, self.stored.copy_end()));
+
+        self.progress = CopyProgress::default();
+        self.stored.next = LogPosition::at(next);
+        self.stored.continue_at(end);
     }
 
-    /// The source has deleted these offsets since the last check. Only the number of copied records shows whether that was too early.
+    /// The source has deleted these offsets since the last check. Only the number of copied records shows whether that
+    /// was too early.
     async fn note_expiry(&self, clients: &Clients, deleted: Range<i64>, copy_start: i64) {
-        let copied = count(clients, &clients.target, &self.log, copy_start..self.stored.copy_end())
+        let target_offsets = copy_start..self.stored.copy_end();
+        let copied = count_records(clients, &clients.target, &self.log, target_offsets)
             .await
             .unwrap_or(0);
-        let missing = (self.stored.next.offset - deleted.start - copied).min(deleted.end - deleted.start);
-        if missing > 0 {
-            let (id, first, last) = (&self.log.partition, deleted.start, deleted.end - 1);
-            clients.losses.add(format!("{id}: up to {missing} records were deleted on the other cluster before they were copied (offsets {first} to {last})"));
+
+        // This is an upper limit, because markers and aborted records take offsets, too.
+        let passed = self.stored.next.offset - deleted.start;
+        let missing = (passed - copied).min(deleted.end - deleted.start);
+        if missing <= 0 {
+            return;
         }
+
+        let id = &self.log.partition;
+        let first = deleted.start;
+        let last = deleted.end - 1;
+        clients.losses.add(format!(
+            "{id}: up to {missing} records were deleted on the other cluster before they were copied (offsets {first} \
+             to {last})"
+        ));
     }
 }
 
-fn twice(copy: &Log, from: i64) -> String {
+fn possible_duplicates(copy: &Log, from: i64) -> String {
     format!(
-        "{}: the other cluster has replaced records that MirrorMaker had copied, so some may be here twice from offset {from} on: to \
-         have an exact copy, delete the topic here",
+        "{}: the other cluster has replaced records that MirrorMaker had copied, so some may be here twice from \
+         offset {from} on: to have an exact copy, delete the topic here",
         copy.partition
     )
 }
 
 /// The number of committed records; `None` if they can't be counted within seconds.
-async fn count(clients: &Clients, client: &KafkaClient, log: &Log, offsets: Range<i64>) -> Option<i64> {
+async fn count_records(clients: &Clients, client: &KafkaClient, log: &Log, offsets: Range<i64>) -> Option<i64> {
     let mut scan = Scan::new(log.clone(), offsets.start, offsets.end);
     scan::advance(client, vec![&mut scan], clients.settings.largest_batch()).await;
     scan.is_done().then_some(scan.found)
 }
 
-async fn epoch_before(client: &KafkaClient, log: &Log, next: i64, start: i64) -> Result<Option<i32>, KafkaError> {
-    if next <= start {
+/// The leader epoch of the record before `next`, if the log still has it.
+async fn epoch_before(
+    client: &KafkaClient,
+    log: &Log,
+    next: i64,
+    log_start_offset: i64,
+) -> Result<Option<i32>, KafkaError> {
+    if next <= log_start_offset {
         return Ok(None);
     }
-    let part = client.fetch_one(log, next - 1, 1).await?;
-    Ok(CommittedBatches::of(&part)
-        .next()
-        .and_then(Result::ok)
-        .and_then(|batch| batch.epoch))
+
+    let fetched = client.fetch_one(log, next - 1, 1).await?;
+    let first_batch = CommittedBatches::of(&fetched).next().and_then(Result::ok);
+    Ok(first_batch.and_then(|batch| batch.epoch))
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -301,42 +371,52 @@ enum Fingerprint {
     Missing,
 }
 
-async fn fingerprint(client: &KafkaClient, log: &Log, offset: i64, largest: usize) -> Result<Fingerprint, KafkaError> {
-    let part = match client.fetch_one(log, offset, 1).await {
+async fn fingerprint(
+    client: &KafkaClient,
+    log: &Log,
+    offset: i64,
+    largest_batch: usize,
+) -> Result<Fingerprint, KafkaError> {
+    let fetched = match client.fetch_one(log, offset, 1).await {
         Err(error) if error.code() == Some(ErrorCode::OFFSET_OUT_OF_RANGE) => {
-            let start = client.log_offset(Edge::Start, log).await?;
-            return Ok(if offset < start {
-                Fingerprint::Removed
-            } else {
-                Fingerprint::Missing
-            });
+            let log_start_offset = client.log_offset(Edge::Start, log).await?;
+            if offset < log_start_offset {
+                return Ok(Fingerprint::Removed);
+            }
+            return Ok(Fingerprint::Missing);
         }
-        part => part?,
+        outcome => outcome?,
     };
+
     let unreadable = || KafkaError::missing("Fetch", &log.partition);
-    let Some(batch) = CommittedBatches::of(&part).next() else {
+    let Some(batch) = CommittedBatches::of(&fetched).next() else {
         // A new leader shows its last records only once its followers have them.
-        return if offset >= client.log_offset(Edge::End, log).await? {
-            Ok(Fingerprint::Missing)
-        } else {
-            Err(unreadable())
-        };
+        let high_watermark = client.log_offset(Edge::End, log).await?;
+        if offset < high_watermark {
+            return Err(unreadable());
+        }
+        return Ok(Fingerprint::Missing);
     };
-    let (batch, mut found) = (batch.map_err(|_| unreadable())?, Fingerprint::Removed);
+    let batch = batch.map_err(|_| unreadable())?;
+
+    // For an offset that compaction has removed, Kafka returns what follows it.
     if !batch.is_visible {
-        return Ok(if batch.first > offset {
-            found
-        } else {
-            Fingerprint::Missing
-        });
+        if batch.first > offset {
+            return Ok(Fingerprint::Removed);
+        }
+        return Ok(Fingerprint::Missing);
     }
-    let first = |record: Record<'_>| {
+
+    let mut found = Fingerprint::Removed;
+    let visit_first = |record: Record<'_>| {
         if record.offset == offset {
             found = Fingerprint::Hash(record.fingerprint());
         }
         ControlFlow::Break(())
     };
-    let _breaks = batch.each_record(offset, largest, first).map_err(|_| unreadable())?;
+    let _breaks = batch
+        .each_record(offset, largest_batch, visit_first)
+        .map_err(|_| unreadable())?;
     Ok(found)
 }
 
