@@ -85,8 +85,13 @@ struct Log {
     start: i64,
     /// The next offset.
     end: i64,
-    /// Batches with the offset after their last record.
-    batches: Vec<(i64, Bytes)>,
+    batches: Vec<StoredBatch>,
+}
+
+struct StoredBatch {
+    /// The offset after its last record.
+    end: i64,
+    bytes: Bytes,
 }
 
 /// What an open transaction has written.
@@ -99,17 +104,21 @@ struct Transaction {
 impl Log {
     /// Stores a batch at the next offset, which it returns.
     fn append(&mut self, batch: &Bytes) -> i64 {
-        let first = self.end;
+        let base_offset = self.end;
         let mut stored = BytesMut::from(&batch[..]);
-        stored[..8].copy_from_slice(&first.to_be_bytes());
-        self.end += count(batch);
-        self.batches.push((self.end, stored.freeze()));
-        first
+        stored[..8].copy_from_slice(&base_offset.to_be_bytes());
+
+        self.end += record_count(batch);
+        self.batches.push(StoredBatch {
+            end: self.end,
+            bytes: stored.freeze(),
+        });
+        base_offset
     }
 }
 
 /// Number of records in an encoded batch.
-fn count(batch: &Bytes) -> i64 {
+fn record_count(batch: &Bytes) -> i64 {
     i64::from(i32::from_be_bytes(batch[57..61].try_into().unwrap()))
 }
 
@@ -122,12 +131,13 @@ impl State {
         }
     }
 
-    /// Creates an empty topic with one partition, in place of one with the same name. Like Kafka, it forgets the positions
-    /// of groups in a deleted topic.
+    /// Creates an empty topic with one partition, in place of one with the same name. Like Kafka, it forgets the
+    /// positions of groups in a deleted topic.
     pub fn create(&mut self, topic: &str) {
         for positions in self.positions.values_mut() {
             positions.retain(|id, _| id.topic != topic);
         }
+
         self.created += 1;
         self.topics.insert(topic.to_owned(), Uuid::from_u128(self.created));
         self.logs.insert(TopicPartition::new(topic, 0), Log::default());
@@ -137,14 +147,14 @@ impl State {
     pub fn expire(&mut self, topic: &str, start: i64) {
         let log = self.logs.get_mut(&TopicPartition::new(topic, 0)).unwrap();
         log.start = start;
-        log.batches.retain(|(end, _)| *end > start);
+        log.batches.retain(|batch| batch.end > start);
     }
 
     /// The values in a topic.
     pub fn values(&self, topic: &str) -> Vec<String> {
         let log = self.logs.get(&TopicPartition::new(topic, 0));
-        let parts = log.into_iter().flat_map(|log| &log.batches);
-        parts.flat_map(|(_, batch)| values_of(batch)).collect()
+        let batches = log.into_iter().flat_map(|log| &log.batches);
+        batches.flat_map(|batch| values_of(&batch.bytes)).collect()
     }
 
     fn fetch(&self, wanted: &TopicPartition, from: i64) -> PartitionData {
@@ -155,8 +165,8 @@ impl State {
             None => data.with_error_code(UNKNOWN_TOPIC),
             Some(log) if from < log.start || from > log.end => data.with_error_code(OFFSET_OUT_OF_RANGE),
             Some(log) => {
-                let later = log.batches.iter().filter(|(end, _)| *end > from);
-                let records: Vec<u8> = later.flat_map(|(_, batch)| batch.to_vec()).collect();
+                let later = log.batches.iter().filter(|batch| batch.end > from);
+                let records: Vec<u8> = later.flat_map(|batch| batch.bytes.to_vec()).collect();
                 data.with_log_start_offset(log.start)
                     .with_high_watermark(log.end)
                     .with_last_stable_offset(log.end)
@@ -174,36 +184,41 @@ impl State {
         let Some(log) = self.logs.get_mut(&to) else {
             return answer.with_error_code(UNKNOWN_TOPIC);
         };
+
         if !is_transactional {
             return answer.with_base_offset(log.append(&batch));
         }
+
         let earlier = self.open.batches.iter().filter(|(id, _)| *id == to);
-        let base = log.end + earlier.map(|(_, batch)| count(batch)).sum::<i64>();
+        let base = log.end + earlier.map(|(_, batch)| record_count(batch)).sum::<i64>();
         self.open.batches.push((to, batch));
         answer.with_base_offset(base)
     }
 
     fn end_transaction(&mut self, is_committed: bool) {
-        let done = std::mem::take(&mut self.open);
+        let transaction = std::mem::take(&mut self.open);
         self.epoch += 1;
         if !is_committed {
-            self.aborted += usize::from(!done.batches.is_empty());
+            self.aborted += usize::from(!transaction.batches.is_empty());
             return;
         }
+
         let mut written = Vec::new();
-        for (id, batch) in done.batches {
+        for (id, batch) in transaction.batches {
             if let Some(log) = self.logs.get_mut(&id) {
                 log.append(&batch);
                 written.push(id);
             }
         }
+
         // The marker of the transaction also takes an offset.
         written.sort();
         written.dedup();
         for id in written {
             self.logs.get_mut(&id).unwrap().append(&commit_marker());
         }
-        for (group, positions) in done.positions {
+
+        for (group, positions) in transaction.positions {
             self.positions.entry(group).or_default().extend(positions);
         }
     }
@@ -229,6 +244,7 @@ fn commit_marker() -> Bytes {
         version: 2,
         compression: Compression::None,
     };
+
     let mut bytes = BytesMut::new();
     RecordBatchEncoder::encode(&mut bytes, &[record], &options).unwrap();
     bytes.freeze()
@@ -280,14 +296,14 @@ impl FakeCluster {
         for (name, text) in files {
             std::fs::write(credentials.join(name), text).unwrap();
         }
+
         let state = Arc::new(Mutex::new(State {
             id: id.to_owned(),
             ..State::default()
         }));
-        let script = deletions(logs(metadata(Script::new(), &state), &state), Arc::clone(&state));
-        let script = positions(transactions(script, &state), &state);
-        let broker = ScriptedBroker::tls(script, ca.server(&[HOST])).await;
+        let broker = ScriptedBroker::tls(script(&state), ca.server(&[HOST])).await;
         state.lock().unwrap().port = broker.port();
+
         Self { broker, state }
     }
 
@@ -300,9 +316,9 @@ impl FakeCluster {
     }
 
     /// Waits until the state is as wanted. Panics after half a minute.
-    pub async fn until(&self, what: &str, mut is_so: impl FnMut(&mut State) -> bool) {
+    pub async fn until(&self, what: &str, mut condition: impl FnMut(&mut State) -> bool) {
         for _ in 0..600 {
-            if is_so(&mut self.state()) {
+            if condition(&mut self.state()) {
                 return;
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -311,253 +327,290 @@ impl FakeCluster {
     }
 }
 
-fn metadata(script: Script, state: &Arc<Mutex<State>>) -> Script {
-    let (topics, create) = (Arc::clone(state), Arc::clone(state));
-    script
-        .on::<MetadataRequest>(move |request, _| {
-            let state = topics.lock().unwrap();
-            let names: Vec<String> = match request.topics {
-                None => state
-                    .topics
-                    .keys()
-                    .filter(|name| !state.hidden.contains(name))
-                    .cloned()
-                    .collect(),
-                Some(topics) => topics
-                    .into_iter()
-                    .filter_map(|one| Some(one.name?.to_string()))
-                    .collect(),
-            };
-            let topics = names.iter().map(|name| {
-                let answer = MetadataResponseTopic::default().with_name(Some(text(name).into()));
-                if state.hidden.contains(name) {
-                    return answer.with_error_code(NOT_AUTHORIZED);
-                }
-                let Some(id) = state.topics.get(name) else {
-                    return answer.with_error_code(UNKNOWN_TOPIC);
-                };
-                let leader = if state.offline.contains(name) {
-                    BrokerId(-1)
-                } else {
-                    BROKER
-                };
-                let partition = MetadataResponsePartition::default()
-                    .with_leader_id(leader)
-                    .with_replica_nodes(vec![BROKER])
-                    .with_isr_nodes(vec![BROKER]);
-                answer.with_topic_id(*id).with_partitions(vec![partition])
-            });
-            let broker = MetadataResponseBroker::default()
-                .with_node_id(BROKER)
-                .with_host(text(HOST))
-                .with_port(state.port.into());
-            let response = MetadataResponse::default().with_cluster_id(Some(text(&state.id)));
-            Step::Reply(response.with_brokers(vec![broker]).with_topics(topics.collect()))
-        })
-        .on::<DescribeConfigsRequest>(|request, _| {
-            let policy = DescribeConfigsResourceResult::default()
-                .with_name(text("cleanup.policy"))
-                .with_value(Some(text("delete")));
-            let results = request.resources.into_iter().map(|resource| {
-                DescribeConfigsResult::default()
-                    .with_resource_type(resource.resource_type)
-                    .with_resource_name(resource.resource_name)
-                    .with_configs(vec![policy.clone()])
-            });
-            Step::Reply(DescribeConfigsResponse::default().with_results(results.collect()))
-        })
-        .on::<CreateTopicsRequest>(move |request, _| {
-            let mut state = create.lock().unwrap();
-            let topics = request.topics.into_iter().map(|topic| {
-                let name = topic.name.to_string();
-                let code = state.forbids.get(&name).copied().unwrap_or_default();
-                if code == 0 {
-                    state.create(&name);
-                }
-                CreatableTopicResult::default()
-                    .with_name(topic.name)
-                    .with_error_code(code)
-            });
-            let topics = topics.collect();
-            Step::Reply(CreateTopicsResponse::default().with_topics(topics))
-        })
+fn script(state: &Arc<Mutex<State>>) -> Script {
+    Script::new()
+        .on::<MetadataRequest>(with_state(state, metadata))
+        .on::<DescribeConfigsRequest>(|request, _| describe_configs(request))
+        .on::<CreateTopicsRequest>(with_state(state, create_topics))
+        .on::<ListOffsetsRequest>(with_state(state, list_offsets))
+        .on::<FetchRequest>(with_state(state, fetch))
+        .on::<ProduceRequest>(with_state(state, produce))
+        .on::<DeleteRecordsRequest>(with_state(state, delete_records))
+        .on::<FindCoordinatorRequest>(|request, _| find_coordinator(request))
+        .on::<InitProducerIdRequest>(with_state(state, init_producer_id))
+        .on::<EndTxnRequest>(with_state(state, |state, request: EndTxnRequest| {
+            end_txn(state, request.committed)
+        }))
+        .on::<OffsetFetchRequest>(with_state(state, offset_fetch))
+        .on::<OffsetCommitRequest>(with_state(state, offset_commit))
+        .on::<TxnOffsetCommitRequest>(with_state(state, txn_offset_commit))
 }
 
-fn logs(script: Script, state: &Arc<Mutex<State>>) -> Script {
-    let (offsets, fetch, produce) = (Arc::clone(state), Arc::clone(state), Arc::clone(state));
-    script
-        .on::<ListOffsetsRequest>(move |request, _| {
-            let state = offsets.lock().unwrap();
-            let mut answers = Vec::new();
-            for topic in request.topics {
-                for one in topic.partitions {
-                    let answer = ListOffsetsPartitionResponse::default().with_partition_index(one.partition_index);
-                    let id = TopicPartition::new(topic.name.to_string(), one.partition_index);
-                    let answer = match state.logs.get(&id) {
-                        None => answer.with_error_code(UNKNOWN_TOPIC),
-                        Some(log) if one.timestamp == EARLIEST => answer.with_offset(log.start),
-                        Some(log) => answer.with_offset(log.end),
-                    };
-                    answers.push((id.topic, answer));
-                }
-            }
-            let topics = by_topic(answers, |name, partitions| {
-                ListOffsetsTopicResponse::default()
-                    .with_name(text(name).into())
-                    .with_partitions(partitions)
-            });
-            Step::Reply(ListOffsetsResponse::default().with_topics(topics))
-        })
-        .on::<FetchRequest>(move |request, _| {
-            let state = fetch.lock().unwrap();
-            let mut answers = Vec::new();
-            for topic in request.topics {
-                // Newer versions name topics by their ids.
-                let found = state.topics.iter().find(|(_, id)| **id == topic.topic_id);
-                for one in topic.partitions {
-                    let answer = match found {
-                        Some((name, _)) => state.fetch(&TopicPartition::new(name, one.partition), one.fetch_offset),
-                        None => PartitionData::default().with_error_code(UNKNOWN_TOPIC_ID),
-                    };
-                    answers.push((topic.topic_id, answer));
-                }
-            }
-            let is_empty =
-                |data: &PartitionData| data.error_code == 0 && data.records.as_ref().is_none_or(Bytes::is_empty);
-            let wait = if answers.iter().all(|(_, data)| is_empty(data)) {
-                20
-            } else {
-                0
-            };
-            let topics = by_topic(answers, |id, partitions| {
-                FetchableTopicResponse::default()
-                    .with_topic_id(*id)
-                    .with_partitions(partitions)
-            });
-            Step::ReplyAfter(
-                Duration::from_millis(wait),
-                FetchResponse::default().with_responses(topics),
-            )
-        })
-        .on::<ProduceRequest>(move |request, _| {
-            let mut state = produce.lock().unwrap();
-            let is_transactional = request.transactional_id.is_some();
-            let mut answers = Vec::new();
-            for topic in request.topic_data {
-                for one in topic.partition_data {
-                    let id = TopicPartition::new(topic.name.to_string(), one.index);
-                    let answer = state.produce(id, one.records.unwrap(), is_transactional);
-                    answers.push((topic.name.to_string(), answer));
-                }
-            }
-            let topics = by_topic(answers, |name, partitions| {
-                TopicProduceResponse::default()
-                    .with_name(text(name).into())
-                    .with_partition_responses(partitions)
-            });
-            Step::Reply(ProduceResponse::default().with_responses(topics))
-        })
+/// A handler that locks the state for each request.
+fn with_state<R, S>(
+    state: &Arc<Mutex<State>>,
+    answer: fn(&mut State, R) -> S,
+) -> impl Fn(R, usize) -> S + Send + Sync + use<R, S> {
+    let state = Arc::clone(state);
+    move |request, _| answer(&mut state.lock().unwrap(), request)
 }
 
-fn deletions(script: Script, state: Arc<Mutex<State>>) -> Script {
-    script.on::<DeleteRecordsRequest>(move |request, _| {
-        let topics = request.topics.into_iter().map(|topic| {
-            let start = topic.partitions[0].offset;
-            state.lock().unwrap().expire(&topic.name, start);
-            let partition = DeleteRecordsPartitionResult::default().with_low_watermark(start);
+fn metadata(state: &mut State, request: MetadataRequest) -> Step<MetadataResponse> {
+    let names: Vec<String> = match request.topics {
+        None => state
+            .topics
+            .keys()
+            .filter(|name| !state.hidden.contains(name))
+            .cloned()
+            .collect(),
+        Some(topics) => topics
+            .into_iter()
+            .filter_map(|topic| Some(topic.name?.to_string()))
+            .collect(),
+    };
+    let topics = names.into_iter().map(|name| topic_metadata(state, &name)).collect();
+
+    let broker = MetadataResponseBroker::default()
+        .with_node_id(BROKER)
+        .with_host(text(HOST))
+        .with_port(state.port.into());
+    let response = MetadataResponse::default().with_cluster_id(Some(text(&state.id)));
+    Step::Reply(response.with_brokers(vec![broker]).with_topics(topics))
+}
+
+fn topic_metadata(state: &State, name: &str) -> MetadataResponseTopic {
+    let answer = MetadataResponseTopic::default().with_name(Some(text(name).into()));
+    if state.hidden.iter().any(|topic| topic == name) {
+        return answer.with_error_code(NOT_AUTHORIZED);
+    }
+    let Some(id) = state.topics.get(name) else {
+        return answer.with_error_code(UNKNOWN_TOPIC);
+    };
+
+    let is_offline = state.offline.iter().any(|topic| topic == name);
+    let leader = if is_offline { BrokerId(-1) } else { BROKER };
+    let partition = MetadataResponsePartition::default()
+        .with_leader_id(leader)
+        .with_replica_nodes(vec![BROKER])
+        .with_isr_nodes(vec![BROKER]);
+    answer.with_topic_id(*id).with_partitions(vec![partition])
+}
+
+fn describe_configs(request: DescribeConfigsRequest) -> Step<DescribeConfigsResponse> {
+    let policy = DescribeConfigsResourceResult::default()
+        .with_name(text("cleanup.policy"))
+        .with_value(Some(text("delete")));
+
+    let results = request.resources.into_iter().map(|resource| {
+        DescribeConfigsResult::default()
+            .with_resource_type(resource.resource_type)
+            .with_resource_name(resource.resource_name)
+            .with_configs(vec![policy.clone()])
+    });
+    Step::Reply(DescribeConfigsResponse::default().with_results(results.collect()))
+}
+
+fn create_topics(state: &mut State, request: CreateTopicsRequest) -> Step<CreateTopicsResponse> {
+    let mut topics = Vec::new();
+    for topic in request.topics {
+        let name = topic.name.to_string();
+        let code = state.forbids.get(&name).copied().unwrap_or_default();
+        if code == 0 {
+            state.create(&name);
+        }
+        topics.push(
+            CreatableTopicResult::default()
+                .with_name(topic.name)
+                .with_error_code(code),
+        );
+    }
+
+    Step::Reply(CreateTopicsResponse::default().with_topics(topics))
+}
+
+fn list_offsets(state: &mut State, request: ListOffsetsRequest) -> Step<ListOffsetsResponse> {
+    let mut answers = Vec::new();
+    for topic in request.topics {
+        for partition in topic.partitions {
+            let id = TopicPartition::new(topic.name.to_string(), partition.partition_index);
+            let answer = ListOffsetsPartitionResponse::default().with_partition_index(id.partition);
+            let answer = match state.logs.get(&id) {
+                None => answer.with_error_code(UNKNOWN_TOPIC),
+                Some(log) if partition.timestamp == EARLIEST => answer.with_offset(log.start),
+                Some(log) => answer.with_offset(log.end),
+            };
+            answers.push((id.topic, answer));
+        }
+    }
+
+    let topics = by_topic(answers, |name, partitions| {
+        ListOffsetsTopicResponse::default()
+            .with_name(text(name).into())
+            .with_partitions(partitions)
+    });
+    Step::Reply(ListOffsetsResponse::default().with_topics(topics))
+}
+
+fn fetch(state: &mut State, request: FetchRequest) -> Step<FetchResponse> {
+    let mut answers = Vec::new();
+    for topic in request.topics {
+        // Newer versions name topics by their ids.
+        let found = state.topics.iter().find(|(_, id)| **id == topic.topic_id);
+        for partition in topic.partitions {
+            let answer = match found {
+                Some((name, _)) => state.fetch(&TopicPartition::new(name, partition.partition), partition.fetch_offset),
+                None => PartitionData::default().with_error_code(UNKNOWN_TOPIC_ID),
+            };
+            answers.push((topic.topic_id, answer));
+        }
+    }
+
+    // Like Kafka, it delays an empty answer, so that the mirror doesn't spin.
+    let is_empty = answers
+        .iter()
+        .all(|(_, data)| data.error_code == 0 && data.records.as_ref().is_none_or(Bytes::is_empty));
+    let delay = Duration::from_millis(if is_empty { 20 } else { 0 });
+
+    let topics = by_topic(answers, |id, partitions| {
+        FetchableTopicResponse::default()
+            .with_topic_id(*id)
+            .with_partitions(partitions)
+    });
+    Step::ReplyAfter(delay, FetchResponse::default().with_responses(topics))
+}
+
+fn produce(state: &mut State, request: ProduceRequest) -> Step<ProduceResponse> {
+    let is_transactional = request.transactional_id.is_some();
+    let mut answers = Vec::new();
+    for topic in request.topic_data {
+        for partition in topic.partition_data {
+            let id = TopicPartition::new(topic.name.to_string(), partition.index);
+            let answer = state.produce(id, partition.records.unwrap(), is_transactional);
+            answers.push((topic.name.to_string(), answer));
+        }
+    }
+
+    let topics = by_topic(answers, |name, partitions| {
+        TopicProduceResponse::default()
+            .with_name(text(name).into())
+            .with_partition_responses(partitions)
+    });
+    Step::Reply(ProduceResponse::default().with_responses(topics))
+}
+
+fn delete_records(state: &mut State, request: DeleteRecordsRequest) -> Step<DeleteRecordsResponse> {
+    let mut topics = Vec::new();
+    for topic in request.topics {
+        let low_watermark = topic.partitions[0].offset;
+        state.expire(&topic.name, low_watermark);
+
+        let partition = DeleteRecordsPartitionResult::default().with_low_watermark(low_watermark);
+        topics.push(
             DeleteRecordsTopicResult::default()
                 .with_name(topic.name)
-                .with_partitions(vec![partition])
+                .with_partitions(vec![partition]),
+        );
+    }
+
+    Step::Reply(DeleteRecordsResponse::default().with_topics(topics))
+}
+
+fn find_coordinator(request: FindCoordinatorRequest) -> Step<FindCoordinatorResponse> {
+    let coordinators = request
+        .coordinator_keys
+        .into_iter()
+        .map(|key| Coordinator::default().with_key(key).with_node_id(BROKER));
+    Step::Reply(FindCoordinatorResponse::default().with_coordinators(coordinators.collect()))
+}
+
+fn init_producer_id(state: &mut State, request: InitProducerIdRequest) -> Step<InitProducerIdResponse> {
+    // The only transaction belongs to the producer that copies records.
+    if !request.transactional_id.unwrap().ends_with(":report") {
+        state.end_transaction(false);
+    }
+
+    Step::Reply(
+        InitProducerIdResponse::default()
+            .with_producer_id(ProducerId(7))
+            .with_producer_epoch(state.epoch),
+    )
+}
+
+fn end_txn(state: &mut State, is_committed: bool) -> Step<EndTxnResponse> {
+    state.end_transaction(is_committed);
+
+    Step::Reply(
+        EndTxnResponse::default()
+            .with_producer_id(ProducerId(7))
+            .with_producer_epoch(state.epoch),
+    )
+}
+
+fn offset_fetch(state: &mut State, request: OffsetFetchRequest) -> Step<OffsetFetchResponse> {
+    let mut groups = Vec::new();
+    for group in request.groups {
+        let mut answers = Vec::new();
+        for (id, position) in state.positions.get(group.group_id.as_str()).into_iter().flatten() {
+            let answer = OffsetFetchResponsePartitions::default()
+                .with_partition_index(id.partition)
+                .with_committed_offset(position.next.offset)
+                .with_metadata(Some(text(&position.note)));
+            answers.push((id.topic.clone(), answer));
+        }
+
+        let topics = by_topic(answers, |name, partitions| {
+            OffsetFetchResponseTopics::default()
+                .with_name(text(name).into())
+                .with_partitions(partitions)
         });
-        Step::Reply(DeleteRecordsResponse::default().with_topics(topics.collect()))
-    })
+        groups.push(
+            OffsetFetchResponseGroup::default()
+                .with_group_id(group.group_id)
+                .with_topics(topics),
+        );
+    }
+
+    Step::Reply(OffsetFetchResponse::default().with_groups(groups))
 }
 
-fn transactions(script: Script, state: &Arc<Mutex<State>>) -> Script {
-    let (start, end) = (Arc::clone(state), Arc::clone(state));
-    script
-        .on::<FindCoordinatorRequest>(|request, _| {
-            let keys = request.coordinator_keys.into_iter();
-            let coordinators = keys.map(|key| Coordinator::default().with_key(key).with_node_id(BROKER));
-            Step::Reply(FindCoordinatorResponse::default().with_coordinators(coordinators.collect()))
-        })
-        .on::<InitProducerIdRequest>(move |request, _| {
-            let mut state = start.lock().unwrap();
-            if !request.transactional_id.unwrap().ends_with(":report") {
-                state.end_transaction(false);
-            }
-            Step::Reply(
-                InitProducerIdResponse::default()
-                    .with_producer_id(ProducerId(7))
-                    .with_producer_epoch(state.epoch),
-            )
-        })
-        .on::<EndTxnRequest>(move |request, _| {
-            let mut state = end.lock().unwrap();
-            state.end_transaction(request.committed);
-            Step::Reply(
-                EndTxnResponse::default()
-                    .with_producer_id(ProducerId(7))
-                    .with_producer_epoch(state.epoch),
-            )
-        })
+fn offset_commit(state: &mut State, request: OffsetCommitRequest) -> Step<OffsetCommitResponse> {
+    let group = state.positions.entry(request.group_id.to_string()).or_default();
+
+    let mut topics = Vec::new();
+    for topic in request.topics {
+        let mut answers = Vec::new();
+        for partition in topic.partitions {
+            let id = TopicPartition::new(topic.name.to_string(), partition.partition_index);
+            group.insert(id, position(partition.committed_offset, partition.committed_metadata));
+            answers.push(OffsetCommitResponsePartition::default().with_partition_index(partition.partition_index));
+        }
+        topics.push(
+            OffsetCommitResponseTopic::default()
+                .with_name(topic.name)
+                .with_partitions(answers),
+        );
+    }
+
+    Step::Reply(OffsetCommitResponse::default().with_topics(topics))
 }
 
-fn positions(script: Script, state: &Arc<Mutex<State>>) -> Script {
-    let (read, set, set_later) = (Arc::clone(state), Arc::clone(state), Arc::clone(state));
-    script
-        .on::<OffsetFetchRequest>(move |request, _| {
-            let state = read.lock().unwrap();
-            let groups = request.groups.into_iter().map(|group| {
-                let positions = state.positions.get(group.group_id.as_str()).into_iter().flatten();
-                let positions = positions.map(|(id, position)| {
-                    let answer = OffsetFetchResponsePartitions::default()
-                        .with_partition_index(id.partition)
-                        .with_committed_offset(position.next.offset)
-                        .with_metadata(Some(text(&position.note)));
-                    (id.topic.clone(), answer)
-                });
-                let topics = by_topic(positions.collect(), |name, partitions| {
-                    OffsetFetchResponseTopics::default()
-                        .with_name(text(name).into())
-                        .with_partitions(partitions)
-                });
-                OffsetFetchResponseGroup::default()
-                    .with_group_id(group.group_id)
-                    .with_topics(topics)
-            });
-            Step::Reply(OffsetFetchResponse::default().with_groups(groups.collect()))
-        })
-        .on::<OffsetCommitRequest>(move |request, _| {
-            let mut state = set.lock().unwrap();
-            let group = state.positions.entry(request.group_id.to_string()).or_default();
-            let topics = request.topics.into_iter().map(|topic| {
-                let partitions = topic.partitions.into_iter().map(|one| {
-                    let id = TopicPartition::new(topic.name.to_string(), one.partition_index);
-                    group.insert(id, position(one.committed_offset, one.committed_metadata));
-                    OffsetCommitResponsePartition::default().with_partition_index(one.partition_index)
-                });
-                OffsetCommitResponseTopic::default()
-                    .with_partitions(partitions.collect())
-                    .with_name(topic.name.clone())
-            });
-            let topics = topics.collect();
-            Step::Reply(OffsetCommitResponse::default().with_topics(topics))
-        })
-        .on::<TxnOffsetCommitRequest>(move |request, _| {
-            let mut state = set_later.lock().unwrap();
-            let group = state.open.positions.entry(request.group_id.to_string()).or_default();
-            let topics = request.topics.into_iter().map(|topic| {
-                let partitions = topic.partitions.into_iter().map(|one| {
-                    let id = TopicPartition::new(topic.name.to_string(), one.partition_index);
-                    group.insert(id, position(one.committed_offset, one.committed_metadata));
-                    TxnOffsetCommitResponsePartition::default().with_partition_index(one.partition_index)
-                });
-                TxnOffsetCommitResponseTopic::default()
-                    .with_partitions(partitions.collect())
-                    .with_name(topic.name.clone())
-            });
-            let topics = topics.collect();
-            Step::Reply(TxnOffsetCommitResponse::default().with_topics(topics))
-        })
+fn txn_offset_commit(state: &mut State, request: TxnOffsetCommitRequest) -> Step<TxnOffsetCommitResponse> {
+    let group = state.open.positions.entry(request.group_id.to_string()).or_default();
+
+    let mut topics = Vec::new();
+    for topic in request.topics {
+        let mut answers = Vec::new();
+        for partition in topic.partitions {
+            let id = TopicPartition::new(topic.name.to_string(), partition.partition_index);
+            group.insert(id, position(partition.committed_offset, partition.committed_metadata));
+            answers.push(TxnOffsetCommitResponsePartition::default().with_partition_index(partition.partition_index));
+        }
+        topics.push(
+            TxnOffsetCommitResponseTopic::default()
+                .with_name(topic.name)
+                .with_partitions(answers),
+        );
+    }
+
+    Step::Reply(TxnOffsetCommitResponse::default().with_topics(topics))
 }

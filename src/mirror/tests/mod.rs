@@ -13,16 +13,16 @@ use crate::api::{MirrorPhase, MirrorRole, Promotion, PromotionLoss};
 use fake_cluster::{FakeCluster, State};
 use tempfile::TempDir;
 
-/// `MESSAGE_TOO_LARGE`, `NOT_ENOUGH_REPLICAS` and `POLICY_VIOLATION`.
-const TOO_LARGE: i16 = 10;
-const TOO_FEW_REPLICAS: i16 = 19;
-const POLICY: i16 = 44;
+/// Kafka's error codes.
+const MESSAGE_TOO_LARGE: i16 = 10;
+const NOT_ENOUGH_REPLICAS: i16 = 19;
+const POLICY_VIOLATION: i16 = 44;
 
 struct Sites {
     east: FakeCluster,
     west: FakeCluster,
-    /// Credentials for the two clusters.
-    files: [TempDir; 2],
+    east_credentials: TempDir,
+    west_credentials: TempDir,
     role: MirrorRole,
     promotion: Promotion,
     /// Where the mirror looks for east.
@@ -31,15 +31,19 @@ struct Sites {
 
 impl Sites {
     async fn start() -> Self {
-        let files = [(); 2].map(|()| tempfile::tempdir().unwrap());
-        let east = FakeCluster::start("east", files[0].path()).await;
+        let east_credentials = tempfile::tempdir().unwrap();
+        let west_credentials = tempfile::tempdir().unwrap();
+        let east = FakeCluster::start("east", east_credentials.path()).await;
+        let west = FakeCluster::start("west", west_credentials.path()).await;
+
         Self {
             role: MirrorRole::Standby,
             promotion: Promotion::default(),
             source: east.address(),
             east,
-            west: FakeCluster::start("west", files[1].path()).await,
-            files,
+            west,
+            east_credentials,
+            west_credentials,
         }
     }
 
@@ -64,8 +68,10 @@ impl Sites {
             memory: None,
             offsets_retention_minutes: None,
         };
-        let [east, west] = self.files.each_ref().map(TempDir::path);
-        let clients = Clients::new(settings, west, east).await.unwrap();
+
+        let clients = Clients::new(settings, self.west_credentials.path(), self.east_credentials.path())
+            .await
+            .unwrap();
         run_until(clients, until).await.unwrap();
     }
 
@@ -91,15 +97,20 @@ impl Sites {
     }
 
     /// Waits until the mirror reports this. Returns the report.
-    async fn until_reported(&self, what: &str, is_so: impl Fn(&Report) -> bool) -> Report {
+    async fn until_reported(&self, what: &str, condition: impl Fn(&Report) -> bool) -> Report {
         let mut found = None;
         let wanted = |west: &mut State| {
-            found = last_report(west).filter(|report| is_so(report));
+            found = last_report(west).filter(|report| condition(report));
             found.is_some()
         };
+
         self.west.until(what, wanted).await;
         found.unwrap()
     }
+}
+
+fn has_problems(report: &Report) -> bool {
+    !report.problems.is_empty()
 }
 
 fn last_report(west: &State) -> Option<Report> {
@@ -112,13 +123,13 @@ async fn a_topic_whose_records_are_rejected_holds_up_no_other() {
     for topic in ["large", "orders"] {
         sites.east.state().create(topic);
     }
-    sites.west.state().rejects.insert("large".into(), TOO_LARGE);
+    sites.west.state().rejects.insert("large".into(), MESSAGE_TOO_LARGE);
+
     let steps = async {
         sites.east.state().write("large", &["1", "2"]);
-        let report = sites
-            .until_reported("the problem", |report| !report.problems.is_empty())
-            .await;
+        let report = sites.until_reported("the problem", has_problems).await;
         assert!(report.problems[0].contains("large-0 isn't copied"), "{report:?}");
+
         for value in ["1", "2", "3"] {
             sites.east.state().write("orders", &[value]);
             sites
@@ -128,12 +139,15 @@ async fn a_topic_whose_records_are_rejected_holds_up_no_other() {
                 })
                 .await;
         }
+
         let is_reported = |report: &Report| report.effect.lost_records == 2;
         let report = sites.until_reported("what a failover would lose", is_reported).await;
         assert!(report.problems[0].contains("large-0 isn't copied"), "{report:?}");
     };
     Box::pin(sites.mirror(steps)).await;
+
     assert_eq!(sites.west.state().aborted, 0, "some consumers would see records twice");
+
     sites.west.state().rejects.clear();
     sites.mirror(sites.until_copied("large", &["1", "2"])).await;
 }
@@ -143,11 +157,13 @@ async fn a_transient_error_is_retried() {
     let sites = Sites::start().await;
     sites.east.state().create("orders");
     sites.east.state().write("orders", &["1"]);
-    sites.west.state().rejects.insert("orders".into(), TOO_FEW_REPLICAS);
+    sites.west.state().rejects.insert("orders".into(), NOT_ENOUGH_REPLICAS);
+
     let steps = async {
         sites
             .until_reported("the backlog", |report| report.effect.lost_records == 1)
             .await;
+
         sites.west.state().rejects.clear();
         sites.until_copied("orders", &["1"]).await;
     };
@@ -162,14 +178,17 @@ async fn a_hidden_topic_is_a_problem_also_after_a_restart_and_continues_when_it_
         sites.east.state().write(topic, &["1"]);
     }
     sites.mirror(sites.until_copied("hidden", &["1"])).await;
+
     sites.east.state().hidden.push("hidden".into());
     sites.east.state().write("hidden", &["2"]);
+
     let steps = async {
         let report = sites
             .until_reported("the problem", |report| report.checked && !report.problems.is_empty())
             .await;
         assert!(report.blocks_switch.unwrap().starts_with("hidden isn't copied"));
         assert_eq!(report.complete_until, None);
+
         sites.east.state().hidden.clear();
         sites.until_copied("hidden", &["1", "2"]).await;
         sites
@@ -185,8 +204,10 @@ async fn a_record_that_somebody_else_writes_to_a_copy_is_reported() {
     sites.east.state().create("orders");
     sites.east.state().write("orders", &["1"]);
     sites.mirror(sites.until_copied("orders", &["1"])).await;
+
     sites.west.state().write("orders", &["drill"]);
     sites.east.state().write("orders", &["2"]);
+
     let steps = async {
         let report = sites
             .until_reported("the record", |report| !report.lost.is_empty())
@@ -202,15 +223,17 @@ async fn a_record_that_somebody_else_writes_to_a_copy_is_reported() {
 #[tokio::test]
 async fn a_cluster_is_not_copied_into_itself() {
     let mut sites = Sites::start().await;
-    let [east, west] = &sites.files;
     for file in ["ca.crt", "user.crt", "user.key"] {
-        std::fs::copy(west.path().join(file), east.path().join(file)).unwrap();
+        std::fs::copy(
+            sites.west_credentials.path().join(file),
+            sites.east_credentials.path().join(file),
+        )
+        .unwrap();
     }
     sites.source = sites.west.address();
+
     let steps = async {
-        let report = sites
-            .until_reported("the problem", |report| !report.problems.is_empty())
-            .await;
+        let report = sites.until_reported("the problem", has_problems).await;
         assert!(report.problems[0].contains("is this cluster itself"), "{report:?}");
         assert_eq!(report.phase, MirrorPhase::WaitingForSource);
     };
@@ -221,6 +244,7 @@ async fn a_cluster_is_not_copied_into_itself() {
 async fn records_are_copied_once_although_the_mirror_starts_again() {
     let sites = Sites::start().await;
     sites.east.state().create("orders");
+
     let mut values = Vec::new();
     for value in ["1", "2", "3", "4"] {
         values.push(value);
@@ -238,10 +262,11 @@ async fn topics_that_cannot_be_copied_count_as_lost_and_hold_up_no_other() {
     }
     {
         let mut west = sites.west.state();
-        west.forbids.insert("forbidden".into(), POLICY);
+        west.forbids.insert("forbidden".into(), POLICY_VIOLATION);
         west.create("used");
         west.write("used", &["somebody else's"]);
     }
+
     let steps = async {
         sites.until_copied("orders", &["1", "2", "3"]).await;
         let report = sites
@@ -260,6 +285,7 @@ async fn topics_that_cannot_be_copied_count_as_lost_and_hold_up_no_other() {
         assert_eq!(report.behind.len(), 2);
     };
     Box::pin(sites.mirror(steps)).await;
+
     assert_eq!(sites.west.state().values("used"), ["somebody else's"]);
 }
 
@@ -271,6 +297,7 @@ async fn records_that_expired_and_topics_that_were_recreated_are_reported() {
         sites.east.state().write(topic, &["1", "2", "3"]);
         sites.mirror(sites.until_copied(topic, &["1", "2", "3"])).await;
     }
+
     {
         let mut east = sites.east.state();
         east.write("expired", &["4", "5", "6"]);
@@ -278,20 +305,21 @@ async fn records_that_expired_and_topics_that_were_recreated_are_reported() {
         east.create("recreated");
         east.write("recreated", &["a"]);
     }
+
     let steps = async {
         sites.until_copied("expired", &["6"]).await;
         sites.until_copied("recreated", &["1", "2", "3", "a"]).await;
         let report = sites
             .until_reported("both losses", |report| report.lost.len() == 2)
             .await;
-        let said = report.lost.join("\n");
+        let losses = report.lost.join("\n");
         assert!(
-            said.contains("expired-0: 2 records were deleted on the other cluster"),
-            "{said}"
+            losses.contains("expired-0: 2 records were deleted on the other cluster"),
+            "{losses}"
         );
         assert!(
-            said.contains("recreated-0: the topic was deleted and created again"),
-            "{said}"
+            losses.contains("recreated-0: the topic was deleted and created again"),
+            "{losses}"
         );
     };
     Box::pin(sites.mirror(steps)).await;
@@ -302,6 +330,7 @@ async fn a_topic_that_is_recreated_while_it_is_copied_is_noticed() {
     let sites = Sites::start().await;
     sites.east.state().create("orders");
     sites.east.state().write("orders", &["1", "2"]);
+
     let steps = async {
         sites.until_copied("orders", &["1", "2"]).await;
         {
@@ -321,10 +350,13 @@ async fn a_copy_that_somebody_deletes_is_made_again() {
     let sites = Sites::start().await;
     sites.east.state().create("orders");
     sites.east.state().write("orders", &["1", "2"]);
+
     let steps = async {
         sites.until_copied("orders", &["1", "2"]).await;
+
         sites.west.state().create("orders");
         sites.until_copied("orders", &["1", "2"]).await;
+
         sites.east.state().write("orders", &["3"]);
         sites.until_copied("orders", &["1", "2", "3"]).await;
     };
@@ -340,18 +372,19 @@ async fn a_move_from_another_kafka_waits_for_a_partition_without_a_leader() {
     sites.east.state().write("orders", &["2"]);
     sites.east.state().offline.push("orders".into());
     sites.role = MirrorRole::Primary;
+
     let steps = async {
         tokio::time::sleep(QUIET.unsigned_abs().mul_f32(1.3)).await;
-        let report = sites
-            .until_reported("the problem", |report| !report.problems.is_empty())
-            .await;
+        let report = sites.until_reported("the problem", has_problems).await;
         assert!(!report.open, "record 2 would be lost");
         assert!(report.problems[0].contains("orders-0"), "{report:?}");
+
         sites.east.state().offline.clear();
         let report = sites.until_reported("the new role", |report| report.open).await;
         assert!(report.problems.is_empty(), "{report:?}");
     };
     Box::pin(sites.mirror(steps)).await;
+
     assert_eq!(sites.west.state().values("orders"), ["1", "2"]);
 }
 
@@ -362,10 +395,9 @@ async fn a_blocked_port_is_reported_with_its_address_and_what_to_check() {
     let closed = tokio::net::TcpSocket::new_v4().unwrap();
     closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
     sites.source = closed.local_addr().unwrap().to_string();
+
     let steps = async {
-        let report = sites
-            .until_reported("the problem", |report| !report.problems.is_empty())
-            .await;
+        let report = sites.until_reported("the problem", has_problems).await;
         for part in [sites.source.as_str(), "spec.source.morePorts"] {
             assert!(report.problems[0].contains(part), "{report:?}");
         }
@@ -378,11 +410,9 @@ async fn a_former_primary_takes_over_again_only_with_a_new_request() {
     let mut sites = Sites::start().await;
     sites.role = MirrorRole::Primary;
     sites.promotion.loss = PromotionLoss::Accept;
-    sites
-        .mirror(async {
-            sites.until_reported("it leads", |report| report.open).await;
-        })
-        .await;
+    let leads = async { drop(sites.until_reported("it leads", |report| report.open).await) };
+    Box::pin(sites.mirror(leads)).await;
+
     sites.east_takes_over();
     let comes_back = async {
         let replaced = sites
@@ -394,6 +424,7 @@ async fn a_former_primary_takes_over_again_only_with_a_new_request() {
         assert_eq!((later.phase, later.open), (MirrorPhase::Replaced, false));
     };
     Box::pin(sites.mirror(comes_back)).await;
+
     sites.promotion.request = "again".into();
     let takes_over = async {
         let report = sites.until_reported("it leads again", |report| report.open).await;
@@ -412,8 +443,8 @@ async fn an_accepted_loss_that_stays_in_the_manifest_does_not_count_for_a_later_
 
     sites.east_takes_over();
     sites.role = MirrorRole::Standby;
-    let follows = |report: &Report| report.mark.epoch == 2 && report.phase == MirrorPhase::Mirroring;
-    let follows = async { drop(sites.until_reported("it follows", follows).await) };
+    let is_following = |report: &Report| report.mark.epoch == 2 && report.phase == MirrorPhase::Mirroring;
+    let follows = async { drop(sites.until_reported("it follows", is_following).await) };
     Box::pin(sites.mirror(follows)).await;
 
     sites.role = MirrorRole::Primary;
