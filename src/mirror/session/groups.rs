@@ -1,38 +1,48 @@
 //! Lets consumer groups follow: translates their positions, and stores them in the cluster of the copies.
+//! `translation` decides which offset a group gets.
 
 use super::discovery::{PROBE, name_to_check};
 use super::epochs::{self, Ends, Epoch};
 use super::partition::Partition;
 use super::search::{SearchPartition, Searcher};
 use super::state::{GroupProgress, Part, SessionContext, pause};
+use super::translation::{self, PartitionOffsets, SearchResult, Translation};
 use crate::kafka::coordinators::Coordinator;
 use crate::kafka::{CommittedOffset, ErrorCode, KafkaError, LogPosition, Positions, TopicPartition};
 use crate::mirror::problems::{Problem, Severity};
 use futures::future::join_all;
 use jiff::Timestamp;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
 
-/// Time between two rounds, and while a takeover waits for them.
-const INTERVAL: Duration = Duration::from_secs(3);
-const SOON: Duration = Duration::from_millis(500);
-/// Unless a takeover waits: searches in one round, the time for each, and between two for the same group and partition.
-const SEARCHES: usize = 16;
-const SEARCH: Duration = Duration::from_secs(5);
-const AGAIN: Duration = Duration::from_secs(30);
-/// Searches, and writes of groups, that run at the same time.
-const AT_ONCE: usize = 8;
+/// Time between two rounds: usually, while a takeover or the first check waits for them, and at least.
+const ROUND_INTERVAL: Duration = Duration::from_secs(3);
+const AWAITED_ROUND_INTERVAL: Duration = Duration::from_millis(500);
+const MIN_ROUND_INTERVAL: Duration = Duration::from_millis(100);
+/// Limits of searches, unless a takeover waits. The interval is for the same group and partition.
+const MAX_SEARCHES_PER_ROUND: usize = 16;
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
+const SEARCH_INTERVAL: Duration = Duration::from_secs(30);
+const MAX_CONCURRENT_SEARCHES: usize = 8;
+const MAX_CONCURRENT_COMMITS: usize = 8;
 
 struct Groups {
     shared: Arc<SessionContext>,
     searcher: Searcher,
     /// The last positions that were read, by the names of the copies. They still follow while the source is gone.
-    known: BTreeMap<String, Positions>,
-    searched: BTreeMap<(String, TopicPartition), LastSearch>,
-    ends: Ends,
-    renewed: Option<Instant>,
+    source_positions: BTreeMap<String, Positions>,
+    last_searches: BTreeMap<GroupPartition, LastSearch>,
+    epoch_ends: Ends,
+    renewed_at: Option<Instant>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct GroupPartition {
+    group: String,
+    id: TopicPartition,
 }
 
 /// The last search for a group in a partition.
@@ -40,119 +50,148 @@ struct Groups {
 struct LastSearch {
     serial: u64,
     at: Instant,
-    /// The position in the source, and its offset in the copy if there is one. `None` if the search has failed.
-    result: Option<(i64, Option<i64>)>,
+    /// Of the last search that didn't fail.
+    result: Option<SearchResult>,
 }
 
 /// One position of one group.
 struct Entry {
-    key: (String, TopicPartition),
+    key: GroupPartition,
     serial: u64,
-    theirs: i64,
-    ours: CommittedOffset,
-    reread: i64,
-    /// A search may find a later offset.
-    is_open: bool,
+    translation: Translation,
+    /// What the group has committed with the offset.
+    metadata: String,
 }
 
 #[derive(Default)]
 struct Round {
     is_draining: bool,
     entries: Vec<Entry>,
-    unread: i64,
     /// Some positions can't be translated yet, for example because their records aren't copied.
-    is_early: bool,
+    has_untranslated: bool,
     problems: Vec<Problem>,
+}
+
+impl Round {
+    fn is_blocked(&self) -> bool {
+        self.problems.iter().any(Problem::blocks_switch)
+    }
+
+    fn progress(&self, groups: usize, begun: Timestamp) -> GroupProgress {
+        let needs_search = self.entries.iter().any(|entry| entry.translation.needs_search);
+        let is_exact = !self.has_untranslated && !needs_search && !self.is_blocked();
+
+        GroupProgress {
+            groups,
+            reread: self.entries.iter().map(|entry| entry.translation.reread).sum(),
+            unread: self.entries.iter().map(|entry| entry.translation.unread).sum(),
+            exact_at: is_exact.then_some(begun),
+        }
+    }
 }
 
 pub async fn run(shared: Arc<SessionContext>) {
     let mut groups = Groups {
         shared: Arc::clone(&shared),
         searcher: Searcher::new(&shared.clients),
-        known: BTreeMap::new(),
-        searched: BTreeMap::new(),
-        ends: Ends::new(),
-        renewed: None,
+        source_positions: BTreeMap::new(),
+        last_searches: BTreeMap::new(),
+        epoch_ends: Ends::new(),
+        renewed_at: None,
     };
+
     loop {
         if shared.state().findings.contains_key(&Part::Starter) {
             groups.round().await;
         }
+
         let is_awaited = {
             let state = shared.state();
             state.drain.is_some() || !state.is_checked(Part::Groups)
         };
-        pause(&shared.wake.groups, SOON / 5, if is_awaited { SOON } else { INTERVAL }).await;
+        let interval = if is_awaited {
+            AWAITED_ROUND_INTERVAL
+        } else {
+            ROUND_INTERVAL
+        };
+        pause(&shared.wake.groups, MIN_ROUND_INTERVAL, interval).await;
     }
 }
 
 impl Groups {
     async fn round(&mut self) {
         let begun = Timestamp::now();
-        let (is_draining, has_started) = {
+        let mut round = Round::default();
+        let has_started = {
             let state = self.shared.state();
-            (state.drain.is_some(), state.is_checked(Part::Starter))
+            round.is_draining = state.drain.is_some();
+            state.is_checked(Part::Starter)
         };
-        let mut round = Round {
-            is_draining,
-            ..Round::default()
-        };
-        self.read(&mut round).await;
-        let has_read = !round.problems.iter().any(Problem::blocks_switch);
-        self.find_ends().await;
+
+        self.read_source_positions(&mut round).await;
+        let has_read_all = !round.is_blocked();
+        let has_read_some = round.problems.len() < self.source_positions.len();
+
+        self.find_epoch_ends().await;
         self.translate(&mut round);
-        if has_read || !is_draining && round.problems.len() < self.known.len() {
+
+        // Searches read the source, so they would only delay the commits if it is gone. During a takeover, their
+        // number and time have no limit.
+        if has_read_all || (has_read_some && !round.is_draining) {
             self.search(&mut round).await;
         }
-        self.store(&mut round).await;
-        let is_exact = !round.is_early && !round.entries.iter().any(|entry| entry.is_open);
+        self.commit(&mut round).await;
+
         let mut state = self.shared.state();
-        if has_read || !self.known.is_empty() {
-            state.followed = Some(GroupProgress {
-                groups: self.known.len(),
-                reread: round.entries.iter().map(|entry| entry.reread).sum(),
-                unread: round.unread,
-                exact_at: (is_exact && !round.problems.iter().any(Problem::blocks_switch)).then_some(begun),
-            });
+        if has_read_all || !self.source_positions.is_empty() {
+            state.followed = Some(round.progress(self.source_positions.len(), begun));
         }
+
+        // A report without problems counts as a check, which proves nothing before the partitions have started.
         if has_started || !round.problems.is_empty() || state.is_checked(Part::Groups) {
             state.report(Part::Groups, round.problems);
         }
     }
 
-    /// The groups to read. Kafka leaves those without an ACL or a coordinator out of a list, so all that should exist are named.
-    async fn names(&self, round: &mut Round) -> Vec<String> {
-        let (settings, source) = (&self.shared.clients.settings, &self.shared.clients.source);
+    /// The groups to read. Kafka leaves those without an ACL or a coordinator out of a list, so all that should exist
+    /// are named.
+    async fn group_names(&self, round: &mut Round) -> Vec<String> {
+        let settings = &self.shared.clients.settings;
         let mut names: BTreeSet<String> = settings.spec.groups.iter().map(name_to_check).collect();
-        if !names.iter().any(|name| name.ends_with(PROBE)) {
+        let has_prefixes = names.iter().any(|name| name.ends_with(PROBE));
+        if !has_prefixes {
             return names.into_iter().collect();
         }
-        names.extend(self.known.keys().cloned());
+        names.extend(self.source_positions.keys().cloned());
+
+        // Each broker lists only the groups that it coordinates.
         let listing = self.shared.state().source.clone();
         let brokers = listing.map(|listing| listing.brokers.clone()).unwrap_or_default();
-        let mut lists = Vec::new();
+        let mut requests = Vec::new();
         for broker in &brokers {
-            lists.push(source.list_groups(*broker));
+            requests.push(self.shared.clients.source.list_groups(*broker));
         }
-        for (broker, list) in brokers.iter().zip(join_all(lists).await) {
-            let groups = list.unwrap_or_else(|error| {
-                let what = format!("the groups of broker {broker} of the other cluster aren't copied");
-                round
-                    .problems
-                    .push(Problem::failed(format!("groups of broker {broker}"), &what, &error));
-                Vec::new()
-            });
+        let answers = join_all(requests).await;
+
+        for (broker, answer) in brokers.iter().zip(answers) {
+            let groups = match answer {
+                Ok(groups) => groups,
+                Err(error) => {
+                    let what = format!("the groups of broker {broker} of the other cluster aren't copied");
+                    let about = format!("groups of broker {broker}");
+                    round.problems.push(Problem::failed(about, &what, &error));
+                    continue;
+                }
+            };
+
             for group in groups.into_iter().filter(|group| settings.has_group(&group.name)) {
                 if group.is_share {
                     let text = format!(
                         "share group {} isn't copied: only consumer groups have positions; leave it out of spec.groups",
                         group.name
                     );
-                    round.problems.push(Problem::new(
-                        Severity::Difference,
-                        format!("group {}", group.name),
-                        text,
-                    ));
+                    let about = format!("group {}", group.name);
+                    round.problems.push(Problem::new(Severity::Difference, about, text));
                 } else {
                     names.insert(group.name);
                 }
@@ -161,12 +200,15 @@ impl Groups {
         names.into_iter().collect()
     }
 
-    async fn read(&mut self, round: &mut Round) {
-        let names = self.names(round).await;
+    async fn read_source_positions(&mut self, round: &mut Round) {
+        let names = self.group_names(round).await;
         let clients = &self.shared.clients;
-        for (group, positions) in clients.source.positions_of(&names, round.is_draining).await {
-            let positions = match positions {
-                Ok(positions) => positions.into_iter(),
+
+        // A takeover needs the final offsets, so it waits for transactions that are about to change them.
+        let require_stable = round.is_draining;
+        for (group, answer) in clients.source.positions_of(&names, require_stable).await {
+            let positions = match answer {
+                Ok(positions) => positions,
                 Err(error) => {
                     let what = match group.strip_suffix(PROBE) {
                         Some(start) => format!(
@@ -174,209 +216,254 @@ impl Groups {
                         ),
                         None => format!("group {group} isn't copied: its positions can't be read on the other cluster"),
                     };
-                    round
-                        .problems
-                        .push(Problem::failed(format!("group {group}"), &what, &error));
+                    let about = format!("group {group}");
+                    round.problems.push(Problem::failed(about, &what, &error));
                     continue;
                 }
             };
-            let renamed = |(id, position): (TopicPartition, CommittedOffset)| {
-                Some((
-                    TopicPartition::new(clients.settings.copy_of(&id.topic)?, id.partition),
-                    position,
-                ))
-            };
-            let positions: Positions = positions.filter_map(renamed).collect();
-            if positions.is_empty() || !clients.settings.has_group(&group) {
-                self.known.remove(&group);
+
+            let mut mirrored = Positions::new();
+            for (id, position) in positions {
+                if let Some(topic) = clients.settings.copy_of(&id.topic) {
+                    mirrored.insert(TopicPartition::new(topic, id.partition), position);
+                }
+            }
+
+            if mirrored.is_empty() || !clients.settings.has_group(&group) {
+                self.source_positions.remove(&group);
             } else {
-                self.known.insert(group, positions);
+                self.source_positions.insert(group, mirrored);
             }
         }
     }
 
-    async fn find_ends(&mut self) {
-        let earlier = std::mem::take(&mut self.ends);
+    /// Keeps the ends of the epochs that groups still have, and asks the source for those that are unknown.
+    async fn find_epoch_ends(&mut self) {
+        let earlier = std::mem::take(&mut self.epoch_ends);
         {
             let state = self.shared.state();
-            let positions = self.known.values().flatten();
-            let epochs = positions.filter_map(|(id, position)| earlier_epoch(id, state.partitions.get(id)?, position));
-            self.ends
-                .extend(epochs.map(|epoch| (epoch.clone(), earlier.get(&epoch).copied().flatten())));
+            for (id, position) in self.source_positions.values().flatten() {
+                if let Some(partition) = state.partitions.get(id)
+                    && let Some(epoch) = superseded_epoch(id, partition, position)
+                {
+                    let end = earlier.get(&epoch).copied().flatten();
+                    self.epoch_ends.insert(epoch, end);
+                }
+            }
         }
-        let _late = timeout(
-            SEARCH,
-            epochs::find_ends(&self.shared, &self.shared.clients.source, &mut self.ends),
-        )
-        .await;
+
+        let lookup = epochs::find_ends(&self.shared, &self.shared.clients.source, &mut self.epoch_ends);
+        let _late = timeout(SEARCH_TIMEOUT, lookup).await;
+    }
+
+    /// Where the epoch of a position ends in the source. `None` while that isn't known.
+    fn epoch_end(&self, id: &TopicPartition, partition: &Partition, position: &CommittedOffset) -> Option<i64> {
+        match superseded_epoch(id, partition, position) {
+            Some(epoch) => self.epoch_ends.get(&epoch).copied().flatten(),
+            None => Some(i64::MAX),
+        }
     }
 
     fn translate(&mut self, round: &mut Round) {
-        let (state, mut earlier) = (self.shared.state(), std::mem::take(&mut self.searched));
-        for (group, positions) in &self.known {
+        let state = self.shared.state();
+        let mut earlier = std::mem::take(&mut self.last_searches);
+
+        for (group, positions) in &self.source_positions {
             for (id, position) in positions {
-                let Some(partition) = state.partitions.get(id).filter(|it| it.restart.is_none()) else {
-                    round.is_early |= state.source.as_ref().is_some_and(|listing| listing.has(id));
+                let Some(partition) = state.partitions.get(id).filter(|partition| partition.restart.is_none()) else {
+                    // A takeover must not wait for a partition that the source doesn't have.
+                    round.has_untranslated |= state.is_listed(id);
                     continue;
                 };
-                let epoch_end =
-                    earlier_epoch(id, partition, position).map(|epoch| self.ends.get(&epoch).copied().flatten());
-                let Some(epoch_end) = epoch_end.unwrap_or(Some(i64::MAX)) else {
-                    round.is_early = true;
+                let Some(epoch_end) = self.epoch_end(id, partition, position) else {
+                    round.has_untranslated = true;
                     continue;
                 };
-                let (theirs, end) = (position.next.offset.min(epoch_end), partition.progress.end());
-                round.unread += (end - theirs).max(0);
-                round.is_early |= theirs.min(end) > partition.stored.next.offset;
-                let translated = partition.stored.map.translate(theirs);
-                let mut entry = Entry {
-                    key: (group.clone(), id.clone()),
-                    serial: partition.serial,
-                    theirs,
-                    ours: CommittedOffset {
-                        next: LogPosition::at(translated.offset),
-                        note: position.note.clone(),
-                    },
-                    reread: translated.reread,
-                    is_open: translated.reread > 0,
+
+                // With another serial number, the offsets of a search mean other records.
+                let key = GroupPartition {
+                    group: group.clone(),
+                    id: id.clone(),
                 };
-                if let Some(searched) = earlier
-                    .remove(&entry.key)
-                    .filter(|searched| searched.serial == entry.serial)
-                {
-                    entry.improve(searched);
-                    self.searched.insert(entry.key.clone(), searched);
+                let last_search = earlier.remove(&key).filter(|search| search.serial == partition.serial);
+                if let Some(search) = last_search {
+                    self.last_searches.insert(key.clone(), search);
                 }
-                // A consumer before the start of a log would jump to its end.
-                entry.ours.next.offset = entry.ours.next.offset.max(partition.copy.start);
-                round.entries.push(entry);
+
+                let offsets = PartitionOffsets {
+                    map: &partition.stored.map,
+                    copied_until: partition.stored.next.offset,
+                    source_high_watermark: partition.progress.end(),
+                    target_start_offset: partition.copy.start,
+                };
+                let last_result = last_search.and_then(|search| search.result);
+                let translation = translation::translate(&offsets, position.next.offset, epoch_end, last_result);
+
+                round.has_untranslated |= translation.is_ahead_of_copy;
+                round.entries.push(Entry {
+                    key,
+                    serial: partition.serial,
+                    translation,
+                    metadata: position.note.clone(),
+                });
             }
         }
+    }
+
+    /// The entries to search now: first those that have waited longest, and of those the least exact.
+    fn due_searches<'a>(&self, entries: &'a mut [Entry], is_draining: bool) -> Vec<&'a mut Entry> {
+        let searched_at = |entry: &Entry| self.last_searches.get(&entry.key).map(|search| search.at);
+
+        let mut due: Vec<&mut Entry> = entries
+            .iter_mut()
+            .filter(|entry| entry.translation.needs_search)
+            .collect();
+        due.sort_by_key(|entry| (searched_at(entry), Reverse(entry.translation.reread)));
+
+        if !is_draining {
+            due.retain(|entry| searched_at(entry).is_none_or(|at| at.elapsed() > SEARCH_INTERVAL));
+            due.truncate(MAX_SEARCHES_PER_ROUND);
+        }
+        due
     }
 
     async fn search(&mut self, round: &mut Round) {
         let is_draining = round.is_draining;
-        let last = |entry: &Entry| self.searched.get(&entry.key).map(|searched| searched.at);
-        let is_due =
-            |entry: &Entry| entry.is_open && (is_draining || last(entry).is_none_or(|at| at.elapsed() > AGAIN));
-        let mut open: Vec<&mut Entry> = round.entries.iter_mut().filter(|entry| is_due(entry)).collect();
-        open.sort_by_key(|entry| (last(entry), std::cmp::Reverse(entry.reread)));
-        open.truncate(if is_draining { usize::MAX } else { SEARCHES });
-        for entries in open.chunks_mut(AT_ONCE) {
-            let mut all = Vec::new();
+        let mut due = self.due_searches(&mut round.entries, is_draining);
+
+        for entries in due.chunks_mut(MAX_CONCURRENT_SEARCHES) {
+            let mut searches = Vec::new();
             for entry in entries.iter() {
-                all.push(self.find(entry, is_draining));
+                searches.push(self.find(entry, is_draining));
             }
-            let outcomes = join_all(all).await;
+            let outcomes = join_all(searches).await;
+
             for (entry, outcome) in entries.iter_mut().zip(outcomes) {
-                let before = self.searched.get(&entry.key).and_then(|searched| searched.result);
-                let searched = LastSearch {
-                    serial: entry.serial,
-                    at: Instant::now(),
-                    result: outcome.as_ref().ok().map(|found| (entry.theirs, *found)).or(before),
-                };
-                entry.improve(searched);
-                self.searched.insert(entry.key.clone(), searched);
+                self.note_search(entry, outcome.as_ref().ok().copied());
+
                 // Until a takeover, the status says what would be read again.
-                if let Some(why) = outcome.err().filter(|_| is_draining) {
-                    let (group, id) = &entry.key;
+                if is_draining && let Err(why) = outcome {
+                    let GroupPartition { group, id } = &entry.key;
                     let text = format!("the exact position of group {group} in {id} can't be found: {why}");
-                    round
-                        .problems
-                        .push(Problem::new(Severity::Transient, format!("group {group}"), text));
+                    let about = format!("group {group}");
+                    round.problems.push(Problem::new(Severity::Transient, about, text));
                 }
             }
         }
     }
 
-    async fn find(&self, entry: &Entry, is_draining: bool) -> Result<Option<i64>, String> {
-        let place = self
+    async fn find(&self, entry: &Entry, is_draining: bool) -> Result<SearchResult, String> {
+        let partition = self
             .shared
             .state()
             .partitions
-            .get(&entry.key.1)
-            .filter(|it| it.serial == entry.serial)
+            .get(&entry.key.id)
+            .filter(|partition| partition.serial == entry.serial)
             .and_then(SearchPartition::of);
-        let place = place.ok_or("the partition has no leader")?;
-        let search = self.searcher.find(&place, entry.theirs, entry.ours.next.offset);
-        if is_draining {
-            return search.await;
-        }
-        timeout(SEARCH, search).await.map_err(|error| error.to_string())?
+        let partition = partition.ok_or("the partition has no leader")?;
+
+        let source_offset = entry.translation.source_offset;
+        let search = self
+            .searcher
+            .find(&partition, source_offset, entry.translation.target_offset);
+        let target_offset = if is_draining {
+            search.await?
+        } else {
+            timeout(SEARCH_TIMEOUT, search)
+                .await
+                .map_err(|error| error.to_string())??
+        };
+        Ok(SearchResult {
+            source_offset,
+            target_offset,
+        })
     }
 
-    /// Stores the positions that this cluster has differently. Now and then it stores all, because Kafka deletes old ones.
-    async fn store(&mut self, round: &mut Round) {
+    /// `result` is `None` if the search has failed. The one before it stays in use then.
+    fn note_search(&mut self, entry: &mut Entry, result: Option<SearchResult>) {
+        let earlier = self.last_searches.get(&entry.key).and_then(|search| search.result);
+        let search = LastSearch {
+            serial: entry.serial,
+            at: Instant::now(),
+            result: result.or(earlier),
+        };
+
+        if let Some(result) = search.result {
+            entry.translation.improve(result);
+        }
+        self.last_searches.insert(entry.key.clone(), search);
+    }
+
+    /// Commits the positions that the target has differently, or all if they have to be renewed.
+    async fn commit(&mut self, round: &mut Round) {
         let clients = Arc::clone(&self.shared.clients);
-        let renews = self
-            .renewed
-            .is_none_or(|last| last.elapsed() >= clients.settings.renewal());
-        let names: Vec<String> = self.known.keys().cloned().collect();
-        let current = clients.target.positions_of(&names, false).await;
+        let target = &clients.target;
+        let is_renewal = self
+            .renewed_at
+            .is_none_or(|at| at.elapsed() >= clients.settings.renewal());
+
+        let names: Vec<String> = self.source_positions.keys().cloned().collect();
+        let current = target.positions_of(&names, false).await;
+
         let mut changes: BTreeMap<&str, Positions> = BTreeMap::new();
-        for Entry {
-            key: (group, id), ours, ..
-        } in &round.entries
-        {
+        for entry in &round.entries {
+            let GroupPartition { group, id } = &entry.key;
             let stored = current
                 .get(group)
                 .and_then(|positions| positions.as_ref().ok()?.get(id));
-            if renews || stored.is_none_or(|stored| stored.next.offset != ours.next.offset || stored.note != ours.note)
-            {
-                changes.entry(group).or_default().insert(id.clone(), ours.clone());
+            // Without a leader epoch, because those of the source mean nothing in the target.
+            let wanted = CommittedOffset {
+                next: LogPosition::at(entry.translation.target_offset),
+                note: entry.metadata.clone(),
+            };
+            if translation::needs_commit(stored, &wanted, is_renewal) {
+                changes.entry(group).or_default().insert(id.clone(), wanted);
             }
         }
-        let (mut changes, mut problems) = (Vec::from_iter(changes), Vec::new());
-        for changes in changes.chunks_mut(AT_ONCE) {
-            let mut writes = Vec::new();
-            for (group, positions) in changes.iter_mut() {
-                let (target, positions, mut coordinator) =
-                    (&clients.target, std::mem::take(positions), Coordinator::of_group(group));
-                writes.push(async move { target.set_positions(&mut coordinator, positions).await });
+
+        let mut changes = Vec::from_iter(changes);
+        let mut problems = Vec::new();
+        for chunk in changes.chunks_mut(MAX_CONCURRENT_COMMITS) {
+            let mut commits = Vec::new();
+            for (group, positions) in chunk.iter_mut() {
+                let positions = std::mem::take(positions);
+                let mut coordinator = Coordinator::of_group(group);
+                commits.push(async move { target.set_positions(&mut coordinator, positions).await });
             }
-            let outcomes = changes.iter().zip(join_all(writes).await);
-            problems.extend(outcomes.filter_map(|((group, _), outcome)| Some(not_moved(group, &outcome.err()?))));
+            let outcomes = join_all(commits).await;
+
+            for ((group, _), outcome) in chunk.iter().zip(outcomes) {
+                if let Err(error) = outcome {
+                    problems.push(not_moved(group, &error));
+                }
+            }
         }
-        if renews && !problems.iter().any(|problem| problem.severity == Severity::Transient) {
-            self.renewed = Some(Instant::now());
+
+        // A group with a lasting problem must not make every round a renewal.
+        if is_renewal && !problems.iter().any(|problem| problem.severity == Severity::Transient) {
+            self.renewed_at = Some(Instant::now());
         }
         round.problems.extend(problems);
     }
 }
 
-impl Entry {
-    /// Uses a search for this position, or for an earlier one.
-    fn improve(&mut self, searched: LastSearch) {
-        let Some((position, found)) = searched.result.filter(|(position, _)| *position <= self.theirs) else {
-            return;
-        };
-        self.is_open &= position != self.theirs;
-        if let Some(offset) = found {
-            self.ours.next.offset = self.ours.next.offset.max(offset);
-            self.reread = self.reread.min(self.theirs - position);
-        }
-    }
-}
-
-/// The epoch of a group's position, if the partition has had another leader since.
-fn earlier_epoch(id: &TopicPartition, partition: &Partition, position: &CommittedOffset) -> Option<Epoch> {
-    let number = position
-        .next
-        .epoch
-        .filter(|epoch| Some(*epoch) < partition.stored.next.epoch)?;
-    let (id, serial) = (id.clone(), partition.serial);
-    Some(Epoch { id, serial, number })
+fn superseded_epoch(id: &TopicPartition, partition: &Partition, position: &CommittedOffset) -> Option<Epoch> {
+    let number = translation::superseded_epoch(position.next, partition.stored.next)?;
+    Some(Epoch {
+        id: id.clone(),
+        serial: partition.serial,
+        number,
+    })
 }
 
 fn not_moved(group: &str, error: &KafkaError) -> Problem {
     let about = format!("group {group}");
     if error.code() != Some(ErrorCode::UNKNOWN_MEMBER_ID) {
-        return Problem::failed(
-            about,
-            &format!("group {group} isn't copied: Kafka doesn't store its positions here"),
-            error,
-        );
+        let what = format!("group {group} isn't copied: Kafka doesn't store its positions here");
+        return Problem::failed(about, &what, error);
     }
+
+    // Kafka accepts a commit from outside of a group only while the group is empty.
     let text = format!(
         "Kafka doesn't move group {group} here, because it has members here: stop them, or leave it out of spec.groups"
     );

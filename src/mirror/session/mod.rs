@@ -9,13 +9,17 @@
 //! - `audit` looks for records in the copies that the mirror didn't write.
 //!
 //! They only share the `State`. If the writer fails, a new session begins with what Kafka has stored.
+//!
+//! `translation`, `matching` and `deletion_point` decide for `groups` and `deletions`, without locks or requests.
 
 mod audit;
+mod deletion_point;
 mod deletions;
 mod discovery;
 mod epochs;
 mod fetched;
 mod groups;
+mod matching;
 mod partition;
 mod reader;
 mod search;
@@ -23,8 +27,11 @@ mod starter;
 mod state;
 mod summary;
 mod supervisor;
+#[cfg(test)]
+mod tests;
 mod topics;
 mod transaction;
+mod translation;
 mod writer;
 
 use super::clients::Clients;
@@ -44,7 +51,7 @@ use tokio::time::timeout;
 pub use topics::describe as describe_topics;
 
 /// Time for the last transaction. Kubernetes gives a pod 30 seconds to end.
-const LAST: Duration = Duration::from_secs(20);
+const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub struct Session {
     shared: Arc<SessionContext>,
@@ -56,23 +63,26 @@ impl Session {
     /// `producer` is the only writer of the copies. `report`: what the last session has found.
     pub fn start(clients: Arc<Clients>, producer: Transactional, terms: Terms, report: &Report) -> Self {
         let shared = Arc::new(SessionContext::new(clients, terms, report));
-        let part = || Arc::clone(&shared);
+        let context = || Arc::clone(&shared);
+
         let mut others = vec![
-            Task::spawn(discovery::watch_target(part())),
-            Task::spawn(discovery::watch_source(part())),
-            Task::spawn(topics::run(part())),
-            Task::spawn(starter::run(part())),
-            Task::spawn(reader::count_unread(part())),
-            Task::spawn(groups::run(part())),
-            Task::spawn(deletions::run(part())),
-            Task::spawn(audit::run(part())),
+            Task::spawn(discovery::watch_target(context())),
+            Task::spawn(discovery::watch_source(context())),
+            Task::spawn(topics::run(context())),
+            Task::spawn(starter::run(context())),
+            Task::spawn(reader::count_unread(context())),
+            Task::spawn(groups::run(context())),
+            Task::spawn(deletions::run(context())),
+            Task::spawn(audit::run(context())),
         ];
+
         let writer = if let Some(workers) = shared.clients.settings.mirror_maker.clone() {
-            Task::spawn(supervisor::run(part(), workers, producer))
+            Task::spawn(supervisor::run(context(), workers, producer))
         } else {
-            others.push(Task::spawn(reader::run(part())));
-            Task::spawn(writer::run(part(), producer))
+            others.push(Task::spawn(reader::run(context())));
+            Task::spawn(writer::run(context(), producer))
         };
+
         Self { shared, writer, others }
     }
 
@@ -97,10 +107,12 @@ impl Session {
         if !self.writer.0.is_finished() {
             return None;
         }
-        Some(match (&mut self.writer.0).await {
-            Ok(outcome) => outcome.err()?.explain(),
-            Err(error) => error.to_string(),
-        })
+
+        match (&mut self.writer.0).await {
+            Ok(Ok(())) => None,
+            Ok(Err(error)) => Some(error.explain()),
+            Err(error) => Some(error.to_string()),
+        }
     }
 
     /// Commits the open transaction. Otherwise consumers that read uncommitted records would get its records twice.
@@ -108,7 +120,8 @@ impl Session {
         self.others.clear();
         self.shared.state().is_stopping = true;
         self.shared.wake.writer.notify_one();
-        if let Ok(Ok(Err(error))) = timeout(LAST, &mut self.writer.0).await {
+
+        if let Ok(Ok(Err(error))) = timeout(STOP_TIMEOUT, &mut self.writer.0).await {
             tracing::warn!(error = error.explain(), "the last transaction wasn't committed");
         }
     }

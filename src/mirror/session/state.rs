@@ -193,7 +193,7 @@ pub struct State {
     /// Topics for which `lifts` has something new.
     pub newly_lifted: BTreeSet<String>,
     pub partitions: BTreeMap<TopicPartition, Partition>,
-    /// Topics that MirrorMaker may be writing to. Their copies aren't created, and their partitions don't start again.
+    /// Topics that MirrorMaker may be writing to. Their copies aren't created, and their partitions don't restart.
     pub delegated: BTreeSet<String>,
     /// Partitions that aren't being copied, with the number of their records in the source.
     pub uncopied: BTreeMap<TopicPartition, i64>,
@@ -222,12 +222,31 @@ impl State {
         self.serial
     }
 
+    /// Whether offsets that were read when the partition had this serial number still mean the same records.
+    pub fn is_current(&self, id: &TopicPartition, serial: u64) -> bool {
+        let partition = self.partitions.get(id);
+        partition.is_some_and(|partition| partition.serial == serial && partition.restart.is_none())
+    }
+
+    /// Whether the last listing of the source has this partition.
+    pub fn is_listed(&self, id: &TopicPartition) -> bool {
+        self.source.as_ref().is_some_and(|listing| listing.has(id))
+    }
+
+    /// Whether the settings of this copy were read, and not only those of an earlier topic with its name.
+    pub fn has_limits(&self, name: &str, copy: TopicId) -> bool {
+        self.limits.get(name).is_some_and(|limits| limits.copy == copy)
+    }
+
     /// Replaces the problems that a part has found.
     pub fn report(&mut self, part: Part, problems: Vec<Problem>) {
         let findings = self.findings.entry(part).or_default();
-        let earlier = std::mem::take(&mut findings.problems).into_iter();
-        let earlier: BTreeMap<String, Instant> = earlier.map(|(problem, since)| (problem.about, since)).collect();
         findings.is_checked |= problems.iter().all(|problem| problem.severity != Severity::Transient);
+
+        let earlier: BTreeMap<String, Instant> = std::mem::take(&mut findings.problems)
+            .into_iter()
+            .map(|(problem, since)| (problem.about, since))
+            .collect();
         for problem in problems {
             let since = earlier.get(&problem.about).copied().unwrap_or_else(Instant::now);
             findings.problems.push((problem, since));
@@ -243,6 +262,7 @@ impl State {
         if drain == self.drain.map(|(drain, _)| drain) {
             return false;
         }
+
         self.drain = drain.map(|drain| (drain, Timestamp::now()));
         drain.is_some()
     }
