@@ -1,10 +1,11 @@
-//! Where the records of a partition are in its copy. Offsets differ, because transactions take offsets, too, and because
-//! old records may be gone when the copy begins. Pure.
+//! Where the records of a partition are in its copy. Offsets differ, because transactions take offsets, too, and
+//! because old records may be gone when the copy begins. Pure.
 
 use crate::kafka::records::Run;
 
-/// Runs that are kept for each partition. Older ones are further apart. A position between two of them has to be searched.
-const MOST: usize = 16;
+/// Runs that are kept for each partition. Older ones are further apart. A position between two of them has to be
+/// searched.
+const MAX_RUNS: usize = 16;
 
 /// A position in the copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,28 +15,34 @@ pub struct TranslatedOffset {
     pub reread: i64,
 }
 
-/// Runs of records that have consecutive offsets on both sides, in order. A run without records says where copying began
-/// or continued.
+/// Runs of records that have consecutive offsets on both sides, in order. A run without records says where copying
+/// began or continued.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OffsetMap(Vec<Run>);
 
 impl OffsetMap {
-    /// Adds the records that were copied last. Runs after their beginning are cut off, because a log was truncated there.
+    /// Adds the records that were copied last. Runs after their beginning are cut off, because a log was truncated
+    /// there.
     pub fn add(&mut self, run: Run) {
-        let before = |known: &Run| (run.from - known.from).min(run.to - known.to);
-        while self.0.pop_if(|last| before(last) < 0).is_some() {}
+        // How many records of a known run fit before the new one, on both sides.
+        let room = |known: &Run| (run.from - known.from).min(run.to - known.to);
+        while self.0.pop_if(|last| room(last) < 0).is_some() {}
         if let Some(last) = self.0.last_mut() {
-            last.count = last.count.min(before(last));
+            last.count = last.count.min(room(last));
         }
+
         // An empty run is replaced by the one that begins at the same record.
         self.0.pop_if(|last| last.count == 0 && last.from == run.from);
+
         match self.0.last_mut() {
             Some(last) if last.from + last.count == run.from && last.to + last.count == run.to => {
                 last.count += run.count;
             }
             _ => self.0.push(run),
         }
-        if self.0.len() > MOST {
+
+        // The map is stored as the metadata of an offset, which `offset.metadata.max.bytes` limits.
+        if self.0.len() > MAX_RUNS {
             self.thin();
         }
     }
@@ -46,15 +53,14 @@ impl OffsetMap {
         let Some(end) = self.0.last().map(|last| last.from + last.count) else {
             return;
         };
-        let gaps = self.0.windows(3).enumerate().filter_map(|(index, three)| {
-            let [before, _, after] = three else { return None };
-            let (gap, age) = (
-                i128::from(after.from - before.from),
-                i128::from((end - before.from).max(1)),
-            );
+
+        let costs = self.0.windows(3).enumerate().filter_map(|(index, neighbours)| {
+            let [before, _, after] = neighbours else { return None };
+            let gap = i128::from(after.from - before.from);
+            let age = i128::from((end - before.from).max(1));
             Some((gap * 1_000_000 / age, index + 1))
         });
-        if let Some((_, index)) = gaps.min() {
+        if let Some((_, index)) = costs.min() {
             self.0.remove(index);
         }
     }
@@ -100,36 +106,50 @@ impl OffsetMap {
         let Some(run) = self.0.get(earlier.saturating_sub(1)) else {
             return TranslatedOffset { offset: 0, reread: 0 };
         };
+
+        // Records may lie anywhere between two runs, so a position there gets the end of the earlier run.
         let inside = (position - run.from).clamp(0, run.count);
         let offset = run.to + inside;
-        let unknown = |next: &Run| (position - run.from - inside).min(next.to - offset).max(0);
-        let reread = self.0.get(earlier).map_or(0, unknown);
+        let Some(next) = self.0.get(earlier) else {
+            return TranslatedOffset { offset, reread: 0 };
+        };
+
+        // Each record that is read again takes an offset on both sides.
+        let source_gap = position - run.from - inside;
+        let target_gap = next.to - offset;
+        let reread = source_gap.min(target_gap).max(0);
         TranslatedOffset { offset, reread }
     }
 
     /// An offset of the copy before which the record at this offset of the source lies.
     pub fn end_after(&self, offset: i64) -> i64 {
-        let later = self.0.iter().find(|run| run.from + run.count > offset);
-        let end = later.map(|run| run.to + (offset + 1 - run.from).max(0));
-        end.or(self.end().map(|end| end.to)).unwrap_or(0)
+        match self.0.iter().find(|run| run.from + run.count > offset) {
+            Some(run) => run.to + (offset + 1 - run.from).max(0),
+            None => self.end().map_or(0, |end| end.to),
+        }
     }
 
     /// The map of the opposite direction.
     pub fn reversed(&self) -> Self {
-        let turn = |run: &Run| Run {
+        let reverse = |run: &Run| Run {
             from: run.to,
             to: run.from,
             count: run.count,
         };
-        self.0.iter().map(turn).collect()
+        self.0.iter().map(reverse).collect()
     }
 
     /// The map as numbers with a space between them, each run relative to the end of the one before.
     pub fn to_text(&self) -> String {
-        let (mut from, mut to, mut words) = (0, 0, Vec::new());
+        let mut source_end = 0;
+        let mut target_end = 0;
+        let mut words = Vec::new();
         for run in &self.0 {
-            words.extend([run.from - from, run.to - to, run.count].map(|number| number.to_string()));
-            (from, to) = (run.from + run.count, run.to + run.count);
+            let numbers = [run.from - source_end, run.to - target_end, run.count];
+            words.extend(numbers.map(|number| number.to_string()));
+
+            source_end = run.from + run.count;
+            target_end = run.to + run.count;
         }
         words.join(" ")
     }
@@ -138,15 +158,22 @@ impl OffsetMap {
     pub fn parse(text: &str) -> Option<Self> {
         let numbers = text.split_whitespace().map(str::parse);
         let numbers: Vec<i64> = numbers.collect::<Result<_, _>>().ok()?;
-        let (mut from, mut to, mut runs) = (0_i64, 0_i64, Vec::new());
-        for three in numbers.chunks(3) {
-            let [later, further, count] = three else { return None };
+
+        let mut source_end = 0_i64;
+        let mut target_end = 0_i64;
+        let mut runs = Vec::new();
+        for triple in numbers.chunks(3) {
+            let [source_gap, target_gap, count] = triple else {
+                return None;
+            };
             let run = Run {
-                from: from.checked_add(*later)?,
-                to: to.checked_add(*further)?,
+                from: source_end.checked_add(*source_gap)?,
+                to: target_end.checked_add(*target_gap)?,
                 count: *count,
             };
-            (from, to) = (run.from.checked_add(run.count)?, run.to.checked_add(run.count)?);
+
+            source_end = run.from.checked_add(run.count)?;
+            target_end = run.to.checked_add(run.count)?;
             runs.push(run);
         }
         Some(runs.into_iter().collect())
@@ -156,7 +183,9 @@ impl OffsetMap {
 impl FromIterator<Run> for OffsetMap {
     fn from_iter<T: IntoIterator<Item = Run>>(runs: T) -> Self {
         let mut map = Self::default();
-        runs.into_iter().for_each(|run| map.add(run));
+        for run in runs {
+            map.add(run);
+        }
         map
     }
 }
@@ -177,6 +206,7 @@ mod tests {
         map.add(run(110, 10, 5));
         map.add(run(120, 16, 10));
         assert_eq!(map.to_text(), "100 0 15 5 1 10");
+
         for (position, offset, reread) in [
             (0, 0, 0),
             (100, 0, 0),
@@ -190,6 +220,7 @@ mod tests {
             let expected = TranslatedOffset { offset, reread };
             assert_eq!(map.translate(position), expected, "{position}");
         }
+
         assert_eq!(
             map.reversed().translate(21),
             TranslatedOffset { offset: 125, reread: 0 }
@@ -203,8 +234,10 @@ mod tests {
         let mut map: OffsetMap = [run(0, 0, 10), run(10, 11, 10), run(20, 22, 10)].into_iter().collect();
         map.add(run(15, 32, 0));
         assert_eq!(map.0, [run(0, 0, 10), run(10, 11, 5), run(15, 32, 0)]);
+
         map.add(run(15, 33, 4));
         assert_eq!(map.translate(17), TranslatedOffset { offset: 35, reread: 0 });
+
         map.forget_before(12);
         assert_eq!(map.0, [run(10, 11, 5), run(15, 33, 4)]);
     }
@@ -215,22 +248,31 @@ mod tests {
         fn no_group_skips_a_record_and_a_group_at_the_end_reads_none_again(
             batches in proptest::collection::vec((0_i64..3, 1_i64..50, 1_i64..3), 1..200),
         ) {
-            let (mut map, mut source, mut copy) = (OffsetMap::default(), 0, 0);
+            let mut map = OffsetMap::default();
+            let mut source = 0;
+            let mut target = 0;
             // For each offset in the source: the offset of the first record at or after it in the copy.
             let mut truth = Vec::new();
             for (skipped, count, markers) in batches {
-                for _ in 0..skipped { truth.push(copy); }
+                for _ in 0..skipped {
+                    truth.push(target);
+                }
                 source += skipped;
-                map.add(run(source, copy, count));
-                for index in 0..count { truth.push(copy + index); }
+
+                map.add(run(source, target, count));
+                for index in 0..count {
+                    truth.push(target + index);
+                }
                 source += count;
-                copy += count + markers;
+                target += count + markers;
             }
+
             for (position, first) in truth.iter().enumerate() {
                 let got = map.translate(i64::try_from(position).unwrap());
                 prop_assert!(got.reread > 0 || first - got.offset <= 2, "{position}: {got:?} isn't exact");
                 prop_assert!(got.offset <= *first, "{position}: {got:?} skips records before {first}");
             }
+
             let end = map.end().unwrap().to;
             prop_assert_eq!(map.translate(source), TranslatedOffset { offset: end, reread: 0 });
             prop_assert!(map.to_text().len() < 1_000);
