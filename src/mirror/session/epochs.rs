@@ -1,5 +1,5 @@
-//! Where the leader epochs of the source's logs end. A group whose position lies after the end of its own epoch has read
-//! records that an unclean election has removed. Kafka's consumer goes back then, and so must its position here.
+//! Where the leader epochs of the source's logs end. A group whose position lies after the end of its own epoch has
+//! read records that an unclean election has removed. Kafka's consumer goes back then, and so must its position here.
 
 use super::state::SessionContext;
 use crate::kafka::{ErrorCode, KafkaClient, LogPosition, ReadFrom, TopicPartition};
@@ -18,9 +18,15 @@ pub struct Epoch {
 /// The ends of the epochs that groups have committed; `None` while one isn't known.
 pub type Ends = BTreeMap<Epoch, Option<i64>>;
 
+/// A fetch that asks for the end of an epoch, and the place for its answer.
+struct Lookup<'a> {
+    from: ReadFrom,
+    end: &'a mut Option<i64>,
+}
+
 /// Finds one unknown end for each partition. A fetch from a later epoch returns it, and no records.
 pub async fn find_ends(shared: &SessionContext, client: &KafkaClient, ends: &mut Ends) {
-    let mut by_leader: BTreeMap<i32, BTreeMap<TopicPartition, (ReadFrom, &mut Option<i64>)>> = BTreeMap::new();
+    let mut by_leader: BTreeMap<i32, BTreeMap<TopicPartition, Lookup<'_>>> = BTreeMap::new();
     for (epoch, end) in ends.iter_mut().filter(|(_, end)| end.is_none()) {
         let state = shared.state();
         let Some(partition) = state.partitions.get(&epoch.id) else {
@@ -29,6 +35,7 @@ pub async fn find_ends(shared: &SessionContext, client: &KafkaClient, ends: &mut
         let Some(log) = partition.source.reachable() else {
             continue;
         };
+
         let from = log.from(LogPosition {
             offset: partition.stored.next.offset,
             epoch: Some(epoch.number),
@@ -36,22 +43,26 @@ pub async fn find_ends(shared: &SessionContext, client: &KafkaClient, ends: &mut
         by_leader
             .entry(log.leader.id)
             .or_default()
-            .insert(log.partition.clone(), (from, end));
+            .insert(log.partition.clone(), Lookup { from, end });
     }
-    let mut fetches = Vec::new();
+
+    let mut requests = Vec::new();
     for (leader, partitions) in &by_leader {
-        let from = partitions.values().map(|(from, _)| from.clone()).collect();
-        fetches.push(client.fetch(*leader, from, 1, Duration::ZERO));
+        let from = partitions.values().map(|lookup| lookup.from.clone()).collect();
+        requests.push(client.fetch(*leader, from, 1, Duration::ZERO));
     }
+    let answers = join_all(requests).await;
+
     // An end that stays unknown delays a planned switch. The partition's own fetches report why its leader fails.
-    for (answer, partitions) in join_all(fetches).await.into_iter().zip(by_leader.values_mut()) {
-        for (id, part) in answer.into_iter().flatten() {
-            let Some((_, end)) = partitions.get_mut(&id) else {
+    for (answer, partitions) in answers.into_iter().zip(by_leader.values_mut()) {
+        for (id, outcome) in answer.into_iter().flatten() {
+            let Some(lookup) = partitions.get_mut(&id) else {
                 continue;
             };
-            **end = match part {
-                Ok(part) => Some(part.diverges.map_or(i64::MAX, |at| at.offset)),
-                Err(error) => (error.code == ErrorCode::OFFSET_OUT_OF_RANGE).then_some(i64::MAX),
+            *lookup.end = match outcome {
+                Ok(fetched) => Some(fetched.diverges.map_or(i64::MAX, |epoch_end| epoch_end.offset)),
+                Err(error) if error.code == ErrorCode::OFFSET_OUT_OF_RANGE => Some(i64::MAX),
+                Err(_) => None,
             };
         }
     }

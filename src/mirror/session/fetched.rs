@@ -1,8 +1,9 @@
-//! What follows from the response to a fetch, for each of its partitions. It follows `FetchCollector` of Kafka's consumer.
+//! What follows from the response to a fetch, for each of its partitions. It follows `FetchCollector` of
+//! Kafka's consumer.
 
 use super::partition::{Partition, QueuedBatch, Step, Storage};
-use super::state::{SessionContext, State};
-use crate::kafka::records::{Extract, Sizes, Unreadable, extract};
+use super::state::{CopyLimits, SessionContext};
+use crate::kafka::records::{Sizes, Unreadable, extract};
 use crate::kafka::{BrokerError, ErrorCode, FetchedPartition, LogPosition, TopicPartition};
 use crate::mirror::resume::{self, Restart};
 use jiff::Timestamp;
@@ -13,7 +14,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 /// If the leader doesn't know an epoch for this long, its metadata isn't late: the cluster was restored from a backup.
-const UNKNOWN_EPOCH: Duration = Duration::from_secs(30);
+const UNKNOWN_EPOCH_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub struct Response {
     pub ticket: u64,
@@ -39,38 +40,40 @@ pub fn take(
     parts: Vec<(TopicPartition, Result<FetchedPartition, BrokerError>)>,
 ) -> FetchResult {
     let settings = &shared.clients.settings;
-    let renamed =
-        |(id, part): (TopicPartition, _)| Some((TopicPartition::new(settings.copy_of(&id.topic)?, id.partition), part));
-    let mut parts: BTreeMap<_, _> = parts.into_iter().filter_map(renamed).collect();
-    let (mut taken, mut is_behind) = (FetchResult::default(), false);
+    let mut outcomes = BTreeMap::new();
+    for (id, outcome) in parts {
+        if let Some(topic) = settings.copy_of(&id.topic) {
+            outcomes.insert(TopicPartition::new(topic, id.partition), outcome);
+        }
+    }
+
     let state = &mut *shared.state();
     let serial = state.next_serial();
-    let State {
-        partitions,
-        limits,
-        last_growth,
-        ..
-    } = state;
+    let mut taken = FetchResult::default();
+    let mut is_behind = false;
     for id in ids {
-        let Some(partition) = partitions.get_mut(id).filter(|it| it.ticket == Some(response.ticket)) else {
+        let Some(partition) = state.partitions.get_mut(id) else {
             continue;
         };
+
+        // After a rewind or a change of the leader, these records may not be the next ones.
+        if partition.ticket != Some(response.ticket) {
+            continue;
+        }
         partition.ticket = None;
-        match parts.remove(id) {
+
+        match outcomes.remove(id) {
             // A broker whose quota is used up answers without partitions.
             None => {}
             Some(Err(error)) => rejected(shared, partition, response.leader, &error),
             Some(Ok(FetchedPartition { diverges: Some(at), .. })) => diverge(shared, id, partition, at, serial),
             Some(Ok(part)) => {
                 if part.end > partition.progress.end() {
-                    *last_growth = Timestamp::now();
+                    state.last_growth = Timestamp::now();
                 }
-                let narrowed = partition
-                    .narrowed
-                    .filter(|narrowed| narrowed.until > partition.fetched.offset);
-                let largest = limits.get(&id.topic).map_or(usize::MAX, |limits| limits.largest_batch);
+
                 let sizes = Sizes {
-                    batch: narrowed.map_or(largest, |narrowed| narrowed.bytes.min(largest)),
+                    batch: max_batch_bytes(partition, state.limits.get(&id.topic)),
                     record: settings.largest_batch(),
                 };
                 if enqueue(partition, &part, sizes, response) {
@@ -80,6 +83,7 @@ pub fn take(
             }
         }
     }
+
     if !taken.served.is_empty() {
         taken.has_more = is_behind;
         shared.wake.writer.notify_one();
@@ -87,31 +91,44 @@ pub fn take(
     taken
 }
 
+/// What the copy accepts, or less until the records of a rejected batch are passed.
+fn max_batch_bytes(partition: &Partition, limits: Option<&CopyLimits>) -> usize {
+    let accepted = limits.map_or(usize::MAX, |limits| limits.largest_batch);
+    match partition.narrowed {
+        Some(narrowed) if narrowed.until > partition.fetched.offset => narrowed.bytes.min(accepted),
+        _ => accepted,
+    }
+}
+
 /// Returns whether the partition has advanced.
 fn enqueue(partition: &mut Partition, part: &FetchedPartition, sizes: Sizes, response: &Response) -> bool {
     partition.progress.observe(response.asked, part.end);
-    (partition.source.start, partition.last_read) = (part.start, Instant::now());
-    let Extract {
-        batches,
-        next,
-        unreadable,
-    } = extract(part, partition.fetched, sizes);
-    let queued = |batch| QueuedBatch {
-        batch,
-        _memory: Arc::clone(&response.memory),
-    };
-    partition.queue.extend(batches.into_iter().map(queued));
-    let has_advanced = std::mem::replace(&mut partition.fetched, next) != next;
-    if let Some(unreadable) = unreadable {
+    partition.source.start = part.start;
+    partition.last_read = Instant::now();
+
+    let extracted = extract(part, partition.fetched, sizes);
+    for batch in extracted.batches {
+        partition.queue.push_back(QueuedBatch {
+            batch,
+            _memory: Arc::clone(&response.memory),
+        });
+    }
+    let next = extracted.next;
+    let has_advanced = partition.fetched != next;
+    partition.fetched = next;
+
+    if let Some(unreadable) = extracted.unreadable {
         let memory = match unreadable {
             Unreadable::TooLarge { .. } => "raise the memory limit in spec.resources to eight times that; or ",
             Unreadable::Damaged { .. } => "",
         };
         let cause = format!("{unreadable}; {memory}{}", partition.skip_hint(unreadable.last()));
         partition.fail(Step::Read, cause.into(), false);
-    } else if has_advanced || part.records.is_empty() && next.offset >= part.stable {
+    } else if has_advanced || (part.records.is_empty() && next.offset >= part.stable) {
         partition.succeed(Step::Read);
     }
+
+    // With nothing left to write, no write would end an earlier failure.
     if partition.is_idle() && next.offset >= part.end {
         partition.failure = None;
     }
@@ -120,31 +137,41 @@ fn enqueue(partition: &mut Partition, part: &FetchedPartition, sizes: Sizes, res
 
 /// The source was truncated. Like Kafka's consumer, the mirror continues where the logs diverge.
 fn diverge(shared: &SessionContext, id: &TopicPartition, partition: &mut Partition, at: LogPosition, serial: u64) {
+    // A commit would overwrite the new position. The next fetch reports the divergence again.
     if !partition.is_idle() {
         return;
     }
+
     let copied = partition.stored.next.offset;
-    shared.clients.losses.add(if at.offset < copied {
+    let loss = if at.offset < copied {
         resume::truncated(id, at.offset, copied)
     } else {
-        format!("{id}: the other cluster has replaced records before offset {copied} that were copied: to have an exact copy, delete the topic here")
-    });
+        format!(
+            "{id}: the other cluster has replaced records before offset {copied} that were copied: to have an exact \
+             copy, delete the topic here"
+        )
+    };
+    shared.clients.losses.add(loss);
+
     let offset = at.offset.min(copied);
     partition.stored.jump(LogPosition { offset, ..at });
-    (partition.storage, partition.serial) = (Storage::Outdated, serial);
+    partition.storage = Storage::Outdated;
+    partition.serial = serial;
     partition.progress.copy(offset);
     partition.rewind();
     shared.wake.writer.notify_one();
 }
 
+/// Pauses a partition whose fetch the leader has rejected, and restarts it if the source doesn't know its position.
 pub fn rejected(shared: &SessionContext, partition: &mut Partition, leader: i32, error: &BrokerError) {
     let is_transient = error.code.is_transient() || error.code == ErrorCode::OFFSET_OUT_OF_RANGE;
     let cause = format!("broker {leader} of the other cluster doesn't let the mirror read it: {error}");
     partition.fail(Step::Read, cause.into(), is_transient);
+
     let is_lasting = partition
         .failure
         .as_ref()
-        .is_some_and(|failure| failure.cause_since.elapsed() > UNKNOWN_EPOCH);
+        .is_some_and(|failure| failure.cause_since.elapsed() > UNKNOWN_EPOCH_TIMEOUT);
     let is_restored = error.code == ErrorCode::UNKNOWN_LEADER_EPOCH
         && is_lasting
         && partition.source.log.leader.epoch < partition.fetched.epoch;
@@ -152,5 +179,6 @@ pub fn rejected(shared: &SessionContext, partition: &mut Partition, leader: i32,
         partition.restart = Some(Restart::OutOfRange);
         shared.wake.starter.notify_one();
     }
+
     shared.wake.source.notify_one();
 }

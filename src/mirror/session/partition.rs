@@ -13,9 +13,9 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 /// Pauses after a failure: the first one, the longest for an error that usually ends by itself, and for any other.
-const FIRST_PAUSE: Duration = Duration::from_millis(20);
-const TRANSIENT_PAUSE: Duration = Duration::from_secs(1);
-const LONGEST_PAUSE: Duration = Duration::from_secs(10);
+const FIRST_BACKOFF: Duration = Duration::from_millis(20);
+const MAX_TRANSIENT_BACKOFF: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(10);
 
 pub struct Partition {
     /// Changes when the offsets of the source no longer mean the same records.
@@ -102,8 +102,8 @@ pub struct Failure {
     /// Since when the partition has failed, and since when for this cause.
     pub since: Instant,
     pub cause_since: Instant,
-    pause: Duration,
-    retry: Instant,
+    backoff: Duration,
+    retry_at: Instant,
 }
 
 /// How far it is known that the copy has only what the mirror wrote.
@@ -126,13 +126,14 @@ impl AuditPosition {
     /// The mirror has written these offsets.
     pub fn note(&mut self, written: LogRange) {
         self.gaps.extend(self.gap_before(written.start));
-        (self.until, self.has_marker) = (written.end, false);
+        self.until = written.end;
+        self.has_marker = false;
     }
 }
 
 impl Partition {
-    /// `end`: the end of the source's log.
-    pub fn new(serial: u64, source: Side, copy: Side, stored: StoredPosition, end: i64) -> Self {
+    /// `high_watermark` is that of the source.
+    pub fn new(serial: u64, source: Side, copy: Side, stored: StoredPosition, high_watermark: i64) -> Self {
         Self {
             serial,
             source,
@@ -147,7 +148,7 @@ impl Partition {
             failure: None,
             narrowed: None,
             last_read: Instant::now(),
-            progress: Progress::at(stored.next.offset, end),
+            progress: Progress::at(stored.next.offset, high_watermark),
             audited: AuditPosition {
                 until: stored.copy_end(),
                 ..AuditPosition::default()
@@ -158,9 +159,11 @@ impl Partition {
     }
 
     pub fn is_readable(&self, now: Instant) -> bool {
-        let is_paused = self.failure.as_ref().is_some_and(|failure| failure.retry > now);
-        let is_led = self.source.has_leader && self.copy.has_leader && self.is_writable;
-        is_led && !is_paused && self.ticket.is_none() && self.restart.is_none() && self.storage != Storage::Missing
+        let is_paused = self.failure.as_ref().is_some_and(|failure| failure.retry_at > now);
+        let is_available = self.source.has_leader && self.copy.has_leader && self.is_writable;
+        let has_position = self.restart.is_none() && self.storage != Storage::Missing;
+
+        is_available && has_position && !is_paused && self.ticket.is_none()
     }
 
     /// Whether something has to be committed.
@@ -176,43 +179,56 @@ impl Partition {
     /// Forgets what was read and isn't committed. It is read again.
     pub fn rewind(&mut self) {
         self.queue.clear();
-        (self.fetched, self.ticket) = (self.stored.next, None);
+        self.fetched = self.stored.next;
+        self.ticket = None;
     }
 
     /// Pauses the partition, a little longer after each failure.
     pub fn fail(&mut self, step: Step, cause: Arc<str>, is_transient: bool) {
         let now = Instant::now();
-        let longest = if is_transient { TRANSIENT_PAUSE } else { LONGEST_PAUSE };
-        let before = self.failure.take();
-        let pause = before
-            .as_ref()
-            .map_or(FIRST_PAUSE, |before| before.pause * 2)
-            .min(longest);
-        let same = before.as_ref().filter(|before| before.cause == cause);
+        let mut since = now;
+        let mut cause_since = now;
+        let mut backoff = FIRST_BACKOFF;
+
+        if let Some(earlier) = &self.failure {
+            let max_backoff = if is_transient {
+                MAX_TRANSIENT_BACKOFF
+            } else {
+                MAX_BACKOFF
+            };
+            backoff = (earlier.backoff * 2).min(max_backoff);
+            since = earlier.since;
+            if earlier.cause == cause {
+                cause_since = earlier.cause_since;
+            }
+        }
+
         self.failure = Some(Failure {
             step,
-            since: before.as_ref().map_or(now, |before| before.since),
-            cause_since: same.map_or(now, |same| same.cause_since),
             cause,
-            pause,
-            retry: now + pause,
+            since,
+            cause_since,
+            backoff,
+            retry_at: now + backoff,
         });
     }
 
     /// Extends the pause after a failure.
     pub fn pause_for(&mut self, pause: Duration) {
         if let Some(failure) = &mut self.failure {
-            failure.retry = Instant::now() + pause;
+            failure.retry_at = Instant::now() + pause;
         }
     }
 
     /// Lets a paused partition try again at once, because the cause may be gone.
     pub fn retry_now(&mut self) {
         if let Some(failure) = &mut self.failure {
-            (failure.pause, failure.retry) = (FIRST_PAUSE, Instant::now());
+            failure.backoff = FIRST_BACKOFF;
+            failure.retry_at = Instant::now();
         }
     }
 
+    /// Ends a failure of this step only: a partition whose writes are rejected can still be read.
     pub fn succeed(&mut self, step: Step) {
         self.failure.take_if(|failure| failure.step == step);
     }

@@ -1,10 +1,10 @@
-//! Fetches from the source. Each broker gets several connections, because one connection moves only a socket buffer of bytes
-//! for each round trip. Each connection has its partitions, and waits for no other.
+//! Fetches from the source. Each broker gets several connections, because one connection moves only a socket buffer
+//! of bytes for each round trip. Each connection has its partitions, and waits for no other.
 
 use super::fetched::{self, Response};
 use super::partition::Step;
-use super::state::{SessionContext, pause};
-use crate::kafka::log_client::{Edge, by_leader};
+use super::state::{SessionContext, State, pause};
+use crate::kafka::log_client::{Edge, Log, by_leader};
 use crate::kafka::{KafkaClient, KafkaError, ReadFrom, TopicPartition};
 use crate::mirror::problems::no_answer;
 use crate::mirror::task::Task;
@@ -17,18 +17,22 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::{Instant, sleep};
 
 /// Connections to one broker, and to all of them if there aren't more brokers.
-const PER_BROKER: usize = 8;
-const IN_ALL: usize = 32;
+const MAX_CONNECTIONS_PER_BROKER: usize = 8;
+const MAX_CONNECTIONS: usize = 32;
 /// Bytes that a fetch asks for: without a backlog, and with one at most.
-const SMALL: usize = 64 * 1024;
-const LARGE: usize = 4 * 1024 * 1024;
+const MIN_FETCH_BYTES: usize = 64 * 1024;
+const MAX_FETCH_BYTES: usize = 4 * 1024 * 1024;
 /// How long a leader waits for new records.
-const WAIT: Duration = Duration::from_millis(500);
+const FETCH_MAX_WAIT: Duration = Duration::from_millis(500);
 /// Pause after a fetch without a backlog, and what each partition adds to it.
-const PAUSE: Duration = Duration::from_millis(25);
-const PER_PARTITION: Duration = Duration::from_micros(200);
+const FETCH_PAUSE: Duration = Duration::from_millis(25);
+const PAUSE_PER_PARTITION: Duration = Duration::from_micros(200);
 /// The ends of logs that aren't being read are counted this often.
-const COUNT: Duration = Duration::from_secs(3);
+const COUNT_INTERVAL: Duration = Duration::from_secs(3);
+/// A log counts as not being read if its end was last seen this long ago.
+const UNREAD_AFTER: SignedDuration = SignedDuration::from_secs(2);
+/// Time between two distributions of the partitions, at most.
+const ASSIGN_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The memory for records that were read and aren't written yet.
 struct Budget {
@@ -46,7 +50,8 @@ impl Budget {
 
     /// Half of the memory is for responses that are under way, and half for those that are being written.
     fn share(&self) -> usize {
-        (self.total / 2 / self.behind.load(Ordering::Relaxed).max(1)).clamp(SMALL, LARGE)
+        let connections = self.behind.load(Ordering::Relaxed).max(1);
+        (self.total / 2 / connections).clamp(MIN_FETCH_BYTES, MAX_FETCH_BYTES)
     }
 }
 
@@ -60,14 +65,30 @@ struct Lane {
     /// A broker fills a response in this order. Partitions that got records go to the end.
     order: VecDeque<TopicPartition>,
     /// Partitions in one request. It shrinks to find a partition whose batch is too large.
-    width: usize,
+    max_partitions: usize,
     is_behind: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct LaneId {
+    leader: i32,
+    /// Which of the connections to that broker it is.
+    connection: usize,
+}
+
+/// The partitions of one fetch.
+struct Claim {
+    ticket: u64,
+    /// By the names of their copies.
+    ids: BTreeSet<TopicPartition>,
+    /// As the source gets them.
+    from: Vec<ReadFrom>,
 }
 
 /// Distributes the partitions among connections.
 pub async fn run(shared: Arc<SessionContext>) {
     let clients = &shared.clients;
-    let readers: Vec<Arc<KafkaClient>> = (0..PER_BROKER)
+    let readers: Vec<Arc<KafkaClient>> = (0..MAX_CONNECTIONS_PER_BROKER)
         .map(|_| Arc::new(clients.reader(&clients.source)))
         .collect();
     let total = clients.settings.largest_batch();
@@ -76,49 +97,58 @@ pub async fn run(shared: Arc<SessionContext>) {
         total,
         behind: AtomicUsize::new(0),
     });
+
     let mut lanes = BTreeMap::new();
     loop {
-        let mut assignment = assign(&shared);
-        for key in lanes.keys() {
-            assignment.entry(*key).or_default();
+        // A connection that gets no partitions has to drop those that it had.
+        let mut assignment = assign(&shared.state());
+        for lane_id in lanes.keys() {
+            assignment.entry(*lane_id).or_default();
         }
-        for ((leader, index), partitions) in assignment {
-            let Some(client) = readers.get(index) else { continue };
-            let (sender, _task) = lanes.entry((leader, index)).or_insert_with(|| {
+
+        for (lane_id, partitions) in assignment {
+            let Some(client) = readers.get(lane_id.connection) else {
+                continue;
+            };
+            let (sender, _task) = lanes.entry(lane_id).or_insert_with(|| {
                 let (sender, assigned) = watch::channel(BTreeSet::new());
                 let lane = Lane {
                     shared: Arc::clone(&shared),
                     client: Arc::clone(client),
                     budget: Arc::clone(&budget),
-                    leader,
+                    leader: lane_id.leader,
                     assigned,
                     order: VecDeque::new(),
-                    width: usize::MAX,
+                    max_partitions: usize::MAX,
                     is_behind: false,
                 };
                 (sender, Task::spawn(lane.run()))
             });
+
             if *sender.borrow() != partitions {
                 sender.send_replace(partitions);
             }
         }
-        pause(&shared.wake.reader, PAUSE, COUNT).await;
+
+        pause(&shared.wake.reader, FETCH_PAUSE, ASSIGN_INTERVAL).await;
     }
 }
 
-/// The partitions of each connection, by the id of the broker and the number of the connection.
-fn assign(shared: &SessionContext) -> BTreeMap<(i32, usize), BTreeSet<TopicPartition>> {
-    let state = shared.state();
+/// The partitions of each connection. Those of a broker go to its connections in turn.
+fn assign(state: &State) -> BTreeMap<LaneId, BTreeSet<TopicPartition>> {
     let brokers = state.source.as_ref().map_or(1, |listing| listing.brokers.len());
-    let connections = (IN_ALL / brokers.max(1)).clamp(1, PER_BROKER);
-    let (mut counts, mut lanes) = (BTreeMap::<i32, usize>::new(), BTreeMap::<_, BTreeSet<_>>::new());
+    let connections = (MAX_CONNECTIONS / brokers.max(1)).clamp(1, MAX_CONNECTIONS_PER_BROKER);
+
+    let mut counts: BTreeMap<i32, usize> = BTreeMap::new();
+    let mut lanes: BTreeMap<LaneId, BTreeSet<TopicPartition>> = BTreeMap::new();
     for (id, partition) in &state.partitions {
         let leader = partition.source.log.leader.id;
         let count = counts.entry(leader).or_default();
-        lanes
-            .entry((leader, *count % connections))
-            .or_default()
-            .insert(id.clone());
+        let lane_id = LaneId {
+            leader,
+            connection: *count % connections,
+        };
+        lanes.entry(lane_id).or_default().insert(id.clone());
         *count += 1;
     }
     lanes
@@ -128,45 +158,54 @@ impl Lane {
     async fn run(mut self) {
         loop {
             if self.assigned.has_changed().unwrap_or(false) {
+                // Partitions that stay keep their turn.
                 let mut new = self.assigned.borrow_and_update().clone();
                 self.order.retain(|id| new.remove(id));
                 self.order.extend(new);
             }
+
             let is_behind = self.fetch().await;
-            if std::mem::replace(&mut self.is_behind, is_behind) != is_behind {
-                let change = if is_behind {
-                    AtomicUsize::fetch_add
-                } else {
-                    AtomicUsize::fetch_sub
-                };
-                change(&self.budget.behind, 1, Ordering::Relaxed);
+            if is_behind && !self.is_behind {
+                self.budget.behind.fetch_add(1, Ordering::Relaxed);
+            } else if !is_behind && self.is_behind {
+                self.budget.behind.fetch_sub(1, Ordering::Relaxed);
             }
+            self.is_behind = is_behind;
+
             if self.order.is_empty() {
                 let _ended = self.assigned.clone().changed().await;
             }
             if !is_behind {
-                sleep(PAUSE + PER_PARTITION * u32::try_from(self.order.len()).unwrap_or(0)).await;
+                sleep(FETCH_PAUSE + PAUSE_PER_PARTITION * u32::try_from(self.order.len()).unwrap_or(0)).await;
             }
         }
     }
 
     /// Returns whether the broker has more.
     async fn fetch(&mut self) -> bool {
-        let most = if self.is_behind { self.budget.share() } else { SMALL };
-        let Some(memory) = self.budget.take(most).await else {
+        let max_bytes = if self.is_behind {
+            self.budget.share()
+        } else {
+            MIN_FETCH_BYTES
+        };
+        let Some(memory) = self.budget.take(max_bytes).await else {
             return false;
         };
-        let (ticket, ids, from) = self.claim();
+
+        let Claim { ticket, ids, from } = self.claim();
         if from.is_empty() {
             return false;
         }
-        let is_narrow = self.width < self.order.len();
-        let wait = if is_narrow { Duration::ZERO } else { WAIT };
+
+        // A request for only some partitions must not make the others wait.
+        let is_narrow = self.max_partitions < self.order.len();
+        let wait = if is_narrow { Duration::ZERO } else { FETCH_MAX_WAIT };
         let asked = Timestamp::now();
-        let parts = match self.client.fetch(self.leader, from, most, wait).await {
+        let parts = match self.client.fetch(self.leader, from, max_bytes, wait).await {
             Ok(parts) => parts,
             Err(error) => return self.fail(ticket, &ids, &error),
         };
+
         let size = parts
             .iter()
             .filter_map(|(_, part)| Some(part.as_ref().ok()?.records.len()))
@@ -174,6 +213,7 @@ impl Lane {
         let Some(memory) = self.resize(memory, size).await else {
             return false;
         };
+
         let response = Response {
             ticket,
             asked,
@@ -181,104 +221,127 @@ impl Lane {
             memory: Arc::new(memory),
         };
         let taken = fetched::take(&self.shared, &response, &ids, parts);
-        let moves = |id: &TopicPartition| taken.served.contains(id) || (is_narrow && ids.contains(id));
-        let (last, first): (VecDeque<_>, VecDeque<_>) = self.order.drain(..).partition(moves);
-        self.order = first.into_iter().chain(last).collect();
-        self.width = self.width.saturating_mul(2);
+
+        let had_turn = |id: &TopicPartition| taken.served.contains(id) || (is_narrow && ids.contains(id));
+        let (served, waiting): (VecDeque<_>, VecDeque<_>) = self.order.drain(..).partition(had_turn);
+        self.order = waiting.into_iter().chain(served).collect();
+        self.max_partitions = self.max_partitions.saturating_mul(2);
         taken.has_more || is_narrow
     }
 
-    /// Keeps as much memory as a response has. A broker sends the first batch whole, so it may have more than was reserved.
+    /// Keeps as much memory as a response has. A broker sends the first batch whole, so it may have more than was
+    /// reserved.
     async fn resize(&self, mut memory: OwnedSemaphorePermit, size: usize) -> Option<OwnedSemaphorePermit> {
         if let Some(part) = memory.split(size) {
             return Some(part);
         }
+
+        // Connections that kept their memory while they wait for more could block each other.
         drop(memory);
         self.budget.take(size).await
     }
 
-    /// The partitions for the next fetch, by the names of their copies and as the source gets them.
-    fn claim(&self) -> (u64, BTreeSet<TopicPartition>, Vec<ReadFrom>) {
-        let (mut state, now) = (self.shared.state(), Instant::now());
-        let (ticket, mut ids, mut from) = (state.next_serial(), BTreeSet::new(), Vec::new());
+    /// Reserves the partitions for the next fetch, so that no other connection reads the same records.
+    fn claim(&self) -> Claim {
+        let mut state = self.shared.state();
+        let now = Instant::now();
+        let mut claim = Claim {
+            ticket: state.next_serial(),
+            ids: BTreeSet::new(),
+            from: Vec::new(),
+        };
+
         for id in &self.order {
-            let partition = state.partitions.get_mut(id).filter(|_| from.len() < self.width);
-            if let Some(partition) =
-                partition.filter(|it| it.is_readable(now) && it.source.log.leader.id == self.leader)
+            if claim.from.len() >= self.max_partitions {
+                break;
+            }
+
+            if let Some(partition) = state.partitions.get_mut(id)
+                && partition.is_readable(now)
+                && partition.source.log.leader.id == self.leader
             {
-                partition.ticket = Some(ticket);
-                ids.insert(id.clone());
-                from.push(partition.source.log.from(partition.fetched));
+                partition.ticket = Some(claim.ticket);
+                claim.ids.insert(id.clone());
+                claim.from.push(partition.source.log.from(partition.fetched));
             }
         }
-        (ticket, ids, from)
+        claim
     }
 
     /// Returns whether to try again at once.
     fn fail(&mut self, ticket: u64, ids: &BTreeSet<TopicPartition>, error: &KafkaError) -> bool {
-        let size = error.oversized_fetch();
-        let is_searching = size.is_some() && ids.len() > 1;
-        self.width = if is_searching { ids.len() / 2 } else { usize::MAX };
-        let cause: Arc<str> = match size {
+        // A response that is too large isn't read, so only smaller requests show which partition causes it.
+        let oversized = error.oversized_fetch();
+        let is_bisecting = oversized.is_some() && ids.len() > 1;
+        self.max_partitions = if is_bisecting { ids.len() / 2 } else { usize::MAX };
+
+        let cause = match oversized {
             Some(size) => format!(
-                "its next record batch has about {size} bytes, and the mirror reads at most {}: raise the memory limit in \
-                 spec.resources to eight times the batch",
+                "its next record batch has about {size} bytes, and the mirror reads at most {}: raise the memory \
+                 limit in spec.resources to eight times the batch",
                 self.budget.total
             ),
             None => no_answer(&format!("broker {} of the other cluster", self.leader), error),
-        }
-        .into();
+        };
+        let cause: Arc<str> = cause.into();
+        let is_transient = oversized.is_none();
+
         let mut state = self.shared.state();
         for id in ids {
-            let Some(partition) = state.partitions.get_mut(id).filter(|it| it.ticket == Some(ticket)) else {
-                continue;
-            };
-            partition.ticket = None;
-            if !is_searching {
-                partition.fail(Step::Read, Arc::clone(&cause), size.is_none());
+            if let Some(partition) = state.partitions.get_mut(id)
+                && partition.ticket == Some(ticket)
+            {
+                partition.ticket = None;
+                if !is_bisecting {
+                    partition.fail(Step::Read, Arc::clone(&cause), is_transient);
+                }
             }
         }
-        if size.is_none() {
+
+        if is_transient {
             self.shared.wake.source.notify_one();
         }
-        is_searching
+        is_bisecting
     }
 }
 
 /// Notes the ends of logs that aren't being read, so that the loss of a failover is known.
 pub async fn count_unread(shared: Arc<SessionContext>) {
     loop {
-        sleep(COUNT).await;
+        sleep(COUNT_INTERVAL).await;
+
         let asked = Timestamp::now();
-        let unread: BTreeMap<TopicPartition, _> = {
-            let is_old = |at: Timestamp| asked.duration_since(at) > SignedDuration::from_secs(2);
-            let state = shared.state();
-            let unread = state
-                .partitions
-                .iter()
-                .filter(|(_, it)| it.progress.observed().is_none_or(is_old));
-            unread
-                .filter_map(|(id, it)| Some((id.clone(), it.source.reachable()?.clone())))
-                .collect()
-        };
-        // A partition whose end can't be read keeps its old time, and its fetches report why.
-        let ends = shared
-            .clients
-            .source
-            .log_offsets(Edge::End, &by_leader(unread.values()))
-            .await;
+        let unread = unread_logs(&shared.state(), asked);
+        let leaders = by_leader(unread.values());
+        let high_watermarks = shared.clients.source.log_offsets(Edge::End, &leaders).await;
+
         let mut state = shared.state();
         for (id, log) in unread {
-            let partition = state
-                .partitions
-                .get_mut(&id)
-                .filter(|it| it.source.log.topic == log.topic);
-            if let Some((partition, Ok(end))) = partition.zip(ends.get(&log.partition)) {
-                // Only a fetch proves that an equal or shorter log is the one that was copied.
-                if *end > partition.stored.next.offset {
-                    partition.progress.observe(asked, *end);
-                }
+            // A partition whose end can't be read keeps its old time, and its fetches report why.
+            let Some(Ok(high_watermark)) = high_watermarks.get(&log.partition) else {
+                continue;
+            };
+
+            // Only a fetch proves that an equal or shorter log is the one that was copied.
+            if let Some(partition) = state.partitions.get_mut(&id)
+                && partition.source.log.topic == log.topic
+                && *high_watermark > partition.stored.next.offset
+            {
+                partition.progress.observe(asked, *high_watermark);
             }
         }
     }
+}
+
+/// The logs of the source that have a leader and aren't being read, by the names of their copies.
+fn unread_logs(state: &State, now: Timestamp) -> BTreeMap<TopicPartition, Log> {
+    let mut unread = BTreeMap::new();
+    for (id, partition) in &state.partitions {
+        let observed_at = partition.progress.observed();
+        let is_unread = observed_at.is_none_or(|at| now.duration_since(at) > UNREAD_AFTER);
+        if is_unread && let Some(log) = partition.source.reachable() {
+            unread.insert(id.clone(), log.clone());
+        }
+    }
+    unread
 }

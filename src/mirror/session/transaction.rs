@@ -1,8 +1,8 @@
 //! Writes batches and the positions after them in one transaction.
 //!
 //! A partition whose batch is rejected keeps the position before it, and the rest is committed. So consumers that read
-//! uncommitted records see nothing twice. A batch that Kafka may have written is sent again, to whichever broker leads the
-//! partition, until that is certain. Only if it stays uncertain is the transaction aborted.
+//! uncommitted records see nothing twice. A batch that Kafka may have written is sent again, to whichever broker leads
+//! the partition, until that is certain. Only if it stays uncertain is the transaction aborted.
 
 use super::partition::{AuditPosition, QueuedBatch};
 use crate::kafka::coordinators::{Coordinator, Transactional};
@@ -16,12 +16,12 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// After this time no further batch is begun.
-const LONGEST: Duration = Duration::from_secs(1);
+const MAX_SEND_TIME: Duration = Duration::from_secs(1);
 /// Time for a partition to get a new leader. A broker that has crashed is replaced after 9 seconds.
-const PATIENCE: Duration = Duration::from_secs(25);
-const PAUSE: Duration = Duration::from_millis(50);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(25);
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 /// Bytes of one request, unless a single batch has more.
-const REQUEST: usize = 4 * 1024 * 1024;
+const MAX_REQUEST_BYTES: usize = 4 * 1024 * 1024;
 
 /// Errors with which a leader rejects a batch before it writes it.
 const NOT_WRITTEN: [ErrorCode; 7] = [
@@ -48,7 +48,7 @@ const FATAL: [ErrorCode; 9] = [
 
 /// What one partition adds to a transaction.
 pub struct Write {
-    pub copy: Log,
+    pub target: Log,
     pub stored: StoredPosition,
     /// Kafka doesn't have `stored` yet.
     pub is_changed: bool,
@@ -92,14 +92,27 @@ impl Write {
         matches!(self.obstacle, Some(Obstacle::Transient(_)))
     }
 
+    fn has_next_batch(&self) -> bool {
+        self.obstacle.is_none() && !self.batches.is_empty()
+    }
+
+    /// The copy may have got a batch that the position doesn't cover. After a commit, it would be copied twice.
+    const fn needs_abort(&self) -> bool {
+        self.is_uncertain || matches!(self.obstacle, Some(Obstacle::Shortened(_)))
+    }
+
+    /// Kafka has written the next batch at this offset.
     fn note_written(&mut self, offset: i64) {
         let Some(QueuedBatch { batch, .. }) = self.batches.pop_front() else {
             return;
         };
+
+        // Kafka only uses an offset again if the log was truncated.
         if offset < self.audited.until {
             self.obstacle = Some(Obstacle::Shortened(offset));
             return;
         }
+
         for run in &batch.runs {
             self.stored.map.add(Run {
                 to: offset + run.to,
@@ -110,8 +123,12 @@ impl Write {
             start: offset,
             end: offset + i64::from(batch.count),
         });
-        (self.sequence, self.is_uncertain) = (self.sequence + batch.count, false);
-        (self.stored.next, self.is_changed, self.obstacle) = (batch.end, true, None);
+
+        self.sequence += batch.count;
+        self.stored.next = batch.end;
+        self.is_changed = true;
+        self.is_uncertain = false;
+        self.obstacle = None;
     }
 
     fn note_error(&mut self, error: KafkaError) -> Result<(), KafkaError> {
@@ -119,10 +136,11 @@ impl Write {
         if code.is_some_and(|code| FATAL.contains(&code)) {
             return Err(error);
         }
+
         // Only success tells what became of an earlier attempt.
-        let waits = self.is_uncertain && code == Some(ErrorCode::NOT_ENOUGH_REPLICAS);
+        let must_repeat = self.is_uncertain && code == Some(ErrorCode::NOT_ENOUGH_REPLICAS);
         self.obstacle = Some(match error {
-            KafkaError::Broker { error, .. } if NOT_WRITTEN.contains(&error.code) && !waits => {
+            KafkaError::Broker { error, .. } if NOT_WRITTEN.contains(&error.code) && !must_repeat => {
                 Obstacle::Rejected(error)
             }
             _ if error.is_certainly_not_sent() && !self.is_uncertain => Obstacle::NotSent(error.explain()),
@@ -140,34 +158,40 @@ impl Transactions {
     /// An error ends the session.
     pub async fn write(&mut self, writes: &mut [Write]) -> Result<Outcome, KafkaError> {
         let begun = Instant::now();
-        self.send(writes, begun + LONGEST).await?;
-        while writes.iter().any(Write::is_repeated) && begun.elapsed() < PATIENCE {
-            sleep(PAUSE).await;
+        let deadline = begun + MAX_SEND_TIME;
+
+        self.send(writes, deadline).await?;
+        while writes.iter().any(Write::is_repeated) && begun.elapsed() < RETRY_TIMEOUT {
+            sleep(RETRY_INTERVAL).await;
             if !self.find_leaders(writes).await {
                 break;
             }
-            self.send(writes, begun + LONGEST).await?;
+            self.send(writes, deadline).await?;
         }
+
         let mut positions = Positions::new();
         for write in writes.iter_mut() {
+            // Markers and aborted records after the last batch move the position, too.
             if write.batches.is_empty() && write.stored.next != write.end {
-                (write.stored.next, write.is_changed) = (write.end, true);
+                write.stored.next = write.end;
+                write.is_changed = true;
             }
             write.audited.has_marker |= write.sequence > 0;
             if write.is_changed {
-                positions.insert(write.copy.partition.clone(), write.stored.to_position());
+                positions.insert(write.target.partition.clone(), write.stored.to_position());
             }
         }
-        let is_unsafe = |write: &Write| write.is_uncertain || matches!(write.obstacle, Some(Obstacle::Shortened(_)));
-        let must_abort = writes.iter().any(is_unsafe);
+
+        let must_abort = writes.iter().any(Write::needs_abort);
         // Kafka rejects the commit of an empty transaction.
-        let commits = !must_abort && !positions.is_empty();
-        if commits {
+        let should_commit = !must_abort && !positions.is_empty();
+        if should_commit {
             self.client
                 .commit_in_transaction(&self.producer, &mut self.group, positions)
                 .await?;
         }
-        self.client.end_transaction(&mut self.producer, commits).await?;
+        self.client.end_transaction(&mut self.producer, should_commit).await?;
+
         Ok(if must_abort {
             Outcome::Aborted
         } else {
@@ -178,39 +202,39 @@ impl Transactions {
     /// Finds the leaders of the partitions whose batch is repeated. Returns false if one of their topics is gone.
     async fn find_leaders(&self, writes: &mut [Write]) -> bool {
         let repeated = writes.iter().filter(|write| write.is_repeated());
-        let topics: BTreeSet<String> = repeated.map(|write| write.copy.partition.topic.clone()).collect();
+        let topics: BTreeSet<String> = repeated.map(|write| write.target.partition.topic.clone()).collect();
+
         // Without an answer, the next attempt goes to the same brokers.
         let Ok(layout) = self.client.layout(Some(topics.into_iter().collect())).await else {
             return true;
         };
         self.client.use_brokers(&layout);
+
         for write in writes.iter_mut().filter(|write| write.is_repeated()) {
-            let id = &write.copy.partition;
-            let Some(topic) = layout
-                .topics
-                .get(&id.topic)
-                .filter(|topic| topic.id == write.copy.topic)
-            else {
-                // A broker may not know a new topic yet.
-                if write.audited.until == 0 {
-                    continue;
+            let id = &write.target.partition;
+            match layout.topics.get(&id.topic) {
+                Some(topic) if topic.id == write.target.topic => {
+                    write.target.leader = topic.leader(id.partition).unwrap_or(write.target.leader);
                 }
-                return false;
-            };
-            write.copy.leader = topic.leader(id.partition).unwrap_or(write.copy.leader);
+                // A broker may not know a new topic yet.
+                _ if write.audited.until == 0 => {}
+                _ => return false,
+            }
         }
         true
     }
 
-    /// Sends batches to all leaders at the same time. Repeated ones are sent once more, and new ones until the deadline.
+    /// Sends batches to all leaders at the same time. Repeated ones are sent once more, and new ones until the
+    /// deadline.
     async fn send(&self, writes: &mut [Write], deadline: Instant) -> Result<(), KafkaError> {
         let mut by_leader: BTreeMap<i32, VecDeque<&mut Write>> = BTreeMap::new();
         let is_late = Instant::now() >= deadline;
         for write in writes {
-            if write.is_repeated() || (write.obstacle.is_none() && !write.batches.is_empty() && !is_late) {
-                by_leader.entry(write.copy.leader.id).or_default().push_back(write);
+            if write.is_repeated() || (write.has_next_batch() && !is_late) {
+                by_leader.entry(write.target.leader.id).or_default().push_back(write);
             }
         }
+
         let mut leaders = Vec::new();
         for (leader, writes) in by_leader {
             leaders.push(self.send_to(leader, writes, deadline));
@@ -226,33 +250,42 @@ impl Transactions {
         deadline: Instant,
     ) -> Result<(), KafkaError> {
         while !waiting.is_empty() {
-            let (mut sent, mut batches, mut size) = (Vec::new(), Vec::new(), 0);
-            while let Some(write) = waiting.pop_front_if(|_| size < REQUEST) {
+            let mut sent = Vec::new();
+            let mut batches = Vec::new();
+            let mut size = 0;
+            while size < MAX_REQUEST_BYTES
+                && let Some(write) = waiting.pop_front()
+            {
                 let Some(QueuedBatch { batch, .. }) = write.batches.front() else {
                     continue;
                 };
+
+                // A repeated batch has the same sequence number, so Kafka writes it only once.
                 let origin = Origin {
                     producer: self.producer.producer,
                     sequence: write.sequence,
                     is_transactional: true,
                 };
                 size += batch.size();
-                batches.push((write.copy.partition.clone(), batch.encode(Some(origin))));
+                batches.push((write.target.partition.clone(), batch.encode(Some(origin))));
                 sent.push(write);
             }
+
             let mut answer = self.client.produce(leader, batches, Some(self.producer.id())).await;
             for write in sent {
-                let id = &write.copy.partition;
+                let id = &write.target.partition;
                 match answer.as_mut().map(|offsets| offsets.remove(id)) {
                     Ok(Some(Ok(offset))) => write.note_written(offset),
                     Ok(Some(Err(error))) => write.note_error(KafkaError::rejected("Produce", leader, error))?,
                     Ok(None) => write.note_error(KafkaError::missing("Produce", id))?,
                     Err(error) => write.note_error(error.clone())?,
                 }
-                if write.obstacle.is_none() && !write.batches.is_empty() && Instant::now() < deadline {
+
+                if write.has_next_batch() && Instant::now() < deadline {
                     waiting.push_back(write);
                 }
             }
+
             if answer.is_err() {
                 break;
             }

@@ -13,14 +13,14 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 /// Time from one transaction to the next, at least. Each writes a marker to its partitions, and their positions.
-const INTERVAL: Duration = Duration::from_millis(100);
-const IDLE: Duration = Duration::from_millis(250);
+const MIN_TRANSACTION_INTERVAL: Duration = Duration::from_millis(100);
+const IDLE_INTERVAL: Duration = Duration::from_millis(250);
 /// Pause of a partition that has made all others wait, unless it gets a new leader.
-const AFTER_ABORT: Duration = Duration::from_mins(1);
+const PAUSE_AFTER_ABORT: Duration = Duration::from_mins(1);
 /// Time until a lifted limit is in effect.
-const LIFTING: Duration = Duration::from_secs(2);
+const LIFT_DELAY: Duration = Duration::from_secs(2);
 /// Time until a failed renewal of the positions is repeated.
-const RETRY: Duration = Duration::from_secs(10);
+const RENEWAL_RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Returns when the session stops, or the producer can't continue.
 pub async fn run(shared: Arc<SessionContext>, producer: Transactional) -> Result<(), KafkaError> {
@@ -31,48 +31,63 @@ pub async fn run(shared: Arc<SessionContext>, producer: Transactional) -> Result
         producer,
         group: Coordinator::of_group(&group),
     };
-    let mut renewal = Instant::now();
+
+    let mut next_renewal = Instant::now();
     while !shared.state().is_stopping {
         let begun = Instant::now();
-        if begun >= renewal {
-            let outcome = position::renew(&transactions.client, &group).await;
-            renewal = Instant::now() + outcome.as_ref().map_or(RETRY, |()| clients.settings.renewal());
-            let problem = outcome.err().map(|error| position::not_renewed(&error));
-            shared.state().report(Part::Writer, problem.into_iter().collect());
+
+        // Between two transactions, so that a renewal can't overwrite a newer position.
+        if begun >= next_renewal {
+            let mut problems = Vec::new();
+            match position::renew(&transactions.client, &group).await {
+                Ok(()) => next_renewal = Instant::now() + clients.settings.renewal(),
+                Err(error) => {
+                    next_renewal = Instant::now() + RENEWAL_RETRY_INTERVAL;
+                    problems.push(position::not_renewed(&error));
+                }
+            }
+            shared.state().report(Part::Writer, problems);
         }
-        let mut writes = collect(&shared);
+
+        let mut writes = take_writes(&shared);
         if writes.is_empty() {
-            pause(&shared.wake.writer, Duration::ZERO, IDLE).await;
+            pause(&shared.wake.writer, Duration::ZERO, IDLE_INTERVAL).await;
             continue;
         }
+
         let outcome = transactions.write(&mut writes).await?;
         for write in writes {
             finish(&shared, write, outcome);
         }
-        sleep_until(begun + INTERVAL).await;
+
+        sleep_until(begun + MIN_TRANSACTION_INTERVAL).await;
     }
     Ok(())
 }
 
-fn collect(shared: &SessionContext) -> Vec<Write> {
+/// Takes what the partitions have queued, for the next transaction.
+fn take_writes(shared: &SessionContext) -> Vec<Write> {
     let mut state = shared.state();
-    let mut writes = Vec::new();
+
+    // No position may move past a loss that isn't stored, or the next process would know nothing of it.
     if !shared.clients.losses.are_saved() {
-        return writes;
+        return Vec::new();
     }
-    for partition in state
-        .partitions
-        .values_mut()
-        .filter(|it| it.has_work() && it.restart.is_none())
-    {
+
+    let mut writes = Vec::new();
+    for partition in state.partitions.values_mut() {
+        if !partition.has_work() || partition.restart.is_some() {
+            continue;
+        }
         if !(partition.copy.has_leader && partition.is_writable) {
             // Its records would take the memory of other partitions.
             partition.rewind();
             continue;
         }
+
         partition.is_writing = true;
         writes.push(Write {
-            copy: partition.copy.log.clone(),
+            target: partition.copy.log.clone(),
             stored: partition.stored.clone(),
             is_changed: partition.storage != Storage::Current,
             audited: AuditPosition {
@@ -91,30 +106,33 @@ fn collect(shared: &SessionContext) -> Vec<Write> {
 
 fn finish(shared: &SessionContext, mut write: Write, outcome: Outcome) {
     let state = &mut *shared.state();
-    let id = write.copy.partition.clone();
+    let id = write.target.partition.clone();
     let Some(partition) = state.partitions.get_mut(&id) else {
         return;
     };
     partition.is_writing = false;
+
     if outcome == Outcome::Committed {
-        write.stored.map.forget_before(partition.copy.start);
-        (partition.stored, partition.storage) = (write.stored.clone(), Storage::Current);
-        partition.progress.copy(partition.stored.next.offset);
-        partition.audited.gaps.append(&mut write.audited.gaps);
-        (partition.audited.until, partition.audited.has_marker) = (write.audited.until, write.audited.has_marker);
+        note_committed(partition, &mut write);
+
+        if write.obstacle.is_none() {
+            // Batches for which the transaction had no time come before those that were fetched meanwhile.
+            write.batches.append(&mut partition.queue);
+            partition.queue = write.batches;
+            partition.succeed(Step::Write);
+            return;
+        }
     }
-    if outcome == Outcome::Committed && write.obstacle.is_none() {
-        write.batches.append(&mut partition.queue);
-        partition.queue = write.batches;
-        return partition.succeed(Step::Write);
-    }
+
+    // The queue continues after batches that aren't written, so writing it would leave their records out.
     partition.rewind();
+
     match &write.obstacle {
         None => {}
         Some(Obstacle::NotSent(why) | Obstacle::Transient(why)) => {
             partition.fail(Step::Write, format!("it can't be written here: {why}").into(), true);
             if write.is_uncertain {
-                partition.pause_for(AFTER_ABORT);
+                partition.pause_for(PAUSE_AFTER_ABORT);
             }
             shared.wake.target.notify_one();
         }
@@ -131,6 +149,17 @@ fn finish(shared: &SessionContext, mut write: Write, outcome: Outcome) {
     }
 }
 
+fn note_committed(partition: &mut Partition, write: &mut Write) {
+    write.stored.map.forget_before(partition.copy.start);
+    partition.stored = write.stored.clone();
+    partition.storage = Storage::Current;
+    partition.progress.copy(partition.stored.next.offset);
+
+    partition.audited.gaps.append(&mut write.audited.gaps);
+    partition.audited.until = write.audited.until;
+    partition.audited.has_marker = write.audited.has_marker;
+}
+
 /// Pauses a partition whose next batch Kafka has rejected. Returns the limit that is in the way.
 fn rejected(partition: &mut Partition, write: &Write, error: &BrokerError) -> Option<Lift> {
     let batch = &write.batches.front()?.batch;
@@ -140,26 +169,29 @@ fn rejected(partition: &mut Partition, write: &Write, error: &BrokerError) -> Op
             partition.fail(Step::Write, cause.into(), error.code.is_transient());
             return None;
         }
-        ErrorCode::MESSAGE_TOO_LARGE => (batch.count == 1).then_some(Lift::Size),
+        // A batch of several records is split instead.
+        ErrorCode::MESSAGE_TOO_LARGE if batch.count == 1 => Some(Lift::Size),
         ErrorCode::INVALID_TIMESTAMP => Some(Lift::Times),
         ErrorCode::INVALID_RECORD => Some(Lift::Keys),
         _ => None,
     };
+
     let hint = partition.skip_hint(batch.end.offset - 1);
-    partition.fail(
-        Step::Write,
-        format!("Kafka rejects its records here: {error}; {hint}").into(),
-        false,
-    );
+    let cause = format!("Kafka rejects its records here: {error}; {hint}");
+    partition.fail(Step::Write, cause.into(), false);
+
     // A lifted limit takes a moment. If that doesn't help, smaller batches bring all other records here.
     let has_waited = partition
         .failure
         .as_ref()
-        .is_some_and(|failure| failure.since.elapsed() > LIFTING);
+        .is_some_and(|failure| failure.since.elapsed() > LIFT_DELAY);
     if batch.count > 1 && (lift.is_none() || has_waited) {
-        let before = partition.narrowed.filter(|narrowed| narrowed.until >= batch.end.offset);
+        let rejected_bytes = match partition.narrowed {
+            Some(narrowed) if narrowed.until >= batch.end.offset => narrowed.bytes.min(batch.size()),
+            _ => batch.size(),
+        };
         partition.narrowed = Some(BatchLimit {
-            bytes: before.map_or(batch.size(), |narrowed| narrowed.bytes.min(batch.size())) / 2,
+            bytes: rejected_bytes / 2,
             until: batch.end.offset,
         });
         partition.retry_now();
