@@ -4,7 +4,7 @@ use super::partition::Side;
 use super::state::{Copies, Part, SessionContext, SourceTopic, SourceTopics, State, pause};
 use crate::api::Pattern;
 use crate::kafka::log_client::Log;
-use crate::kafka::{ClusterMetadata, ErrorCode, KafkaError};
+use crate::kafka::{ClusterMetadata, ErrorCode};
 use crate::mirror::problems::{Problem, SOURCE, Severity, no_answer};
 use crate::mirror::resume::Restart;
 use jiff::Timestamp;
@@ -14,10 +14,16 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Time between two listings, and between two after a request has found a leader outdated.
-const INTERVAL: Duration = Duration::from_secs(4);
-const SOON: Duration = Duration::from_millis(200);
+const LIST_INTERVAL: Duration = Duration::from_secs(4);
+const MIN_LIST_INTERVAL: Duration = Duration::from_millis(200);
+/// A listing adds the time that it took to the shortest interval, up to this limit.
+const MAX_SLOWDOWN: Duration = Duration::from_secs(1);
 /// End of a name that nothing has. Kafka only says that it doesn't exist if the mirror's ACLs cover it.
 pub const PROBE: &str = "productionkafka-probe";
+
+fn shortest_pause(begun: Instant) -> Duration {
+    MIN_LIST_INTERVAL + begun.elapsed().min(MAX_SLOWDOWN)
+}
 
 pub async fn watch_target(shared: Arc<SessionContext>) {
     loop {
@@ -38,28 +44,39 @@ pub async fn watch_target(shared: Arc<SessionContext>) {
             )],
         };
         shared.state().report(Part::Target, problems);
-        pause(&shared.wake.target, SOON + begun.elapsed().min(SOON * 5), INTERVAL).await;
+
+        pause(&shared.wake.target, shortest_pause(begun), LIST_INTERVAL).await;
     }
 }
 
 fn use_copies(shared: &SessionContext, copies: Copies) {
     let state = &mut *shared.state();
     for (id, partition) in &mut state.partitions {
-        let topic = copies
+        let same_topic = copies
             .0
             .get(&id.topic)
             .filter(|topic| topic.id == partition.copy.log.topic);
-        let Some(found) = topic.and_then(|topic| topic.partitions.get(&id.partition)) else {
-            (partition.restart, partition.copy.has_leader) = (Some(Restart::Replaced), false);
+        let Some(layout) = same_topic.and_then(|topic| topic.partitions.get(&id.partition)) else {
+            partition.restart = Some(Restart::Replaced);
+            partition.copy.has_leader = false;
             continue;
         };
-        let least = state.limits.get(&id.topic).map_or(1, |limits| limits.min_in_sync);
-        let was_writable = std::mem::replace(&mut partition.is_writable, found.in_sync >= least.min(found.replicas));
-        if follow(&mut partition.copy, copies.log(id)) || !was_writable {
+
+        // Kafka caps `min.insync.replicas` at the number of replicas.
+        let min_in_sync = state.limits.get(&id.topic).map_or(1, |limits| limits.min_in_sync);
+        let was_writable = partition.is_writable;
+        partition.is_writable = layout.in_sync >= min_in_sync.min(layout.replicas);
+
+        let has_new_leader = follow_leader(&mut partition.copy, copies.log(id));
+        if has_new_leader || !was_writable {
             partition.retry_now();
         }
     }
-    if state.copies.replace(Arc::new(copies)).is_none() {
+
+    // The source isn't listed until the copies are known.
+    let is_first_listing = state.copies.is_none();
+    state.copies = Some(Arc::new(copies));
+    if is_first_listing {
         shared.wake.source.notify_one();
     }
     shared.wake.topics.notify_one();
@@ -67,12 +84,14 @@ fn use_copies(shared: &SessionContext, copies: Copies) {
 }
 
 /// Notes the leader. Returns whether there is a new one.
-fn follow(side: &mut Side, log: Option<Log>) -> bool {
+fn follow_leader(side: &mut Side, log: Option<Log>) -> bool {
     let before = side.reachable().map(|log| log.leader);
+
     side.has_leader = log.is_some();
     if let Some(log) = log {
         side.log.leader = log.leader;
     }
+
     side.has_leader && before != Some(side.log.leader)
 }
 
@@ -91,7 +110,8 @@ pub async fn watch_source(shared: Arc<SessionContext>) {
             };
             shared.state().report(Part::Source, problems);
         }
-        pause(&shared.wake.source, SOON + begun.elapsed().min(SOON * 5), INTERVAL).await;
+
+        pause(&shared.wake.source, shortest_pause(begun), LIST_INTERVAL).await;
     }
 }
 
@@ -101,81 +121,101 @@ async fn list(
     copies: &Copies,
     positioned: &mut Option<BTreeSet<String>>,
 ) -> Result<(SourceTopics, Vec<Problem>), String> {
-    let (clients, at) = (&shared.clients, Timestamp::now());
-    let settings = &clients.settings;
+    let at = Timestamp::now();
+    let settings = &shared.clients.settings;
+
     if positioned.is_none() {
-        let positions = clients
-            .target
-            .positions_of(&[settings.own_name()], false)
-            .await
-            .into_values()
-            .next();
-        let unread = |error: KafkaError| format!("the mirror's positions can't be read: {}", error.explain());
-        let positions = positions.transpose().map_err(unread)?.unwrap_or_default();
-        *positioned = Some(positions.into_keys().map(|id| id.topic).collect());
+        *positioned = Some(topics_with_positions(shared).await?);
     }
     let positioned = positioned.get_or_insert_default();
     positioned.retain(|name| copies.0.contains_key(name));
+
     let mut layout = source_layout(shared, None).await?;
+
     // Kafka leaves topics without an ACL out of a list, so those that should be there are named.
-    let known = copies
-        .0
-        .keys()
-        .filter(|name| shared.terms.primary_epoch > 0 || positioned.contains(*name));
-    let known = known.filter_map(|name| settings.original_of(name)).map(str::to_owned);
-    let named = known.chain(settings.spec.topics.iter().map(name_to_check));
-    let named: BTreeSet<String> = named.filter(|name| !layout.topics.contains_key(name)).collect();
-    let more = source_layout(shared, Some(named.into_iter().collect())).await?;
-    layout.topics.extend(more.topics);
-    layout.errors.extend(more.errors);
+    let was_primary = shared.terms.primary_epoch > 0;
+    let mut expected: BTreeSet<String> = settings.spec.topics.iter().map(name_to_check).collect();
+    for name in copies.0.keys() {
+        if (was_primary || positioned.contains(name))
+            && let Some(original) = settings.original_of(name)
+        {
+            expected.insert(original.to_owned());
+        }
+    }
+    expected.retain(|name| !layout.topics.contains_key(name));
+
+    let unlisted = source_layout(shared, Some(expected.into_iter().collect())).await?;
+    layout.topics.extend(unlisted.topics);
+    layout.errors.extend(unlisted.errors);
+
     let (listing, problems) = evaluate(shared, layout, at);
-    positioned.extend(
-        listing
-            .topics
-            .keys()
-            .filter(|name| copies.0.contains_key(*name))
-            .cloned(),
-    );
+    let copied_topics = listing.topics.keys().filter(|name| copies.0.contains_key(*name));
+    positioned.extend(copied_topics.cloned());
     Ok((listing, problems))
+}
+
+async fn topics_with_positions(shared: &SessionContext) -> Result<BTreeSet<String>, String> {
+    let own_group = shared.clients.settings.own_name();
+    let answers = shared.clients.target.positions_of(&[own_group], false).await;
+
+    match answers.into_values().next() {
+        Some(Ok(positions)) => Ok(positions.into_keys().map(|id| id.topic).collect()),
+        Some(Err(error)) => Err(format!("the mirror's positions can't be read: {}", error.explain())),
+        None => Ok(BTreeSet::new()),
+    }
 }
 
 /// The name for which Kafka says whether the mirror may see what a pattern matches.
 pub fn name_to_check(pattern: &Pattern) -> String {
-    pattern
-        .prefix()
-        .map_or_else(|| pattern.name.clone(), |start| format!("{start}{PROBE}"))
+    match pattern.prefix() {
+        Some(prefix) => format!("{prefix}{PROBE}"),
+        None => pattern.name.clone(),
+    }
 }
 
 async fn source_layout(shared: &SessionContext, of: Option<Vec<String>>) -> Result<ClusterMetadata, String> {
     let layout = shared.clients.source.layout(of).await;
     let layout = layout.map_err(|error| no_answer(SOURCE, &error))?;
+
+    // The stored positions mean nothing in another cluster.
     if layout.cluster_id != shared.terms.source_id {
         return Err(format!(
             "cluster {} answers at the address of the other cluster",
             layout.cluster_id
         ));
     }
+
     shared.clients.source.use_brokers(&layout);
     Ok(layout)
 }
 
 fn evaluate(shared: &SessionContext, layout: ClusterMetadata, at: Timestamp) -> (SourceTopics, Vec<Problem>) {
     let settings = &shared.clients.settings;
-    let is_ours = |name: &str| shared.terms.excluded.iter().any(|start| name.starts_with(start));
-    let topics = layout.topics.into_iter().filter(|(name, _)| !is_ours(name));
-    let topics = topics.filter_map(|(name, layout)| Some((settings.copy_of(&name)?, SourceTopic { name, layout })));
-    let topics: BTreeMap<String, SourceTopic> = topics.collect();
-    let (mut hidden, mut problems) = (BTreeSet::new(), Vec::new());
+
+    let mut topics = BTreeMap::new();
+    for (name, layout) in layout.topics {
+        // Copies of this cluster's topics would travel in a circle.
+        let is_excluded = shared.terms.excluded.iter().any(|prefix| name.starts_with(prefix));
+        if !is_excluded && let Some(copy) = settings.copy_of(&name) {
+            topics.insert(copy, SourceTopic { name, layout });
+        }
+    }
+
+    let mut hidden = BTreeSet::new();
+    let mut problems = Vec::new();
     for (name, error) in &layout.errors {
         let is_denied = error.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED;
         let is_named = settings.spec.topics.iter().any(|pattern| pattern.name == *name);
         let copy = settings.copy_of(name).unwrap_or_else(|| name.clone());
+
         if let Some(start) = name.strip_suffix(PROBE) {
-            let text = format!(
-                "topics may be missing: the mirror's ACLs on the other cluster don't cover all names that match {start}* \
-                 ({error}); add them, or name the topics in spec.topics"
-            );
-            problems.extend(is_denied.then(|| Problem::new(Severity::Missing, name, text)));
+            if is_denied {
+                let text = format!(
+                    "topics may be missing: the mirror's ACLs on the other cluster don't cover all names that match \
+                     {start}* ({error}); add them, or name the topics in spec.topics"
+                );
+                problems.push(Problem::new(Severity::Missing, name, text));
+            }
         } else if error.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION {
             let text = format!(
                 "{name} isn't copied: the other cluster doesn't describe it: {error}; check the mirror's ACLs there"
@@ -194,6 +234,7 @@ fn evaluate(shared: &SessionContext, layout: ClusterMetadata, at: Timestamp) -> 
             problems.push(Problem::new(Severity::Difference, &copy, text));
         }
     }
+
     for pattern in &settings.spec.topics {
         let is_hidden = hidden
             .iter()
@@ -204,35 +245,38 @@ fn evaluate(shared: &SessionContext, layout: ClusterMetadata, at: Timestamp) -> 
             problems.push(Problem::new(Severity::Missing, format!("pattern {name}"), text));
         }
     }
+
     let brokers = layout.brokers.iter().filter_map(|broker| broker.node_id).collect();
-    (
-        SourceTopics {
-            at,
-            brokers,
-            topics,
-            hidden,
-        },
-        problems,
-    )
+    let listing = SourceTopics {
+        at,
+        brokers,
+        topics,
+        hidden,
+    };
+    (listing, problems)
 }
 
 fn use_listing(shared: &SessionContext, listing: SourceTopics) {
     let state = &mut *shared.state();
     note_new_partitions(state, &listing);
+
     for (id, partition) in &mut state.partitions {
-        let topic = listing.topics.get(&id.topic);
-        let is_replaced = topic.map_or(!listing.hidden.contains(&id.topic), |topic| {
-            topic.layout.id != partition.source.log.topic || !listing.has(id)
-        });
+        let is_replaced = match listing.topics.get(&id.topic) {
+            Some(topic) => topic.layout.id != partition.source.log.topic || !listing.has(id),
+            // A topic that the source doesn't describe may still exist.
+            None => !listing.hidden.contains(&id.topic),
+        };
+
         if is_replaced {
             partition.restart = Some(Restart::Replaced);
-        }
-        if follow(&mut partition.source, listing.log(id).filter(|_| !is_replaced)) {
+            partition.source.has_leader = false;
+        } else if follow_leader(&mut partition.source, listing.log(id)) {
             // The former leader may never answer.
             partition.ticket = None;
             partition.retry_now();
         }
     }
+
     state.source = Some(Arc::new(listing));
     for wake in [&shared.wake.topics, &shared.wake.starter, &shared.wake.reader] {
         wake.notify_one();
@@ -243,11 +287,14 @@ fn use_listing(shared: &SessionContext, listing: SourceTopics) {
 fn note_new_partitions(state: &mut State, listing: &SourceTopics) {
     state.known_until.retain(|id, _| listing.has(id));
     let Some(before) = &state.source else { return };
+
+    // Unless the mirror's ACLs covered all patterns, the partition may have existed unseen.
     let findings = state.findings.get(&Part::Source).map(|findings| &findings.problems);
     let was_covered = findings
         .into_iter()
         .flatten()
         .all(|(problem, _)| !problem.about.ends_with(PROBE));
+
     for id in listing.partitions().filter(|id| !before.has(id)) {
         state.last_growth = listing.at;
         if was_covered && !before.hidden.contains(&id.topic) {

@@ -1,10 +1,10 @@
 //! Creates the copies of topics, and lets their settings and their numbers of partitions follow.
 
-use super::state::{Copies, CopyLimits, Part, SessionContext, SourceTopic, SourceTopics, pause};
+use super::state::{Copies, CopyLimits, Part, SessionContext, SourceTopic, SourceTopics, State, pause};
 use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::kafka::{
     BrokerError, ConfigChange, ConfigOp, ConfigQuery, ConfigResource, ErrorCode, KafkaAdmin, KafkaClient, KafkaError,
-    TopicLayout,
+    Outcomes, TopicLayout,
 };
 use crate::mirror::overrides::{self, Overrides};
 use crate::mirror::problems::{Problem, Severity};
@@ -16,13 +16,15 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Time between two checks of all topics, and what each topic adds to it.
-const INTERVAL: Duration = Duration::from_secs(10);
-const PER_TOPIC: Duration = Duration::from_millis(10);
-const SOON: Duration = Duration::from_millis(100);
+const FULL_CHECK_INTERVAL: Duration = Duration::from_secs(10);
+const INTERVAL_PER_TOPIC: Duration = Duration::from_millis(10);
+/// Time between two rounds, which check only the topics that are due: at most, and at least.
+const ROUND_INTERVAL: Duration = Duration::from_secs(2);
+const MIN_ROUND_INTERVAL: Duration = Duration::from_millis(100);
 /// A limit stays lifted for this time after it has last rejected a record.
-const LIFTED: Duration = Duration::from_secs(30);
+const LIFT_DURATION: Duration = Duration::from_secs(30);
 /// Topics whose settings are in memory at the same time.
-const CHUNK: usize = 200;
+const TOPICS_PER_CHUNK: usize = 200;
 
 /// The settings of each topic, or why they can't be read.
 type Configs = BTreeMap<String, Result<Config, KafkaError>>;
@@ -31,8 +33,8 @@ struct Topics {
     shared: Arc<SessionContext>,
     /// What Kafka has stored, once it was read.
     overrides: Option<Overrides>,
-    renewed: Instant,
-    checked: Option<Instant>,
+    renewed_at: Instant,
+    checked_at: Option<Instant>,
     problems: BTreeMap<String, Vec<Problem>>,
     /// Settings that this cluster doesn't have, and that were logged.
     unknown: BTreeSet<String>,
@@ -42,7 +44,7 @@ struct Topics {
 struct Pair<'a> {
     name: &'a str,
     copy: &'a TopicLayout,
-    ours: Config,
+    target_config: Config,
     /// `None` if the settings of the original can't be read.
     plan: Option<Plan>,
 }
@@ -51,11 +53,12 @@ pub async fn run(shared: Arc<SessionContext>) {
     let mut topics = Topics {
         shared: Arc::clone(&shared),
         overrides: None,
-        renewed: Instant::now(),
-        checked: None,
+        renewed_at: Instant::now(),
+        checked_at: None,
         problems: BTreeMap::new(),
         unknown: BTreeSet::new(),
     };
+
     loop {
         let known = {
             let state = shared.state();
@@ -64,17 +67,19 @@ pub async fn run(shared: Arc<SessionContext>) {
         if let Some((listing, copies)) = known {
             topics.round(&listing, &copies).await;
         }
-        pause(&shared.wake.topics, SOON, INTERVAL / 5).await;
+
+        pause(&shared.wake.topics, MIN_ROUND_INTERVAL, ROUND_INTERVAL).await;
     }
 }
 
 impl Topics {
     async fn round(&mut self, listing: &SourceTopics, copies: &Copies) {
         let begun = Timestamp::now();
-        let is_full = self.is_due(listing);
+        let is_full = self.is_full_check_due(listing);
         let names = self.select(listing, copies, is_full);
+
         let mut problems = Vec::new();
-        for chunk in names.chunks(CHUNK) {
+        for chunk in names.chunks(TOPICS_PER_CHUNK) {
             if let Err(error) = self.check(chunk, listing, copies).await {
                 let what = "topics can't be created or changed here";
                 problems.push(Problem::failed("settings of topics", what, &error));
@@ -82,11 +87,14 @@ impl Topics {
             }
         }
         self.problems.retain(|name, _| listing.topics.contains_key(name));
+
         let mut state = self.shared.state();
         if is_full && problems.is_empty() {
-            (self.checked, state.settings_at) = (Some(Instant::now()), Some(begun));
+            self.checked_at = Some(Instant::now());
+            state.settings_at = Some(begun);
         }
         state.limits.retain(|name, _| copies.0.contains_key(name));
+
         problems.extend(self.problems.values().flatten().cloned());
         state.report(Part::Topics, problems);
         if !names.is_empty() {
@@ -94,67 +102,107 @@ impl Topics {
         }
     }
 
-    fn is_due(&self, listing: &SourceTopics) -> bool {
-        let interval = INTERVAL + PER_TOPIC * u32::try_from(listing.topics.len()).unwrap_or(0);
+    fn is_full_check_due(&self, listing: &SourceTopics) -> bool {
+        let interval = FULL_CHECK_INTERVAL + INTERVAL_PER_TOPIC * u32::try_from(listing.topics.len()).unwrap_or(0);
+
+        // A takeover needs settings that were compared after it began to wait.
         let state = self.shared.state();
         let is_awaited = state.drain.is_some_and(|(_, since)| state.settings_at < Some(since));
-        is_awaited || self.checked.is_none_or(|last| last.elapsed() >= interval)
+        is_awaited || self.checked_at.is_none_or(|last| last.elapsed() >= interval)
     }
 
-    /// The topics to check now. Those with a lasting problem wait for the next check of all.
+    /// The topics to check now.
     fn select(&self, listing: &SourceTopics, copies: &Copies, is_full: bool) -> Vec<String> {
         let mut state = self.shared.state();
-        let lifted = std::mem::take(&mut state.newly_lifted);
-        let is_due = |name: &String, topic: &SourceTopic| {
-            let mut problems = self.problems.get(name).into_iter().flatten();
-            let is_stuck = problems.clone().any(|problem| problem.severity == Severity::Missing);
-            let Some(copy) = copies.0.get(name) else {
-                return !is_stuck;
-            };
-            let is_known = state.limits.get(name).is_some_and(|limits| limits.copy == copy.id);
-            let has_grown = copy.partitions.len() < topic.layout.partitions.len() && !is_stuck;
-            !is_known || has_grown || problems.any(|problem| problem.severity == Severity::Transient)
+        let newly_lifted = std::mem::take(&mut state.newly_lifted);
+
+        let mut names = Vec::new();
+        for (name, topic) in &listing.topics {
+            // MirrorMaker would continue in a new copy where it was, and leave out the earlier records.
+            let copy = copies.0.get(name);
+            if copy.is_none() && state.delegated.contains(name) {
+                continue;
+            }
+
+            if is_full || newly_lifted.contains(name) || self.is_due(&state, name, topic, copy) {
+                names.push(name.clone());
+            }
+        }
+        names
+    }
+
+    /// A topic with a lasting problem waits for the next check of all.
+    fn is_due(&self, state: &State, name: &str, topic: &SourceTopic, copy: Option<&TopicLayout>) -> bool {
+        let is_stuck = self.has_problem(name, Severity::Missing);
+        let Some(copy) = copy else {
+            return !is_stuck;
         };
-        let topics = listing.topics.iter();
-        let topics = topics.filter(|(name, topic)| is_full || lifted.contains(*name) || is_due(name, topic));
-        let topics = topics.filter(|(name, _)| copies.0.contains_key(*name) || !state.delegated.contains(*name));
-        topics.map(|(name, _)| name.clone()).collect()
+
+        let has_grown = copy.partitions.len() < topic.layout.partitions.len();
+        !state.has_limits(name, copy.id) || (has_grown && !is_stuck) || self.has_problem(name, Severity::Transient)
+    }
+
+    fn has_problem(&self, name: &str, severity: Severity) -> bool {
+        let mut problems = self.problems.get(name).into_iter().flatten();
+        problems.any(|problem| problem.severity == severity)
     }
 
     async fn check(&mut self, names: &[String], listing: &SourceTopics, copies: &Copies) -> Result<(), KafkaError> {
         let clients = Arc::clone(&self.shared.clients);
-        let topics = names.iter().filter_map(|name| listing.topics.get_key_value(name));
-        let topics: Vec<(&String, &SourceTopic)> = topics.collect();
-        let mut theirs = describe(&clients.source, topics.iter().map(|(_, it)| it.name.clone()).collect()).await;
-        let existing = names.iter().filter(|name| copies.0.contains_key(*name));
-        let mut ours = describe(&clients.target, existing.cloned().collect()).await;
-        let (mut new, mut grown, mut pairs) = (Vec::new(), Vec::new(), Vec::new());
+        let topics: Vec<(&String, &SourceTopic)> = names
+            .iter()
+            .filter_map(|name| listing.topics.get_key_value(name))
+            .collect();
+
+        let source_names = topics.iter().map(|(_, topic)| topic.name.clone()).collect();
+        let target_names = names
+            .iter()
+            .filter(|name| copies.0.contains_key(*name))
+            .cloned()
+            .collect();
+        let mut source_configs = describe(&clients.source, source_names).await;
+        let mut target_configs = describe(&clients.target, target_names).await;
+
+        let mut new = Vec::new();
+        let mut grown = Vec::new();
+        let mut pairs = Vec::new();
         for (name, topic) in topics {
             self.problems.remove(name);
-            let theirs = self.readable(name, theirs.remove(&topic.name), "on the other cluster");
+            let source_config = self.readable(name, source_configs.remove(&topic.name), "on the other cluster");
             let count = i32::try_from(topic.layout.partitions.len()).unwrap_or(i32::MAX);
+
             let Some(copy) = copies.0.get(name) else {
-                new.extend(theirs.map(|theirs| NewTopic {
-                    name: name.clone(),
-                    partitions: Some(count),
-                    replication_factor: None,
-                    config: topic_config::initial(&theirs),
-                }));
+                // With this cluster's defaults, a copy could delete records that the source keeps.
+                if let Some(source_config) = source_config {
+                    new.push(NewTopic {
+                        name: name.clone(),
+                        partitions: Some(count),
+                        replication_factor: None,
+                        config: topic_config::initial(&source_config),
+                    });
+                }
                 continue;
             };
+
             self.compare_partitions(name, topic, copy);
-            let topic_name = name.clone();
-            grown.extend(
-                (copy.partitions.len() < topic.layout.partitions.len()).then_some(NewPartitions {
-                    topic: topic_name,
+            if copy.partitions.len() < topic.layout.partitions.len() {
+                grown.push(NewPartitions {
+                    topic: name.clone(),
                     count,
-                }),
-            );
-            if let Some(ours) = self.readable(name, ours.remove(name), "here") {
-                let plan = theirs.map(|theirs| self.plan(name, &theirs, &ours));
-                pairs.push(Pair { name, copy, ours, plan });
+                });
+            }
+
+            if let Some(target_config) = self.readable(name, target_configs.remove(name), "here") {
+                let plan = source_config.map(|source_config| self.plan(name, &source_config, &target_config));
+                pairs.push(Pair {
+                    name,
+                    copy,
+                    target_config,
+                    plan,
+                });
             }
         }
+
         self.create(new, grown).await?;
         self.store_originals(&pairs).await?;
         self.alter(&mut pairs, |plan| &mut plan.essential).await?;
@@ -172,6 +220,7 @@ impl Topics {
             Ok(config) => return Some(config),
             Err(error) => error,
         };
+
         let what =
             format!("{name} isn't copied with its settings: the mirror needs DescribeConfigs to read them {place}");
         self.note(name, Problem::failed(name, &what, &error));
@@ -179,29 +228,40 @@ impl Topics {
     }
 
     fn compare_partitions(&mut self, name: &str, topic: &SourceTopic, copy: &TopicLayout) {
-        let (ours, theirs) = (copy.partitions.len(), topic.layout.partitions.len());
-        if ours > theirs {
-            let text = format!(
-                "{name} has {ours} partitions here and {theirs} on the other cluster, so keys would change their partitions \
-                 after a takeover: add partitions there, or delete the topic here"
-            );
-            self.note(
-                name,
-                Problem::new(Severity::Difference, format!("partitions of {name}"), text),
-            );
+        let ours = copy.partitions.len();
+        let theirs = topic.layout.partitions.len();
+        if ours <= theirs {
+            return;
         }
+
+        let text = format!(
+            "{name} has {ours} partitions here and {theirs} on the other cluster, so keys would change their \
+             partitions after a takeover: add partitions there, or delete the topic here"
+        );
+        let about = format!("partitions of {name}");
+        self.note(name, Problem::new(Severity::Difference, about, text));
     }
 
-    fn plan(&mut self, name: &str, theirs: &Config, ours: &Config) -> Plan {
-        let mut lifts = BTreeSet::<Lift>::new();
-        self.shared.state().lifts.retain(|topic, known| {
-            if topic == name {
-                known.retain(|_, requested| requested.elapsed() < LIFTED);
-                lifts.extend(known.keys());
-            }
-            !known.is_empty()
-        });
-        let plan = topic_config::plan(theirs, ours, &lifts, self.shared.clients.settings.largest_batch());
+    /// The limits of a copy that stay lifted. Forgets those that have expired.
+    fn current_lifts(&self, name: &str) -> BTreeSet<Lift> {
+        let mut state = self.shared.state();
+        let Some(requests) = state.lifts.get_mut(name) else {
+            return BTreeSet::new();
+        };
+
+        requests.retain(|_, requested_at| requested_at.elapsed() < LIFT_DURATION);
+        let lifts: BTreeSet<Lift> = requests.keys().copied().collect();
+        if lifts.is_empty() {
+            state.lifts.remove(name);
+        }
+        lifts
+    }
+
+    fn plan(&mut self, name: &str, source_config: &Config, target_config: &Config) -> Plan {
+        let lifts = self.current_lifts(name);
+        let largest_batch = self.shared.clients.settings.largest_batch();
+        let plan = topic_config::plan(source_config, target_config, &lifts, largest_batch);
+
         for setting in &plan.unknown {
             if self.unknown.insert(setting.clone()) {
                 tracing::info!(
@@ -216,53 +276,58 @@ impl Topics {
         if new.is_empty() && grown.is_empty() {
             return Ok(());
         }
+
         let target = &self.shared.clients.target;
         let created = target.create_topics(new, false).await?;
         let extended = target.create_partitions(grown, false).await?;
+
         // The last listing may be older than the last change.
-        let done = [ErrorCode::TOPIC_ALREADY_EXISTS, ErrorCode::INVALID_PARTITIONS];
-        for (what, outcomes, done) in [
-            ("create", created, done.first()),
-            ("add partitions to", extended, done.last()),
-        ] {
-            for (topic, outcome) in outcomes {
-                if let Some(error) = outcome.err().filter(|error| Some(&error.code) != done) {
-                    let text = format!("{topic} isn't copied: Kafka doesn't {what} the topic here: {error}");
-                    self.note(&topic, Problem::new(severity(&error, Severity::Missing), &topic, text));
-                }
-            }
-        }
+        self.note_rejections("create", created, ErrorCode::TOPIC_ALREADY_EXISTS);
+        self.note_rejections("add partitions to", extended, ErrorCode::INVALID_PARTITIONS);
+
         self.shared.wake.target.notify_one();
         Ok(())
+    }
+
+    /// `already_done`: the error for a change that was made before.
+    fn note_rejections(&mut self, what: &str, outcomes: Outcomes<String>, already_done: ErrorCode) {
+        for (topic, outcome) in outcomes {
+            if let Err(error) = outcome
+                && error.code != already_done
+            {
+                let text = format!("{topic} isn't copied: Kafka doesn't {what} the topic here: {error}");
+                self.note(&topic, Problem::new(severity(&error, Severity::Missing), &topic, text));
+            }
+        }
     }
 
     /// Stores what a takeover has to restore, before the copies are changed.
     async fn store_originals(&mut self, pairs: &[Pair<'_>]) -> Result<(), KafkaError> {
         let clients = &self.shared.clients;
-        if self.overrides.is_none() || self.renewed.elapsed() >= clients.settings.renewal() {
+        if self.overrides.is_none() || self.renewed_at.elapsed() >= clients.settings.renewal() {
             let stored = overrides::read(clients).await?;
             overrides::store(clients, &stored).await?;
-            (self.overrides, self.renewed) = (Some(stored), Instant::now());
+            self.overrides = Some(stored);
+            self.renewed_at = Instant::now();
         }
+
         let stored = self.overrides.get_or_insert_default();
         let mut changed = Overrides::new();
         for pair in pairs {
             let Some(plan) = &pair.plan else { continue };
-            let is_new = self
-                .shared
-                .state()
-                .limits
-                .get(pair.name)
-                .is_none_or(|limits| limits.copy != pair.copy.id);
+            let is_new = !self.shared.state().has_limits(pair.name, pair.copy.id);
             let before = stored.get(pair.name).cloned().unwrap_or_default();
+
             // What is about to be restored stays listed until that has happened.
             let pending = plan.essential.iter().chain(&plan.other).map(topic_config::setting);
             let mut wanted: Originals = pending.filter(|(name, _)| before.contains_key(name)).collect();
             wanted.extend(plan.originals.clone());
+
             if wanted != before || (is_new && !wanted.is_empty()) {
                 changed.insert(pair.name.to_owned(), wanted);
             }
         }
+
         overrides::store(clients, &changed).await?;
         stored.extend(changed);
         Ok(())
@@ -276,30 +341,35 @@ impl Topics {
     ) -> Result<(), KafkaError> {
         let mut changes = Vec::new();
         for pair in pairs.iter_mut() {
-            let ops = pair.plan.as_mut().map(list).filter(|ops| !ops.is_empty());
-            let resource = ConfigResource::Topic(pair.name.to_owned());
-            changes.extend(ops.map(|ops| ConfigChange {
-                resource,
-                ops: ops.clone(),
-            }));
+            if let Some(ops) = pair.plan.as_mut().map(list)
+                && !ops.is_empty()
+            {
+                changes.push(ConfigChange {
+                    resource: ConfigResource::Topic(pair.name.to_owned()),
+                    ops: ops.clone(),
+                });
+            }
         }
-        let mut outcomes = self
-            .shared
-            .clients
-            .target
-            .incremental_alter_configs(changes, false)
-            .await?;
+
+        let target = &self.shared.clients.target;
+        let mut outcomes = target.incremental_alter_configs(changes, false).await?;
+
         for pair in pairs {
-            let (name, ops) = (pair.name, pair.plan.as_mut().map(list));
-            let Some((ops, outcome)) = ops.zip(outcomes.remove(&ConfigResource::Topic(name.to_owned()))) else {
+            let name = pair.name;
+            let Some(ops) = pair.plan.as_mut().map(list) else {
                 continue;
             };
-            let differences = topic_config::differences(&pair.ours, ops);
+            let Some(outcome) = outcomes.remove(&ConfigResource::Topic(name.to_owned())) else {
+                continue;
+            };
+
+            let differences = topic_config::differences(&pair.target_config, ops);
             let Err(error) = outcome else {
                 tracing::info!("settings of topic {name} are changed: {differences}");
-                pair.ours.apply(&std::mem::take(ops));
+                pair.target_config.apply(&std::mem::take(ops));
                 continue;
             };
+
             let advice = if error.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED {
                 "the mirror doesn't change a topic that a KafkaTopic manages: change its spec.config"
             } else {
@@ -307,7 +377,9 @@ impl Topics {
             };
             let text = format!("{name}: {differences}; {advice} ({error})");
             let about = format!("settings of {name}");
-            let lasting = if topic_config::keeps_less(&pair.ours, ops) {
+
+            // A copy that keeps less than its original may have lost records, so it blocks a planned switch.
+            let lasting = if topic_config::keeps_less(&pair.target_config, ops) {
                 Severity::Missing
             } else {
                 Severity::Difference
@@ -319,14 +391,18 @@ impl Topics {
 
     fn publish(&self, pairs: &[Pair<'_>]) {
         let mut state = self.shared.state();
-        for Pair { name, copy, ours, plan } in pairs {
+        for pair in pairs {
+            // Essential changes that remain were rejected: a KafkaTopic may keep the copy longer on purpose.
+            let has_same_retention = pair.plan.as_ref().is_some_and(|plan| plan.essential.is_empty());
+
+            let config = &pair.target_config;
             let limits = CopyLimits {
-                copy: copy.id,
-                largest_batch: ours.largest_batch().unwrap_or(usize::MAX),
-                min_in_sync: ours.min_in_sync().unwrap_or(1),
-                follows_deletions: ours.deletes() && plan.as_ref().is_some_and(|plan| plan.essential.is_empty()),
+                copy: pair.copy.id,
+                largest_batch: config.largest_batch().unwrap_or(usize::MAX),
+                min_in_sync: config.min_in_sync().unwrap_or(1),
+                follows_deletions: config.deletes() && has_same_retention,
             };
-            state.limits.insert((*name).to_owned(), limits);
+            state.limits.insert(pair.name.to_owned(), limits);
         }
     }
 }
@@ -342,11 +418,11 @@ fn severity(error: &BrokerError, lasting: Severity) -> Severity {
 pub async fn describe(client: &KafkaClient, names: Vec<String>) -> Configs {
     let resources = names.iter().cloned().map(ConfigResource::Topic).collect();
     let mut described = client.query_configs(resources, ConfigQuery::default()).await;
-    let config = |name: String| {
-        let config = match described
-            .as_mut()
-            .map(|all| all.remove(&ConfigResource::Topic(name.clone())))
-        {
+
+    let mut configs = Configs::new();
+    for name in names {
+        let resource = ConfigResource::Topic(name.clone());
+        let config = match described.as_mut().map(|by_resource| by_resource.remove(&resource)) {
             Ok(Some(entries)) => entries.map(Config::of).map_err(|error| KafkaError::Broker {
                 api: "DescribeConfigs",
                 address: "the cluster".to_owned(),
@@ -355,7 +431,7 @@ pub async fn describe(client: &KafkaClient, names: Vec<String>) -> Configs {
             Ok(None) => Err(KafkaError::missing("DescribeConfigs", &name)),
             Err(error) => Err(error.clone()),
         };
-        (name, config)
-    };
-    names.into_iter().map(config).collect()
+        configs.insert(name, config);
+    }
+    configs
 }
