@@ -1,4 +1,5 @@
-//! Takes the place of the reader and the writer if MirrorMaker copies: gives it the topics that are ready, and follows it.
+//! Takes the place of the reader and the writer if MirrorMaker copies: gives it the topics that are ready, and follows
+//! it.
 
 use super::fetched;
 use super::partition::{Partition, Step, Storage};
@@ -17,37 +18,54 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-const ROUND: Duration = Duration::from_secs(1);
+/// Time between two rounds, and while the connector waits for topics to become ready.
+const ROUND_INTERVAL: Duration = Duration::from_secs(1);
+const GATHER_INTERVAL: Duration = Duration::from_millis(250);
+/// Time between two checks whether the losses are stored.
+const LOSSES_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Time between two checks of the tasks. A problem of the workers is reported after the same time.
-const TASKS: Duration = Duration::from_secs(10);
+const TASK_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// Time for all topics to become ready, so that the connector doesn't start again for each.
-const GATHER: Duration = Duration::from_secs(5);
+const GATHER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The connector starts again if a partition has waited for this time. It doubles while that doesn't help.
-const STALLED: Duration = Duration::from_secs(30);
-const LONGEST_STALL: Duration = Duration::from_mins(10);
+const STALL_TIMEOUT: Duration = Duration::from_secs(30);
+const MAX_STALL_TIMEOUT: Duration = Duration::from_mins(10);
 const TASKS_PER_WORKER: usize = 2;
 
 struct Supervisor {
     shared: Arc<SessionContext>,
     settings: WorkerSettings,
     producer: Transactional,
-    running: Option<RunningTask>,
+    running: Option<RunningConnector>,
     /// When the connector was last started or fenced.
-    changed: Instant,
+    changed_at: Instant,
     /// Partitions whose position was valid in the last round.
     valid: BTreeSet<TopicPartition>,
     /// Since when partitions have had records that nobody has copied.
     waiting: BTreeMap<TopicPartition, Instant>,
-    patience: Duration,
-    /// What is wrong with the workers, and since when.
-    problem: Option<(String, Instant)>,
+    stall_timeout: Duration,
+    problem: Option<WorkerProblem>,
 }
 
-struct RunningTask {
+/// What is wrong with the workers.
+struct WorkerProblem {
+    why: String,
+    since: Instant,
+}
+
+struct RunningConnector {
     lease: Lease,
     offsets: Offsets,
-    checked: Instant,
+    checked_at: Instant,
     must_restart: bool,
+}
+
+/// What MirrorMaker could copy now.
+struct Readiness {
+    topics: BTreeSet<String>,
+    has_all_topics: bool,
+    /// A running connector has to start again, because topics or partitions have changed.
+    needs_restart: bool,
 }
 
 /// Returns when the session stops, or the producer can't continue. The caller has fenced any earlier connector.
@@ -56,97 +74,115 @@ pub async fn run(
     settings: WorkerSettings,
     producer: Transactional,
 ) -> Result<(), KafkaError> {
-    let (clients, mut renewal) = (&shared.clients, Instant::now());
+    let clients = &shared.clients;
     let mut supervisor = Supervisor {
         shared: Arc::clone(&shared),
         settings,
         producer,
         running: None,
-        changed: Instant::now(),
+        changed_at: Instant::now(),
         valid: BTreeSet::new(),
         waiting: BTreeMap::new(),
-        patience: STALLED,
+        stall_timeout: STALL_TIMEOUT,
         problem: None,
     };
+
+    let mut next_renewal = Instant::now();
     while !shared.state().is_stopping {
-        if Instant::now() >= renewal {
+        if Instant::now() >= next_renewal {
             position::renew(&clients.target, &clients.settings.own_name()).await?;
-            renewal = Instant::now() + clients.settings.renewal();
+            next_renewal = Instant::now() + clients.settings.renewal();
         }
-        let unread = supervisor.read_offsets().await.err();
+
+        let offsets_error = supervisor.read_offsets().await.err();
         supervisor.follow().await?;
         supervisor.steer().await?;
-        supervisor.report(unread);
-        sleep(
-            if supervisor.running.is_some() || supervisor.changed.elapsed() > GATHER {
-                ROUND
-            } else {
-                ROUND / 4
-            },
-        )
-        .await;
+        supervisor.report(offsets_error);
+
+        let is_gathering = supervisor.running.is_none() && !supervisor.has_gathered();
+        sleep(if is_gathering { GATHER_INTERVAL } else { ROUND_INTERVAL }).await;
     }
+
     supervisor.drain().await;
     Ok(())
 }
 
 impl Supervisor {
+    /// Whether the topics have had their time to become ready.
+    fn has_gathered(&self) -> bool {
+        self.changed_at.elapsed() > GATHER_TIMEOUT
+    }
+
     async fn read_offsets(&mut self) -> Result<(), KafkaError> {
         let Some(running) = &mut self.running else {
             return Ok(());
         };
-        let copies = by_leader(
-            self.shared
-                .state()
-                .partitions
-                .values()
-                .filter_map(|it| it.copy.reachable()),
-        );
-        running.offsets.read(&self.shared.clients, &copies).await.map(drop)
+
+        let leaders = {
+            let state = self.shared.state();
+            by_leader(
+                state
+                    .partitions
+                    .values()
+                    .filter_map(|partition| partition.copy.reachable()),
+            )
+        };
+        running.offsets.read(&self.shared.clients, &leaders).await?;
+        Ok(())
+    }
+
+    fn new_check(&self, id: &TopicPartition, partition: &Partition) -> Check {
+        let running = self.running.as_ref();
+        let copied = running.and_then(|running| running.offsets.partitions.get(id));
+        Check::new(
+            partition.copy.log.clone(),
+            partition.source.reachable().cloned(),
+            partition.stored.clone(),
+            copied.cloned().unwrap_or_default(),
+        )
     }
 
     /// Checks all positions, and stores those that have changed.
     async fn follow(&mut self) -> Result<(), KafkaError> {
-        let (shared, asked) = (Arc::clone(&self.shared), Timestamp::now());
-        let (mut delegated, mut others, mut serials) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let shared = Arc::clone(&self.shared);
+        let asked = Timestamp::now();
+
+        let mut delegated = Vec::new();
+        let mut others = Vec::new();
+        let mut serials = BTreeMap::new();
         {
             let state = shared.state();
-            for (id, it) in state.partitions.iter().filter(|(_, it)| it.restart.is_none()) {
-                let copied = self
-                    .running
-                    .as_ref()
-                    .and_then(|running| running.offsets.partitions.get(id))
-                    .cloned();
-                let check = Check::new(
-                    it.copy.log.clone(),
-                    it.source.reachable().cloned(),
-                    it.stored.clone(),
-                    copied.unwrap_or_default(),
-                );
-                if state.delegated.contains(&id.topic) {
-                    &mut delegated
-                } else {
-                    &mut others
+            for (id, partition) in &state.partitions {
+                if partition.restart.is_some() {
+                    continue;
                 }
-                .push(check);
-                serials.insert(id.clone(), it.serial);
+
+                let check = self.new_check(id, partition);
+                if state.delegated.contains(&id.topic) {
+                    delegated.push(check);
+                } else {
+                    others.push(check);
+                }
+                serials.insert(id.clone(), partition.serial);
             }
         }
+
         mirror_maker::verify(&shared.clients, &mut delegated, false).await;
         mirror_maker::verify(&shared.clients, &mut others, true).await;
+
         let mut changed = BTreeMap::new();
         self.valid.clear();
         for check in delegated.into_iter().chain(others) {
-            let (state, id) = (&mut *shared.state(), &check.log.partition);
-            if state
-                .partitions
-                .get(id)
-                .is_some_and(|it| it.restart.is_none() && serials.get(id) == Some(&it.serial))
-                && self.note(state, &check, asked)
-            {
+            let state = &mut *shared.state();
+            let id = &check.log.partition;
+
+            // The partition may have started again during the check.
+            let is_current = serials.get(id).is_some_and(|serial| state.is_current(id, *serial));
+            if is_current && self.note(state, &check, asked) {
                 changed.insert(check.log.partition, check.stored);
             }
         }
+
         if changed.is_empty() {
             Ok(())
         } else {
@@ -160,30 +196,43 @@ impl Supervisor {
         let Some(partition) = state.partitions.get_mut(id) else {
             return false;
         };
+
         let has_moved = partition.stored != check.stored;
         partition.is_writing = has_moved || partition.storage != Storage::Current;
-        let since = self.waiting.remove(id).filter(|_| !has_moved);
-        let running = self.running.as_mut().filter(|_| state.delegated.contains(&id.topic));
+
+        let waiting_since = match self.waiting.remove(id) {
+            Some(since) if !has_moved => since,
+            _ => Instant::now(),
+        };
+        let is_delegated = state.delegated.contains(&id.topic);
+        let running = if is_delegated { self.running.as_mut() } else { None };
+
         match &check.verdict {
             Verdict::Valid { start, stable, end } => {
                 if *end > partition.progress.end() {
                     state.last_growth = Timestamp::now();
                 }
                 partition.progress.observe(asked, *end);
-                (partition.source.start, partition.last_read, partition.failure) = (*start, Instant::now(), None);
+                partition.source.start = *start;
+                partition.last_read = Instant::now();
+                partition.failure = None;
+
                 self.valid.insert(id.clone());
-                self.waiting.extend(
-                    (check.stored.next.offset < *stable).then(|| (id.clone(), since.unwrap_or_else(Instant::now))),
-                );
+                if check.stored.next.offset < *stable {
+                    self.waiting.insert(id.clone(), waiting_since);
+                }
+
                 // What a copy has got while MirrorMaker stood still is from somebody else.
-                if let Some(end) = running
-                    .and_then(|running| running.offsets.partitions.get(id)?.end)
-                    .filter(|_| !has_moved)
-                {
-                    super::audit::note_end(partition, end);
+                let target_end = running.and_then(|running| running.offsets.partitions.get(id)?.end);
+                if !has_moved && let Some(target_end) = target_end {
+                    super::audit::note_end(partition, target_end);
                 }
             }
-            Verdict::Diverged => running.into_iter().for_each(|running| running.must_restart = true),
+            Verdict::Diverged => {
+                if let Some(running) = running {
+                    running.must_restart = true;
+                }
+            }
             Verdict::Rejected(error) => {
                 fetched::rejected(&self.shared, partition, partition.source.log.leader.id, error);
             }
@@ -197,18 +246,23 @@ impl Supervisor {
     }
 
     async fn store(&mut self, positions: BTreeMap<TopicPartition, StoredPosition>) -> Result<(), KafkaError> {
+        // No position may move past a loss that isn't stored, or the next process would know nothing of it.
         while !self.shared.clients.losses.are_saved() {
-            sleep(ROUND / 10).await;
+            sleep(LOSSES_POLL_INTERVAL).await;
         }
+
         let lease = self.running.as_ref().map(|running| running.lease);
         mirror_maker::commit(&self.shared.clients, &mut self.producer, &positions, lease).await?;
+
         let state = &mut *self.shared.state();
         let serial = state.next_serial();
         for (id, stored) in positions {
             if let Some(running) = &mut self.running {
                 running.offsets.forget_before(&id, stored.copy_end());
             }
+
             if let Some(partition) = state.partitions.get_mut(&id) {
+                // A position that was corrected makes earlier searches and checks invalid.
                 if lease.is_none() || stored.next.offset < partition.stored.next.offset {
                     partition.serial = serial;
                 }
@@ -220,28 +274,36 @@ impl Supervisor {
 
     /// Starts, checks or fences the connector.
     async fn steer(&mut self) -> Result<(), KafkaError> {
-        let (ready, is_whole, is_outdated) = {
-            let state = self.shared.state();
-            let ready = self.ready_topics(&state);
-            let is_whole = state
-                .source
-                .as_ref()
-                .is_some_and(|listing| listing.topics.len() == ready.len());
-            let has_more = !ready.is_subset(&state.delegated) && self.changed.elapsed() > GATHER;
-            (ready, is_whole, has_more || needs_starter(&state))
-        };
+        let readiness = self.readiness(&self.shared.state());
+        let can_start = !readiness.topics.is_empty() && (readiness.has_all_topics || self.has_gathered());
         let is_stalled = self.is_stalled();
+
         match &mut self.running {
-            None if !ready.is_empty() && (is_whole || self.changed.elapsed() > GATHER) => self.start(ready).await?,
-            Some(running) if running.must_restart || is_outdated || is_stalled => self.fence().await?,
-            Some(running) if running.checked.elapsed() >= TASKS => {
-                running.checked = Instant::now();
-                let checked = async { Workers::find(&self.settings).await?.check().await }.await;
-                self.note_workers(checked);
+            None if can_start => self.start(readiness.topics).await?,
+            Some(running) if running.must_restart || readiness.needs_restart || is_stalled => self.fence().await?,
+            Some(running) if running.checked_at.elapsed() >= TASK_CHECK_INTERVAL => {
+                running.checked_at = Instant::now();
+                let outcome = match Workers::find(&self.settings).await {
+                    Ok(workers) => workers.check().await,
+                    Err(why) => Err(why),
+                };
+                self.note_workers(outcome);
             }
             _ => {}
         }
         Ok(())
+    }
+
+    fn readiness(&self, state: &State) -> Readiness {
+        let topics = self.ready_topics(state);
+        let listed_count = state.source.as_ref().map(|listing| listing.topics.len());
+        let has_new_topics = !topics.is_subset(&state.delegated) && self.has_gathered();
+
+        Readiness {
+            has_all_topics: listed_count == Some(topics.len()),
+            needs_restart: has_new_topics || needs_starter(state),
+            topics,
+        }
     }
 
     /// MirrorMaker copies all partitions of a topic or none.
@@ -249,14 +311,12 @@ impl Supervisor {
         let Some(listing) = &state.source else {
             return BTreeSet::new();
         };
+
         let mut ready: BTreeSet<String> = listing.topics.keys().cloned().collect();
         for id in listing.partitions() {
-            if !self.valid.contains(&id)
-                || state
-                    .partitions
-                    .get(&id)
-                    .is_none_or(|it| it.restart.is_some() || !it.is_idle())
-            {
+            let partition = state.partitions.get(&id);
+            let is_settled = partition.is_some_and(|partition| partition.restart.is_none() && partition.is_idle());
+            if !is_settled || !self.valid.contains(&id) {
                 ready.remove(&id.topic);
             }
         }
@@ -266,35 +326,42 @@ impl Supervisor {
     fn is_stalled(&mut self) -> bool {
         let state = self.shared.state();
         self.waiting.retain(|id, _| state.partitions.contains_key(id));
+
         let delegated = self
             .waiting
             .iter()
             .filter(|(id, _)| state.delegated.contains(&id.topic));
-        let longest = delegated.map(|(_, since)| since.elapsed()).max().unwrap_or_default();
-        let is_stalled = longest.min(self.changed.elapsed()) > self.patience;
+        let longest_wait = delegated.map(|(_, since)| since.elapsed()).max().unwrap_or_default();
+
+        let is_stalled = longest_wait.min(self.changed_at.elapsed()) > self.stall_timeout;
         if is_stalled {
-            self.patience = (self.patience * 2).min(LONGEST_STALL);
-        } else if self.running.is_some() && longest < STALLED {
-            self.patience = STALLED;
+            self.stall_timeout = (self.stall_timeout * 2).min(MAX_STALL_TIMEOUT);
+        } else if self.running.is_some() && longest_wait < STALL_TIMEOUT {
+            self.stall_timeout = STALL_TIMEOUT;
         }
         is_stalled
     }
 
     async fn start(&mut self, topics: BTreeSet<String>) -> Result<(), KafkaError> {
         let shared = Arc::clone(&self.shared);
-        let (next, largest_batch) = {
-            let state = &mut *shared.state();
-            let own = state.partitions.iter().filter(|(id, _)| topics.contains(&id.topic));
-            let next: BTreeMap<_, _> = own
-                .map(|(_, it)| (it.source.log.partition.clone(), it.stored.next.offset))
-                .collect();
-            let largest = topics
-                .iter()
-                .filter_map(|topic| Some(state.limits.get(topic)?.largest_batch))
-                .min();
+        let clients = &shared.clients;
+
+        // Under one lock, so that no partition starts again after its offset was taken.
+        let mut next_offsets = BTreeMap::new();
+        let mut largest_batch = usize::MAX;
+        {
+            let mut state = shared.state();
+            for (id, partition) in &state.partitions {
+                if topics.contains(&id.topic) {
+                    next_offsets.insert(partition.source.log.partition.clone(), partition.stored.next.offset);
+                }
+            }
+            for limits in topics.iter().filter_map(|topic| state.limits.get(topic)) {
+                largest_batch = largest_batch.min(limits.largest_batch);
+            }
             state.delegated = topics;
-            (next, largest.unwrap_or(usize::MAX))
-        };
+        }
+
         let workers = match Workers::find(&self.settings).await {
             Ok(workers) => workers,
             Err(why) => {
@@ -303,19 +370,22 @@ impl Supervisor {
                 return Ok(());
             }
         };
-        let (clients, tasks) = (
-            &shared.clients,
-            (self.settings.workers.len() * TASKS_PER_WORKER).min(next.len()),
-        );
-        tracing::info!(partitions = next.len(), tasks, "starting MirrorMaker");
+
+        let tasks = (self.settings.workers.len() * TASKS_PER_WORKER).min(next_offsets.len());
+        tracing::info!(partitions = next_offsets.len(), tasks, "starting MirrorMaker");
+
+        // The lease is stored first, so that a later process knows of the connector and can fence it.
         let lease = Lease::new(clients, tasks).await?;
         mirror_maker::commit(clients, &mut self.producer, &BTreeMap::new(), Some(lease)).await?;
-        let started = workers.start(&clients.settings, &next, tasks, largest_batch).await;
-        self.changed = Instant::now();
-        self.running = Some(RunningTask {
+        let started = workers
+            .start(&clients.settings, &next_offsets, tasks, largest_batch)
+            .await;
+
+        self.changed_at = Instant::now();
+        self.running = Some(RunningConnector {
             lease,
             offsets: lease.offsets(&clients.settings),
-            checked: self.changed,
+            checked_at: self.changed_at,
             must_restart: started.is_err(),
         });
         self.note_workers(started.map_err(|error| error.explain()));
@@ -332,62 +402,60 @@ impl Supervisor {
 
     async fn fence(&mut self) -> Result<(), KafkaError> {
         tracing::info!("stopping MirrorMaker, to start it again from checked positions");
+
         // A pod that was replaced fails here.
         self.store(BTreeMap::new()).await?;
+
         self.drain().await;
         let positions = mirror_maker::fence(&self.shared.clients).await?;
         self.running = None;
         self.store(positions).await?;
+
         let state = &mut *self.shared.state();
         for partition in state.partitions.values_mut() {
             // MirrorMaker may have got further than the position that was out of range.
             partition.restart.take_if(|restart| *restart == Restart::OutOfRange);
         }
         state.delegated.clear();
-        self.changed = Instant::now();
+        self.changed_at = Instant::now();
+
         self.shared.wake.topics.notify_one();
         self.shared.wake.starter.notify_one();
         Ok(())
     }
 
     fn note_workers(&mut self, outcome: Result<(), String>) {
-        let since = self.problem.take().map_or_else(Instant::now, |(_, since)| since);
-        self.problem = outcome.err().map(|why| (why, since));
+        let since = self.problem.take().map_or_else(Instant::now, |problem| problem.since);
+        self.problem = outcome.err().map(|why| WorkerProblem { why, since });
     }
 
     /// Workers that are down don't block a switch. Records that wait for them do.
-    fn report(&self, unread: Option<KafkaError>) {
-        let mut problems = Vec::from_iter(unread.map(|error| {
-            Problem::failed(
-                "offsets of MirrorMaker",
-                "how far MirrorMaker has copied can't be read",
-                &error,
-            )
-        }));
+    fn report(&self, offsets_error: Option<KafkaError>) {
+        let mut problems = Vec::new();
+        if let Some(error) = offsets_error {
+            let about = "offsets of MirrorMaker";
+            let what = "how far MirrorMaker has copied can't be read";
+            problems.push(Problem::failed(about, what, &error));
+        }
+
         let lasting = self
             .problem
             .as_ref()
-            .filter(|(_, since)| since.elapsed() >= TASKS)
-            .map(|(why, _)| why.as_str());
-        problems.extend(lasting.map(|why| {
-            Problem::new(
-                Severity::Difference,
-                "MirrorMaker",
-                format!("MirrorMaker doesn't copy everything: {why}"),
-            )
-        }));
+            .filter(|problem| problem.since.elapsed() >= TASK_CHECK_INTERVAL);
+        if let Some(WorkerProblem { why, .. }) = lasting {
+            let text = format!("MirrorMaker doesn't copy everything: {why}");
+            problems.push(Problem::new(Severity::Difference, "MirrorMaker", text));
+        }
+
         let mut state = self.shared.state();
-        for (id, _) in self.waiting.iter().filter(|(_, since)| since.elapsed() > STALLED) {
-            let why = lasting.unwrap_or(if state.delegated.contains(&id.topic) {
-                "see the logs of its workers"
-            } else {
-                "it waits for all partitions of the topic"
-            });
-            problems.push(Problem::new(
-                Severity::Missing,
-                &id.topic,
-                format!("{id} isn't copied by MirrorMaker: {why}"),
-            ));
+        for (id, _) in self.waiting.iter().filter(|(_, since)| since.elapsed() > STALL_TIMEOUT) {
+            let why = match lasting {
+                Some(problem) => problem.why.as_str(),
+                None if state.delegated.contains(&id.topic) => "see the logs of its workers",
+                None => "it waits for all partitions of the topic",
+            };
+            let text = format!("{id} isn't copied by MirrorMaker: {why}");
+            problems.push(Problem::new(Severity::Missing, &id.topic, text));
         }
         state.report(Part::Writer, problems);
     }
@@ -397,15 +465,17 @@ impl Supervisor {
 fn needs_starter(state: &State) -> bool {
     let is_delegated = |id: &TopicPartition| state.delegated.contains(&id.topic);
     let mut listed = state.source.iter().flat_map(|listing| listing.partitions());
+    let mut started = state.partitions.iter();
+
     listed.any(|id| is_delegated(&id) && !state.partitions.contains_key(&id))
-        || state
-            .partitions
-            .iter()
-            .any(|(id, it)| is_delegated(id) && it.restart.is_some())
+        || started.any(|(id, partition)| is_delegated(id) && partition.restart.is_some())
 }
 
+/// Continues from a position that was just stored.
 fn adopt(partition: &mut Partition, mut stored: StoredPosition) {
-    let (audited, end) = (&mut partition.audited, stored.copy_end());
+    // What MirrorMaker has written counts as written by the mirror.
+    let audited = &mut partition.audited;
+    let end = stored.copy_end();
     if end > audited.until {
         audited.note(LogRange {
             start: audited.until,
@@ -413,8 +483,11 @@ fn adopt(partition: &mut Partition, mut stored: StoredPosition) {
         });
         audited.has_marker = stored.map.ends_with_records();
     }
+
     stored.map.forget_before(partition.copy.start);
     partition.progress.copy(stored.next.offset);
-    (partition.stored, partition.storage, partition.is_writing) = (stored, Storage::Current, false);
+    partition.stored = stored;
+    partition.storage = Storage::Current;
+    partition.is_writing = false;
     partition.rewind();
 }
