@@ -53,7 +53,7 @@ fn unchecked(id: &TopicPartition, why: &str) -> Problem {
 fn take_snapshots(state: &State) -> BTreeMap<TopicPartition, Snapshot> {
     let mut snapshots = BTreeMap::new();
     for (id, partition) in &state.partitions {
-        if let Some(log) = partition.copy.reachable() {
+        if let Some(log) = partition.target.reachable() {
             let snapshot = Snapshot {
                 log: log.clone(),
                 serial: partition.serial,
@@ -85,7 +85,7 @@ async fn find_gaps(shared: &SessionContext) -> Vec<Problem> {
 
         match range {
             Ok(range) => {
-                partition.copy.start = range.start;
+                partition.target.start = range.start;
 
                 // An end that was read during a write says nothing about other writers. The next write shows the gap.
                 let is_at_rest = !partition.is_writing && partition.audited.until == snapshot.audited_until;
@@ -113,7 +113,7 @@ pub fn note_end(partition: &mut Partition, end: i64) {
 fn update_scans(state: &mut State, scans: &mut BTreeMap<TopicPartition, Scan>) {
     let mut earlier = std::mem::take(scans);
     for (id, partition) in &mut state.partitions {
-        let target = &partition.copy;
+        let target = &partition.target;
         let gaps = &mut partition.audited.gaps;
         let mut scan = match earlier.remove(id) {
             Some(scan) if scan.log.topic == target.log.topic => scan,

@@ -73,7 +73,7 @@ fn due_deletions(state: &State) -> Vec<Deletion> {
             deletions.push(Deletion {
                 id: id.clone(),
                 serial: partition.serial,
-                leader: partition.copy.log.leader.id,
+                leader: partition.target.log.leader.id,
                 point,
                 pending_search: point.needs_search.then_some(reachable),
             });
@@ -141,7 +141,7 @@ fn note_deleted(state: &mut State, deletion: &Deletion, log_start_offset: i64) {
         return;
     }
 
-    partition.copy.start = partition.copy.start.max(log_start_offset);
+    partition.target.start = partition.target.start.max(log_start_offset);
     if let Some(deleted_until) = deletion.point.deleted_until() {
         partition.deleted_until = deleted_until;
     }

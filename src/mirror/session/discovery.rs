@@ -55,10 +55,10 @@ fn use_copies(shared: &SessionContext, copies: Copies) {
         let same_topic = copies
             .0
             .get(&id.topic)
-            .filter(|topic| topic.id == partition.copy.log.topic);
+            .filter(|topic| topic.id == partition.target.log.topic);
         let Some(layout) = same_topic.and_then(|topic| topic.partitions.get(&id.partition)) else {
             partition.restart = Some(Restart::Replaced);
-            partition.copy.has_leader = false;
+            partition.target.has_leader = false;
             continue;
         };
 
@@ -67,7 +67,7 @@ fn use_copies(shared: &SessionContext, copies: Copies) {
         let was_writable = partition.is_writable;
         partition.is_writable = layout.in_sync >= min_in_sync.min(layout.replicas);
 
-        let has_new_leader = follow_leader(&mut partition.copy, copies.log(id));
+        let has_new_leader = follow_leader(&mut partition.target, copies.log(id));
         if has_new_leader || !was_writable {
             partition.retry_now();
         }

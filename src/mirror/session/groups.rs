@@ -294,7 +294,7 @@ impl Groups {
                     map: &partition.stored.map,
                     copied_until: partition.stored.next.offset,
                     source_high_watermark: partition.progress.end(),
-                    target_start_offset: partition.copy.start,
+                    target_start_offset: partition.target.start,
                 };
                 let last_result = last_search.and_then(|search| search.result);
                 let translation = translation::translate(&offsets, position.next.offset, epoch_end, last_result);

@@ -21,7 +21,7 @@ pub struct Partition {
     /// Changes when the offsets of the source no longer mean the same records.
     pub serial: u64,
     pub source: Side,
-    pub copy: Side,
+    pub target: Side,
     /// The copy has enough in-sync replicas.
     pub is_writable: bool,
     pub stored: StoredPosition,
@@ -133,11 +133,11 @@ impl AuditPosition {
 
 impl Partition {
     /// `high_watermark` is that of the source.
-    pub fn new(serial: u64, source: Side, copy: Side, stored: StoredPosition, high_watermark: i64) -> Self {
+    pub fn new(serial: u64, source: Side, target: Side, stored: StoredPosition, high_watermark: i64) -> Self {
         Self {
             serial,
             source,
-            copy,
+            target,
             is_writable: true,
             storage: Storage::Missing,
             fetched: stored.next,
@@ -160,7 +160,7 @@ impl Partition {
 
     pub fn is_readable(&self, now: Instant) -> bool {
         let is_paused = self.failure.as_ref().is_some_and(|failure| failure.retry_at > now);
-        let is_available = self.source.has_leader && self.copy.has_leader && self.is_writable;
+        let is_available = self.source.has_leader && self.target.has_leader && self.is_writable;
         let has_position = self.restart.is_none() && self.storage != Storage::Missing;
 
         is_available && has_position && !is_paused && self.ticket.is_none()

@@ -32,10 +32,10 @@ impl SearchPartition {
     pub fn of(partition: &Partition) -> Option<Self> {
         Some(Self {
             source: partition.source.reachable()?.clone(),
-            target: partition.copy.reachable()?.clone(),
+            target: partition.target.reachable()?.clone(),
             map: partition.stored.map.clone(),
             source_start_offset: partition.source.start,
-            target_start_offset: partition.copy.start,
+            target_start_offset: partition.target.start,
             copied_until: partition.stored.next.offset,
         })
     }

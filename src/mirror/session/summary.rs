@@ -235,7 +235,7 @@ fn stuck(id: &TopicPartition, partition: &Partition) -> Option<Problem> {
 
     let why = match failure {
         None | Some(Failure { step: Step::Read, .. }) if !partition.source.has_leader => NO_LEADER.to_owned(),
-        _ if !partition.copy.has_leader => "its copy has no leader".to_owned(),
+        _ if !partition.target.has_leader => "its copy has no leader".to_owned(),
         _ if !partition.is_writable => "its copy has too few in-sync replicas".to_owned(),
         Some(failure) => failure.cause.to_string(),
         None if partition.ticket.is_some() => format!(

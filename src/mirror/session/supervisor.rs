@@ -124,7 +124,7 @@ impl Supervisor {
                 state
                     .partitions
                     .values()
-                    .filter_map(|partition| partition.copy.reachable()),
+                    .filter_map(|partition| partition.target.reachable()),
             )
         };
         running.offsets.read(&self.shared.clients, &leaders).await?;
@@ -135,7 +135,7 @@ impl Supervisor {
         let running = self.running.as_ref();
         let copied = running.and_then(|running| running.offsets.partitions.get(id));
         Check::new(
-            partition.copy.log.clone(),
+            partition.target.log.clone(),
             partition.source.reachable().cloned(),
             partition.stored.clone(),
             copied.cloned().unwrap_or_default(),
@@ -484,7 +484,7 @@ fn adopt(partition: &mut Partition, mut stored: StoredPosition) {
         audited.has_marker = stored.map.ends_with_records();
     }
 
-    stored.map.forget_before(partition.copy.start);
+    stored.map.forget_before(partition.target.start);
     partition.progress.copy(stored.next.offset);
     partition.stored = stored;
     partition.storage = Storage::Current;

@@ -79,7 +79,7 @@ fn take_writes(shared: &SessionContext) -> Vec<Write> {
         if !partition.has_work() || partition.restart.is_some() {
             continue;
         }
-        if !(partition.copy.has_leader && partition.is_writable) {
+        if !(partition.target.has_leader && partition.is_writable) {
             // Its records would take the memory of other partitions.
             partition.rewind();
             continue;
@@ -87,7 +87,7 @@ fn take_writes(shared: &SessionContext) -> Vec<Write> {
 
         partition.is_writing = true;
         writes.push(Write {
-            target: partition.copy.log.clone(),
+            target: partition.target.log.clone(),
             stored: partition.stored.clone(),
             is_changed: partition.storage != Storage::Current,
             audited: AuditPosition {
@@ -150,7 +150,7 @@ fn finish(shared: &SessionContext, mut write: Write, outcome: Outcome) {
 }
 
 fn note_committed(partition: &mut Partition, write: &mut Write) {
-    write.stored.map.forget_before(partition.copy.start);
+    write.stored.map.forget_before(partition.target.start);
     partition.stored = write.stored.clone();
     partition.storage = Storage::Current;
     partition.progress.copy(partition.stored.next.offset);
