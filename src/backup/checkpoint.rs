@@ -8,8 +8,10 @@ use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 
 pub const RECORDS: &str = "records";
-/// Bytes of JSON: enough for 500,000 partitions.
-const LARGEST: u64 = 128 << 20;
+/// Enough for 500,000 partitions.
+const MAX_JSON_BYTES: u64 = 128 << 20;
+/// The clocks of two pods may differ by this.
+const MAX_CLOCK_SKEW_SECONDS: i64 = 2;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -40,7 +42,8 @@ pub struct Topic {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Partition {
-    /// When its directory was begun, in milliseconds since 1970. Within one directory, an offset always means the same record.
+    /// When its directory was begun, in milliseconds since 1970. Within one directory, an offset always means the
+    /// same record.
     pub generation: i64,
     /// Kafka had the offsets from `start` on and before `end`.
     pub start: i64,
@@ -50,11 +53,12 @@ pub struct Partition {
     pub next: i64,
     /// The leader epoch of the record before `next`.
     pub epoch: Option<i32>,
+    /// Everything that was written before this time is saved.
     pub complete_until: Option<Timestamp>,
     pub bytes: i64,
     /// When its objects were last checked.
     pub verified: Option<Timestamp>,
-    /// The last one.
+    /// The most recent loss.
     pub loss: Option<Loss>,
 }
 
@@ -87,6 +91,7 @@ impl Partition {
     /// Saves all that Kafka has again, into a new directory. The old one stays for the checkpoints that name it.
     pub fn begin_again(&mut self, why: Option<String>, now: Timestamp) {
         *self = Self {
+            // `Checkpoint::merge` prefers the higher generation, so it rises even if the clock was set back.
             generation: now.as_millisecond().max(self.generation + 1),
             start: self.start,
             end: self.end,
@@ -95,6 +100,19 @@ impl Partition {
             loss: why.map(|text| Loss { at: now, text }),
             ..Self::default()
         };
+    }
+
+    fn is_ahead_of(&self, other: &Self) -> bool {
+        let progress = |state: &Self| {
+            (
+                state.generation,
+                state.next,
+                state.end,
+                state.complete_until,
+                state.verified,
+            )
+        };
+        progress(self) > progress(other)
     }
 }
 
@@ -106,7 +124,8 @@ impl Checkpoint {
     }
 
     pub fn decode(bytes: &[u8]) -> Option<Self> {
-        serde_json::from_reader(io::BufReader::new(GzDecoder::new(bytes).take(LARGEST))).ok()
+        let json = GzDecoder::new(bytes).take(MAX_JSON_BYTES);
+        serde_json::from_reader(io::BufReader::new(json)).ok()
     }
 
     pub fn partitions(&self) -> impl Iterator<Item = (TopicPartition, &Partition)> {
@@ -114,7 +133,7 @@ impl Checkpoint {
             topic
                 .partitions
                 .iter()
-                .map(move |(number, it)| (TopicPartition::new(name, *number), it))
+                .map(move |(number, partition)| (TopicPartition::new(name, *number), partition))
         })
     }
 
@@ -123,45 +142,60 @@ impl Checkpoint {
     }
 
     /// The partition, if it has the same directory here.
-    pub fn same(&self, id: &TopicPartition, generation: i64) -> Option<&Partition> {
-        self.topics
-            .get(&id.topic)?
+    pub fn find_partition(&self, id: &TopicPartition, generation: i64) -> Option<&Partition> {
+        let topic = self.topics.get(&id.topic)?;
+        topic
             .partitions
             .get(&id.partition)
-            .filter(|it| it.generation == generation)
+            .filter(|partition| partition.generation == generation)
+    }
+
+    /// The former name of [`Self::find_partition`].
+    pub fn same(&self, id: &TopicPartition, generation: i64) -> Option<&Partition> {
+        self.find_partition(id, generation)
     }
 
     /// Everything that was written before this time is saved. `None` while that isn't known of every partition.
     pub fn complete_until(&self) -> Option<Timestamp> {
-        let times = self
-            .topics
-            .values()
-            .flat_map(|topic| (0..topic.partition_count).map(|number| topic.partitions.get(&number)?.complete_until));
-        times.min().unwrap_or(Some(self.time))
+        let mut times = Vec::new();
+        for topic in self.topics.values() {
+            for number in 0..topic.partition_count {
+                let partition = topic.partitions.get(&number)?;
+                times.push(partition.complete_until?);
+            }
+        }
+
+        Some(times.into_iter().min().unwrap_or(self.time))
     }
 
     /// When the end of a partition was read, if that was in an earlier round: its pod or its leader was down.
     pub fn stale_since(&self, partition: &Partition) -> Option<Timestamp> {
-        partition
-            .complete_until
-            .filter(|seen| partition.next >= partition.end && self.begun.duration_since(*seen).as_secs() > 2)
+        // While the backup is behind, `complete_until` is the time of an earlier end.
+        if partition.next < partition.end {
+            return None;
+        }
+
+        let read_at = partition.complete_until?;
+        let is_from_earlier_round = self.begun.duration_since(read_at).as_secs() > MAX_CLOCK_SKEW_SECONDS;
+        is_from_earlier_round.then_some(read_at)
     }
 
     /// Takes the partitions in which `other` has got further.
     pub fn merge(&mut self, other: Self) {
-        for (name, theirs) in other.topics {
-            let Some(ours) = self.topics.get_mut(&name).filter(|ours| ours.id == theirs.id) else {
+        for (name, other_topic) in other.topics {
+            let Some(topic) = self.topics.get_mut(&name) else {
                 continue;
             };
-            for (number, partition) in theirs.partitions {
-                let progress = |it: &Partition| (it.generation, it.next, it.end, it.complete_until, it.verified);
-                if ours
-                    .partitions
-                    .get(&number)
-                    .is_none_or(|own| progress(own) < progress(&partition))
-                {
-                    ours.partition_count = ours.partition_count.max(number.saturating_add(1));
-                    ours.partitions.insert(number, partition);
+            // A topic that was created again has other records at the same offsets.
+            if topic.id != other_topic.id {
+                continue;
+            }
+
+            for (number, partition) in other_topic.partitions {
+                let known = topic.partitions.get(&number);
+                if known.is_none_or(|known| partition.is_ahead_of(known)) {
+                    topic.partition_count = topic.partition_count.max(number.saturating_add(1));
+                    topic.partitions.insert(number, partition);
                 }
             }
         }

@@ -191,7 +191,7 @@ impl<'a> Planner<'a> {
         // Records of the moment may have been saved many rounds later, but only while their directory was in use.
         self.is_final = true;
         for (id, selection) in &mut self.plan.partitions {
-            let Some(partition) = later.same(id, selection.generation) else {
+            let Some(partition) = later.find_partition(id, selection.generation) else {
                 continue;
             };
 
@@ -209,7 +209,7 @@ impl<'a> Planner<'a> {
     fn note_ended_topics(&mut self, next: &Checkpoint) {
         let mut ended = BTreeSet::new();
         for (id, selection) in &self.plan.partitions {
-            if next.same(id, selection.generation).is_none() {
+            if next.find_partition(id, selection.generation).is_none() {
                 ended.insert(&id.topic);
             }
         }

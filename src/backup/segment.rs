@@ -1,5 +1,5 @@
-//! An object with the committed record batches of a range of offsets, as Kafka has stored them. Its name describes it, so there's no
-//! index that could be lost.
+//! An object with the committed record batches of a range of offsets, as Kafka has stored them. Its name describes it,
+//! so there's no index that could be lost.
 
 use super::bucket::{Bucket, Entry};
 use super::error::BackupError;
@@ -13,6 +13,7 @@ pub const LARGEST_BATCH: usize = 100 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Segment {
+    /// It has the offsets from `first` on and before `next`.
     pub first: i64,
     pub next: i64,
     pub records: i64,
@@ -35,6 +36,11 @@ pub struct Content {
 }
 
 impl Segment {
+    fn is_gap(&self) -> bool {
+        self.checksum.is_none()
+    }
+
+    /// The first offset has 20 digits, so that the order of names is the order of offsets.
     pub fn path(&self, directory: &str) -> String {
         let Self {
             first, next, records, ..
@@ -45,44 +51,50 @@ impl Segment {
         }
     }
 
+    /// `None` for an object that isn't a segment. The format requires readers to ignore those.
     fn parse(entry: &Entry) -> Option<Self> {
-        let (first, next, records, checksum) = match entry.name.split('.').collect::<Vec<_>>()[..] {
-            [first, next, records, checksum, "log"] => (
-                first,
-                next,
-                records.parse::<u32>().ok()?,
-                Some(u32::from_str_radix(checksum, 16).ok()?),
-            ),
-            [first, next, "gap"] => (first, next, 0, None),
-            _ => return None,
-        };
-        Some(Self {
-            first: first.parse().ok()?,
-            next: next.parse().ok()?,
-            records: records.into(),
-            checksum,
-            bytes: entry.bytes,
-        })
+        let fields: Vec<&str> = entry.name.split('.').collect();
+        match fields[..] {
+            [first, next, records, checksum, "log"] => Some(Self {
+                first: first.parse().ok()?,
+                next: next.parse().ok()?,
+                records: records.parse::<u32>().ok()?.into(),
+                checksum: Some(u32::from_str_radix(checksum, 16).ok()?),
+                bytes: entry.bytes,
+            }),
+            [first, next, "gap"] => Some(Self {
+                first: first.parse().ok()?,
+                next: next.parse().ok()?,
+                records: 0,
+                checksum: None,
+                bytes: entry.bytes,
+            }),
+            _ => None,
+        }
     }
 
-    /// Those of a directory, by their first offsets.
+    /// The segments of a directory, sorted by their first offsets.
     pub async fn list(bucket: &Bucket, directory: &str) -> Result<Vec<Self>, BackupError> {
-        Ok(bucket.list(directory).await?.iter().filter_map(Self::parse).collect())
+        let entries = bucket.list(directory).await?;
+        Ok(entries.iter().filter_map(Self::parse).collect())
     }
 
     pub async fn read(&self, bucket: &Bucket, directory: &str) -> Result<Content, BackupError> {
         let path = self.path(directory);
-        let records = if self.checksum.is_some() {
-            bucket.get(&path).await?
-        } else {
+        let url = bucket.url_of(&path);
+
+        let records = if self.is_gap() {
             Bytes::new()
+        } else {
+            bucket.get(&path).await?
         };
-        if self
-            .checksum
-            .is_some_and(|checksum| checksum != crc32c::crc32c(&records))
+        if let Some(checksum) = self.checksum
+            && checksum != crc32c::crc32c(&records)
         {
-            return Err(BackupError::Damaged(bucket.url_of(&path)));
+            return Err(BackupError::Damaged(url));
         }
+
+        // Only committed batches are saved, so no transaction is open or aborted.
         let part = FetchedPartition {
             start: self.first,
             end: self.next,
@@ -91,37 +103,40 @@ impl Segment {
             aborted: Vec::new(),
             records,
         };
-        Ok(Content {
-            part,
-            url: bucket.url_of(&path),
-        })
+        Ok(Content { part, url })
     }
 
     /// Reads it, and decodes every record.
     pub async fn verify(&self, bucket: &Bucket, directory: &str) -> Result<(), BackupError> {
-        let (content, mut count) = (self.read(bucket, directory).await?, 0);
+        let content = self.read(bucket, directory).await?;
+
+        let mut decoded: i64 = 0;
         content.find(self.first..self.next, |record| {
-            count += i64::from(record.fields().is_some());
+            if record.fields().is_some() {
+                decoded += 1;
+            }
             None::<()>
         })?;
-        if count == self.records {
-            Ok(())
-        } else {
-            Err(content.damaged())
+
+        if decoded != self.records {
+            return Err(content.damaged());
         }
+        Ok(())
     }
 }
 
 impl Piece {
     /// A message if it is a gap.
     pub fn gap(&self, id: &TopicPartition) -> Option<String> {
+        if !self.segment.is_gap() {
+            return None;
+        }
+
         let Range { start, end } = self.offsets;
-        self.segment.checksum.is_none().then(|| {
-            format!(
-                "{id}: Kafka had deleted the offsets {start} to {} before they were saved",
-                end - 1
-            )
-        })
+        Some(format!(
+            "{id}: Kafka had deleted the offsets {start} to {} before they were saved",
+            end - 1
+        ))
     }
 }
 
@@ -140,7 +155,7 @@ impl Content {
     }
 }
 
-/// The same for any part of a log.
+/// Like [`Content::find`], for any part of a log.
 pub fn find<T>(
     part: &FetchedPartition,
     offsets: Range<i64>,
@@ -148,50 +163,70 @@ pub fn find<T>(
 ) -> Result<Option<T>, Unreadable> {
     let mut found = None;
     for batch in CommittedBatches::of(part) {
-        let (batch, each) = (batch?, |record: Record<'_>| {
-            found = offsets.contains(&record.offset).then(|| visit(&record)).flatten();
+        let batch = batch?;
+        if batch.last < offsets.start {
+            continue;
+        }
+
+        let flow = batch.each_record(offsets.start, LARGEST_BATCH, |record: Record<'_>| {
+            if offsets.contains(&record.offset) {
+                found = visit(&record);
+            }
+
             if found.is_some() || record.offset >= offsets.end {
                 ControlFlow::Break(())
             } else {
                 ControlFlow::Continue(())
             }
-        });
-        if batch.last >= offsets.start && batch.each_record(offsets.start, LARGEST_BATCH, each)?.is_break() {
+        })?;
+        if flow.is_break() {
             break;
         }
     }
+
     Ok(found)
 }
 
-/// Covers the offsets once. Segments overlap if a pod has ended before it noted its progress. `url`: of their directory.
+/// Takes each offset from exactly one segment. Segments overlap if a pod has ended before it noted its progress.
+///
+/// `segments` is sorted by first offsets, and `url` is that of their directory.
 pub fn pieces(segments: &[Segment], offsets: Range<i64>, url: &str) -> Result<Vec<Piece>, BackupError> {
-    let (mut all, mut open, mut at) = (Vec::new(), Vec::new(), offsets.start);
+    let mut taken = Vec::new();
+    let mut candidates: Vec<Segment> = Vec::new();
     let mut later = segments.iter().copied().peekable();
+    let mut at = offsets.start;
+
     while at < offsets.end {
-        open.extend(std::iter::from_fn(|| later.next_if(|segment| segment.first <= at)));
-        open.retain(|segment| segment.next > at);
-        let following = later
-            .peek()
-            .map_or(offsets.end, |segment| segment.first.min(offsets.end));
-        let Some(&segment) = open
+        while let Some(segment) = later.next_if(|segment| segment.first <= at) {
+            candidates.push(segment);
+        }
+        candidates.retain(|segment| segment.next > at);
+
+        let next_start = match later.peek() {
+            Some(segment) => segment.first.min(offsets.end),
+            None => offsets.end,
+        };
+
+        // A gap can overlap records that a pod had saved but not noted. So records are preferred, and a gap only
+        // counts up to the start of the next segment.
+        let best = candidates
             .iter()
-            .max_by_key(|segment| (segment.checksum.is_some(), segment.next))
-        else {
+            .max_by_key(|segment| (!segment.is_gap(), segment.next));
+        let Some(&segment) = best else {
             return Err(BackupError::Missing(format!(
                 "{url}/{at:020}.* with the offsets {at} to {}",
-                following - 1
+                next_start - 1
             )));
         };
-        let end = segment.next.min(if segment.checksum.is_some() {
-            offsets.end
-        } else {
-            following
-        });
-        all.push(Piece {
+        let limit = if segment.is_gap() { next_start } else { offsets.end };
+
+        let end = segment.next.min(limit);
+        taken.push(Piece {
             segment,
             offsets: at..end,
         });
         at = end;
     }
-    Ok(all)
+
+    Ok(taken)
 }

@@ -29,7 +29,7 @@ pub fn expired_checkpoints(times: &[Timestamp], cutoff: Timestamp) -> usize {
 
 /// The first offset that the directory of a partition has to keep.
 pub fn first_needed_offset(id: &TopicPartition, partition: &Partition, oldest: &Checkpoint) -> i64 {
-    let keep_from = match oldest.same(id, partition.generation) {
+    let keep_from = match oldest.find_partition(id, partition.generation) {
         // The oldest checkpoint must stay restorable, so keep all that Kafka had at its time.
         Some(at_oldest) => at_oldest.start.min(partition.start).min(partition.next),
         // The directory was begun later, so the checkpoint that needs its first offset still exists.

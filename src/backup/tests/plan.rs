@@ -84,7 +84,7 @@ proptest! {
                     prop_assert!(is_reported || has_gap_object, "{} at {}", id, moment);
                 }
 
-                let newest = history.newest().same(&id, topic.partitions[&0].generation);
+                let newest = history.newest().find_partition(&id, topic.partitions[&0].generation);
                 if newest.is_some_and(|partition| partition.complete_until == Some(now)) {
                     prop_assert!(!is_reported, "{:?} at {}", plan.gaps, moment);
                 }
