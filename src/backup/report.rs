@@ -1,4 +1,5 @@
-//! What the pods of backups and restores report. Each writes into a topic of its own, from which the operator reads the last record.
+//! What the pods of backups and restores report. Each writes into a topic of its own, from which the operator reads
+//! the last record.
 
 use super::checkpoint::Loss;
 use crate::api::{RestorePhase, RestoredTopic};
@@ -59,9 +60,11 @@ pub struct Begun {
 /// The first texts. If there are more, the last entry says how many.
 pub fn listed(mut texts: Vec<String>) -> Vec<String> {
     texts.dedup();
+
     if texts.len() > LISTED {
         let more = texts.split_off(LISTED - 1).len();
         texts.push(format!("and {more} more"));
     }
+
     texts.iter().map(|text| format!("{text:.1000}")).collect()
 }

@@ -58,14 +58,17 @@ impl Settings {
         format!("{prefix}{}_", self.uid)
     }
 
+    /// An internal topic is only saved if a pattern names it as one of Connect.
     pub fn saves_topic(&self, name: &str) -> bool {
-        let is_internal = name.strip_prefix("mm2-offset-syncs.").unwrap_or(name).starts_with("__");
-        self.topics
-            .iter()
-            .any(|pattern| pattern.matches(name) && (!is_internal || pattern.name.starts_with("__connect-")))
+        let is_internal = name.starts_with("__") || name.starts_with("mm2-offset-syncs.__");
+
+        self.topics.iter().any(|pattern| {
+            let is_for_connect = pattern.name.starts_with("__connect-");
+            pattern.matches(name) && (!is_internal || is_for_connect)
+        })
     }
 
-    /// The positions of mirrors are offsets of another cluster.
+    /// The operator's own groups are left out: the positions of mirrors are offsets of another cluster.
     pub fn has_group(&self, name: &str) -> bool {
         !name.starts_with("__productionkafka-") && self.groups.iter().any(|pattern| pattern.matches(name))
     }

@@ -15,15 +15,7 @@ use std::path::Path;
 use std::str::FromStr;
 use std::time::Duration;
 
-/// The keys of a Secret that count, by the scheme of the address. The clouds' own tools use the same names for variables.
-const KEYS: [(&str, &[&str]); 3] = [
-    (
-        "s3",
-        &["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"],
-    ),
-    ("az", &["AZURE_STORAGE_ACCOUNT_KEY", "AZURE_STORAGE_SAS_TOKEN"]),
-    ("gs", &["GOOGLE_SERVICE_ACCOUNT_KEY"]),
-];
+const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// What is used besides the variables of the process.
 #[derive(Debug, Default)]
@@ -36,47 +28,45 @@ pub struct Credentials {
 impl Credentials {
     /// `secret`: a directory with the keys of the Secret as files.
     pub fn read(storage: &ObjectStorage, secret: &Path) -> Result<Self, BackupError> {
-        let read = |name: &str| match std::fs::read_to_string(secret.join(name)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            text => text
-                .map(Some)
-                .map_err(|error| BackupError::Invalid(format!("can't read {name} of the Secret: {error}"))),
-        };
-        let names = KEYS
-            .iter()
-            .find(|(scheme, _)| storage.url.starts_with(scheme))
-            .map_or(&[][..], |(_, names)| names);
+        let names = key_names(&storage.url);
+
         let mut keys = BTreeMap::new();
         for name in names {
-            let value = read(name)?.map(|text| {
-                text.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}')
-                    .to_owned()
-            });
-            keys.extend(value.map(|text| (*name, Redacted::new(text))));
+            if let Some(text) = read_key(secret, name)? {
+                // Editors add line breaks and byte order marks to the files that Secrets are created from.
+                let value = text.trim_matches(|letter: char| letter.is_whitespace() || letter == BYTE_ORDER_MARK);
+                keys.insert(*name, Redacted::new(value.to_owned()));
+            }
         }
-        // Otherwise the library would try the identity of the Kubernetes node.
-        match names
-            .first()
-            .filter(|_| keys.keys().all(|name| *name == "AWS_SESSION_TOKEN") && storage.service_account_name.is_none())
+
+        // Without a key or a workload identity, the library would try the identity of the Kubernetes node.
+        let has_key = keys.keys().any(|name| *name != "AWS_SESSION_TOKEN");
+        if !has_key
+            && storage.service_account_name.is_none()
+            && let Some(name) = names.first()
         {
-            Some(name) => Err(BackupError::Invalid(format!(
+            return Err(BackupError::Invalid(format!(
                 "the Secret in spec.storage has no key {name}: add it"
-            ))),
-            None => Ok(Self {
-                keys,
-                ca: read("ca.crt")?.unwrap_or_default(),
-            }),
+            )));
         }
+
+        let ca = read_key(secret, "ca.crt")?.unwrap_or_default();
+        Ok(Self { keys, ca })
     }
 
-    /// The keys and these other settings, as a builder takes them.
-    fn with<'a, K: FromStr>(&'a self, others: [(&'a str, Option<&'a str>); 2]) -> impl Iterator<Item = (K, &'a str)> {
-        let all = self
-            .keys
-            .iter()
-            .map(|(name, value)| (*name, Some(value.expose())))
-            .chain(others);
-        all.filter_map(|(name, value)| Some((name.to_ascii_lowercase().parse().ok()?, value?)))
+    /// The keys, and those of the other settings that have a value, as a builder takes them.
+    fn builder_config<'a, K: FromStr>(&'a self, others: [(&'a str, Option<&'a str>); 2]) -> Vec<(K, &'a str)> {
+        let keys = self.keys.iter().map(|(name, value)| (*name, Some(value.expose())));
+
+        let mut config = Vec::new();
+        for (name, value) in keys.chain(others) {
+            if let Some(value) = value
+                && let Ok(key) = name.to_ascii_lowercase().parse::<K>()
+            {
+                config.push((key, value));
+            }
+        }
+        config
     }
 
     /// The operator's image has no trust store.
@@ -85,11 +75,36 @@ impl Credentials {
         for root in webpki_root_certs::TLS_SERVER_ROOT_CERTS {
             roots.push(Certificate::from_der(root)?);
         }
+
         let options = ClientOptions::new()
             .with_no_system_certificates(true)
             .with_allow_http(allows_http)
             .with_timeout(Duration::from_mins(1));
         Ok(roots.into_iter().fold(options, ClientOptions::with_root_certificate))
+    }
+}
+
+/// The keys of a Secret that count for an address. The clouds' own tools use the same names for variables.
+fn key_names(url: &str) -> &'static [&'static str] {
+    if url.starts_with("s3") {
+        &["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
+    } else if url.starts_with("az") {
+        &["AZURE_STORAGE_ACCOUNT_KEY", "AZURE_STORAGE_SAS_TOKEN"]
+    } else if url.starts_with("gs") {
+        &["GOOGLE_SERVICE_ACCOUNT_KEY"]
+    } else {
+        &[]
+    }
+}
+
+/// `None` if the Secret has no such key.
+fn read_key(secret: &Path, name: &str) -> Result<Option<String>, BackupError> {
+    match std::fs::read_to_string(secret.join(name)) {
+        Ok(text) => Ok(Some(text)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(BackupError::Invalid(format!(
+            "can't read {name} of the Secret: {error}"
+        ))),
     }
 }
 
@@ -99,54 +114,56 @@ pub fn open(storage: &ObjectStorage, credentials: &Credentials) -> object_store:
         return Ok(Some(Box::new(LocalFileSystem::new_with_prefix(&storage.url)?)));
     };
     let (bucket, path) = rest.split_once('/').unwrap_or((rest, ""));
+
     let endpoint = storage
         .endpoint
         .as_deref()
         .map(|endpoint| endpoint.trim_end_matches('/'));
-    let options = credentials.client_options(endpoint.is_some_and(|endpoint| endpoint.starts_with("http:")))?;
+    let allows_http = endpoint.is_some_and(|endpoint| endpoint.starts_with("http:"));
+    let options = credentials.client_options(allows_http)?;
+
     // Each caller tries again by itself, after it has reported the error.
     let retry = RetryConfig {
         max_retries: 3,
         retry_timeout: Duration::from_secs(20),
         ..RetryConfig::default()
     };
+
     let store: Box<dyn ObjectStore> = match scheme {
         "s3" => {
-            let builder = AmazonS3Builder::from_env()
+            let settings = [("endpoint", endpoint), ("region", storage.region.as_deref())];
+            let mut builder = AmazonS3Builder::from_env()
                 .with_bucket_name(bucket)
                 .with_client_options(options)
                 .with_retry(retry);
-            let settings = credentials.with([("endpoint", endpoint), ("region", storage.region.as_deref())]);
-            Box::new(
-                settings
-                    .fold(builder, |builder, (key, value)| builder.with_config(key, value))
-                    .build()?,
-            )
+            for (key, value) in credentials.builder_config(settings) {
+                builder = builder.with_config(key, value);
+            }
+            Box::new(builder.build()?)
         }
         "az" => {
-            let builder = MicrosoftAzureBuilder::from_env()
+            let settings = [("endpoint", endpoint), ("account_name", storage.account.as_deref())];
+            let mut builder = MicrosoftAzureBuilder::from_env()
                 .with_container_name(bucket)
                 .with_client_options(options)
                 .with_retry(retry);
-            let settings = credentials.with([("endpoint", endpoint), ("account_name", storage.account.as_deref())]);
-            Box::new(
-                settings
-                    .fold(builder, |builder, (key, value)| builder.with_config(key, value))
-                    .build()?,
-            )
+            for (key, value) in credentials.builder_config(settings) {
+                builder = builder.with_config(key, value);
+            }
+            Box::new(builder.build()?)
         }
         "gs" => {
-            let builder = GoogleCloudStorageBuilder::from_env()
+            let settings = [("base_url", endpoint), ("bucket", Some(bucket))];
+            let mut builder = GoogleCloudStorageBuilder::from_env()
                 .with_client_options(options)
                 .with_retry(retry);
-            let settings = credentials.with([("base_url", endpoint), ("bucket", Some(bucket))]);
-            Box::new(
-                settings
-                    .fold(builder, |builder, (key, value)| builder.with_config(key, value))
-                    .build()?,
-            )
+            for (key, value) in credentials.builder_config(settings) {
+                builder = builder.with_config(key, value);
+            }
+            Box::new(builder.build()?)
         }
         _ => return Ok(None),
     };
+
     Ok(Some(Box::new(PrefixStore::new(store, path))))
 }
