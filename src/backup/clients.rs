@@ -11,6 +11,8 @@ use std::time::Duration;
 
 /// Partitions that are read or written at the same time. Each takes the memory of one object.
 const LANES: usize = 6;
+const FIRST_RETRY_INTERVAL: Duration = Duration::from_millis(100);
+const MAX_RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 pub struct Clients {
     pub admin: KafkaClient,
@@ -27,71 +29,73 @@ impl Clients {
             max_fetch: Some(LARGEST_BATCH + (1 << 20)),
             ..ClientOptions::default()
         };
-        let admin = KafkaClient::new(
-            Transport::Tls(bootstrap::tls_config(tls).await?),
-            bootstrap::endpoints(&settings.bootstrap)?,
-            options(),
-        );
-        let lane = |_| {
-            admin.sibling(ClientOptions {
-                retries: 0,
-                attempt_timeout: Duration::from_secs(30),
-                call_timeout: Duration::from_secs(40),
-                ..options()
-            })
+
+        let transport = Transport::Tls(bootstrap::tls_config(tls).await?);
+        let endpoints = bootstrap::endpoints(&settings.bootstrap)?;
+        let admin = KafkaClient::new(transport, endpoints, options());
+
+        // Those who use a lane try again by themselves, after they have looked up the leader again.
+        let lane_options = || ClientOptions {
+            retries: 0,
+            attempt_timeout: Duration::from_secs(30),
+            call_timeout: Duration::from_secs(40),
+            ..options()
         };
+        let lanes = (0..LANES).map(|_| admin.sibling(lane_options())).collect();
+
         Ok(Self {
-            lanes: (0..LANES).map(lane).collect(),
             admin,
+            lanes,
             report_topic: settings.report_topic(pod),
         })
     }
 
-    /// These topics, or all.
-    pub async fn layout(&self, of: Option<Vec<String>>) -> Result<ClusterMetadata, KafkaError> {
-        let layout = self.admin.layout(of).await?;
-        self.admin.use_brokers(&layout);
-        Ok(layout)
+    /// Describes these topics, or all, and updates the addresses of the brokers.
+    pub async fn metadata(&self, topics: Option<Vec<String>>) -> Result<ClusterMetadata, KafkaError> {
+        let metadata = self.admin.layout(topics).await?;
+        self.admin.use_brokers(&metadata);
+        Ok(metadata)
     }
 
     /// The report of the previous process. It waits until Kafka answers.
     pub async fn last_report<R: DeserializeOwned + Default>(&self) -> R {
         let read = async || {
-            self.layout(Some(Vec::new())).await?;
+            self.metadata(Some(Vec::new())).await?;
             crate::mirror::create_report_topic(&self.admin, &self.report_topic).await?;
             self.admin.value_before(&self.report_topic, None).await
         };
-        let last = until_kafka_answers("read the last report", read).await;
-        last.and_then(|value| serde_json::from_slice(&value.bytes).ok())
-            .unwrap_or_default()
+
+        let Some(value) = until_kafka_answers("read the last report", read).await else {
+            return R::default();
+        };
+        serde_json::from_slice(&value.bytes).unwrap_or_default()
     }
 
     /// Waits until Kafka has the report.
     pub async fn report(&self, report: &impl Serialize) {
         let value = serde_json::to_vec(report).unwrap_or_default();
         let write = async || {
-            if self
-                .layout(Some(vec![self.report_topic.clone()]))
-                .await?
-                .topics
-                .is_empty()
-            {
+            let metadata = self.metadata(Some(vec![self.report_topic.clone()])).await?;
+            if metadata.topics.is_empty() {
                 crate::mirror::create_report_topic(&self.admin, &self.report_topic).await?;
             }
+
             self.admin.append(&self.report_topic, &value, None).await
         };
+
         until_kafka_answers("write the report", write).await;
     }
 }
 
 async fn until_kafka_answers<T>(what: &str, call: impl AsyncFn() -> Result<T, KafkaError>) -> T {
-    let mut pause = Duration::from_millis(100);
+    let mut retry_interval = FIRST_RETRY_INTERVAL;
     loop {
         match call().await {
             Ok(answer) => return answer,
             Err(error) => tracing::warn!(error = error.explain(), "can't {what}; trying again"),
         }
-        tokio::time::sleep(pause).await;
-        pause = (pause * 2).min(Duration::from_secs(5));
+
+        tokio::time::sleep(retry_interval).await;
+        retry_interval = (retry_interval * 2).min(MAX_RETRY_INTERVAL);
     }
 }

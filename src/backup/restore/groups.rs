@@ -8,48 +8,58 @@ use crate::kafka::coordinators::Coordinator;
 use crate::kafka::{CommittedOffset, ErrorCode, LogPosition, Positions, TopicPartition};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// By their names in this cluster.
+/// The offsets to commit, by the names of the groups in this cluster.
 #[derive(Default)]
 pub struct Groups(BTreeMap<String, Positions>);
 
-fn saved<'a>(plan: &'a Plan, id: &TopicPartition) -> impl Iterator<Item = (&'a String, &'a GroupPosition)> {
+/// When offsets are committed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Stage {
+    BeforeRecords,
+    AfterRecords,
+}
+
+fn saved_positions<'a>(plan: &'a Plan, id: &TopicPartition) -> impl Iterator<Item = (&'a String, &'a GroupPosition)> {
     let groups = plan.topics.get(&id.topic).into_iter().flat_map(|topic| &topic.groups);
     groups.filter_map(|(group, positions)| Some((group, positions.get(&id.partition)?)))
 }
 
-/// The offsets at which groups stood in a partition.
-pub fn offsets(plan: &Plan, id: &TopicPartition) -> BTreeSet<i64> {
-    saved(plan, id).map(|(_, position)| position.offset).collect()
+/// The offsets that groups had committed in a saved partition.
+pub fn source_offsets(plan: &Plan, id: &TopicPartition) -> BTreeSet<i64> {
+    saved_positions(plan, id).map(|(_, position)| position.offset).collect()
 }
 
 impl Groups {
-    /// `translated`: the new offset for each of [`offsets`]. Without one, a group is at the beginning.
+    /// `translated`: the target offset for each of [`source_offsets`]. Without one, a group is at the beginning.
     pub fn add(&mut self, plan: &Plan, prefix: &str, id: &TopicPartition, translated: &BTreeMap<i64, i64>) {
-        for (group, position) in saved(plan, id) {
-            let next = LogPosition::at(translated.get(&position.offset).copied().unwrap_or(0));
-            let target = TopicPartition::new(format!("{prefix}{}", id.topic), id.partition);
-            self.0.entry(format!("{prefix}{group}")).or_default().insert(
-                target,
-                CommittedOffset {
-                    next,
-                    note: position.metadata.clone(),
-                },
-            );
+        let target = TopicPartition::new(format!("{prefix}{}", id.topic), id.partition);
+
+        for (group, position) in saved_positions(plan, id) {
+            let target_offset = translated.get(&position.offset).copied().unwrap_or(0);
+            let committed = CommittedOffset {
+                next: LogPosition::at(target_offset),
+                note: position.metadata.clone(),
+            };
+
+            let positions = self.0.entry(format!("{prefix}{group}")).or_default();
+            positions.insert(target.clone(), committed);
         }
     }
 }
 
-/// `has_records`: a group that has moved on from the beginning has read restored records, and stays where it is.
-pub async fn set(clients: &Clients, groups: Groups, has_records: bool) -> Result<(), Obstacles> {
+pub async fn commit(clients: &Clients, groups: Groups, stage: Stage) -> Result<(), Obstacles> {
     let mut obstacles = Vec::new();
     for (group, mut positions) in groups.0 {
         let current = clients.admin.positions(&group, None).await?;
-        positions.retain(|id, _| !has_records || current.get(id).is_none_or(|position| position.next.offset <= 0));
-        match clients
-            .admin
-            .set_positions(&mut Coordinator::of_group(&group), positions)
-            .await
-        {
+
+        // A group that has moved on from the beginning has read restored records, and stays where it is.
+        if stage == Stage::AfterRecords {
+            positions.retain(|id, _| current.get(id).is_none_or(|committed| committed.next.offset <= 0));
+        }
+
+        let mut coordinator = Coordinator::of_group(&group);
+        match clients.admin.set_positions(&mut coordinator, positions).await {
+            Ok(()) => {}
             Err(error) if error.code() == Some(ErrorCode::UNKNOWN_MEMBER_ID) => obstacles.push(format!(
                 "group {group} has members: stop them until the restore has succeeded"
             )),
@@ -57,8 +67,8 @@ pub async fn set(clients: &Clients, groups: Groups, has_records: bool) -> Result
                 "Kafka doesn't store the positions of group {group}: {}",
                 error.explain()
             )),
-            Ok(()) => {}
         }
     }
+
     Obstacles::unless_empty(obstacles)
 }

@@ -101,7 +101,7 @@ impl Writer<'_> {
 
     async fn describe_target(&self) -> Result<TargetLog, KafkaError> {
         let id = &self.target;
-        let metadata = self.clients.layout(Some(vec![id.topic.clone()])).await?;
+        let metadata = self.clients.metadata(Some(vec![id.topic.clone()])).await?;
         let Some(log) = metadata.log(id) else {
             return Err(KafkaError::missing("Metadata", &format!("a leader of {id}")));
         };

@@ -10,179 +10,214 @@ use jiff::Timestamp;
 use std::collections::BTreeSet;
 
 /// Topics whose settings are in memory at the same time.
-const CHUNK: usize = 200;
+const TOPICS_PER_REQUEST: usize = 200;
 
 /// The topics to save, with what the last checkpoint knows of them.
 pub async fn topics(
     clients: &Clients,
     settings: &Settings,
-    layout: &mut ClusterMetadata,
+    metadata: &mut ClusterMetadata,
     last: &Checkpoint,
     problems: &mut Vec<String>,
 ) -> Result<Checkpoint, KafkaError> {
     // Kafka leaves topics without an ACL out of a list, so those that should be there are named.
     let known = last.topics.keys().filter(|name| settings.saves_topic(name)).cloned();
-    let named: BTreeSet<String> = known
+    let unlisted: BTreeSet<String> = known
         .chain(settings.topics.iter().map(name_to_check))
-        .filter(|name| !layout.topics.contains_key(name))
+        .filter(|name| !metadata.topics.contains_key(name))
         .collect();
-    let more = clients.layout(Some(named.into_iter().collect())).await?;
-    layout.topics.extend(more.topics);
-    layout.errors.extend(more.errors);
-    let mut state = Checkpoint::default();
-    for (name, topic) in layout.topics.iter().filter(|(name, _)| settings.saves_topic(name)) {
-        let id = topic.id.to_string();
-        let known = last
-            .topics
-            .get(name)
-            .filter(|known| known.id == id)
-            .cloned()
-            .unwrap_or_default();
-        let partition_count = i32::try_from(topic.partitions.len())
-            .unwrap_or(i32::MAX)
-            .max(known.partition_count);
-        state.topics.insert(
-            name.clone(),
-            Topic {
-                id,
-                partition_count,
-                ..known
-            },
-        );
+    let by_name = clients.metadata(Some(unlisted.into_iter().collect())).await?;
+    metadata.topics.extend(by_name.topics);
+    metadata.errors.extend(by_name.errors);
+
+    let state = initial_state(settings, metadata, last);
+
+    for pattern in &settings.topics {
+        if pattern.name != "*" && !state.topics.keys().any(|name| pattern.matches(name)) {
+            problems.push(format!(
+                "spec.topics: {} matches no topic: correct it, or remove it",
+                pattern.name
+            ));
+        }
     }
-    for (name, error) in layout
-        .errors
-        .iter()
-        .filter(|(_, error)| error.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
-    {
-        state.problems.push(format!("Kafka doesn't describe topic {name}: {error}; check its name, and remove any ACL that denies it to everybody"));
-        state
-            .topics
-            .extend(last.topics.get(name).map(|known| (name.clone(), known.clone())));
-    }
-    let unmatched = settings
-        .topics
-        .iter()
-        .filter(|pattern| pattern.name != "*" && !state.topics.keys().any(|name| pattern.matches(name)));
-    problems.extend(unmatched.map(|pattern| {
-        format!(
-            "spec.topics: {} matches no topic: correct it, or remove it",
-            pattern.name
-        )
-    }));
     Ok(state)
+}
+
+fn initial_state(settings: &Settings, metadata: &ClusterMetadata, last: &Checkpoint) -> Checkpoint {
+    let mut state = Checkpoint::default();
+    for (name, described) in &metadata.topics {
+        if !settings.saves_topic(name) {
+            continue;
+        }
+
+        // A topic that was created again has other records at the same offsets, so it gets new directories.
+        let id = described.id.to_string();
+        let mut topic = match last.topics.get(name) {
+            Some(known) if known.id == id => known.clone(),
+            _ => Topic { id, ..Topic::default() },
+        };
+
+        // Kafka can't remove partitions, so a lower count comes from old metadata.
+        let partition_count = i32::try_from(described.partitions.len()).unwrap_or(i32::MAX);
+        topic.partition_count = topic.partition_count.max(partition_count);
+        state.topics.insert(name.clone(), topic);
+    }
+
+    for (name, error) in &metadata.errors {
+        if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION {
+            continue;
+        }
+
+        state.problems.push(format!(
+            "Kafka doesn't describe topic {name}: {error}; check its name, and remove any ACL that denies it to \
+             everybody"
+        ));
+
+        // The topic may still exist. If it were left out, its saved records would expire.
+        if let Some(known) = last.topics.get(name) {
+            state.topics.insert(name.clone(), known.clone());
+        }
+    }
+
+    state
 }
 
 /// This comes before the ends are read, so that no group is ahead of them.
 pub async fn settings_and_groups(
     clients: &Clients,
     settings: &Settings,
-    layout: &ClusterMetadata,
+    metadata: &ClusterMetadata,
     state: &mut Checkpoint,
 ) {
+    topic_settings(clients, state).await;
+
+    let groups = group_names(clients, settings, metadata, state).await;
+    committed_offsets(clients, &groups, state).await;
+}
+
+async fn topic_settings(clients: &Clients, state: &mut Checkpoint) {
     let names: Vec<String> = state.topics.keys().cloned().collect();
-    for chunk in names.chunks(CHUNK) {
+    for chunk in names.chunks(TOPICS_PER_REQUEST) {
         for (name, config) in describe_topics(&clients.admin, chunk.to_vec()).await {
             match config {
                 Ok(config) => state.topics.entry(name).or_default().config = config.portable(),
-                Err(error) => state.problems.push(format!(
-                    "the settings of topic {name} aren't saved: {}",
-                    error.explain()
-                )),
-            }
-        }
-    }
-    let names = group_names(clients, settings, layout, state).await;
-    let all = clients.admin.positions_of(&names, false).await;
-    for topic in state.topics.values_mut() {
-        topic
-            .groups
-            .retain(|group, _| all.get(group).is_some_and(Result::is_err));
-    }
-    for (group, positions) in all {
-        let positions = positions.inspect_err(|error| {
-            state
-                .problems
-                .push(format!("group {group} isn't saved: {}", error.explain()));
-        });
-        for (id, position) in positions.into_iter().flatten() {
-            if let Some(topic) = state.topics.get_mut(&id.topic) {
-                let position = GroupPosition {
-                    offset: position.next.offset,
-                    metadata: position.note,
-                };
-                topic
-                    .groups
-                    .entry(group.clone())
-                    .or_default()
-                    .insert(id.partition, position);
+                Err(error) => {
+                    let problem = format!("the settings of topic {name} aren't saved: {}", error.explain());
+                    state.problems.push(problem);
+                }
             }
         }
     }
 }
 
-/// Kafka doesn't list a group while it has no coordinator, so the known ones are named, too.
+async fn committed_offsets(clients: &Clients, groups: &[String], state: &mut Checkpoint) {
+    let by_group = clients.admin.positions_of(groups, false).await;
+
+    // Only a group that can't be read keeps the offsets of the last checkpoint.
+    for topic in state.topics.values_mut() {
+        topic
+            .groups
+            .retain(|group, _| by_group.get(group).is_some_and(Result::is_err));
+    }
+
+    for (group, offsets) in by_group {
+        let offsets = match offsets {
+            Ok(offsets) => offsets,
+            Err(error) => {
+                let problem = format!("group {group} isn't saved: {}", error.explain());
+                state.problems.push(problem);
+                continue;
+            }
+        };
+
+        for (id, committed) in offsets {
+            if let Some(topic) = state.topics.get_mut(&id.topic) {
+                let position = GroupPosition {
+                    offset: committed.next.offset,
+                    metadata: committed.note,
+                };
+                let positions = topic.groups.entry(group.clone()).or_default();
+                positions.insert(id.partition, position);
+            }
+        }
+    }
+}
+
 async fn group_names(
     clients: &Clients,
     settings: &Settings,
-    layout: &ClusterMetadata,
+    metadata: &ClusterMetadata,
     state: &mut Checkpoint,
 ) -> Vec<String> {
+    if settings.groups.is_empty() {
+        return Vec::new();
+    }
+
+    // Kafka doesn't list a group while it has no coordinator, so the known ones are named, too.
     let mut names: BTreeSet<String> = state
         .topics
         .values()
         .flat_map(|topic| topic.groups.keys().cloned())
         .collect();
-    for broker in layout
-        .brokers
-        .iter()
-        .filter_map(|broker| broker.node_id)
-        .filter(|_| !settings.groups.is_empty())
-    {
+
+    for broker in metadata.brokers.iter().filter_map(|broker| broker.node_id) {
         match clients.admin.list_groups(broker).await {
-            Ok(groups) => names.extend(
-                groups
-                    .into_iter()
-                    .filter(|group| !group.is_share)
-                    .map(|group| group.name),
-            ),
-            Err(error) => state.problems.push(format!(
-                "new groups of broker {broker} aren't saved: {}",
-                error.explain()
-            )),
+            Ok(groups) => {
+                let consumer_groups = groups.into_iter().filter(|group| !group.is_share);
+                names.extend(consumer_groups.map(|group| group.name));
+            }
+            Err(error) => {
+                let problem = format!("new groups of broker {broker} aren't saved: {}", error.explain());
+                state.problems.push(problem);
+            }
         }
     }
+
     names.into_iter().filter(|name| settings.has_group(name)).collect()
 }
 
 /// Notes where these partitions begin and end. Returns those for which that is known.
 pub async fn ranges(
     clients: &Clients,
-    layout: &ClusterMetadata,
-    own: &[TopicPartition],
+    metadata: &ClusterMetadata,
+    own_partitions: &[TopicPartition],
     state: &mut Checkpoint,
     problems: &mut Vec<String>,
 ) -> Result<Vec<Log>, KafkaError> {
-    let logs: Vec<Log> = own.iter().filter_map(|id| layout.log(id)).collect();
-    let (ranges, mut known) = (clients.admin.log_ranges(&by_leader(&logs)).await, Vec::new());
-    // Kafka gives the ranges by name, so they may be those of a new topic.
-    let later = clients.layout(Some(state.topics.keys().cloned().collect())).await?;
-    let topic_id = |layout: &ClusterMetadata, id: &TopicPartition| layout.topics.get(&id.topic).map(|topic| topic.id);
-    for id in own.iter().filter(|id| topic_id(&later, id) == topic_id(layout, id)) {
-        match ranges.get(id).zip(state.topics.get_mut(&id.topic)) {
-            Some((Ok(range), topic)) => {
+    let logs: Vec<Log> = own_partitions.iter().filter_map(|id| metadata.log(id)).collect();
+    let ranges = clients.admin.log_ranges(&by_leader(&logs)).await;
+    let metadata_after = clients.metadata(Some(state.topics.keys().cloned().collect())).await?;
+
+    let mut observed = Vec::new();
+    for id in own_partitions {
+        // Kafka gives the ranges by name, so they may be those of a topic that was just created again.
+        let id_before = metadata.topics.get(&id.topic).map(|topic| topic.id);
+        let id_after = metadata_after.topics.get(&id.topic).map(|topic| topic.id);
+        if id_before != id_after {
+            continue;
+        }
+
+        let (Some(range), Some(topic)) = (ranges.get(id), state.topics.get_mut(&id.topic)) else {
+            problems.push(format!(
+                "{id} isn't saved: it has no leader; start the brokers with its replicas"
+            ));
+            continue;
+        };
+        match range {
+            Ok(range) => {
                 let partition = topic.partitions.entry(id.partition).or_default();
-                (partition.start, partition.end) = (range.start, range.end);
-                if partition.generation == 0 {
+                partition.start = range.start;
+                partition.end = range.end;
+
+                let has_directory = partition.generation != 0;
+                if !has_directory {
                     partition.begin_again(None, Timestamp::now());
                 }
-                known.extend(layout.log(id));
+                observed.extend(metadata.log(id));
             }
-            Some((Err(error), _)) => problems.push(format!("{id} isn't saved: {}", error.explain())),
-            None => problems.push(format!(
-                "{id} isn't saved: it has no leader; start the brokers with its replicas"
-            )),
+            Err(error) => problems.push(format!("{id} isn't saved: {}", error.explain())),
         }
     }
-    Ok(known)
+
+    Ok(observed)
 }

@@ -16,26 +16,36 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Bytes of one fetch. A segment ends once it has this many.
-const FETCH: usize = 1 << 20;
-const SEGMENT: usize = 8 << 20;
+const FETCH_BYTES: usize = 1 << 20;
+/// A segment ends once it has this many.
+const SEGMENT_BYTES: usize = 8 << 20;
 /// Time for the transactions that were open when the round began.
-const TRANSACTIONS: Duration = Duration::from_secs(15);
-const PAUSE: Duration = Duration::from_millis(250);
+const TRANSACTION_WAIT: Duration = Duration::from_secs(15);
+/// Wait after a fetch that has returned nothing new.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// An end that an earlier round hasn't reached, and when it was read. By directory.
-pub type PendingLogEnds = BTreeMap<String, (Timestamp, i64)>;
+/// The end of a log, and a time before it was read.
+#[derive(Clone, Copy)]
+pub struct LogEnd {
+    time: Timestamp,
+    offset: i64,
+}
+
+/// By directory, an end that an earlier round hasn't reached. With it, `complete_until` advances even if the backup
+/// never reaches the current end.
+pub type PendingLogEnds = BTreeMap<String, LogEnd>;
 
 pub struct Job<'a> {
     pub clients: &'a Clients,
     pub bucket: &'a Bucket,
     /// The ends were read after this time.
-    pub asked: Timestamp,
+    pub round_start: Timestamp,
     /// After this time, the rest is left to the next round.
-    pub limit: Duration,
+    pub time_limit: Duration,
 }
 
-struct Work {
+/// One partition during a round.
+struct Task {
     log: Log,
     partition: Partition,
     error: Option<BackupError>,
@@ -54,168 +64,219 @@ struct Draft {
 impl Job<'_> {
     /// Returns the problems. Partitions take turns, so that a large one keeps no other from being saved.
     pub async fn save(&self, logs: Vec<Log>, state: &mut Checkpoint, pending: &mut PendingLogEnds) -> Vec<String> {
-        let work = |log: Log| {
-            Some(Work {
-                partition: state.partition_mut(&log.partition)?.clone(),
-                log,
-                error: None,
-                is_checked: false,
-            })
-        };
-        let mut all: Vec<Work> = logs.into_iter().filter_map(work).collect();
-        all.sort_by_key(|work| (work.partition.complete_until, work.partition.bytes));
-        let (queue, begun) = (
-            RefCell::new(all.iter_mut().filter(|work| work.is_due()).collect()),
-            Instant::now(),
-        );
-        join_all(self.clients.lanes.iter().map(|client| self.lane(client, &queue, begun))).await;
-        drop(queue);
-        let (mut earlier, mut problems) = (std::mem::take(pending), Vec::new());
-        for work in all {
-            let is_known = work.is_checked || !work.is_due();
-            let Work {
-                log,
-                mut partition,
-                error,
-                ..
-            } = work;
-            let (id, directory) = (&log.partition, partition.directory(&log.partition));
-            for (time, end) in earlier
-                .remove(&directory)
-                .into_iter()
-                .chain([(self.asked, partition.end)])
-            {
-                if partition.next >= end && is_known && error.is_none() {
-                    partition.complete_until = Some(time);
-                } else {
-                    pending.entry(directory.clone()).or_insert((time, end));
-                }
-            }
-            problems.extend(error.map(|error| format!("{id} isn't saved: {error}")));
-            if let Some(stored) = state.partition_mut(id) {
-                *stored = partition;
+        let mut tasks = Vec::new();
+        for log in logs {
+            if let Some(partition) = state.partition_mut(&log.partition) {
+                tasks.push(Task {
+                    log,
+                    partition: partition.clone(),
+                    error: None,
+                    is_checked: false,
+                });
             }
         }
+
+        // The time may not be enough for all, so those that are furthest behind come first.
+        tasks.sort_by_key(|task| (task.partition.complete_until, task.partition.bytes));
+        self.run_lanes(&mut tasks).await;
+
+        let mut earlier_ends = std::mem::take(pending);
+        let mut problems = Vec::new();
+        for mut task in tasks {
+            let directory = task.partition.directory(&task.log.partition);
+            let earlier_end = earlier_ends.remove(&directory);
+            let current_end = LogEnd {
+                time: self.round_start,
+                offset: task.partition.end,
+            };
+            for end in earlier_end.into_iter().chain([current_end]) {
+                if task.has_saved_up_to(end.offset) {
+                    task.partition.complete_until = Some(end.time);
+                } else {
+                    pending.entry(directory.clone()).or_insert(end);
+                }
+            }
+
+            let id = &task.log.partition;
+            if let Some(error) = &task.error {
+                problems.push(format!("{id} isn't saved: {error}"));
+            }
+            if let Some(stored) = state.partition_mut(id) {
+                *stored = task.partition;
+            }
+        }
+
         problems
     }
 
-    async fn lane(&self, client: &KafkaClient, queue: &RefCell<VecDeque<&mut Work>>, begun: Instant) {
-        let next = || queue.borrow_mut().pop_front().filter(|_| begun.elapsed() < self.limit);
-        while let Some(work) = next() {
-            let before = work.partition.next;
-            work.error = self.step(client, &work.log, &mut work.partition).await.err();
-            let is_waiting = work.partition.next == before;
-            work.is_checked = !is_waiting || before <= work.partition.end;
-            if work.error.is_some()
-                || work.partition.next >= work.partition.end
-                || (is_waiting && begun.elapsed() > TRANSACTIONS)
-            {
+    async fn run_lanes(&self, tasks: &mut [Task]) {
+        let queue = RefCell::new(tasks.iter_mut().filter(|task| task.needs_fetch()).collect());
+        let begun = Instant::now();
+
+        let lanes = self
+            .clients
+            .lanes
+            .iter()
+            .map(|client| self.run_lane(client, &queue, begun));
+        join_all(lanes).await;
+    }
+
+    async fn run_lane(&self, client: &KafkaClient, queue: &RefCell<VecDeque<&mut Task>>, begun: Instant) {
+        // The closure ends the borrow before this lane waits, and another one needs the queue.
+        let next_task = || queue.borrow_mut().pop_front();
+        while let Some(task) = next_task() {
+            if begun.elapsed() >= self.time_limit {
+                break;
+            }
+
+            let offset_before = task.partition.next;
+            task.error = self.save_segment(client, &task.log, &mut task.partition).await.err();
+
+            // If the backup is ahead of the log's end, an empty response doesn't show that Kafka has those records.
+            let is_waiting = task.partition.next == offset_before;
+            task.is_checked = !is_waiting || offset_before <= task.partition.end;
+
+            let is_at_end = task.partition.next >= task.partition.end;
+            let has_waited_enough = is_waiting && begun.elapsed() > TRANSACTION_WAIT;
+            if task.error.is_some() || is_at_end || has_waited_enough {
                 continue;
             }
+
+            // The partitions share the wait, so that many open transactions don't delay the others any longer than one.
             if is_waiting {
-                let waiting = u32::try_from(queue.borrow().len() + 1).unwrap_or(u32::MAX);
-                sleep(PAUSE / waiting).await;
+                let queued = u32::try_from(queue.borrow().len() + 1).unwrap_or(u32::MAX);
+                sleep(POLL_INTERVAL / queued).await;
             }
-            queue.borrow_mut().push_back(work);
+            queue.borrow_mut().push_back(task);
         }
     }
 
     /// Writes at most one segment.
-    async fn step(&self, client: &KafkaClient, log: &Log, partition: &mut Partition) -> Result<(), BackupError> {
-        let next = LogPosition {
+    async fn save_segment(
+        &self,
+        client: &KafkaClient,
+        log: &Log,
+        partition: &mut Partition,
+    ) -> Result<(), BackupError> {
+        let start = LogPosition {
             offset: partition.next,
             epoch: partition.epoch,
         };
-        let mut draft = Draft {
-            content: PutPayloadMut::new().with_block_size(FETCH / 4),
-            checksum: 0,
-            records: 0,
-            next,
-        };
-        let stopped = loop {
-            let before = draft.next;
-            let added = match fetch(client, log, before).await {
-                Ok(Some(part)) => draft
-                    .add(&part)
-                    .map_err(|error| BackupError::Invalid(error.to_string())),
-                Ok(None) if before == next => return self.reposition(client, log, partition).await,
+        let mut draft = Draft::new(start);
+
+        let outcome = loop {
+            let position = draft.next;
+            let fetched = match fetch(client, log, position).await {
+                Ok(Some(fetched)) => fetched,
+                Ok(None) if position == start => return self.reposition(client, log, partition).await,
                 Ok(None) => break Ok(()),
-                Err(error) => Err(error.into()),
+                Err(error) => break Err(BackupError::Kafka(error)),
             };
-            if added.is_err()
-                || draft.next == before
-                || draft.next.offset >= partition.end
-                || draft.content.content_length() >= SEGMENT
-            {
-                break added;
+            if let Err(error) = draft.add(&fetched) {
+                break Err(BackupError::Invalid(error.to_string()));
+            }
+
+            let is_waiting = draft.next == position;
+            let is_at_end = draft.next.offset >= partition.end;
+            let is_full = draft.content.content_length() >= SEGMENT_BYTES;
+            if is_waiting || is_at_end || is_full {
+                break Ok(());
             }
         };
+
+        // Also after an error: Kafka may delete these records before the next round.
         if draft.next.offset > partition.next {
-            let bytes = i64::try_from(draft.content.content_length()).unwrap_or_default();
-            let segment = Segment {
-                first: partition.next,
-                next: draft.next.offset,
-                records: draft.records,
-                checksum: Some(draft.checksum),
-                bytes,
-            };
-            self.bucket
-                .put(
-                    &segment.path(&partition.directory(&log.partition)),
-                    draft.content.freeze(),
-                )
-                .await?;
-            (partition.next, partition.epoch, partition.bytes) =
-                (segment.next, draft.next.epoch, partition.bytes + bytes);
+            self.write_draft(draft, log, partition).await?;
         }
-        stopped
+        outcome
     }
 
-    /// The log doesn't continue where the backup ends.
+    async fn write_draft(&self, draft: Draft, log: &Log, partition: &mut Partition) -> Result<(), BackupError> {
+        let segment = Segment {
+            first: partition.next,
+            next: draft.next.offset,
+            records: draft.records,
+            checksum: Some(draft.checksum),
+            bytes: i64::try_from(draft.content.content_length()).unwrap_or_default(),
+        };
+        let path = segment.path(&partition.directory(&log.partition));
+        self.bucket.put(&path, draft.content.freeze()).await?;
+
+        // Only now, so that no checkpoint names offsets that the bucket doesn't have.
+        partition.next = segment.next;
+        partition.epoch = draft.next.epoch;
+        partition.bytes += segment.bytes;
+        Ok(())
+    }
+
+    /// Handles a log that doesn't continue where the backup ends.
     async fn reposition(&self, client: &KafkaClient, log: &Log, partition: &mut Partition) -> Result<(), BackupError> {
-        let (id, first, at) = (&log.partition, partition.next, Timestamp::now());
-        let start = client.log_offset(Edge::Start, log).await?;
-        if start <= first {
+        let id = &log.partition;
+        let first = partition.next;
+        let now = Timestamp::now();
+        let log_start_offset = client.log_offset(Edge::Start, log).await?;
+
+        // The log was truncated, and gives saved offsets to other records. Those must not get into the same directory.
+        if log_start_offset <= first {
             let text = format!(
-                "{id}: Kafka has lost records before offset {first} that were saved; a restore to an earlier moment has them"
+                "{id}: Kafka has lost records before offset {first} that were saved; a restore to an earlier moment \
+                 has them"
             );
-            partition.begin_again(Some(text), at);
+            partition.begin_again(Some(text), now);
             return Ok(());
         }
+
+        // Without an object for the gap, these offsets would look like a missing segment, which blocks a restore.
         let gap = Segment {
             first,
-            next: start,
+            next: log_start_offset,
             records: 0,
             checksum: None,
             bytes: 0,
         };
-        self.bucket
-            .put(&gap.path(&partition.directory(id)), PutPayload::new())
-            .await?;
+        let path = gap.path(&partition.directory(id));
+        self.bucket.put(&path, PutPayload::new()).await?;
+
         let text = format!(
-            "{id}: Kafka has deleted the offsets {first} to {} before they were saved; raise the topic's retention, or lower spec.interval",
-            start - 1
+            "{id}: Kafka has deleted the offsets {first} to {} before they were saved; raise the topic's retention, \
+             or lower spec.interval",
+            log_start_offset - 1
         );
-        (partition.next, partition.epoch, partition.loss) = (start, None, Some(Loss { at, text }));
+        partition.next = log_start_offset;
+        partition.epoch = None;
+        partition.loss = Some(Loss { at: now, text });
         Ok(())
     }
 }
 
-impl Work {
-    /// After a change of the leader, only a fetch shows that a log of the same length is still the same.
-    fn is_due(&self) -> bool {
-        self.partition.next != self.partition.end
-            || self
-                .partition
-                .epoch
-                .is_some_and(|epoch| Some(epoch) != self.log.leader.epoch)
+impl Task {
+    fn needs_fetch(&self) -> bool {
+        // After a change of the leader, only a fetch shows that a log of the same length is still the same.
+        let has_new_leader = self.partition.epoch.is_some() && self.partition.epoch != self.log.leader.epoch;
+        self.partition.next != self.partition.end || has_new_leader
+    }
+
+    fn has_saved_up_to(&self, end_offset: i64) -> bool {
+        let is_same_log = self.is_checked || !self.needs_fetch();
+        self.partition.next >= end_offset && is_same_log && self.error.is_none()
     }
 }
 
 impl Draft {
-    fn add(&mut self, part: &FetchedPartition) -> Result<(), Unreadable> {
-        for batch in CommittedBatches::of(part) {
+    fn new(start: LogPosition) -> Self {
+        Self {
+            content: PutPayloadMut::new().with_block_size(FETCH_BYTES / 4),
+            checksum: 0,
+            records: 0,
+            next: start,
+        }
+    }
+
+    fn add(&mut self, fetched: &FetchedPartition) -> Result<(), Unreadable> {
+        for batch in CommittedBatches::of(fetched) {
             let batch = batch?;
+
+            // Aborted batches and transaction markers aren't saved, but the segment covers their offsets.
             if batch.is_visible {
                 self.records += batch.count_from(self.next.offset, LARGEST_BATCH)?;
                 self.checksum = crc32c::crc32c_append(self.checksum, &batch.bytes);
@@ -232,22 +293,26 @@ async fn fetch(client: &KafkaClient, log: &Log, position: LogPosition) -> Result
     let mut from = log.from(position);
     // Volumes that were restored from snapshots have lower epochs than the backup has seen.
     from.leader_epoch = log.leader.epoch;
-    match client
-        .fetch(log.leader.id, vec![from], FETCH, Duration::ZERO)
-        .await?
-        .pop()
-    {
-        Some((_, Ok(part))) => Ok(part.diverges.is_none().then_some(part)),
-        Some((_, Err(error))) if error.code == ErrorCode::OFFSET_OUT_OF_RANGE => Ok(None),
-        Some((_, Err(error))) => Err(KafkaError::rejected("Fetch", log.leader.id, error)),
+
+    let mut partitions = client
+        .fetch(log.leader.id, vec![from], FETCH_BYTES, Duration::ZERO)
+        .await?;
+    let Some((_, outcome)) = partitions.pop() else {
         // A broker whose quota is used up answers without partitions.
-        None => Ok(Some(FetchedPartition {
+        return Ok(Some(FetchedPartition {
             start: 0,
             end: 0,
             stable: 0,
             diverges: None,
             aborted: Vec::new(),
             records: bytes::Bytes::new(),
-        })),
+        }));
+    };
+
+    match outcome {
+        Ok(fetched) if fetched.diverges.is_some() => Ok(None),
+        Ok(fetched) => Ok(Some(fetched)),
+        Err(error) if error.code == ErrorCode::OFFSET_OUT_OF_RANGE => Ok(None),
+        Err(error) => Err(KafkaError::rejected("Fetch", log.leader.id, error)),
     }
 }

@@ -149,7 +149,7 @@ impl Pod<'_> {
         let storage = &self.settings.storage;
         let bucket = &Bucket::open(storage, &Credentials::read(storage, secret)?)?;
 
-        let mut metadata = self.clients.layout(None).await?;
+        let mut metadata = self.clients.metadata(None).await?;
         let owner = Owner {
             format: FORMAT,
             cluster_id: metadata.cluster_id.clone(),
@@ -188,8 +188,8 @@ impl Pod<'_> {
             let job = partitions::Job {
                 clients: &self.clients,
                 bucket,
-                asked: begun,
-                limit: self.schedule.interval.unsigned_abs(),
+                round_start: begun,
+                time_limit: self.schedule.interval.unsigned_abs(),
             };
             problems.extend(job.save(logs, &mut state, &mut self.pending).await);
             self.write_progress(bucket, &state).await?;
