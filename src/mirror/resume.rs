@@ -23,9 +23,9 @@ pub struct Facts<'a> {
     /// The topic in the source.
     pub topic: TopicId,
     /// The offsets that the source has.
-    pub theirs: LogRange,
+    pub source: LogRange,
     /// The offsets that the target has.
-    pub ours: LogRange,
+    pub target: LogRange,
     pub restart: Option<Restart>,
     /// The entries of `spec.skip` for this partition, in order.
     pub skip: Vec<&'a SkippedRecords>,
@@ -34,7 +34,7 @@ pub struct Facts<'a> {
 /// Changes the position where necessary, and returns a message for each loss.
 pub fn resume(stored: &mut StoredPosition, facts: &Facts<'_>) -> Vec<String> {
     if stored.map.end().is_none() {
-        stored.continue_at(facts.ours.end);
+        stored.continue_at(facts.target.end);
     }
 
     // This comes first, because all other steps continue at the end of the copy.
@@ -60,7 +60,7 @@ pub fn resume(stored: &mut StoredPosition, facts: &Facts<'_>) -> Vec<String> {
 /// Reads a recreated topic from its beginning. The stored offsets belong to the records of the deleted one.
 fn start_over(stored: &mut StoredPosition, facts: &Facts<'_>) -> String {
     let end = stored.copy_end();
-    stored.next = LogPosition::at(facts.theirs.start);
+    stored.next = LogPosition::at(facts.source.start);
     stored.map = OffsetMap::default();
     stored.continue_at(end);
 
@@ -75,7 +75,7 @@ fn start_over(stored: &mut StoredPosition, facts: &Facts<'_>) -> String {
 fn apply_skip(stored: &mut StoredPosition, facts: &Facts<'_>, skip: &SkippedRecords) -> Option<String> {
     let first = stored.next.offset;
     // A position after the end of the source's log would be out of range.
-    let last = skip.to.min(facts.theirs.end - 1);
+    let last = skip.to.min(facts.source.end - 1);
     if !(skip.from..=last).contains(&first) {
         return None;
     }
@@ -91,8 +91,8 @@ fn apply_skip(stored: &mut StoredPosition, facts: &Facts<'_>, skip: &SkippedReco
 fn follow_shortened_copy(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String> {
     let end = match facts.restart {
         // The copy may have grown again since it was found too short.
-        Some(Restart::Shortened(end)) => end.min(facts.ours.end),
-        _ => facts.ours.end,
+        Some(Restart::Shortened(end)) => end.min(facts.target.end),
+        _ => facts.target.end,
     };
     let expected_end = stored.copy_end();
     if end >= expected_end {
@@ -112,7 +112,7 @@ fn follow_shortened_copy(stored: &mut StoredPosition, facts: &Facts<'_>) -> Opti
 fn move_into_range(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<String> {
     let id = facts.id;
     let next = stored.next.offset;
-    let LogRange { start, end } = facts.theirs;
+    let LogRange { start, end } = facts.source;
 
     if next < start {
         stored.jump(LogPosition::at(start));
@@ -170,8 +170,8 @@ mod tests {
         let mut facts = Facts {
             id: &TopicPartition::new("orders", 0),
             topic,
-            theirs: LogRange { start: 0, end: 200 },
-            ours: LogRange { start: 0, end: 101 },
+            source: LogRange { start: 0, end: 200 },
+            target: LogRange { start: 0, end: 101 },
             restart: None,
             skip: skip.iter().collect(),
         };
@@ -189,13 +189,13 @@ mod tests {
     fn each_change_of_a_position_is_a_loss_with_its_offsets() {
         type Change = fn(&mut Facts<'_>);
         let truncate_source: Change = |facts| {
-            facts.theirs.end = 90;
+            facts.source.end = 90;
             facts.restart = Some(Restart::OutOfRange);
         };
         let cases: [(Change, i64, i64, &str); 8] = [
             (|_| (), 100, 100, ""),
-            (|facts| facts.theirs.start = 120, 120, 100, "(offsets 100 to 119)"),
-            (|facts| facts.theirs.end = 90, 100, 100, ""),
+            (|facts| facts.source.start = 120, 120, 100, "(offsets 100 to 119)"),
+            (|facts| facts.source.end = 90, 100, 100, ""),
             (truncate_source, 90, 100, "offsets 90 to 99"),
             (
                 |facts| facts.restart = Some(Restart::OutOfRange),
@@ -203,7 +203,7 @@ mod tests {
                 100,
                 "was restored",
             ),
-            (|facts| facts.ours.end = 80, 100, 80, "its offsets 80 to 99"),
+            (|facts| facts.target.end = 80, 100, 80, "its offsets 80 to 99"),
             (
                 |facts| facts.topic = TopicId(Uuid::from_u128(2)),
                 0,

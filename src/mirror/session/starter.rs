@@ -353,8 +353,8 @@ impl Starter {
         let facts = Facts {
             id: &id,
             topic: source.topic,
-            theirs: source_range,
-            ours: target_range,
+            source: source_range,
+            target: target_range,
             restart: if origin == Origin::Stored { restart } else { None },
             skip,
         };

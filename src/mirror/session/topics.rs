@@ -228,14 +228,14 @@ impl Topics {
     }
 
     fn compare_partitions(&mut self, name: &str, topic: &SourceTopic, copy: &TopicLayout) {
-        let ours = copy.partitions.len();
-        let theirs = topic.layout.partitions.len();
-        if ours <= theirs {
+        let in_target = copy.partitions.len();
+        let in_source = topic.layout.partitions.len();
+        if in_target <= in_source {
             return;
         }
 
         let text = format!(
-            "{name} has {ours} partitions here and {theirs} on the other cluster, so keys would change their \
+            "{name} has {in_target} partitions here and {in_source} on the other cluster, so keys would change their \
              partitions after a takeover: add partitions there, or delete the topic here"
         );
         let about = format!("partitions of {name}");

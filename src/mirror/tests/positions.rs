@@ -56,8 +56,8 @@ impl Changes {
         Facts {
             id: &self.id,
             topic: self.topic,
-            theirs: self.source,
-            ours: self.target,
+            source: self.source,
+            target: self.target,
             restart: self.restart,
             skip: vec![&self.skip],
         }
