@@ -251,9 +251,6 @@ fn no_function_takes_several_arguments_as_a_tuple() {
     assert_eq!(found.0, Vec::<String>::new(), "pass a struct instead");
 }
 
-/// Modules that may still bind or assign several names at once.
-const MAY_ASSIGN_TUPLES: [&str; 2] = ["backup", "mirror"];
-
 /// Finds `let (a, b) = (x, y);` without `else`, and `(a, b) = (x, y);`, outside of tests.
 #[derive(Default)]
 struct TupleAssignments {
@@ -310,10 +307,6 @@ fn tuple_assignments(file: &syn::File) -> Vec<String> {
 fn no_statement_assigns_a_tuple_to_a_tuple() {
     let mut packed = Vec::new();
     for source in sources() {
-        if MAY_ASSIGN_TUPLES.contains(&source.module()) {
-            continue;
-        }
-
         for function in tuple_assignments(&parsed(&source.path)) {
             packed.push(format!("{function} in src/{}", source.path.display()));
         }
