@@ -68,8 +68,8 @@ fn resized(placement: &Placement<'_>, slot: &PartitionPlacement<'_>, replicas: u
     Ok(to)
 }
 
-/// The replica to remove first: one that is out of sync, then one on a broker that gets no new replicas, then one with
-/// most other replicas in its rack, then the one on the fullest broker. Among equals, the preferred leader stays.
+/// The replica to remove first: one that is out of sync, then one on a broker that gets no new replicas, then any but
+/// the preferred leader: the one with most other replicas in its rack, then the one on the fullest broker.
 fn surplus(placement: &Placement<'_>, slot: &PartitionPlacement<'_>, replicas: &[i32]) -> Option<usize> {
     let rank = |position: usize| {
         let id = replicas.get(position).copied().unwrap_or_default();
