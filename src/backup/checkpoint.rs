@@ -48,6 +48,9 @@ pub struct Partition {
     /// Kafka had the offsets from `start` on and before `end`.
     pub start: i64,
     pub end: i64,
+    /// When the round began that read `end`. Version 0.2.0 didn't store it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub end_read_at: Option<Timestamp>,
     /// The directory has those from `first` on and before `next`.
     pub first: i64,
     pub next: i64,
@@ -95,6 +98,7 @@ impl Partition {
             generation: now.as_millisecond().max(self.generation + 1),
             start: self.start,
             end: self.end,
+            end_read_at: self.end_read_at,
             first: self.start,
             next: self.start,
             loss: why.map(|text| Loss { at: now, text }),
@@ -110,6 +114,7 @@ impl Partition {
                 state.end,
                 state.complete_until,
                 state.verified,
+                state.end_read_at,
             )
         };
         progress(self) > progress(other)
@@ -171,11 +176,12 @@ impl Checkpoint {
     /// When the end of a partition was read, if that was in an earlier round: its pod or its leader was down.
     pub fn stale_since(&self, partition: &Partition) -> Option<Timestamp> {
         // While the backup is behind, `complete_until` is the time of an earlier end.
-        if partition.next < partition.end {
-            return None;
-        }
+        let read_at = if partition.next < partition.end {
+            partition.end_read_at?
+        } else {
+            partition.complete_until?
+        };
 
-        let read_at = partition.complete_until?;
         let is_from_earlier_round = self.begun.duration_since(read_at).as_secs() > MAX_CLOCK_SKEW_SECONDS;
         is_from_earlier_round.then_some(read_at)
     }

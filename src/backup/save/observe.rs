@@ -208,6 +208,7 @@ pub async fn ranges(
                 let partition = topic.partitions.entry(id.partition).or_default();
                 partition.start = range.start;
                 partition.end = range.end;
+                partition.end_read_at = Some(state.begun);
 
                 let has_directory = partition.generation != 0;
                 if !has_directory {

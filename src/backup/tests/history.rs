@@ -130,13 +130,13 @@ impl History {
         let saved = &mut log.saved;
         let is_new = saved.generation == 0;
 
-        // A pod is only down after it has caught up: `Checkpoint::stale_since` recognises no other outage.
-        if step.event == Event::PodDown && !is_new && saved.next == saved.end {
+        if step.event == Event::PodDown && !is_new {
             return;
         }
 
         saved.start = log.start;
         saved.end = log.end;
+        saved.end_read_at = Some(at(self.now));
         if is_new || step.event == Event::NewGeneration {
             saved.begin_again(None, at(self.now));
         }
