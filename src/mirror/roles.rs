@@ -150,7 +150,8 @@ fn standby(situation: &Situation) -> Step {
     }
 
     match (mark.state, situation.peer) {
-        // `Closed` tells the other cluster to copy the rest before it takes over, so it stays until that has happened.
+        // `Closed` tells the other cluster to copy the rest before it takes over, so it stays until that has happened,
+        // or that cluster has no mirror of this one.
         (State::Leads, _) => store(Mark::of(State::Closed, mark.epoch), Notice::NobodyLeads),
         (State::Closed, Peer::Known(other)) if other.state == State::Leads && other.epoch > mark.epoch => {
             store(Mark::of(State::Follows, other.epoch), Notice::Copying)

@@ -26,6 +26,7 @@ const MIN_ROUND_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_SEARCHES_PER_ROUND: usize = 16;
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
 const SEARCH_INTERVAL: Duration = Duration::from_secs(30);
+/// Searches and commits that run at the same time, also during a takeover.
 const MAX_CONCURRENT_SEARCHES: usize = 8;
 const MAX_CONCURRENT_COMMITS: usize = 8;
 

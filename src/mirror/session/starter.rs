@@ -286,7 +286,8 @@ impl Starter {
             .problems
             .extend(divergence::by_topic(diverged.map(|(_, scan)| scan)));
 
-        // A copy that has records of its own, or may have, doesn't start: they would mix with those of the source.
+        // Unless its divergence was accepted, a copy that has records of its own, or may have, doesn't start: they
+        // would mix with those of the source.
         for candidate in new {
             let inherited = inherited.get(&candidate.id);
             match self.scans.get(&candidate.id) {

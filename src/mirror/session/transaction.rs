@@ -107,7 +107,7 @@ impl Write {
             return;
         };
 
-        // Kafka only uses an offset again if the log was truncated.
+        // Kafka only uses an offset again if the log was truncated, or the topic was created again.
         if offset < self.audited.until {
             self.obstacle = Some(Obstacle::Shortened(offset));
             return;
