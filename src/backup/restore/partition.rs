@@ -142,7 +142,8 @@ impl Writer<'_> {
         Ok(source_offset + 1)
     }
 
-    /// Fails unless the log ends with this record. For each record of another producer, a saved one would be skipped.
+    /// Fails if the log ends with another record or an open transaction. For each record of another producer, a saved
+    /// one would be skipped.
     async fn check_last_record(&self, target: &TargetLog, expected: u64) -> Result<(), BackupError> {
         let log_start_offset = self.client.log_offset(Edge::Start, &target.log).await?;
         if log_start_offset >= target.end_offset {
