@@ -24,6 +24,7 @@ use manifests::CHARTS;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
+use std::thread;
 use std::time::Instant;
 
 /// Chart values to check: the defaults, and a set that enables all optional parts.
@@ -144,12 +145,20 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
         steps.step("the released operator compiles", || {
             released::operator(versions::LAST_RELEASE, Purpose::Suites).map(drop)
         });
-        steps.cargo("the tests compile", "test --workspace --quiet --no-run");
+
+        // Each of these compiles the operator, and the compiler's first phases use one core.
+        let mut beside = Steps::default();
+        thread::scope(|scope| {
+            scope.spawn(|| beside.step("the command line installs from a Git address", install::from_git));
+            steps.cargo("the tests compile", "test --workspace --quiet --no-run");
+        });
+        steps.passed += beside.passed;
+        steps.failed += beside.failed;
+
         steps.cargo(
             "unit, golden, layering and CRD tests",
             "test --workspace --quiet --no-fail-fast",
         );
-        steps.step("the command line installs from a Git address", install::from_git);
         steps.step("dependencies: licences, sources, one TLS provider", || {
             dependencies(OF_THE_SOURCE)
         });
