@@ -106,7 +106,11 @@ pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, ha
 
     let export = environment::only_for_server(kafka.env.get_or_insert_default());
     let start = with_address(input, node, format!("{export} && {START} {MERGED_CONFIG}"));
-    kafka.command = Some(command(&["sh", "-c", &format!("{configure} && {start}")]));
+
+    // `configure` waits for as long as the broker must not start. Meanwhile the shell is process 1, which ignores
+    // SIGTERM without a trap, and a shell runs a trap only between commands or in `wait`.
+    let script = format!("trap 'exit 143' TERM; {configure} & wait $! && {start}");
+    kafka.command = Some(command(&["sh", "-c", &script]));
 
     kafka.env.get_or_insert_default().push(EnvVar {
         name: CONFIG_HASH.to_owned(),

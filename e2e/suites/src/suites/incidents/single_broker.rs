@@ -41,7 +41,17 @@ pub fn full_volume(cluster: &mut TestCluster<'_>) -> Result<()> {
         .context
         .wait_until("the container runs again", TIMEOUT, || exec(cluster, trim).map(Some))?;
     println!("{preview}");
-    exec(cluster, &format!("{trim} --yes"))?;
+
+    // A broker that waits must stop when its pod is deleted, and not at the end of its grace period of ten minutes.
+    let uid = cluster.pod_uid(100)?;
+    cluster.kubectl(&["delete", "pod", &pod(100), "--wait=false"])?;
+    cluster.wait_replaced(100, &uid)?;
+
+    cluster
+        .context
+        .wait_until("the new pod has freed the volume", TIMEOUT, || {
+            exec(cluster, &format!("{trim} --yes")).map(Some)
+        })?;
     cluster.wait_status("brokers", "1/1")?;
     cluster.expect_records("precious", 100)?;
     let newest = cluster.count("clicks")?;
