@@ -149,7 +149,10 @@ fn record_answered_request(input: &PlannerInput<'_>, batch: &Batch, node: &Node,
         return;
     };
 
-    if pod.uid != member.uid && pod.created < asked && asked <= batch.since.min(input.now) {
+    // A request on the pod itself ends with that pod. And a member without a uid, which only stands for a halt, doesn't
+    // show that the pod was replaced.
+    let is_replaced = node.pod_request.is_none() && !member.uid.is_empty() && pod.uid != member.uid;
+    if is_replaced && pod.created < asked && asked <= batch.since.min(input.now) {
         state.answered.insert(node.id, asked);
     }
 }
