@@ -108,6 +108,19 @@ pub(crate) fn out_of_turn<'p, 'a>(
     })
 }
 
+/// Says why the guards block a restart that a user has requested for one pod.
+pub(crate) fn blocked_request(index: &Index<'_>, due: &[OutdatedPod<'_>]) -> Option<String> {
+    let mut requested = due.iter().filter(|candidate| candidate.node.pod_request.is_some());
+    requested.find_map(|candidate| {
+        let reasons = guards::judge(index, due, &alone(candidate)).err()?;
+        let first = reasons.shown.first()?;
+        Some(format!(
+            "the requested restart of node {} is blocked: {first}",
+            candidate.node.id
+        ))
+    })
+}
+
 fn alone<'p, 'a>(first: &'p OutdatedPod<'a>) -> Proposal<'p, 'a> {
     Proposal {
         go: vec![first],

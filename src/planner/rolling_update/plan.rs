@@ -31,11 +31,18 @@ pub fn plan(input: &PlannerInput<'_>) -> (Decision, State) {
     let mut state = progress::carried(&index);
     let due = restart_reasons::outdated_pods(&index, &state);
 
-    let decision = if input.policy.paused {
+    let mut decision = if input.policy.paused {
         paused(&index, &state, &due)
     } else {
         decide(&index, &mut state, &due)
     };
+
+    // People answer a halt by requesting a restart, and have to know why that doesn't begin.
+    if let Decision::Halted { why, .. } = &mut decision
+        && let Some(blocked) = batches::blocked_request(&index, &due)
+    {
+        *why = format!("{why}; {blocked}");
+    }
 
     report(input, &mut state, &due, &decision);
     (decision, state)
@@ -47,21 +54,20 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
     // A node that is being decommissioned has no turn, but it can't hand over its replicas while it fails.
     let leaving = restart_reasons::outdated_leaving_pods(input, state);
     if let Some(failed) = repair::repair(index, state, due).or_else(|| repair::repair(index, state, &leaving)) {
-        return restart(input, state, &[failed], true, Vec::new());
+        return restart(input, state, &[failed], RestartKind::Repair, Vec::new());
     }
 
     // Nodes with expired certificates restart together. They keep their revision, because a new one could fail on all
     // of them.
     let ended = batches::ended(index, state, due);
     if !ended.is_empty() {
-        let decision = restart(input, state, &ended, true, Vec::new());
-        return as_before(decision);
+        return restart(input, state, &ended, RestartKind::ExpiredCertificates, Vec::new());
     }
 
     let crash = canary::crashed(input, state, due);
     // This node keeps its revision, too: the new one may be why the rolling update is halted or stuck.
     if let Some(requested) = batches::out_of_turn(index, state, due, crash.is_some()) {
-        return as_before(restart(input, state, &[requested], false, Vec::new()));
+        return restart(input, state, &[requested], RestartKind::OutOfTurn, Vec::new());
     }
 
     if let Some(canary::Crash { node, why }) = crash {
@@ -100,7 +106,7 @@ fn decide(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Deci
     }
 
     match batches::next(index, state, due) {
-        Ok((batch, warnings)) => restart(input, state, &batch, false, warnings),
+        Ok((batch, warnings)) => restart(input, state, &batch, RestartKind::InTurn, warnings),
         Err(reasons) => hold(reasons),
     }
 }
@@ -134,7 +140,7 @@ fn continue_batch(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>],
     if !go.is_empty() {
         let proposal = Proposal { go, down: down.clone() };
         match guards::judge(index, due, &proposal) {
-            Ok(warnings) => return restart(input, state, &proposal.go, false, warnings),
+            Ok(warnings) => return restart(input, state, &proposal.go, RestartKind::InTurn, warnings),
             Err(against) => reasons.add(against),
         }
 
@@ -244,14 +250,21 @@ fn hold(reasons: BlockedReasons) -> Decision {
     }
 }
 
-/// The same restart, but the pods keep the revision that they run now.
-fn as_before(decision: Decision) -> Decision {
-    match decision {
-        Decision::Restart(restart) => Decision::Restart(Restart {
-            as_before: true,
-            ..restart
-        }),
-        other => other,
+#[derive(Clone, Copy)]
+enum RestartKind {
+    InTurn,
+    Repair,
+    OutOfTurn,
+    ExpiredCertificates,
+}
+
+impl RestartKind {
+    fn keeps_revision(self) -> bool {
+        matches!(self, Self::OutOfTurn | Self::ExpiredCertificates)
+    }
+
+    fn skips_guards(self) -> bool {
+        matches!(self, Self::Repair | Self::ExpiredCertificates)
     }
 }
 
@@ -260,10 +273,12 @@ fn restart(
     input: &PlannerInput<'_>,
     state: &mut State,
     outdated: &[&OutdatedPod<'_>],
-    repair: bool,
+    kind: RestartKind,
     warnings: Vec<BlockedReason>,
 ) -> Decision {
-    let canary = outdated.iter().any(|due| !state.proven.contains(&due.node.pool));
+    // A pod that keeps its revision tries nothing out.
+    let as_before = kind.keeps_revision();
+    let canary = !as_before && outdated.iter().any(|due| !state.proven.contains(&due.node.pool));
 
     let mut batch = state.batch.take().unwrap_or(Batch {
         members: Vec::new(),
@@ -282,7 +297,7 @@ fn restart(
     }));
     state.batch = Some(batch);
 
-    for due in outdated.iter().filter(|due| due.changes_revision()) {
+    for due in outdated.iter().filter(|due| !as_before && due.changes_revision()) {
         state.updated.insert(due.node.id);
         if canary && due.node.roles.broker {
             state.soaking = Some(due.node.id);
@@ -301,8 +316,8 @@ fn restart(
     Decision::Restart(Restart {
         pods: pods.collect(),
         canary,
-        repair,
-        as_before: false,
+        repair: kind.skips_guards(),
+        as_before,
         warnings,
     })
 }

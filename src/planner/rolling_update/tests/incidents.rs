@@ -85,3 +85,76 @@ fn a_broker_with_stale_metadata_blocks_all_restarts_but_its_own() {
     request(&mut case, 102, PodRequest::Restart);
     assert_eq!(case.restarted(), [102]);
 }
+
+/// The canary 100 has crashed once, and broker 101, which hasn't had its turn, is out of sync.
+fn halted_beside_a_failure() -> Case {
+    let mut case = Case::new();
+    case.want(&[100, 101, 102], "2");
+    assert_eq!(case.restarted(), [100]);
+    case.come_back(100);
+
+    case.pod(100).phase = Phase::Ready {
+        since: second(-600),
+        restarts: 1,
+    };
+    case.out_of_sync(101);
+    assert!(matches!(case.step(), Decision::Halted { node: 100, .. }));
+    case
+}
+
+/// What `restart --node` does: it annotates the pod.
+fn annotate_pod(case: &mut Case, id: i32) {
+    let created = case.pod(id).created;
+    case.node(id).restart_asked = Some(created + SignedDuration::from_millis(1));
+    case.node(id).pod_request = Some(PodRequest::Restart);
+}
+
+#[test]
+fn a_halt_says_why_a_requested_restart_is_blocked() {
+    let mut case = halted_beside_a_failure();
+    case.later(1);
+    annotate_pod(&mut case, 100);
+
+    let message = case.step().to_string();
+    assert!(
+        message.contains("the requested restart of node 100 is blocked: restarting broker 100 would leave"),
+        "{message}"
+    );
+}
+
+#[test]
+fn a_node_that_keeps_its_revision_is_no_canary() {
+    let mut case = halted_beside_a_failure();
+    annotate_pod(&mut case, 101);
+
+    let (decision, state) = case.plan();
+    assert_eq!(restarted(&decision), [101]);
+    assert_eq!(Vec::from_iter(state.updated), [100]);
+    assert_ne!(state.soaking, Some(101));
+}
+
+#[test]
+fn the_restart_of_another_node_answers_no_request_for_the_halted_one() {
+    for is_on_pod in [true, false] {
+        let mut case = halted_beside_a_failure();
+        case.later(1);
+        annotate_pod(&mut case, 100);
+        if !is_on_pod {
+            case.node(100).pod_request = None;
+        }
+
+        // The recorded halt adds its node to the batch, without a uid.
+        let halted = Member {
+            node: 100,
+            uid: String::new(),
+        };
+        case.state.batch = Some(Batch {
+            members: vec![halted],
+            canary: true,
+            since: case.now,
+        });
+
+        let (_, state) = case.plan();
+        assert!(state.answered.is_empty(), "{state:?}");
+    }
+}
