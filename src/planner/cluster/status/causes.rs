@@ -6,6 +6,7 @@ use crate::api::{
     ConditionStatus, NodePhase, NodeStatus, ProductionKafkaStatus, RebalancePhase, RebalanceStatus, RolloutPhase,
 };
 use crate::planner::cluster::cause::{Cause, Notice};
+use crate::planner::cluster::halt;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::restart_input::deleted_claim_message;
 use crate::planner::rolling_update::node_list;
@@ -104,6 +105,31 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         capacity::full_volumes(input),
     ];
     all.into_iter().flatten().chain(others).collect()
+}
+
+/// A halt comes first in `nextAction`. But if its node runs again, another problem is more urgent, and may block the
+/// restart that ends the halt.
+pub(super) fn name_repair_before_halt(input: &ClusterInput, status: &ProductionKafkaStatus, notices: &mut [Notice]) {
+    let halted = halt::halted_node(&input.cluster, &input.state);
+    let is_running = |node: &NodeStatus| Some(node.id) == halted && node.phase == NodePhase::Running;
+    if !status.nodes.iter().any(is_running) {
+        return;
+    }
+
+    let needs_repair = |notice: &&Notice| {
+        matches!(
+            notice.cause,
+            Cause::NodesFailing | Cause::StartBlocked | Cause::PodRejected | Cause::PartitionsOffline
+        )
+    };
+    let repair = notices.iter().filter(needs_repair).min_by_key(|notice| notice.cause);
+    let Some(repair) = repair.cloned() else {
+        return;
+    };
+
+    if let Some(halt) = notices.iter_mut().find(|notice| notice.cause == Cause::RolloutHalted) {
+        *halt = halt.cause.with(format!("{}; also, {}", repair.message, halt.message));
+    }
 }
 
 /// Kafka doesn't fence such a broker, and its pod stays ready, so nothing else shows why the budget allows no eviction.

@@ -62,6 +62,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
         status = hibernation::status(input, status, &mut notices);
     } else {
         notices.extend(causes::of_health(input, &status));
+        causes::name_repair_before_halt(input, &status, &mut notices);
     }
 
     status.nodes = nodes::listed(status.nodes);

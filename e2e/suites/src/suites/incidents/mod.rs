@@ -59,6 +59,10 @@ const WITH_THREE_BROKERS: &[(&str, Test)] = &[
         repairs::crashing_canary,
     ),
     (
+        "a halt beside a failed volume ends by the commands of the status",
+        repairs::halt_beside_failed_volume,
+    ),
+    (
         "a stalled volume blocks drains and restarts",
         stalled_volume::blocks_disruptions,
     ),

@@ -1,6 +1,6 @@
 //! Brokers that fail, and the restarts that repair them.
 
-use super::fixture::{TestCluster, pod};
+use super::fixture::{NAMESPACE, TestCluster, pod};
 use anyhow::{Result, ensure};
 use serde_json::json;
 
@@ -60,4 +60,35 @@ pub fn crashing_canary(cluster: &mut TestCluster<'_>) -> Result<()> {
     cluster.settle()?;
     ensure!(cluster.pod_uid(102)? == third, "{} was restarted", pod(102));
     Ok(())
+}
+
+pub fn halt_beside_failed_volume(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("shared", &["100:101:102"; 6].join(","), 2)?;
+    cluster.write("shared", 1000)?;
+
+    let canary = cluster.pod_uid(100)?;
+    cluster.edit(&json!({"nodePools/1/resources/limits/memory": "2900Mi"}))?;
+    cluster.wait_replaced(100, &canary)?;
+    cluster.wait_status("rollout.soakingSince", "T")?;
+
+    cluster.in_volume(101, 1, "chmod 000 kafka-log")?;
+    cluster.process(100)?.kill()?;
+    cluster.wait_status("nextAction", "also, restarts are halted")?;
+    cluster.in_volume(101, 1, "chmod 770 kafka-log")?;
+
+    // This request has to wait for the repair of 101, and must still count afterwards.
+    let canary = cluster.pod_uid(100)?;
+    let request = "productionkafka.dev/restart=true";
+    let annotate = ["-n", NAMESPACE, "annotate", "pod", &pod(100), request];
+    cluster.context.kubectl(&annotate)?;
+    cluster.wait_status("nextAction", "the requested restart of node 100 is blocked")?;
+
+    cluster.wait_status("nextAction", "--node 101")?;
+    cluster.restart(101)?;
+    cluster.wait_replaced(100, &canary)?;
+
+    cluster.edit(&json!({"nodePools/1/resources/limits/memory": "3Gi"}))?;
+    cluster.settle()?;
+    cluster.expect_records("shared", 1000)?;
+    cluster.delete_topic("shared")
 }
