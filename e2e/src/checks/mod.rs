@@ -73,6 +73,9 @@ const BROKEN: [(&str, &str); 5] = [
     ),
 ];
 
+/// The package `scale` has no tests, and clippy has already checked that it compiles.
+const TESTS: &str = "test --workspace --exclude scale --quiet";
+
 /// The checks of cargo-deny whose result depends on the source alone.
 pub const OF_THE_SOURCE: &[&str] = &["bans", "licenses", "sources"];
 
@@ -150,14 +153,14 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
         let mut beside = Steps::default();
         thread::scope(|scope| {
             scope.spawn(|| beside.step("the command line installs from a Git address", install::from_git));
-            steps.cargo("the tests compile", "test --workspace --quiet --no-run");
+            steps.cargo("the tests compile", &format!("{TESTS} --no-run"));
         });
         steps.passed += beside.passed;
         steps.failed += beside.failed;
 
         steps.cargo(
             "unit, golden, layering and CRD tests",
-            "test --workspace --quiet --no-fail-fast",
+            &format!("{TESTS} --no-fail-fast"),
         );
         steps.step("dependencies: licences, sources, one TLS provider", || {
             dependencies(OF_THE_SOURCE)
