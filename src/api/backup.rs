@@ -80,6 +80,7 @@ const fn one() -> i32 {
 #[x_kube(
     validation = ("has(self.secretName) || has(self.serviceAccountName)", "secretName or serviceAccountName is required"),
     validation = ("!has(self.region) || self.url.startsWith('s3:')", "region is only for s3://"),
+    validation = ("!has(self.kmsKeyId) || self.url.startsWith('s3:')", "kmsKeyId is only for s3://: set the default key of the bucket instead"),
     validation = ("has(self.account) == self.url.startsWith('az:')", "account is required for az://, and not allowed otherwise")
 )]
 #[serde(rename_all = "camelCase")]
@@ -115,6 +116,17 @@ pub struct ObjectStorage {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub service_account_name: Option<String>,
+    /// Id, ARN or alias of the AWS KMS key that encrypts new objects (SSE-KMS). Default: the encryption of the bucket.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 2048), regex(pattern = r"^[-_:/a-zA-Z0-9]+$"))]
+    pub kms_key_id: Option<String>,
+    /// HTTP proxy for all requests to the storage, for example `http://proxy.example.com:3128`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(
+        length(min = 8, max = 400),
+        regex(pattern = r"^https?://([-.a-zA-Z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?/?$")
+    )]
+    pub proxy: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -125,7 +137,7 @@ pub struct BackupPods {
     /// Scheduling, metadata, environment and volumes of the pods. Default: the scheduling and metadata of the brokers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub template: Option<PodTemplate>,
-    /// Where the pods may connect to, besides Kafka, DNS and the port of the storage: a proxy, or the pods behind a Service.
+    /// Where the pods may connect to, besides Kafka, DNS and the ports of the storage and its proxy: the pods behind a Service.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     pub egress: Vec<EgressRule>,

@@ -4,12 +4,14 @@ use super::checkpoint::Checkpoint;
 use super::error::BackupError;
 use super::store::{self, Credentials};
 use crate::api::ObjectStorage;
-use bytes::Bytes;
-use futures::{StreamExt, TryStreamExt, stream};
+use bytes::{Bytes, BytesMut};
+use futures::stream::{self, BoxStream};
+use futures::{StreamExt, TryStreamExt};
 use jiff::Timestamp;
 use object_store::path::Path;
-use object_store::{ObjectStore, ObjectStoreExt, PutPayload};
+use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt, PutPayload};
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// The version of the layout that is written. No later one can be read.
 pub const FORMAT: u32 = 1;
@@ -17,6 +19,10 @@ const OWNER: &str = "backup.json";
 const CHECKPOINTS: &str = "checkpoints";
 /// No object that a backup writes has more bytes.
 const MAX_OBJECT_BYTES: u64 = 256 << 20;
+/// Time for an answer, and for each further part of it.
+const ANSWER_TIMEOUT: Duration = Duration::from_mins(1);
+/// The library doesn't show the progress of an upload, so it gets the time that it needs at this rate.
+const SLOWEST_UPLOAD_BYTES_PER_SECOND: u64 = 16 << 10;
 
 /// Whose backup this is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,8 +47,18 @@ pub struct Entry {
     pub bytes: i64,
 }
 
+/// A time as the beginning of a name, so that the order of names is the order of times.
+pub fn time_name(time: Timestamp) -> String {
+    time.strftime("%Y%m%dT%H%M%S%.3fZ").to_string()
+}
+
 pub fn checkpoint_path(time: Timestamp) -> String {
-    format!("{CHECKPOINTS}/{}.json.gz", time.strftime("%Y%m%dT%H%M%S%.3fZ"))
+    format!("{CHECKPOINTS}/{}.json.gz", time_name(time))
+}
+
+fn checkpoint_times(entries: &[Entry]) -> Vec<Timestamp> {
+    let names = entries.iter().filter_map(|entry| entry.name.strip_suffix(".json.gz"));
+    names.filter_map(|name| name.parse().ok()).collect()
 }
 
 impl Bucket {
@@ -62,32 +78,102 @@ impl Bucket {
         format!("{}/{path}", self.url)
     }
 
-    fn failed(&self, verb: &'static str, path: &str) -> impl Fn(object_store::Error) -> BackupError {
-        move |error| BackupError::storage(verb, self.url_of(path), &error)
-    }
-
-    pub async fn get(&self, path: &str) -> Result<Bytes, BackupError> {
-        match self.store.get(&Path::from(path)).await {
-            Ok(found) if found.meta.size > MAX_OBJECT_BYTES => Err(BackupError::Damaged(self.url_of(path))),
-            Ok(found) => found.bytes().await.map_err(self.failed("read", path)),
-            Err(object_store::Error::NotFound { .. }) => Err(BackupError::Missing(self.url_of(path))),
-            Err(error) => Err(self.failed("read", path)(error)),
+    /// Waits for one step of a request.
+    async fn within<T>(
+        &self,
+        limit: Duration,
+        verb: &'static str,
+        path: &str,
+        step: impl Future<Output = object_store::Result<T>>,
+    ) -> Result<T, BackupError> {
+        match tokio::time::timeout(limit, step).await {
+            Ok(Ok(value)) => Ok(value),
+            Ok(Err(object_store::Error::NotFound { .. })) if verb == "read" => {
+                Err(BackupError::Missing(self.url_of(path)))
+            }
+            Ok(Err(error)) => Err(BackupError::storage(verb, self.url_of(path), &error)),
+            Err(_) => Err(BackupError::timeout(verb, self.url_of(path), limit)),
         }
     }
 
+    pub async fn get(&self, path: &str) -> Result<Bytes, BackupError> {
+        let location = Path::from(path);
+        let found = self
+            .within(ANSWER_TIMEOUT, "read", path, self.store.get(&location))
+            .await?;
+        if found.meta.size > MAX_OBJECT_BYTES {
+            return Err(BackupError::Damaged(self.url_of(path)));
+        }
+
+        let mut content = BytesMut::with_capacity(found.meta.size.try_into().unwrap_or_default());
+        let mut parts = found.into_stream();
+        while let Some(part) = self.within(ANSWER_TIMEOUT, "read", path, parts.try_next()).await? {
+            content.extend_from_slice(&part);
+        }
+        Ok(content.freeze())
+    }
+
+    /// The first bytes of an object, which must have that many.
+    pub async fn get_start(&self, path: &str, bytes: u64) -> Result<Bytes, BackupError> {
+        let location = Path::from(path);
+        let request = self.store.get_range(&location, 0..bytes);
+        self.within(ANSWER_TIMEOUT, "read", path, request).await
+    }
+
+    /// A name always gets the same content. So if a bucket refuses to overwrite an object, that one is good.
     pub async fn put(&self, path: &str, content: PutPayload) -> Result<(), BackupError> {
-        let written = self.store.put(&Path::from(path), content).await;
-        written.map_err(self.failed("write", path))?;
-        Ok(())
+        let location = Path::from(path);
+        let size = u64::try_from(content.content_length()).unwrap_or(u64::MAX);
+        let limit = ANSWER_TIMEOUT + Duration::from_secs(size / SLOWEST_UPLOAD_BYTES_PER_SECOND);
+
+        let Err(error) = self
+            .within(limit, "write", path, self.store.put(&location, content))
+            .await
+        else {
+            return Ok(());
+        };
+
+        match self
+            .within(ANSWER_TIMEOUT, "read", path, self.store.head(&location))
+            .await
+        {
+            Ok(existing) if existing.size == size => Ok(()),
+            _ => Err(error),
+        }
     }
 
     /// Sorted by name.
     pub async fn list(&self, directory: &str) -> Result<Vec<Entry>, BackupError> {
-        let listing = self.store.list(Some(&Path::from(directory))).map_ok(|object| Entry {
-            name: object.location.filename().unwrap_or_default().to_owned(),
-            bytes: object.size.cast_signed(),
-        });
-        let mut entries: Vec<Entry> = listing.try_collect().await.map_err(self.failed("list", directory))?;
+        self.collect(directory, self.store.list(Some(&Path::from(directory))))
+            .await
+    }
+
+    /// Only the objects whose names are sorted after `name`.
+    pub async fn list_after(&self, directory: &str, name: &str) -> Result<Vec<Entry>, BackupError> {
+        let offset = Path::from(format!("{directory}/{name}"));
+        let listing = self.store.list_with_offset(Some(&Path::from(directory)), &offset);
+        let mut entries = self.collect(directory, listing).await?;
+
+        // Not every server knows the parameter.
+        entries.retain(|entry| entry.name.as_str() > name);
+        Ok(entries)
+    }
+
+    async fn collect(
+        &self,
+        directory: &str,
+        mut listing: BoxStream<'static, object_store::Result<ObjectMeta>>,
+    ) -> Result<Vec<Entry>, BackupError> {
+        let mut entries = Vec::new();
+        while let Some(object) = self
+            .within(ANSWER_TIMEOUT, "list", directory, listing.try_next())
+            .await?
+        {
+            entries.push(Entry {
+                name: object.location.filename().unwrap_or_default().to_owned(),
+                bytes: object.size.cast_signed(),
+            });
+        }
 
         // The library promises no order.
         entries.sort_by(|left, right| left.name.cmp(&right.name));
@@ -96,8 +182,11 @@ impl Bucket {
 
     /// The paths of the directories in a directory.
     pub async fn directories(&self, directory: &str) -> Result<Vec<String>, BackupError> {
-        let listing = self.store.list_with_delimiter(Some(&Path::from(directory))).await;
-        let listing = listing.map_err(self.failed("list", directory))?;
+        let location = Path::from(directory);
+        let request = self.store.list_with_delimiter(Some(&location));
+
+        // The library returns all pages at once.
+        let listing = self.within(ANSWER_TIMEOUT * 5, "list", directory, request).await?;
         Ok(listing.common_prefixes.into_iter().map(String::from).collect())
     }
 
@@ -108,14 +197,18 @@ impl Bucket {
         };
 
         let locations = stream::iter(paths).map(|path| Ok(Path::from(path))).boxed();
-        let mut results = self.store.delete_stream(locations);
-        while let Some(result) = results.next().await {
-            match result {
-                Ok(_) | Err(object_store::Error::NotFound { .. }) => {}
-                Err(error) => return Err(self.failed("delete", &first)(error)),
+        let mut results = self.store.delete_stream(locations).map(|result| match result {
+            Ok(_) | Err(object_store::Error::NotFound { .. }) => Ok(()),
+            Err(error) => Err(error),
+        });
+        loop {
+            let deleted = self
+                .within(ANSWER_TIMEOUT, "delete", &first, results.try_next())
+                .await?;
+            if deleted.is_none() {
+                return Ok(());
             }
         }
-        Ok(())
     }
 
     /// `None` if there's no backup here. Fails for a format that this version doesn't know.
@@ -152,11 +245,12 @@ impl Bucket {
 
     /// The times of all checkpoints, the oldest first.
     pub async fn checkpoints(&self) -> Result<Vec<Timestamp>, BackupError> {
-        let entries = self.list(CHECKPOINTS).await?;
-        let times = entries
-            .iter()
-            .filter_map(|entry| entry.name.strip_suffix(".json.gz")?.parse::<Timestamp>().ok());
-        Ok(times.collect())
+        Ok(checkpoint_times(&self.list(CHECKPOINTS).await?))
+    }
+
+    /// Those from `time` on.
+    pub async fn checkpoints_from(&self, time: Timestamp) -> Result<Vec<Timestamp>, BackupError> {
+        Ok(checkpoint_times(&self.list_after(CHECKPOINTS, &time_name(time)).await?))
     }
 
     pub async fn checkpoint(&self, time: Timestamp) -> Result<Checkpoint, BackupError> {

@@ -1,6 +1,7 @@
 //! Why something can't be saved or restored. The status quotes these messages.
 
 use crate::kafka::KafkaError;
+use std::time::Duration;
 use thiserror::Error;
 
 #[derive(Debug, Error)]
@@ -31,7 +32,7 @@ impl BackupError {
         }
 
         let cause = summary(&innermost.to_string());
-        let remedy = remedy_for(&cause);
+        let remedy = remedy_for(verb, &cause);
         Self::Storage {
             verb,
             url,
@@ -39,12 +40,37 @@ impl BackupError {
             remedy,
         }
     }
+
+    pub(super) fn timeout(verb: &'static str, url: String, limit: Duration) -> Self {
+        Self::Storage {
+            verb,
+            url,
+            cause: format!("timed out after {} s", limit.as_secs()),
+            remedy: "check the endpoint and the network, and whether spec.storage.proxy is needed",
+        }
+    }
+
+    /// Whether the bucket has answered, and doesn't have the object as it was written.
+    pub const fn is_lost_object(&self) -> bool {
+        matches!(self, Self::Missing(_) | Self::Damaged(_))
+    }
 }
 
-fn remedy_for(cause: &str) -> &'static str {
+fn remedy_for(verb: &str, cause: &str) -> &'static str {
     let mentions = |signs: &[&str]| signs.iter().any(|sign| cause.contains(sign));
 
-    if mentions(&["507 ", "Quota", "StorageFull", "NoSpace"]) {
+    if mentions(&["CaUsedAsEndEntity"]) {
+        "the server's certificate is a CA itself: give the server one with basicConstraints CA:FALSE, and put its \
+         issuer into ca.crt of the Secret, or into --ca"
+    } else if mentions(&["UnknownIssuer"]) {
+        "put the CA that has signed the server's certificate into ca.crt of the Secret, or into --ca"
+    } else if mentions(&["invalid peer certificate"]) {
+        "check the names and the dates of the server's certificate"
+    } else if verb == "delete" && mentions(&["403 ", "409 ", "AccessDenied"]) {
+        "allow the keys to delete, or raise spec.retention to the time for which the bucket locks objects"
+    } else if verb == "write" && mentions(&["403 "]) && !mentions(&["Signature", "InvalidAccessKeyId"]) {
+        "check the keys and their permissions, and whether the bucket's policy demands spec.storage.kmsKeyId"
+    } else if mentions(&["507 ", "Quota", "StorageFull", "NoSpace"]) {
         "the bucket is full: give it more room, or lower spec.retention"
     } else if mentions(&["401 ", "403 "]) {
         "check the keys, and their permissions for the bucket"

@@ -3,7 +3,7 @@
 use super::error::BackupError;
 use crate::api::ObjectStorage;
 use crate::secret::Redacted;
-use object_store::aws::AmazonS3Builder;
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, Checksum};
 use object_store::azure::MicrosoftAzureBuilder;
 use object_store::gcp::GoogleCloudStorageBuilder;
 use object_store::local::LocalFileSystem;
@@ -16,6 +16,8 @@ use std::str::FromStr;
 use std::time::Duration;
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
+/// The agents of workload identities run on the Kubernetes node, where a proxy can't reach them.
+const NOT_PROXIED: &str = "169.254.0.0/16,fd00:ec2::/64,metadata.google.internal";
 
 /// What is used besides the variables of the process.
 #[derive(Debug, Default)]
@@ -76,10 +78,11 @@ impl Credentials {
             roots.push(Certificate::from_der(root)?);
         }
 
+        // One limit for all requests would end large objects on a slow link. `Bucket` has its own.
         let options = ClientOptions::new()
             .with_no_system_certificates(true)
             .with_allow_http(allows_http)
-            .with_timeout(Duration::from_mins(1));
+            .with_timeout_disabled();
         Ok(roots.into_iter().fold(options, ClientOptions::with_root_certificate))
     }
 }
@@ -120,7 +123,10 @@ pub fn open(storage: &ObjectStorage, credentials: &Credentials) -> object_store:
         .as_deref()
         .map(|endpoint| endpoint.trim_end_matches('/'));
     let allows_http = endpoint.is_some_and(|endpoint| endpoint.starts_with("http:"));
-    let options = credentials.client_options(allows_http)?;
+    let mut options = credentials.client_options(allows_http)?;
+    if let Some(proxy) = &storage.proxy {
+        options = options.with_proxy_url(proxy).with_proxy_excludes(NOT_PROXIED);
+    }
 
     // Each caller tries again by itself, after it has reported the error.
     let retry = RetryConfig {
@@ -138,6 +144,14 @@ pub fn open(storage: &ObjectStorage, credentials: &Credentials) -> object_store:
                 .with_retry(retry);
             for (key, value) in credentials.builder_config(settings) {
                 builder = builder.with_config(key, value);
+            }
+
+            // A bucket with Object Lock rejects an object without a checksum.
+            if builder.get_config_value(&AmazonS3ConfigKey::Checksum).is_none() {
+                builder = builder.with_checksum_algorithm(Checksum::SHA256);
+            }
+            if let Some(key) = &storage.kms_key_id {
+                builder = builder.with_sse_kms_encryption(key);
             }
             Box::new(builder.build()?)
         }

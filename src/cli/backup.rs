@@ -101,6 +101,14 @@ fn open(
         ..
     }: BucketArgs,
 ) -> Result<Bucket, BackupError> {
+    // The library reads no profiles. It would use the identity of this computer instead, or wait for one in vain.
+    let is_set = |variable: &str| std::env::var_os(variable).is_some();
+    if url.starts_with("s3:") && is_set("AWS_PROFILE") && !is_set("AWS_ACCESS_KEY_ID") {
+        return Err(BackupError::Invalid(
+            "AWS_PROFILE isn't read: run `eval \"$(aws configure export-credentials --format env)\"` first".to_owned(),
+        ));
+    }
+
     let mut credentials = Credentials::default();
     if let Some(path) = ca {
         credentials.ca = std::fs::read_to_string(&path)
@@ -115,6 +123,8 @@ fn open(
             account,
             secret_name: None,
             service_account_name: None,
+            kms_key_id: None,
+            proxy: None,
         },
         &credentials,
     )

@@ -195,28 +195,32 @@ pub(super) fn backup(
     egress.extend(rules.iter().map(allowed));
 
     let endpoint = storage.endpoint.as_deref().unwrap_or_default();
-    let port = endpoint
-        .split('/')
-        .nth(2)
-        .and_then(|authority| authority.rsplit_once(':')?.1.parse().ok());
-    let mut others = BTreeSet::from([port.unwrap_or(if endpoint.starts_with("http:") { 80 } else { 443 })]);
+    let mut others = BTreeSet::from([port_of(endpoint)]);
+    others.extend(storage.proxy.as_deref().map(port_of));
 
     if storage.service_account_name.is_some() {
-        let ip_block = Some(IPBlock {
-            cidr: "169.254.0.0/16".into(),
-            except: None,
-        });
-        egress.push(to(
-            &[80, 988],
-            NetworkPolicyPeer {
-                ip_block,
+        // The second is the address of EKS Pod Identity in a cluster with IPv6.
+        for cidr in ["169.254.0.0/16", "fd00:ec2::23/128"] {
+            let agent = NetworkPolicyPeer {
+                ip_block: Some(IPBlock {
+                    cidr: cidr.into(),
+                    except: None,
+                }),
                 ..NetworkPolicyPeer::default()
-            },
-        ));
+            };
+            egress.push(to(&[80, 988], agent));
+        }
         others.insert(443);
     }
 
     for_helper(metadata, Vec::new(), egress, &others)
+}
+
+/// The port of an HTTP or HTTPS address. Without an address, that of HTTPS.
+fn port_of(url: &str) -> i32 {
+    let host = url.split('/').nth(2).unwrap_or_default();
+    let port = host.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+    port.unwrap_or(if url.starts_with("http:") { 80 } else { 443 })
 }
 
 /// A policy for the pods with the labels of `metadata`. Besides these rules it allows DNS, and `others` at any address.
