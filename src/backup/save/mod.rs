@@ -8,6 +8,7 @@ pub(super) mod expiry;
 mod maintenance;
 mod observe;
 mod partitions;
+mod progress;
 mod round;
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! One round after the other: observe, save, write a checkpoint, check samples, delete what is old, report.
 
 use super::partitions::{self, PendingLogEnds};
+use super::progress::{self, Progress};
 use super::{expiry, maintenance, observe};
 use crate::backup::bucket::{Bucket, FORMAT, Owner, checkpoint_path};
 use crate::backup::checkpoint::Checkpoint;
@@ -16,13 +17,10 @@ use std::path::Path;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until};
 
-const PROGRESS: &str = "progress";
 /// Wait after a round that had problems. It doubles up to the interval.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// The first pod reads the progress of the others at least this often while it waits for them.
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(5);
-/// The clocks of two pods may differ by this.
-const MAX_CLOCK_SKEW: SignedDuration = SignedDuration::from_secs(2);
 const MAX_SWEEP_INTERVAL: Duration = Duration::from_hours(6);
 
 struct Pod<'a> {
@@ -31,6 +29,7 @@ struct Pod<'a> {
     number: i32,
     clients: Clients,
     pending: PendingLogEnds,
+    progress: Progress,
     last_sweep: Option<Instant>,
     /// Rounds in a row that couldn't write.
     failures: u32,
@@ -63,6 +62,7 @@ pub async fn run(
         number,
         clients,
         pending: PendingLogEnds::default(),
+        progress: Progress::new(number),
         last_sweep: None,
         failures: 0,
         report,
@@ -116,10 +116,6 @@ fn checkpoint_time(observed: Timestamp, last: Option<Timestamp>) -> Timestamp {
     time
 }
 
-fn progress_path(pod: i32) -> String {
-    format!("{PROGRESS}/{pod}.json.gz")
-}
-
 impl Pod<'_> {
     /// The first pod also saves settings and groups, writes and deletes checkpoints, and deletes directories.
     fn is_first(&self) -> bool {
@@ -166,7 +162,7 @@ impl Pod<'_> {
             problems.extend(state.problems.clone());
         }
         state.begun = begun;
-        self.merge_progress(bucket, &mut state).await?;
+        progress::merge(bucket, &mut state, last.begun, self.schedule.pods).await?;
 
         let logs = observe::ranges(
             &self.clients,
@@ -179,7 +175,14 @@ impl Pod<'_> {
         let observed = Timestamp::now();
 
         // This names new directories before they have objects. Without a time, it isn't the end of a round.
-        let directories_noted = self.write_progress(bucket, &state).await;
+        let has_new_directory = state
+            .partitions()
+            .any(|(_, partition)| partition.generation >= begun.as_millisecond());
+        let directories_noted = if has_new_directory {
+            self.write_progress(bucket, &state).await
+        } else {
+            Ok(())
+        };
         state.time = checkpoint_time(observed, times.last().copied());
 
         let save = async {
@@ -195,9 +198,8 @@ impl Pod<'_> {
             self.write_progress(bucket, &state).await?;
 
             if self.is_first() {
-                self.wait_for_other_pods(bucket, &mut state).await?;
+                self.wait_for_other_pods(bucket, &mut state, last.begun).await?;
                 self.write_checkpoint(bucket, &mut state, last, &mut times).await?;
-                self.delete_progress_of_removed_pods(bucket).await?;
             }
             Ok::<(), BackupError>(())
         };
@@ -209,32 +211,7 @@ impl Pod<'_> {
         saved.and(maintained)
     }
 
-    /// Returns whether all pods have ended a round that began with this one.
-    async fn merge_progress(&self, bucket: &Bucket, state: &mut Checkpoint) -> Result<bool, BackupError> {
-        let mut finished_pods = 0;
-        for entry in bucket.list(PROGRESS).await? {
-            let progress = match bucket.read_checkpoint(&format!("{PROGRESS}/{}", entry.name)).await {
-                // The last checkpoint stands in for it.
-                Err(BackupError::Missing(_) | BackupError::Damaged(_)) => continue,
-                progress => progress?,
-            };
-
-            if state.begun.duration_since(progress.time) < MAX_CLOCK_SKEW {
-                finished_pods += 1;
-            }
-
-            // All ends in a checkpoint were read before its time, also those that other pods have read.
-            let has_time = state.time != Timestamp::UNIX_EPOCH;
-            if has_time {
-                state.time = state.time.max(progress.time);
-            }
-            state.merge(progress);
-        }
-
-        Ok(finished_pods >= self.schedule.pods)
-    }
-
-    async fn write_progress(&self, bucket: &Bucket, state: &Checkpoint) -> Result<(), BackupError> {
+    async fn write_progress(&mut self, bucket: &Bucket, state: &Checkpoint) -> Result<(), BackupError> {
         let mut progress = Checkpoint {
             time: state.time,
             ..Checkpoint::default()
@@ -250,16 +227,21 @@ impl Pod<'_> {
             }
         }
 
-        bucket.write_checkpoint(&progress_path(self.number), &progress).await
+        self.progress.write(bucket, &progress).await
     }
 
     /// Waits at most until the middle of the interval: a pod that is down must not stop the checkpoints.
-    async fn wait_for_other_pods(&self, bucket: &Bucket, state: &mut Checkpoint) -> Result<(), BackupError> {
+    async fn wait_for_other_pods(
+        &self,
+        bucket: &Bucket,
+        state: &mut Checkpoint,
+        last_round: Timestamp,
+    ) -> Result<(), BackupError> {
         let timeout = self.schedule.interval / 2;
         let poll_interval = (timeout.unsigned_abs() / 10).min(MAX_POLL_INTERVAL);
 
         loop {
-            let all_finished = self.merge_progress(bucket, state).await?;
+            let all_finished = progress::merge(bucket, state, last_round, self.schedule.pods).await?;
             if all_finished || Timestamp::now().duration_since(state.begun) >= timeout {
                 return Ok(());
             }
@@ -281,19 +263,6 @@ impl Pod<'_> {
         self.report.complete_until = state.complete_until();
         self.report.bytes = Some(state.partitions().map(|(_, partition)| partition.bytes).sum());
         Ok(())
-    }
-
-    /// Call this after the checkpoint is written, which has what those pods have saved.
-    async fn delete_progress_of_removed_pods(&self, bucket: &Bucket) -> Result<(), BackupError> {
-        let entries = bucket.list(PROGRESS).await?;
-        let paths = entries
-            .iter()
-            .filter_map(|entry| entry.name.strip_suffix(".json.gz")?.parse::<i32>().ok())
-            .filter(|pod| *pod >= self.schedule.pods)
-            .map(progress_path)
-            .collect();
-
-        bucket.delete(paths).await
     }
 
     async fn maintain(
@@ -325,6 +294,7 @@ impl Pod<'_> {
 
         if self.is_first() && self.is_sweep_due() {
             maintenance::sweep(bucket, &oldest, state, self.schedule.interval).await?;
+            progress::expire(bucket, cutoff).await?;
             self.last_sweep = Some(Instant::now());
         }
 
