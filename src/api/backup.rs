@@ -34,10 +34,14 @@ pub struct KafkaBackupSpec {
     pub cluster: String,
     /// Where the backup is written. It belongs to one KafkaBackup of one cluster.
     pub storage: ObjectStorage,
-    /// Topics to save. Names that begin with `__` are left out, unless a pattern begins with `__connect-`.
+    /// Topics to save. Of the names that begin with `__`, `{name: "*"}` only includes the offsets of Kafka Connect.
     #[serde(default = "everything")]
     #[schemars(length(min = 1, max = 100))]
     pub topics: Vec<Pattern>,
+    /// Topics that aren't saved, although `topics` matches them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100))]
+    pub exclude_topics: Vec<TopicWildcard>,
     /// Consumer groups whose positions in these topics are saved.
     #[serde(default = "everything")]
     #[schemars(length(max = 100))]
@@ -55,6 +59,25 @@ pub struct KafkaBackupSpec {
     pub replicas: i32,
     #[serde(flatten)]
     pub pods: BackupPods,
+}
+
+/// The name of a topic. A `*` at its beginning or end stands for any text, as in `*-repartition`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(transparent)]
+pub struct TopicWildcard(
+    #[schemars(length(min = 1, max = 251), regex(pattern = r"^\*?[-._a-zA-Z0-9]*\*?$"))] pub String,
+);
+
+impl TopicWildcard {
+    pub fn matches(&self, topic: &str) -> bool {
+        let text = self.0.trim_matches('*');
+        match (self.0.starts_with('*'), self.0.ends_with('*')) {
+            (true, true) => topic.contains(text),
+            (true, false) => topic.ends_with(text),
+            (false, true) => topic.starts_with(text),
+            (false, false) => topic == text,
+        }
+    }
 }
 
 pub(super) fn everything() -> Vec<Pattern> {

@@ -44,6 +44,7 @@ pub struct KafkaMirrorSpec {
     #[serde(default)]
     pub role: MirrorRole,
     /// Topics to copy, by their names on the other cluster. `{name: "*"}` means all except those whose names begin with `__`.
+    /// Name those yourself, for example `__connect-NAME.offset` for the offsets of source connectors.
     #[schemars(length(min = 1, max = 50))]
     pub topics: Vec<Pattern>,
     /// Text before the name of each copy, for example `east.`. By default, copies keep their names. A mirror with a prefix has

@@ -45,7 +45,7 @@ mod tuning;
 mod user;
 
 pub use availability::{HighAvailability, Rack};
-pub use backup::{BackupPods, KafkaBackup, KafkaBackupSpec, KafkaBackupStatus, ObjectStorage};
+pub use backup::{BackupPods, KafkaBackup, KafkaBackupSpec, KafkaBackupStatus, ObjectStorage, TopicWildcard};
 pub use capacity::{BrokerLimits, Capacity, Workload};
 pub use cluster::{
     ACKNOWLEDGE_DATA_LOSS, ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS,

@@ -1,7 +1,7 @@
 //! `KafkaRestore`: brings topics back from a backup, once.
 
 use super::backup::everything;
-use super::{BackupPods, Condition, ObjectStorage, Pattern};
+use super::{BackupPods, Condition, ObjectStorage, Pattern, TopicWildcard};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -42,6 +42,10 @@ pub struct KafkaRestoreSpec {
     /// Topics to restore, by their names in the backup. `{name: "*"}` means all.
     #[schemars(length(min = 1, max = 100))]
     pub topics: Vec<Pattern>,
+    /// Topics that aren't restored, although `topics` matches them. It can be changed while the restore runs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100))]
+    pub exclude_topics: Vec<TopicWildcard>,
     /// Consumer groups that get their positions in these topics.
     #[serde(default = "everything")]
     #[schemars(length(max = 100))]

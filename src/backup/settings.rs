@@ -1,6 +1,7 @@
 //! What the operator passes to the pods of a backup or a restore.
 
-use crate::api::{ObjectStorage, Pattern};
+use crate::api::{ObjectStorage, Pattern, TopicWildcard};
+use crate::mirror::settings::selects;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +20,8 @@ pub struct Settings {
     pub bootstrap: Vec<String>,
     pub storage: ObjectStorage,
     pub topics: Vec<Pattern>,
+    #[serde(default)]
+    pub exclude_topics: Vec<TopicWildcard>,
     pub groups: Vec<Pattern>,
     pub task: Task,
 }
@@ -58,18 +61,60 @@ impl Settings {
         format!("{prefix}{}_", self.uid)
     }
 
-    /// An internal topic is only saved if a pattern names it as one of Connect.
+    /// Without its offsets, a source connector would repeat or skip records after a restore. So `*` includes them.
     pub fn saves_topic(&self, name: &str) -> bool {
-        let is_internal = name.starts_with("__") || name.starts_with("mm2-offset-syncs.__");
+        let has_connect_offsets = name.starts_with("__connect-") && name.strip_suffix(".offset").is_some();
+        let is_selected = |pattern: &Pattern| selects(pattern, name) || (pattern.name == "*" && has_connect_offsets);
+        self.topics.iter().any(is_selected) && !self.excludes(name)
+    }
 
-        self.topics.iter().any(|pattern| {
-            let is_for_connect = pattern.name.starts_with("__connect-");
-            pattern.matches(name) && (!is_internal || is_for_connect)
-        })
+    pub fn excludes(&self, topic: &str) -> bool {
+        self.exclude_topics.iter().any(|excluded| excluded.matches(topic))
     }
 
     /// The operator's own groups are left out: the positions of mirrors are offsets of another cluster.
     pub fn has_group(&self, name: &str) -> bool {
         !name.starts_with("__productionkafka-") && self.groups.iter().any(|pattern| pattern.matches(name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_backup_saves_what_is_named_and_the_offsets_of_connect() {
+        let topics = json!([{"name": "*"}, {"name": "__named"}, {"name": "__consumer_offsets"}]);
+        let settings: Settings = serde_json::from_value(json!({
+            "name": "all", "uid": "1", "generation": 1, "bootstrap": [], "storage": {"url": "s3://a"},
+            "topics": topics, "excludeTopics": ["*-repartition", "tmp.*", "scratch", "*cache*"], "groups": [],
+            "task": {"restore": {}},
+        }))
+        .unwrap();
+
+        for name in [
+            "orders",
+            "_schemas",
+            "__named",
+            "__connect-pipes.offset",
+            "scratch-2",
+            "a.tmp.b",
+        ] {
+            assert!(settings.saves_topic(name), "{name}");
+        }
+        for name in [
+            "__other",
+            "__consumer_offsets",
+            "__connect-pipes.config",
+            "__productionkafka-backup-1_0",
+            "mm2-offset-syncs.__productionkafka-mm2-east_.internal",
+            "totals-repartition",
+            "tmp.1",
+            "scratch",
+            "a-cache-b",
+        ] {
+            assert!(!settings.saves_topic(name), "{name}");
+        }
     }
 }

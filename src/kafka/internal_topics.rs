@@ -12,3 +12,10 @@ const TOPICS: [&str; 5] = [
 pub fn is_internal(topic: &str) -> bool {
     TOPICS.contains(&topic)
 }
+
+/// Whether the topic belongs to Kafka, or to the operator's mirrors and backups. Its records mean nothing elsewhere.
+pub fn belongs_to_cluster(topic: &str) -> bool {
+    // The offset syncs of a mirror have its internal name after MirrorMaker's own prefix.
+    let name = topic.strip_prefix("mm2-offset-syncs.").unwrap_or(topic);
+    is_internal(topic) || name.starts_with("__productionkafka-")
+}

@@ -1,7 +1,8 @@
 //! What the operator passes to the mirror's pod.
 
-use crate::api::KafkaMirrorSpec;
+use crate::api::{KafkaMirrorSpec, Pattern};
 use crate::connect::Worker;
+use crate::kafka::internal_topics::belongs_to_cluster;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -9,6 +10,9 @@ use std::time::Duration;
 
 /// Beginning of the names of the topic with the mirror's report, of its groups and of its transactional ids.
 pub const PREFIX: &str = "__productionkafka-mirror-";
+/// Why a pattern selects nothing, as the end of a sentence about it.
+pub const BELONGS_TO_CLUSTER: &str =
+    "belongs to Kafka or to the operator, and means nothing in another cluster: remove it";
 /// The pod's memory limit unless `spec.resources` has another one, in bytes.
 const DEFAULT_MEMORY_LIMIT: u64 = 256 * 1024 * 1024;
 /// Kafka's default of `offsets.retention.minutes`.
@@ -74,21 +78,37 @@ pub fn offset_syncs_topic(mirror: &str) -> String {
     format!("mm2-offset-syncs.{}.internal", workers_prefix(mirror))
 }
 
+/// Whether a pattern of a mirror or a backup selects a topic. By convention, a name that begins with `__` is internal
+/// to some program, so only a pattern that begins like that selects it.
+pub fn selects(pattern: &Pattern, topic: &str) -> bool {
+    let is_named = !topic.starts_with("__") || pattern.name.starts_with("__");
+    is_named && pattern.matches(topic) && !belongs_to_cluster(topic)
+}
+
 impl Settings {
     pub fn own_name(&self) -> String {
         own_name(&self.name)
     }
 
-    /// Name of the copy of this topic of the source; `None` if it isn't copied. Internal topics never are.
+    /// Name of the copy of this topic of the source; `None` if it isn't copied.
     pub fn copy_of(&self, topic: &str) -> Option<String> {
-        // The offset syncs of a mirror have its internal name after MirrorMaker's own prefix.
-        let name = topic.strip_prefix("mm2-offset-syncs.").unwrap_or(topic);
-        let is_internal = name.starts_with("__");
-        if is_internal || !self.spec.topics.iter().any(|pattern| pattern.matches(topic)) {
+        let is_selected = self.spec.topics.iter().any(|pattern| selects(pattern, topic));
+        if !is_selected || self.why_never_copied(topic).is_some() {
             return None;
         }
 
         Some(format!("{}{topic}", self.prefix()))
+    }
+
+    /// Why no pattern can select a topic, as the end of a sentence about it.
+    pub fn why_never_copied(&self, topic: &str) -> Option<&'static str> {
+        if belongs_to_cluster(topic) {
+            Some(BELONGS_TO_CLUSTER)
+        } else if self.mirror_maker.is_some() && topic.starts_with("__") {
+            Some("begins with __, and MirrorMaker copies no such topic: name it in a mirror without spec.mirrorMaker")
+        } else {
+            None
+        }
     }
 
     /// Name of the source's topic that is copied into this one, if there can be one.

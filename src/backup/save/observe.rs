@@ -3,8 +3,10 @@
 use crate::backup::checkpoint::{Checkpoint, GroupPosition, Topic};
 use crate::backup::clients::Clients;
 use crate::backup::settings::Settings;
+use crate::kafka::internal_topics::belongs_to_cluster;
 use crate::kafka::log_client::{Log, by_leader};
 use crate::kafka::{ClusterMetadata, ErrorCode, KafkaError, TopicPartition};
+use crate::mirror::settings::BELONGS_TO_CLUSTER;
 use crate::mirror::{describe_topics, name_to_check};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
@@ -34,10 +36,12 @@ pub async fn topics(
 
     for pattern in &settings.topics {
         if pattern.name != "*" && !state.topics.keys().any(|name| pattern.matches(name)) {
-            problems.push(format!(
-                "spec.topics: {} matches no topic: correct it, or remove it",
-                pattern.name
-            ));
+            let why = if belongs_to_cluster(&pattern.name) {
+                BELONGS_TO_CLUSTER
+            } else {
+                "matches no topic: correct it, or remove it"
+            };
+            problems.push(format!("spec.topics: {} {why}", pattern.name));
         }
     }
     Ok(state)

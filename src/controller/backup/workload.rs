@@ -83,6 +83,7 @@ impl<'a> Workload<'a> {
             bootstrap: Vec::new(),
             storage: spec.storage.clone(),
             topics: spec.topics.clone(),
+            exclude_topics: spec.exclude_topics.clone(),
             groups: spec.groups.clone(),
             task: Task::Backup(schedule),
         };
@@ -114,6 +115,7 @@ impl<'a> Workload<'a> {
             bootstrap: Vec::new(),
             storage: spec.storage.clone(),
             topics: spec.topics.clone(),
+            exclude_topics: spec.exclude_topics.clone(),
             groups: spec.groups.clone(),
             task: Task::Restore(request),
         };

@@ -241,7 +241,10 @@ fn evaluate(shared: &SessionContext, layout: ClusterMetadata, at: Timestamp) -> 
             .any(|copy| settings.original_of(copy).is_some_and(|name| pattern.matches(name)));
         if !is_hidden && !topics.values().any(|topic| pattern.matches(&topic.name)) {
             let name = &pattern.name;
-            let text = format!("spec.topics: {name} matches no topic of the other cluster: correct it, or remove it");
+            let why = settings
+                .why_never_copied(name)
+                .unwrap_or("matches no topic of the other cluster: correct it, or remove it");
+            let text = format!("spec.topics: {name} {why}");
             problems.push(Problem::new(Severity::Missing, format!("pattern {name}"), text));
         }
     }
