@@ -34,6 +34,11 @@ pub struct KafkaBackupSpec {
     pub cluster: String,
     /// Where the backup is written. It belongs to one KafkaBackup of one cluster.
     pub storage: ObjectStorage,
+    /// Continues a backup that another copy of this cluster has written, for example before both resources were restored with
+    /// Velero. The status names the value. Never set it in a drill.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63))]
+    pub take_over_from: Option<String>,
     /// Topics to save. Of the names that begin with `__`, `{name: "*"}` only includes the offsets of Kafka Connect.
     #[serde(default = "everything")]
     #[schemars(length(min = 1, max = 100))]

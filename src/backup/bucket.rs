@@ -233,13 +233,25 @@ impl Bucket {
     /// Fails if the address belongs to another backup, whose objects must be neither mixed with these nor deleted.
     pub async fn claim(&self, own: &Owner) -> Result<(), BackupError> {
         match self.owner().await? {
-            None => self.put(OWNER, serde_json::json!(own).to_string().into()).await,
+            None => self.write_owner(own).await,
             Some(owner) if owner == *own => Ok(()),
             Some(Owner { cluster_id, backup, .. }) => Err(BackupError::Invalid(format!(
                 "{} belongs to KafkaBackup {backup:.63} of cluster {cluster_id:.63}, and this cluster is {}: \
                  choose another path in spec.storage.url",
                 self.url, own.cluster_id
             ))),
+        }
+    }
+
+    pub async fn write_owner(&self, owner: &Owner) -> Result<(), BackupError> {
+        self.put(OWNER, serde_json::json!(owner).to_string().into()).await
+    }
+
+    /// Like [`Self::owner`], for readers. They need nothing from that object, so it may be lost.
+    pub async fn owner_if_intact(&self) -> Result<Option<Owner>, BackupError> {
+        match self.owner().await {
+            Err(error) if error.is_lost_object() => Ok(None),
+            owner => owner,
         }
     }
 

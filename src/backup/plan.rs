@@ -73,7 +73,7 @@ impl Plan {
         last: Option<Timestamp>,
     ) -> Result<Self, BackupError> {
         // This rejects a format that this version doesn't know.
-        bucket.owner().await?;
+        bucket.owner_if_intact().await?;
 
         let times = bucket.checkpoints().await?;
         let timeline = Timeline::new(times, until, last, &bucket.url_of(""))?;

@@ -16,6 +16,12 @@ pub struct Settings {
     pub name: String,
     pub uid: String,
     pub generation: i64,
+    /// Of the `ProductionKafka`.
+    #[serde(default)]
+    pub cluster_uid: String,
+    /// The uid of a `KafkaBackup` whose address this one may continue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub take_over_from: Option<String>,
     /// Brokers, as `host:port`.
     pub bootstrap: Vec<String>,
     pub storage: ObjectStorage,

@@ -138,11 +138,9 @@ fn no_backup(bucket: &Bucket) -> BackupError {
 }
 
 pub(crate) async fn list(format: OutputFlag, bucket: &Bucket) -> Result<String, BackupError> {
-    let owner = bucket.owner().await?;
+    let owner = bucket.owner_if_intact().await?;
     let times = bucket.checkpoints().await?;
-    let (owner, (first, last)) = owner
-        .zip(times.first().zip(times.last()))
-        .ok_or_else(|| no_backup(bucket))?;
+    let (first, last) = times.first().zip(times.last()).ok_or_else(|| no_backup(bucket))?;
     let last = bucket.checkpoint(*last).await?;
 
     if format.is_json() {
@@ -157,14 +155,15 @@ pub(crate) async fn list(format: OutputFlag, bucket: &Bucket) -> Result<String, 
     }
 
     let width = last.topics.keys().map(String::len).max().unwrap_or(0).clamp(5, 249);
-    let mut lines = vec![
-        format!(
-            "KafkaBackup {} of cluster {}, format {}, {} checkpoints",
-            owner.backup,
-            owner.cluster_id,
-            owner.format,
-            times.len()
+    let title = match owner {
+        Some(owner) => format!(
+            "KafkaBackup {} of cluster {}, format {}",
+            owner.backup, owner.cluster_id, owner.format
         ),
+        None => "a backup without an intact backup.json".to_owned(),
+    };
+    let mut lines = vec![
+        format!("{title}, {} checkpoints", times.len()),
         format!("restorable from  {first}"),
         format!(
             "complete until   {}",
@@ -209,7 +208,7 @@ fn printable(line: &str) -> String {
 
 pub(crate) async fn verify(format: OutputFlag, bucket: &Bucket) -> Result<(), BackupError> {
     let times = bucket.checkpoints().await?;
-    if bucket.owner().await?.is_none() || times.is_empty() {
+    if times.is_empty() {
         return Err(no_backup(bucket));
     }
 
@@ -217,6 +216,8 @@ pub(crate) async fn verify(format: OutputFlag, bucket: &Bucket) -> Result<(), Ba
         format,
         ..Tally::default()
     };
+
+    tally.note(bucket.owner().await)?;
 
     // The offsets that any checkpoint needs, by directory.
     let mut needed = BTreeMap::<String, (TopicPartition, Range<i64>)>::new();

@@ -7,6 +7,7 @@
 pub(super) mod expiry;
 mod maintenance;
 mod observe;
+mod ownership;
 mod partitions;
 mod progress;
 mod round;

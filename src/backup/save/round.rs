@@ -2,8 +2,8 @@
 
 use super::partitions::{self, PendingLogEnds};
 use super::progress::{self, Progress};
-use super::{expiry, maintenance, observe};
-use crate::backup::bucket::{Bucket, FORMAT, Owner, checkpoint_path};
+use super::{expiry, maintenance, observe, ownership};
+use crate::backup::bucket::{Bucket, checkpoint_path};
 use crate::backup::checkpoint::Checkpoint;
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
@@ -146,12 +146,7 @@ impl Pod<'_> {
         let bucket = &Bucket::open(storage, &Credentials::read(storage, secret)?)?;
 
         let mut metadata = self.clients.metadata(None).await?;
-        let owner = Owner {
-            format: FORMAT,
-            cluster_id: metadata.cluster_id.clone(),
-            backup: self.settings.name.clone(),
-        };
-        bucket.claim(&owner).await?;
+        ownership::claim(bucket, self.settings, &metadata.cluster_id).await?;
 
         let mut times = bucket.checkpoints().await?;
         let last = maintenance::first_intact(bucket, times.iter().rev(), problems).await?;

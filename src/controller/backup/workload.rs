@@ -26,7 +26,7 @@ use serde::de::DeserializeOwned;
 pub struct Workload<'a> {
     pub group: Group,
     pub principal: Names,
-    /// Without the brokers.
+    /// Without what belongs to the cluster: its uid and its brokers.
     pub settings: Settings,
     replicas: i32,
     pods: &'a BackupPods,
@@ -80,6 +80,8 @@ impl<'a> Workload<'a> {
             name: backup.name_any(),
             uid: backup.uid().unwrap_or_default(),
             generation: backup.metadata.generation.unwrap_or_default(),
+            cluster_uid: String::new(),
+            take_over_from: spec.take_over_from.clone(),
             bootstrap: Vec::new(),
             storage: spec.storage.clone(),
             topics: spec.topics.clone(),
@@ -112,6 +114,8 @@ impl<'a> Workload<'a> {
             name: restore.name_any(),
             uid: restore.uid().unwrap_or_default(),
             generation: restore.metadata.generation.unwrap_or_default(),
+            cluster_uid: String::new(),
+            take_over_from: None,
             bootstrap: Vec::new(),
             storage: spec.storage.clone(),
             topics: spec.topics.clone(),
@@ -202,6 +206,7 @@ impl<'a> Workload<'a> {
         secrets::keep(context, &cluster.names, &group.secret(&name, files).into()).await?;
 
         let settings = Settings {
+            cluster_uid: cluster.uid.clone(),
             bootstrap: cluster.internal_bootstrap(&handle.state),
             ..self.settings.clone()
         };

@@ -1,0 +1,93 @@
+//! Decides whether a backup may write to an address.
+//!
+//! A copy of a cluster, such as one that Velero has restored for a drill, has the original's cluster id and the name of
+//! its backup. Only the uids of its resources differ, so those are stored, too.
+
+use crate::backup::bucket::{Bucket, FORMAT, Owner, time_name};
+use crate::backup::error::BackupError;
+use crate::backup::settings::Settings;
+use jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+
+/// The newest object counts. `backup.json` can't have this, because some buckets refuse to overwrite.
+const DIRECTORY: &str = "writers";
+
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Writer {
+    backup_uid: String,
+    cluster_uid: String,
+}
+
+impl Writer {
+    /// One of the two resources may be deleted and applied again. In a copy, both are new.
+    fn continues(&self, previous: &Self, take_over_from: Option<&str>) -> bool {
+        let is_same_cluster = !self.cluster_uid.is_empty() && self.cluster_uid == previous.cluster_uid;
+        is_same_cluster || self.backup_uid == previous.backup_uid || take_over_from == Some(&previous.backup_uid)
+    }
+}
+
+/// Fails if the address belongs to another backup.
+pub async fn claim(bucket: &Bucket, settings: &Settings, cluster_id: &str) -> Result<(), BackupError> {
+    let owner = Owner {
+        format: FORMAT,
+        cluster_id: cluster_id.to_owned(),
+        backup: settings.name.clone(),
+    };
+    let own = Writer {
+        backup_uid: settings.uid.clone(),
+        cluster_uid: settings.cluster_uid.clone(),
+    };
+    let previous = last_writer(bucket).await?;
+    let is_known_writer = previous.as_ref().is_some_and(|(_, writer)| *writer == own);
+
+    match bucket.claim(&owner).await {
+        Err(BackupError::Missing(_)) if is_known_writer => bucket.write_owner(&owner).await?,
+        Err(BackupError::Missing(url)) => {
+            return Err(BackupError::Invalid(format!(
+                "{url} is missing, so the checkpoints there may belong to another backup: put it back, or choose \
+                 another path in spec.storage.url"
+            )));
+        }
+        claimed => claimed?,
+    }
+    if is_known_writer {
+        return Ok(());
+    }
+
+    let mut time = Timestamp::now();
+    if let Some((written, writer)) = previous {
+        if !own.continues(&writer, settings.take_over_from.as_deref()) {
+            return Err(BackupError::Invalid(format!(
+                "{} was written by another copy of this cluster: choose another path in spec.storage.url, or, if this \
+                 cluster replaces that one, set spec.takeOverFrom to {:.63}",
+                bucket.url_of(""),
+                writer.backup_uid
+            )));
+        }
+        time = time.max(written.checked_add(SignedDuration::from_millis(1)).unwrap_or(written));
+    }
+
+    let content = serde_json::json!(own).to_string();
+    bucket.put(&path(time), content.into()).await
+}
+
+fn path(time: Timestamp) -> String {
+    format!("{DIRECTORY}/{}.json", time_name(time))
+}
+
+/// `None` for a new address, and for one that only version 0.2.0 has written.
+async fn last_writer(bucket: &Bucket) -> Result<Option<(Timestamp, Writer)>, BackupError> {
+    let entries = bucket.list(DIRECTORY).await?;
+    let mut names = entries
+        .iter()
+        .rev()
+        .filter_map(|entry| entry.name.strip_suffix(".json"));
+    let Some(time) = names.find_map(|name| name.parse().ok()) else {
+        return Ok(None);
+    };
+
+    let content = bucket.get(&path(time)).await?;
+    let writer = serde_json::from_slice(&content).map_err(|_| BackupError::Damaged(bucket.url_of(&path(time))))?;
+    Ok(Some((time, writer)))
+}
