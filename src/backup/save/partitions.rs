@@ -1,24 +1,21 @@
 //! Fetches the new records of partitions, and writes them as segments. Nothing is decompressed.
 
+use super::draft::{Draft, FETCH_BYTES, SEGMENT_BYTES};
 use crate::backup::bucket::Bucket;
 use crate::backup::checkpoint::{Checkpoint, Loss, Partition};
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
-use crate::backup::segment::{LARGEST_BATCH, Segment};
+use crate::backup::segment::Segment;
 use crate::kafka::log_client::{Edge, Log};
-use crate::kafka::records::{CommittedBatches, Unreadable};
 use crate::kafka::{ErrorCode, FetchedPartition, KafkaClient, KafkaError, LogPosition};
 use futures::future::join_all;
 use jiff::Timestamp;
-use object_store::{PutPayload, PutPayloadMut};
+use object_store::PutPayload;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-const FETCH_BYTES: usize = 1 << 20;
-/// A segment ends once it has this many.
-const SEGMENT_BYTES: usize = 8 << 20;
 /// Time for the transactions that were open when the round began.
 const TRANSACTION_WAIT: Duration = Duration::from_secs(15);
 /// Wait after a fetch that has returned nothing new.
@@ -51,14 +48,6 @@ struct Task {
     error: Option<BackupError>,
     /// Kafka has confirmed that its log continues where the backup ends.
     is_checked: bool,
-}
-
-/// A segment that isn't written yet.
-struct Draft {
-    content: PutPayloadMut,
-    checksum: u32,
-    records: i64,
-    next: LogPosition,
 }
 
 impl Job<'_> {
@@ -178,7 +167,7 @@ impl Job<'_> {
 
             let is_waiting = draft.next == position;
             let is_at_end = draft.next.offset >= partition.end;
-            let is_full = draft.content.content_length() >= SEGMENT_BYTES;
+            let is_full = draft.bytes() >= SEGMENT_BYTES;
             if is_waiting || is_at_end || is_full {
                 break Ok(());
             }
@@ -186,27 +175,9 @@ impl Job<'_> {
 
         // Also after an error: Kafka may delete these records before the next round.
         if draft.next.offset > partition.next {
-            self.write_draft(draft, log, partition).await?;
+            draft.write(self.bucket, &log.partition, partition).await?;
         }
         outcome
-    }
-
-    async fn write_draft(&self, draft: Draft, log: &Log, partition: &mut Partition) -> Result<(), BackupError> {
-        let segment = Segment {
-            first: partition.next,
-            next: draft.next.offset,
-            records: draft.records,
-            checksum: Some(draft.checksum),
-            bytes: i64::try_from(draft.content.content_length()).unwrap_or_default(),
-        };
-        let path = segment.path(&partition.directory(&log.partition));
-        self.bucket.put(&path, draft.content.freeze()).await?;
-
-        // Only now, so that no checkpoint names offsets that the bucket doesn't have.
-        partition.next = segment.next;
-        partition.epoch = draft.next.epoch;
-        partition.bytes += segment.bytes;
-        Ok(())
     }
 
     /// Handles a log that doesn't continue where the backup ends.
@@ -259,32 +230,6 @@ impl Task {
     fn has_saved_up_to(&self, end_offset: i64) -> bool {
         let is_same_log = self.is_checked || !self.needs_fetch();
         self.partition.next >= end_offset && is_same_log && self.error.is_none()
-    }
-}
-
-impl Draft {
-    fn new(start: LogPosition) -> Self {
-        Self {
-            content: PutPayloadMut::new().with_block_size(FETCH_BYTES / 4),
-            checksum: 0,
-            records: 0,
-            next: start,
-        }
-    }
-
-    fn add(&mut self, fetched: &FetchedPartition) -> Result<(), Unreadable> {
-        for batch in CommittedBatches::of(fetched) {
-            let batch = batch?;
-
-            // Aborted batches and transaction markers aren't saved, but the segment covers their offsets.
-            if batch.is_visible {
-                self.records += batch.count_from(self.next.offset, LARGEST_BATCH)?;
-                self.checksum = crc32c::crc32c_append(self.checksum, &batch.bytes);
-                self.content.extend_from_slice(&batch.bytes);
-            }
-            self.next = batch.end();
-        }
-        Ok(())
     }
 }
 
