@@ -1,6 +1,6 @@
 //! What a cluster had at one moment, and how much of that is in the bucket. Pure.
 
-use crate::kafka::TopicPartition;
+use crate::kafka::{LogPosition, TopicPartition};
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,9 @@ pub struct Checkpoint {
     pub former: Vec<FormerTopic>,
     /// Settings and groups that couldn't be read. Those of the previous checkpoint stand in for them.
     pub problems: Vec<String>,
+    /// Some of the share groups that exist. They have no offsets that could be saved.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub share_groups: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,6 +92,19 @@ pub struct FormerTopic {
 impl Partition {
     pub fn directory(&self, id: &TopicPartition) -> String {
         format!("{RECORDS}/{}/{}-{}", id.topic, id.partition, self.generation)
+    }
+
+    /// Where the directory ends.
+    pub const fn position(&self) -> LogPosition {
+        LogPosition {
+            offset: self.next,
+            epoch: self.epoch,
+        }
+    }
+
+    /// Whether both name the same directory, and the same end of it.
+    pub const fn ends_like(&self, other: &Self) -> bool {
+        self.generation == other.generation && self.next == other.next
     }
 
     /// Saves all that Kafka has again, into a new directory. The old one stays for the checkpoints that name it.

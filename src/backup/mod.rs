@@ -5,6 +5,7 @@
 pub mod bucket;
 pub mod checkpoint;
 mod clients;
+pub mod deletion;
 mod error;
 pub mod plan;
 pub mod report;

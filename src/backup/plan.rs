@@ -1,17 +1,19 @@
 //! Which records belong to a moment.
 //!
 //! The last checkpoint before it gives the topics, their settings, the groups and all records up to its ends. Then each
-//! partition continues up to its first record with a later time, and at most to its end in the next checkpoint.
+//! partition continues up to its first record with a later time, and at most to its end in the next checkpoint. If
+//! the topic was deleted before that checkpoint, the objects of `deletion` give the ends.
 //!
 //! `Timeline` and `Planner` decide without a clock or I/O. [`Plan::new`] reads the checkpoints that they ask for.
 
 use super::bucket::Bucket;
 use super::checkpoint::{Checkpoint, FormerTopic, Partition, Topic};
+use super::deletion::Deletion;
 use super::error::BackupError;
 use super::segment::{Content, Piece, Segment, pieces};
-use crate::api::Pattern;
+use crate::api::{Pattern, TopicWildcard};
 use crate::kafka::TopicPartition;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -26,6 +28,26 @@ pub struct Plan {
     pub gaps: Vec<String>,
     /// Other topics of the same names that can be restored.
     pub notes: Vec<String>,
+    /// Empty topics that have replaced the one that people probably mean, each with the way to restore that one.
+    pub empty_successors: BTreeMap<String, String>,
+    /// The ids of the topics that are left out, by name.
+    pub excluded: BTreeMap<String, String>,
+    /// Share groups have no offsets that could be saved.
+    pub share_groups: Vec<String>,
+}
+
+/// What is asked of a backup.
+#[derive(Default)]
+pub struct Query<'a> {
+    pub topics: &'a [Pattern],
+    pub excluded: &'a [TopicWildcard],
+    /// Without it, everything is restored.
+    pub until: Option<Timestamp>,
+    pub ends_at_checkpoint: bool,
+    /// Later checkpoints are ignored, so that a plan can be made again.
+    pub last_checkpoint: Option<Timestamp>,
+    /// The same for topics that were deleted later.
+    pub planned_at: Option<Timestamp>,
 }
 
 /// The records of one partition.
@@ -46,6 +68,11 @@ pub struct Selection {
 /// A moment, and the times of the checkpoints around it.
 pub(super) struct Timeline {
     moment: Timestamp,
+    /// No moment was asked for.
+    is_latest: bool,
+    /// All records that were saved before a topic's deletion belong to the moment.
+    takes_deleted_topics_whole: bool,
+    times: Vec<Timestamp>,
     oldest: Timestamp,
     /// The last checkpoint that isn't after the moment.
     pub base: Timestamp,
@@ -62,6 +89,12 @@ pub(super) struct Planner<'a> {
     added: usize,
     /// No further checkpoint can change the plan.
     is_final: bool,
+    /// When the round of the first checkpoint began.
+    base_begun: Timestamp,
+    /// Topics with a directory that the next checkpoint doesn't continue.
+    ended: BTreeSet<String>,
+    pub deletions: Vec<Deletion>,
+    pub excluded: &'a [TopicWildcard],
 }
 
 impl Plan {
@@ -72,21 +105,41 @@ impl Plan {
         until: Option<Timestamp>,
         last: Option<Timestamp>,
     ) -> Result<Self, BackupError> {
+        let query = Query {
+            topics,
+            until,
+            last_checkpoint: last,
+            ..Query::default()
+        };
+        Self::of(bucket, &query).await
+    }
+
+    pub async fn of(bucket: &Bucket, query: &Query<'_>) -> Result<Self, BackupError> {
         // This rejects a format that this version doesn't know.
         bucket.owner_if_intact().await?;
 
         let times = bucket.checkpoints().await?;
-        let timeline = Timeline::new(times, until, last, &bucket.url_of(""))?;
+        let mut timeline = Timeline::new(times, query.until, query.last_checkpoint, &bucket.url_of(""))?;
+        if query.ends_at_checkpoint {
+            timeline.moment = timeline.base;
+            timeline.takes_deleted_topics_whole = false;
+        }
 
         let base = bucket.checkpoint(timeline.base).await?;
-        let mut planner = Planner::new(&timeline, topics, base);
+        let mut planner = Planner::new(&timeline, query.topics, base);
+        planner.excluded = query.excluded;
+        planner.deletions = Deletion::list(bucket).await?;
+        if let Some(planned_at) = query.planned_at {
+            planner.deletions.retain(|deletion| deletion.noticed_at <= planned_at);
+        }
+
         while let Some(time) = planner.next_checkpoint() {
             let later = bucket.checkpoint(time).await?;
             planner.add_checkpoint(later);
         }
 
         // The last checkpoint only gives hints here, so it must not keep an earlier moment from being restored.
-        let former = match bucket.checkpoint(last.unwrap_or(timeline.newest)).await {
+        let former = match bucket.checkpoint(timeline.newest).await {
             Err(BackupError::Damaged(_)) => Vec::new(),
             checkpoint => checkpoint?.former,
         };
@@ -114,8 +167,9 @@ impl Timeline {
 
         let moment = until.unwrap_or(newest);
         let up_to_moment = times.partition_point(|time| *time <= moment);
-        let later = times.split_off(up_to_moment);
-        let Some(&base) = times.last() else {
+        let (earlier, later) = times.split_at(up_to_moment);
+        let later = later.to_vec();
+        let Some(&base) = earlier.last() else {
             return Err(BackupError::Invalid(format!(
                 "the backup begins at {oldest}: choose a later moment"
             )));
@@ -123,6 +177,9 @@ impl Timeline {
 
         Ok(Self {
             moment,
+            is_latest: until.is_none(),
+            takes_deleted_topics_whole: until.is_none(),
+            times,
             oldest,
             base,
             later,
@@ -133,6 +190,21 @@ impl Timeline {
     fn is_at_checkpoint(&self) -> bool {
         self.moment == self.base
     }
+
+    fn restore_hint(&self, topic: &FormerTopic) -> String {
+        let until = last_moment(topic, &self.times);
+        format!(
+            "until: {until} restores the former topic {} with id {}",
+            topic.name, topic.id
+        )
+    }
+}
+
+/// The last moment that restores a former topic: just before the first checkpoint that doesn't have it.
+pub fn last_moment(topic: &FormerTopic, times: &[Timestamp]) -> Timestamp {
+    let next = times.get(times.partition_point(|time| *time <= topic.until));
+    let just_before = next.and_then(|next| next.checked_sub(SignedDuration::from_millis(1)).ok());
+    just_before.unwrap_or(topic.until)
 }
 
 impl<'a> Planner<'a> {
@@ -160,6 +232,9 @@ impl<'a> Planner<'a> {
             partitions,
             gaps: base.problems,
             notes: Vec::new(),
+            empty_successors: BTreeMap::new(),
+            excluded: BTreeMap::new(),
+            share_groups: base.share_groups,
         };
         let is_final = timeline.is_at_checkpoint() && plan.partitions.values().all(Selection::is_complete);
         Self {
@@ -168,6 +243,10 @@ impl<'a> Planner<'a> {
             plan,
             added: 0,
             is_final,
+            base_begun: base.begun,
+            ended: BTreeSet::new(),
+            deletions: Vec::new(),
+            excluded: &[],
         }
     }
 
@@ -205,19 +284,11 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Notes a gap for each topic with a directory that the next checkpoint doesn't continue.
     fn note_ended_topics(&mut self, next: &Checkpoint) {
-        let mut ended = BTreeSet::new();
         for (id, selection) in &self.plan.partitions {
             if next.find_partition(id, selection.generation).is_none() {
-                ended.insert(&id.topic);
+                self.ended.insert(id.topic.clone());
             }
-        }
-
-        let time = self.plan.checkpoint;
-        for name in ended {
-            let gap = format!("topic {name} was last saved at {time}, so what was written after that is missing");
-            self.plan.gaps.push(gap);
         }
     }
 
@@ -257,16 +328,104 @@ impl<'a> Planner<'a> {
 
         former.retain(|topic| is_named(self.patterns, &topic.name) && topic.until >= self.timeline.oldest);
         self.check_patterns(&former)?;
+        self.exclude();
+        self.limit_to_saved_offsets();
+        self.add_deleted_topics();
 
         for old in &former {
             let is_restored = self.plan.topics.get(&old.name).is_some_and(|topic| topic.id == old.id);
-            if !is_restored {
-                self.plan.notes.push(restore_hint(old));
+            if is_restored || self.plan.excluded.contains_key(&old.name) {
+                continue;
             }
+
+            // The newest comes first.
+            let hint = self.timeline.restore_hint(old);
+            if self.is_empty_successor(&old.name) {
+                self.plan
+                    .empty_successors
+                    .entry(old.name.clone())
+                    .or_insert(hint.clone());
+            }
+            self.plan.notes.push(hint);
+        }
+        Ok(self.plan)
+    }
+
+    fn exclude(&mut self) {
+        let is_excluded = |name: &str| self.excluded.iter().any(|excluded| excluded.matches(name));
+
+        let plan = &mut self.plan;
+        let topics = plan.topics.extract_if(.., |name, _| is_excluded(name));
+        plan.excluded = topics.map(|(name, topic)| (name, topic.id)).collect();
+        plan.partitions.retain(|id, _| !is_excluded(&id.topic));
+    }
+
+    /// A `KafkaTopic` creates its topic again within seconds. Whoever names that topic then means the deleted one.
+    fn is_empty_successor(&self, name: &str) -> bool {
+        let is_named = self
+            .patterns
+            .iter()
+            .any(|pattern| pattern.name != "*" && pattern.matches(name));
+        let mut partitions = self.plan.partitions.iter().filter(|(id, _)| id.topic == name);
+
+        self.timeline.is_latest
+            && is_named
+            && self.plan.topics.contains_key(name)
+            && partitions.all(|(_, selection)| selection.offsets.is_empty())
+    }
+
+    /// Adds what was saved of a topic between the checkpoint and its deletion, and notes when that ends.
+    fn add_deleted_topics(&mut self) {
+        let timeline = self.timeline;
+        if timeline.is_at_checkpoint() && !timeline.takes_deleted_topics_whole {
+            return;
         }
 
-        self.limit_to_saved_offsets();
-        Ok(self.plan)
+        // A broker that has just started may deny that a topic exists. A later checkpoint shows that.
+        let mut by_partition = BTreeMap::new();
+        for deletion in self
+            .deletions
+            .iter()
+            .filter(|deletion| deletion.noticed_at >= self.base_begun)
+        {
+            by_partition.insert((deletion.topic_id.as_str(), deletion.partition), deletion);
+        }
+
+        for (name, topic) in &self.plan.topics {
+            let has_ended = self.ended.contains(name);
+            if !has_ended && !timeline.later.is_empty() {
+                continue;
+            }
+
+            let mut saved_until = Vec::new();
+            for number in 0..topic.partition_count {
+                if let Some(selection) = self.plan.partitions.get_mut(&TopicPartition::new(name, number))
+                    && let Some(deletion) = by_partition.get(&(topic.id.as_str(), number))
+                    && deletion.generation == selection.generation
+                {
+                    selection.offsets.end = selection.offsets.end.max(deletion.next);
+                    if timeline.takes_deleted_topics_whole {
+                        selection.certain_end = selection.offsets.end;
+                    }
+                    saved_until.push(deletion.complete_until);
+                }
+            }
+            if !has_ended && saved_until.is_empty() {
+                continue;
+            }
+
+            let has_all = i32::try_from(saved_until.len()) == Ok(topic.partition_count);
+            let last_saved = saved_until.into_iter().min();
+            let last_saved = match last_saved {
+                Some(time) if has_all => time.max(timeline.base),
+                _ => timeline.base,
+            };
+            if timeline.takes_deleted_topics_whole || timeline.moment > last_saved {
+                let gap =
+                    format!("topic {name} was last saved at {last_saved}, so what was written after that is missing");
+                self.plan.gaps.push(gap);
+            }
+        }
     }
 
     /// Fails if a pattern matches no topic.
@@ -277,7 +436,7 @@ impl<'a> Planner<'a> {
         };
 
         let advice = match former.iter().find(|topic| unmatched.matches(&topic.name)) {
-            Some(topic) => restore_hint(topic),
+            Some(topic) => self.timeline.restore_hint(topic),
             None => "check the name".to_owned(),
         };
         Err(BackupError::Invalid(format!(
@@ -314,13 +473,6 @@ impl<'a> Planner<'a> {
 
 fn is_named(patterns: &[Pattern], topic: &str) -> bool {
     patterns.iter().any(|pattern| pattern.matches(topic))
-}
-
-fn restore_hint(topic: &FormerTopic) -> String {
-    format!(
-        "until: {} restores the former topic {} with id {}",
-        topic.until, topic.name, topic.id
-    )
 }
 
 impl Selection {

@@ -13,6 +13,9 @@ const SETTINGS: &str = "settings.json";
 /// The volume with the keys for the bucket, and where it's mounted.
 const KEYS: &str = "bucket-keys";
 const KEYS_MOUNT: &str = "/etc/bucket-keys";
+/// The volume for records that wait for their object. They take at most half of it.
+const SPOOL: &str = "tmp";
+const SPOOL_SIZE: &str = "2Gi";
 
 pub struct BackupInput<'a> {
     pub group: &'a Group,
@@ -84,6 +87,7 @@ fn template(input: &BackupInput<'_>) -> PodTemplateSpec {
         path: SETTINGS.to_owned(),
     };
     let mut pod_volumes = vec![helper_pod::input(std::iter::once(settings), group.client_secret())];
+    pod_volumes.push(volumes::scratch(SPOOL, SPOOL_SIZE));
     if let Some(secret) = &storage.secret_name {
         pod_volumes.push(volumes::keys(KEYS, secret));
     }
@@ -112,6 +116,7 @@ fn container(input: &BackupInput<'_>) -> Container {
         mounts.push(volumes::mount(KEYS, KEYS_MOUNT, true));
     }
     mounts.push(helper_pod::mount_input());
+    mounts.push(volumes::mount(SPOOL, "/tmp", false));
 
     Container {
         name: "backup".into(),

@@ -1,12 +1,16 @@
 //! A segment that isn't written yet. Nothing is decompressed.
 
+use super::spool::SpoolFile;
 use crate::backup::bucket::Bucket;
 use crate::backup::checkpoint::Partition;
 use crate::backup::error::BackupError;
 use crate::backup::segment::{LARGEST_BATCH, Segment};
 use crate::kafka::records::{CommittedBatches, Unreadable};
 use crate::kafka::{FetchedPartition, LogPosition, TopicPartition};
+use bytes::Bytes;
 use object_store::PutPayloadMut;
+use std::io;
+use std::path::PathBuf;
 
 pub const FETCH_BYTES: usize = 1 << 20;
 /// A segment ends once it has this many.
@@ -17,6 +21,60 @@ pub struct Draft {
     checksum: u32,
     records: i64,
     pub next: LogPosition,
+}
+
+/// A draft whose content is in a file.
+pub struct SpooledDraft {
+    /// Without content.
+    draft: Draft,
+    file: Option<SpoolFile>,
+}
+
+impl SpooledDraft {
+    pub fn new(start: LogPosition) -> Self {
+        Self {
+            draft: Draft::new(start),
+            file: None,
+        }
+    }
+
+    pub const fn next(&self) -> LogPosition {
+        self.draft.next
+    }
+
+    pub fn bytes(&self) -> usize {
+        self.file.as_ref().map_or(0, SpoolFile::bytes)
+    }
+
+    /// `path`: where the file is created if there is none yet. After an error, the draft must not be used any more.
+    pub fn add(&mut self, fetched: &FetchedPartition, path: impl FnOnce() -> PathBuf) -> io::Result<()> {
+        self.draft
+            .add(fetched)
+            .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.to_string()))?;
+
+        let content = Bytes::from(std::mem::take(&mut self.draft.content).freeze());
+        if content.is_empty() {
+            return Ok(());
+        }
+
+        let file = match self.file.take() {
+            Some(file) => file,
+            None => SpoolFile::create(path())?,
+        };
+        self.file.insert(file).append(content.into())
+    }
+
+    pub fn load(&self) -> io::Result<Draft> {
+        let mut draft = Draft {
+            checksum: self.draft.checksum,
+            records: self.draft.records,
+            ..Draft::new(self.draft.next)
+        };
+        if let Some(file) = &self.file {
+            file.read(|part| draft.content.extend_from_slice(part))?;
+        }
+        Ok(draft)
+    }
 }
 
 impl Draft {

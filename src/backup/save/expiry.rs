@@ -4,6 +4,7 @@
 //! that checkpoint can't be deleted. This module reads no clock and does no I/O.
 
 use crate::backup::checkpoint::{Checkpoint, FormerTopic, Partition};
+use crate::backup::deletion::Deletion;
 use crate::backup::segment::Segment;
 use crate::kafka::TopicPartition;
 use jiff::{SignedDuration, Timestamp};
@@ -81,6 +82,11 @@ impl DirectoryExpiry {
         // A directory that is well older than the oldest checkpoint, and isn't in it, is in no later one either.
         self.oldest_checkpoint.duration_since(begun) > self.interval * GRACE_ROUNDS
     }
+}
+
+/// A restore only uses a deletion that was noticed after its checkpoint was begun.
+pub fn is_expired_deletion(deletion: &Deletion, oldest: &Checkpoint) -> bool {
+    deletion.noticed_at < oldest.begun
 }
 
 fn generation_time(directory: &str) -> Option<Timestamp> {

@@ -4,6 +4,7 @@
 use super::expiry::{self, DirectoryExpiry};
 use crate::backup::bucket::{Bucket, checkpoint_path};
 use crate::backup::checkpoint::{Checkpoint, Partition, RECORDS};
+use crate::backup::deletion::Deletion;
 use crate::backup::error::BackupError;
 use crate::backup::segment::{Segment, pieces};
 use crate::kafka::TopicPartition;
@@ -142,7 +143,12 @@ pub async fn sweep(
             }
         }
     }
-    Ok(())
+
+    let deletions = Deletion::list(bucket).await?;
+    let expired = deletions
+        .iter()
+        .filter(|deletion| expiry::is_expired_deletion(deletion, oldest));
+    bucket.delete(expired.map(Deletion::path).collect()).await
 }
 
 async fn delete_segments(bucket: &Bucket, directory: &str, segments: &[Segment]) -> Result<(), BackupError> {

@@ -1,4 +1,4 @@
-//! The pod of a `KafkaBackup`. It works in rounds, and Kafka is the buffer between them.
+//! The pod of a `KafkaBackup`. It writes checkpoints in rounds, and keeps fetching between them.
 //!
 //! Each pod saves its share of the partitions, and notes its progress in an object of its own. The first pod joins
 //! those into a checkpoint. Two pods that save the same partition for a while do no harm, because a restore skips
@@ -6,12 +6,14 @@
 
 mod draft;
 pub(super) mod expiry;
+mod follower;
 mod maintenance;
 mod observe;
 mod ownership;
 mod partitions;
 mod progress;
 mod round;
+mod spool;
 
 #[cfg(test)]
 pub(super) use maintenance::{check_partition, expire};

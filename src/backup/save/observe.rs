@@ -2,6 +2,7 @@
 
 use crate::backup::checkpoint::{Checkpoint, GroupPosition, Topic};
 use crate::backup::clients::Clients;
+use crate::backup::report::LISTED;
 use crate::backup::settings::Settings;
 use crate::kafka::internal_topics::belongs_to_cluster;
 use crate::kafka::log_client::{Log, by_leader};
@@ -167,8 +168,13 @@ async fn group_names(
     for broker in metadata.brokers.iter().filter_map(|broker| broker.node_id) {
         match clients.admin.list_groups(broker).await {
             Ok(groups) => {
-                let consumer_groups = groups.into_iter().filter(|group| !group.is_share);
-                names.extend(consumer_groups.map(|group| group.name));
+                for group in groups {
+                    if !group.is_share {
+                        names.insert(group.name);
+                    } else if settings.has_group(&group.name) && state.share_groups.len() < LISTED {
+                        state.share_groups.push(group.name);
+                    }
+                }
             }
             Err(error) => {
                 let problem = format!("new groups of broker {broker} aren't saved: {}", error.explain());

@@ -1,6 +1,7 @@
 //! Fetches the new records of partitions, and writes them as segments. Nothing is decompressed.
 
-use super::draft::{Draft, FETCH_BYTES, SEGMENT_BYTES};
+use super::draft::{Draft, FETCH_BYTES, SEGMENT_BYTES, SpooledDraft};
+use super::follower::Follower;
 use crate::backup::bucket::Bucket;
 use crate::backup::checkpoint::{Checkpoint, Loss, Partition};
 use crate::backup::clients::Clients;
@@ -45,6 +46,8 @@ pub struct Job<'a> {
 struct Task {
     log: Log,
     partition: Partition,
+    /// What was fetched since the last round.
+    fetched: Option<SpooledDraft>,
     error: Option<BackupError>,
     /// Kafka has confirmed that its log continues where the backup ends.
     is_checked: bool,
@@ -52,11 +55,18 @@ struct Task {
 
 impl Job<'_> {
     /// Returns the problems. Partitions take turns, so that a large one keeps no other from being saved.
-    pub async fn save(&self, logs: Vec<Log>, state: &mut Checkpoint, pending: &mut PendingLogEnds) -> Vec<String> {
+    pub async fn save(
+        &self,
+        logs: Vec<Log>,
+        state: &mut Checkpoint,
+        pending: &mut PendingLogEnds,
+        follower: &mut Follower,
+    ) -> Vec<String> {
         let mut tasks = Vec::new();
         for log in logs {
             if let Some(partition) = state.partition_mut(&log.partition) {
                 tasks.push(Task {
+                    fetched: follower.take_draft(&log.partition, partition),
                     log,
                     partition: partition.clone(),
                     error: None,
@@ -119,7 +129,7 @@ impl Job<'_> {
             }
 
             let offset_before = task.partition.next;
-            task.error = self.save_segment(client, &task.log, &mut task.partition).await.err();
+            task.error = self.save_segment(client, task).await.err();
 
             // If the backup is ahead of the log's end, an empty response doesn't show that Kafka has those records.
             let is_waiting = task.partition.next == offset_before;
@@ -141,17 +151,10 @@ impl Job<'_> {
     }
 
     /// Writes at most one segment.
-    async fn save_segment(
-        &self,
-        client: &KafkaClient,
-        log: &Log,
-        partition: &mut Partition,
-    ) -> Result<(), BackupError> {
-        let start = LogPosition {
-            offset: partition.next,
-            epoch: partition.epoch,
-        };
-        let mut draft = Draft::new(start);
+    async fn save_segment(&self, client: &KafkaClient, task: &mut Task) -> Result<(), BackupError> {
+        let mut draft = task.next_draft();
+        let Task { log, partition, .. } = task;
+        let start = partition.position();
 
         let outcome = loop {
             let position = draft.next;
@@ -221,6 +224,15 @@ impl Job<'_> {
 }
 
 impl Task {
+    fn next_draft(&mut self) -> Draft {
+        match self.fetched.take().map(|fetched| fetched.load()) {
+            Some(Ok(draft)) => return draft,
+            Some(Err(error)) => tracing::warn!("{} is fetched again: {error}", self.log.partition),
+            None => {}
+        }
+        Draft::new(self.partition.position())
+    }
+
     fn needs_fetch(&self) -> bool {
         // After a change of the leader, only a fetch shows that a log of the same length is still the same.
         let has_new_leader = self.partition.epoch.is_some() && self.partition.epoch != self.log.leader.epoch;

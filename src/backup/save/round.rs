@@ -1,5 +1,6 @@
 //! One round after the other: observe, save, write a checkpoint, check samples, delete what is old, report.
 
+use super::follower::Follower;
 use super::partitions::{self, PendingLogEnds};
 use super::progress::{self, Progress};
 use super::{expiry, maintenance, observe, ownership};
@@ -15,7 +16,7 @@ use crate::kafka::bootstrap::ConnectionError;
 use jiff::{RoundMode, SignedDuration, Timestamp, TimestampRound, Unit};
 use std::path::Path;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 /// Wait after a round that had problems. It doubles up to the interval.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
@@ -30,6 +31,7 @@ struct Pod<'a> {
     clients: Clients,
     pending: PendingLogEnds,
     progress: Progress,
+    follower: Follower,
     last_sweep: Option<Instant>,
     /// Rounds in a row that couldn't write.
     failures: u32,
@@ -63,6 +65,7 @@ pub async fn run(
         clients,
         pending: PendingLogEnds::default(),
         progress: Progress::new(number),
+        follower: Follower::new(std::env::temp_dir().join(settings.report_topic(number))),
         last_sweep: None,
         failures: 0,
         report,
@@ -72,7 +75,7 @@ pub async fn run(
         let wait = time_to_next_round(Timestamp::now(), schedule.interval);
         let mut next_round = Instant::now() + wait;
 
-        let mut problems = Vec::new();
+        let mut problems = Vec::from_iter(pod.follower.problem.take());
         let outcome = pod.round(secret, &mut problems).await;
         pod.report.is_stalled = matches!(outcome, Err(BackupError::Invalid(_)));
         if let Err(error) = outcome {
@@ -91,7 +94,11 @@ pub async fn run(
 
         pod.report.problems = listed(problems);
         pod.clients.report(&pod.report).await;
-        sleep_until(next_round).await;
+
+        if let Ok(Err(error)) = timeout_at(next_round, pod.follow(secret)).await {
+            tracing::warn!("nothing is fetched until the next round: {error}");
+            sleep_until(next_round).await;
+        }
     }
 }
 
@@ -137,13 +144,26 @@ impl Pod<'_> {
         own
     }
 
+    /// The Secret is read each time, so changed keys need no restart.
+    fn open_bucket(&self, secret: &Path) -> Result<Bucket, BackupError> {
+        let storage = &self.settings.storage;
+        Bucket::open(storage, &Credentials::read(storage, secret)?)
+    }
+
+    async fn follow(&mut self, secret: &Path) -> Result<(), BackupError> {
+        // The address may belong to another backup by now.
+        if self.report.is_stalled {
+            return std::future::pending().await;
+        }
+
+        let bucket = self.open_bucket(secret)?;
+        self.follower.run(&self.clients, &bucket).await
+    }
+
     /// Each round begins with what the bucket has, so nothing depends on how the last one has ended.
     async fn round(&mut self, secret: &Path, problems: &mut Vec<String>) -> Result<(), BackupError> {
         let begun = Timestamp::now();
-
-        // The Secret is read in each round, so changed keys need no restart.
-        let storage = &self.settings.storage;
-        let bucket = &Bucket::open(storage, &Credentials::read(storage, secret)?)?;
+        let bucket = &self.open_bucket(secret)?;
 
         let mut metadata = self.clients.metadata(None).await?;
         ownership::claim(bucket, self.settings, &metadata.cluster_id).await?;
@@ -152,12 +172,14 @@ impl Pod<'_> {
         let last = maintenance::first_intact(bucket, times.iter().rev(), problems).await?;
 
         let mut state = observe::topics(&self.clients, self.settings, &mut metadata, &last, problems).await?;
+        self.follower.save_deleted(bucket, &metadata).await?;
         if self.is_first() {
             observe::settings_and_groups(&self.clients, self.settings, &metadata, &mut state).await;
             problems.extend(state.problems.clone());
         }
         state.begun = begun;
         progress::merge(bucket, &mut state, last.begun, self.schedule.pods).await?;
+        self.follower.add_progress(&mut state);
 
         let logs = observe::ranges(
             &self.clients,
@@ -189,7 +211,7 @@ impl Pod<'_> {
                 round_start: begun,
                 time_limit: self.schedule.interval.unsigned_abs(),
             };
-            problems.extend(job.save(logs, &mut state, &mut self.pending).await);
+            problems.extend(job.save(logs, &mut state, &mut self.pending, &mut self.follower).await);
             self.write_progress(bucket, &state).await?;
 
             if self.is_first() {
@@ -203,6 +225,9 @@ impl Pod<'_> {
 
         // Also if nothing could be written: only this makes room in a full bucket.
         let maintained = self.maintain(bucket, &mut state, times, problems).await;
+
+        let own_partitions = self.own_partitions(&state);
+        self.follower.follow(&state, own_partitions);
         saved.and(maintained)
     }
 
