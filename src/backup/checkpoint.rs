@@ -89,6 +89,11 @@ pub struct FormerTopic {
     pub until: Timestamp,
 }
 
+/// Kafka Streams deletes the records of such a topic as soon as it has processed them (`repartition.purge.interval.ms`).
+pub fn is_repartition_topic(name: &str) -> bool {
+    name.ends_with("-repartition")
+}
+
 impl Partition {
     pub fn directory(&self, id: &TopicPartition) -> String {
         format!("{RECORDS}/{}/{}-{}", id.topic, id.partition, self.generation)

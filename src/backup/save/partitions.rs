@@ -3,7 +3,7 @@
 use super::draft::{Draft, FETCH_BYTES, SEGMENT_BYTES, SpooledDraft};
 use super::follower::Follower;
 use crate::backup::bucket::Bucket;
-use crate::backup::checkpoint::{Checkpoint, Loss, Partition};
+use crate::backup::checkpoint::{Checkpoint, Loss, Partition, is_repartition_topic};
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
 use crate::backup::segment::Segment;
@@ -211,14 +211,17 @@ impl Job<'_> {
         let path = gap.path(&partition.directory(id));
         self.bucket.put(&path, PutPayload::new()).await?;
 
-        let text = format!(
-            "{id}: Kafka has deleted the offsets {first} to {} before they were saved; raise the topic's retention, \
-             or lower spec.interval",
-            log_start_offset - 1
-        );
         partition.next = log_start_offset;
         partition.epoch = None;
-        partition.loss = Some(Loss { at: now, text });
+
+        if !is_repartition_topic(&id.topic) {
+            let text = format!(
+                "{id}: Kafka has deleted the offsets {first} to {} before they were saved; raise the topic's \
+                 retention, or leave it out with spec.excludeTopics",
+                log_start_offset - 1
+            );
+            partition.loss = Some(Loss { at: now, text });
+        }
         Ok(())
     }
 }
