@@ -66,6 +66,12 @@ pub struct Partition {
     pub verified: Option<Timestamp>,
     /// The most recent loss.
     pub loss: Option<Loss>,
+    /// A new copy of a compacted partition. It takes this one's place once it has caught up.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replacement: Option<Box<Partition>>,
+    /// The copy whose place this one has taken, as it was in that round.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replaced: Option<Box<Partition>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -127,6 +133,26 @@ impl Partition {
         };
     }
 
+    pub fn begin_replacement(&mut self, now: Timestamp) {
+        let mut replacement = self.clone();
+        replacement.begin_again(None, now);
+        self.replacement = Some(Box::new(replacement));
+    }
+
+    /// Until the new copy has all records, checkpoints have to name the old one.
+    pub fn switch_to_complete_replacement(&mut self) {
+        let needed = self.next.min(self.end);
+        let Some(mut replacement) = self.replacement.take_if(|replacement| replacement.next >= needed) else {
+            return;
+        };
+
+        self.replaced = None;
+        replacement.complete_until = self.complete_until;
+        replacement.loss = self.loss.take();
+        replacement.replaced = Some(Box::new(std::mem::take(self)));
+        *self = *replacement;
+    }
+
     fn is_ahead_of(&self, other: &Self) -> bool {
         let progress = |state: &Self| {
             (
@@ -136,6 +162,7 @@ impl Partition {
                 state.complete_until,
                 state.verified,
                 state.end_read_at,
+                state.replacement.as_ref().map(|replacement| replacement.next),
             )
         };
         progress(self) > progress(other)
@@ -170,10 +197,10 @@ impl Checkpoint {
     /// The partition, if it has the same directory here.
     pub fn find_partition(&self, id: &TopicPartition, generation: i64) -> Option<&Partition> {
         let topic = self.topics.get(&id.topic)?;
-        topic
-            .partitions
-            .get(&id.partition)
-            .filter(|partition| partition.generation == generation)
+        let partition = topic.partitions.get(&id.partition)?;
+
+        let mut copies = std::iter::once(partition).chain(partition.replaced.as_deref());
+        copies.find(|copy| copy.generation == generation)
     }
 
     /// The former name of [`Self::find_partition`].

@@ -3,9 +3,10 @@
 use super::segment::LARGEST_BATCH;
 use super::settings::Settings;
 use crate::kafka::bootstrap::{self, ConnectionError};
-use crate::kafka::{ClientOptions, ClusterMetadata, KafkaClient, KafkaError, Transport};
+use crate::kafka::{ClientOptions, ClusterMetadata, KafkaClient, KafkaError, LogDir, Transport};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
@@ -55,6 +56,12 @@ impl Clients {
         let metadata = self.admin.layout(topics).await?;
         self.admin.use_brokers(&metadata);
         Ok(metadata)
+    }
+
+    /// The log directories of each broker.
+    pub async fn log_dirs(&self, metadata: &ClusterMetadata) -> BTreeMap<i32, Result<Vec<LogDir>, KafkaError>> {
+        let brokers = metadata.brokers.iter().filter_map(|broker| broker.node_id);
+        self.admin.log_dirs_of(brokers.collect()).await
     }
 
     /// The report of the previous process. It waits until Kafka answers.

@@ -308,10 +308,10 @@ impl<'a> Planner<'a> {
             for (number, partition) in &next_topic.partitions {
                 let id = TopicPartition::new(name, *number);
                 let empty = Selection::empty(&id, partition, self.timeline.moment);
-                let selection = self.plan.partitions.entry(id).or_insert(empty);
+                let selection = self.plan.partitions.entry(id.clone()).or_insert(empty);
 
                 // In another directory, the same offset may mean another record.
-                if selection.generation == partition.generation {
+                if let Some(partition) = next.find_partition(&id, selection.generation) {
                     selection.extend_to(next, partition);
                 }
             }

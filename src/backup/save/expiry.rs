@@ -61,9 +61,19 @@ pub struct DirectoryExpiry {
 
 impl DirectoryExpiry {
     pub fn new(oldest: &Checkpoint, current: &Checkpoint, interval: SignedDuration) -> Self {
-        let partitions = oldest.partitions().chain(current.partitions());
+        let mut in_use = BTreeSet::new();
+        for (id, partition) in oldest.partitions().chain(current.partitions()) {
+            in_use.insert(partition.directory(&id));
+            in_use.extend(
+                partition
+                    .replacement
+                    .iter()
+                    .map(|replacement| replacement.directory(&id)),
+            );
+        }
+
         Self {
-            in_use: partitions.map(|(id, partition)| partition.directory(&id)).collect(),
+            in_use,
             oldest_checkpoint: oldest.time,
             interval,
         }

@@ -4,6 +4,7 @@
 //! those into a checkpoint. Two pods that save the same partition for a while do no harm, because a restore skips
 //! overlaps.
 
+mod compaction;
 mod draft;
 pub(super) mod expiry;
 mod follower;

@@ -51,6 +51,7 @@ struct Task {
     error: Option<BackupError>,
     /// Kafka has confirmed that its log continues where the backup ends.
     is_checked: bool,
+    is_replacement: bool,
 }
 
 impl Job<'_> {
@@ -64,19 +65,30 @@ impl Job<'_> {
     ) -> Vec<String> {
         let mut tasks = Vec::new();
         for log in logs {
-            if let Some(partition) = state.partition_mut(&log.partition) {
+            let Some(partition) = state.partition_mut(&log.partition) else {
+                continue;
+            };
+
+            if let Some(replacement) = &partition.replacement {
+                let current = Partition {
+                    start: partition.start,
+                    end: partition.end,
+                    end_read_at: partition.end_read_at,
+                    ..Partition::clone(replacement)
+                };
                 tasks.push(Task {
-                    fetched: follower.take_draft(&log.partition, partition),
-                    log,
-                    partition: partition.clone(),
-                    error: None,
-                    is_checked: false,
+                    is_replacement: true,
+                    ..Task::new(log.clone(), current)
                 });
             }
+            tasks.push(Task {
+                fetched: follower.take_draft(&log.partition, partition),
+                ..Task::new(log, partition.clone())
+            });
         }
 
-        // The time may not be enough for all, so those that are furthest behind come first.
-        tasks.sort_by_key(|task| (task.partition.complete_until, task.partition.bytes));
+        // The time may not be enough for all, so those that are furthest behind come first. Replacements can wait.
+        tasks.sort_by_key(|task| (task.is_replacement, task.partition.complete_until, task.partition.bytes));
         self.run_lanes(&mut tasks).await;
 
         let mut earlier_ends = std::mem::take(pending);
@@ -100,8 +112,14 @@ impl Job<'_> {
             if let Some(error) = &task.error {
                 problems.push(format!("{id} isn't saved: {error}"));
             }
-            if let Some(stored) = state.partition_mut(id) {
-                *stored = task.partition;
+            match state.partition_mut(id) {
+                Some(stored) if !task.is_replacement => *stored = task.partition,
+                // A partition that was begun again has dropped its replacement.
+                Some(stored) if stored.replacement.is_some() => {
+                    stored.replacement = Some(Box::new(task.partition));
+                    stored.switch_to_complete_replacement();
+                }
+                _ => {}
             }
         }
 
@@ -227,6 +245,17 @@ impl Job<'_> {
 }
 
 impl Task {
+    const fn new(log: Log, partition: Partition) -> Self {
+        Self {
+            log,
+            partition,
+            fetched: None,
+            error: None,
+            is_checked: false,
+            is_replacement: false,
+        }
+    }
+
     fn next_draft(&mut self) -> Draft {
         match self.fetched.take().map(|fetched| fetched.load()) {
             Some(Ok(draft)) => return draft,

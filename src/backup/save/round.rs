@@ -3,7 +3,7 @@
 use super::follower::Follower;
 use super::partitions::{self, PendingLogEnds};
 use super::progress::{self, Progress};
-use super::{expiry, maintenance, observe, ownership};
+use super::{compaction, expiry, maintenance, observe, ownership};
 use crate::backup::bucket::{Bucket, checkpoint_path};
 use crate::backup::checkpoint::Checkpoint;
 use crate::backup::clients::Clients;
@@ -181,15 +181,12 @@ impl Pod<'_> {
         progress::merge(bucket, &mut state, last.begun, self.schedule.pods).await?;
         self.follower.add_progress(&mut state);
 
-        let logs = observe::ranges(
-            &self.clients,
-            &metadata,
-            &self.own_partitions(&state),
-            &mut state,
-            problems,
-        )
-        .await?;
+        let own_partitions = self.own_partitions(&state);
+        let logs = observe::ranges(&self.clients, &metadata, &own_partitions, &mut state, problems).await?;
         let observed = Timestamp::now();
+
+        let retention = self.schedule.retention;
+        compaction::begin_replacements(&self.clients, &metadata, &own_partitions, &mut state, retention).await;
 
         // This names new directories before they have objects. Without a time, it isn't the end of a round.
         let has_new_directory = state
@@ -226,7 +223,6 @@ impl Pod<'_> {
         // Also if nothing could be written: only this makes room in a full bucket.
         let maintained = self.maintain(bucket, &mut state, times, problems).await;
 
-        let own_partitions = self.own_partitions(&state);
         self.follower.follow(&state, own_partitions);
         saved.and(maintained)
     }

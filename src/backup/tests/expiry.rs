@@ -14,6 +14,11 @@ fn needed_offsets(history: &History) -> BTreeMap<String, i64> {
         for (id, partition) in checkpoint.partitions() {
             let lowest = needed.entry(partition.directory(&id)).or_insert(i64::MAX);
             *lowest = partition.start.min(*lowest);
+
+            // A new copy of a compacted partition is kept whole while it catches up.
+            if let Some(replacement) = &partition.replacement {
+                needed.entry(replacement.directory(&id)).or_insert(replacement.first);
+            }
         }
     }
     needed

@@ -26,6 +26,7 @@ enum Event {
     DeleteTopic,
     RecreateTopic,
     NewGeneration,
+    Replacement,
     PodDown,
 }
 
@@ -47,6 +48,7 @@ pub fn rounds() -> impl Strategy<Value = Vec<Vec<Step>>> {
         1 => Just(Event::DeleteTopic),
         1 => Just(Event::RecreateTopic),
         1 => Just(Event::NewGeneration),
+        2 => Just(Event::Replacement),
         3 => Just(Event::PodDown),
     ];
     let step = (event, 0..5_i64, 0..3_i64, 0..7_i64).prop_map(|(event, produced, deleted, capacity)| Step {
@@ -77,6 +79,32 @@ pub struct History {
     pub records: BTreeMap<String, BTreeMap<i64, Timestamp>>,
     pub checkpoints: BTreeMap<Timestamp, Checkpoint>,
     pub directories: BTreeMap<String, Vec<Segment>>,
+}
+
+/// Saves at most `capacity` records.
+fn copy(saved: &mut Partition, segments: &mut Vec<Segment>, capacity: i64) {
+    if capacity > 0 && saved.next < saved.start {
+        segments.push(Segment {
+            first: saved.next,
+            next: saved.start,
+            records: 0,
+            checksum: None,
+            bytes: 0,
+        });
+        saved.next = saved.start;
+    }
+
+    let next = saved.end.min(saved.next + capacity);
+    if next > saved.next {
+        segments.push(Segment {
+            first: saved.next,
+            next,
+            records: next - saved.next,
+            checksum: Some(0),
+            bytes: 0,
+        });
+        saved.next = next;
+    }
 }
 
 impl History {
@@ -141,33 +169,25 @@ impl History {
             saved.begin_again(None, at(self.now));
         }
 
-        let directory = saved.directory(&TopicPartition::new(name, 0));
-        let segments = self.directories.entry(directory).or_default();
-        if step.capacity > 0 && saved.next < log.start {
-            segments.push(Segment {
-                first: saved.next,
-                next: log.start,
-                records: 0,
-                checksum: None,
-                bytes: 0,
-            });
-            saved.next = log.start;
+        if step.event == Event::Replacement && !is_new && saved.replacement.is_none() {
+            saved.begin_replacement(at(self.now));
         }
 
-        let next = log.end.min(saved.next + step.capacity);
-        if next > saved.next {
-            segments.push(Segment {
-                first: saved.next,
-                next,
-                records: next - saved.next,
-                checksum: Some(0),
-                bytes: 0,
-            });
-            saved.next = next;
-        }
-
+        let id = TopicPartition::new(name, 0);
+        let segments = self.directories.entry(saved.directory(&id)).or_default();
+        copy(saved, segments, step.capacity);
         if saved.next == log.end {
             saved.complete_until = Some(at(self.now));
+        }
+
+        if let Some(replacement) = &mut saved.replacement {
+            replacement.start = log.start;
+            replacement.end = log.end;
+            replacement.end_read_at = Some(at(self.now));
+
+            let segments = self.directories.entry(replacement.directory(&id)).or_default();
+            copy(replacement, segments, step.capacity);
+            saved.switch_to_complete_replacement();
         }
     }
 

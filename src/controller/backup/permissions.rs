@@ -5,7 +5,7 @@ use crate::backup::settings::{Settings, Task};
 use crate::controller::internal_acls::allow;
 use crate::kafka::AclBinding;
 use crate::kafka::AclOperation::{self, AlterConfigs, Create, Describe, DescribeConfigs, Read, Write};
-use crate::kafka::AclResourceType::{Group, Topic, TransactionalId};
+use crate::kafka::AclResourceType::{Cluster, Group, Topic, TransactionalId};
 
 pub fn bindings(settings: &Settings, principal: &str) -> Vec<AclBinding> {
     let mut acls = Vec::new();
@@ -23,7 +23,14 @@ pub fn bindings(settings: &Settings, principal: &str) -> Vec<AclBinding> {
         name: settings.report_prefix(),
         pattern_type: PatternType::Prefixed,
     }];
-    add(Topic, &own, "", &[Read, Write, Create]);
+    add(Topic, &own, "", &[Read, Write, Create, DescribeConfigs]);
+
+    // For the sizes of logs, the free space of brokers, and the states of groups.
+    let cluster = [Pattern {
+        name: "kafka-cluster".to_owned(),
+        pattern_type: PatternType::Literal,
+    }];
+    add(Cluster, &cluster, "", &[Describe]);
 
     match &settings.task {
         Task::Backup(_) => {
