@@ -190,6 +190,12 @@ pub struct KafkaBackupStatus {
     /// When every pod had last read samples of its objects back, and found them intact.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verified_at: Option<String>,
+    /// When records were last found to be missing, if that is within `retention`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_loss_at: Option<String>,
+    /// The first 100 topics that can be restored, beginning with those that were deleted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub topics: Vec<SavedTopic>,
     /// What isn't saved, and what to do; at most ten. A loss is listed for as long as `retention`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
@@ -199,4 +205,19 @@ pub struct KafkaBackupStatus {
     /// What happens next, or what you have to do.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_action: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SavedTopic {
+    /// Name of the topic.
+    pub name: String,
+    /// Its id in Kafka. A topic that was created again has another one.
+    pub topic_id: String,
+    /// Size of its saved records, if it still exists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bytes: Option<i64>,
+    /// For a topic that was deleted or isn't saved any more, the `until` of a KafkaRestore that gets all its saved records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
 }

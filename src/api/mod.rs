@@ -45,7 +45,9 @@ mod tuning;
 mod user;
 
 pub use availability::{HighAvailability, Rack};
-pub use backup::{BackupPods, KafkaBackup, KafkaBackupSpec, KafkaBackupStatus, ObjectStorage, TopicWildcard};
+pub use backup::{
+    BackupPods, KafkaBackup, KafkaBackupSpec, KafkaBackupStatus, ObjectStorage, SavedTopic, TopicWildcard,
+};
 pub use capacity::{BrokerLimits, Capacity, Workload};
 pub use cluster::{
     ACKNOWLEDGE_DATA_LOSS, ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS,

@@ -2,12 +2,14 @@
 //! the last record.
 
 use super::checkpoint::Loss;
-use crate::api::{RestorePhase, RestoredTopic};
+use crate::api::{RestorePhase, RestoredTopic, SavedTopic};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// Entries of each list of texts.
 pub const LISTED: usize = 10;
+/// Entries of each list of topics.
+pub const LISTED_TOPICS: usize = 100;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -22,8 +24,14 @@ pub struct BackupReport {
     pub is_stalled: bool,
     /// Only the first pod reports the rest, for all of them.
     pub complete_until: Option<Timestamp>,
+    /// The same, but it stays while a new partition makes that unknown. The alert for an old backup depends on it.
+    pub last_complete_until: Option<Timestamp>,
     pub restorable_from: Option<Timestamp>,
+    pub last_checkpoint: Option<Timestamp>,
     pub bytes: Option<i64>,
+    pub topics: Vec<SavedTopic>,
+    /// What the bucket has lost. It can't be relied on to keep this list.
+    pub bucket_losses: Vec<Loss>,
     /// The newest ones first.
     pub losses: Vec<Loss>,
     pub loss_count: usize,

@@ -108,7 +108,7 @@ pub async fn check_partition(
 }
 
 /// Checks that the segments cover the offsets, and that a random one is intact.
-async fn verify_sample(
+pub async fn verify_sample(
     bucket: &Bucket,
     directory: &str,
     segments: &[Segment],

@@ -8,6 +8,7 @@ mod compaction;
 mod draft;
 pub(super) mod expiry;
 mod follower;
+mod history;
 mod maintenance;
 mod observe;
 mod ownership;

@@ -1,19 +1,23 @@
 //! One round after the other: observe, save, write a checkpoint, check samples, delete what is old, report.
 
 use super::follower::Follower;
+use super::history::{self, FormerTopicChecks};
 use super::partitions::{self, PendingLogEnds};
 use super::progress::{self, Progress};
 use super::{compaction, expiry, maintenance, observe, ownership};
+use crate::api::SavedTopic;
 use crate::backup::bucket::{Bucket, checkpoint_path};
-use crate::backup::checkpoint::Checkpoint;
+use crate::backup::checkpoint::{Checkpoint, Loss};
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
-use crate::backup::report::{BackupReport, LISTED, listed};
+use crate::backup::plan::last_moment;
+use crate::backup::report::{BackupReport, LISTED, LISTED_TOPICS, listed};
 use crate::backup::settings::{Schedule, Settings};
 use crate::backup::store::Credentials;
 use crate::kafka::TopicPartition;
 use crate::kafka::bootstrap::ConnectionError;
 use jiff::{RoundMode, SignedDuration, Timestamp, TimestampRound, Unit};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
@@ -32,6 +36,9 @@ struct Pod<'a> {
     pending: PendingLogEnds,
     progress: Progress,
     follower: Follower,
+    /// The checkpoints at the end of the last round. Empty if they have to be listed again.
+    checkpoints: Vec<Timestamp>,
+    former_topic_checks: FormerTopicChecks,
     last_sweep: Option<Instant>,
     /// Rounds in a row that couldn't write.
     failures: u32,
@@ -57,6 +64,7 @@ pub async fn run(
         };
     }
     report.generation = settings.generation;
+    report.last_complete_until = report.last_complete_until.or(report.complete_until);
 
     let mut pod = Pod {
         settings,
@@ -66,6 +74,8 @@ pub async fn run(
         pending: PendingLogEnds::default(),
         progress: Progress::new(number),
         follower: Follower::new(std::env::temp_dir().join(settings.report_topic(number))),
+        checkpoints: Vec::new(),
+        former_topic_checks: FormerTopicChecks::default(),
         last_sweep: None,
         failures: 0,
         report,
@@ -123,6 +133,34 @@ fn checkpoint_time(observed: Timestamp, last: Option<Timestamp>) -> Timestamp {
     time
 }
 
+/// The deleted topics come first, because people look for those.
+fn saved_topics(state: &Checkpoint, times: &[Timestamp]) -> Vec<SavedTopic> {
+    let deleted = state.former.iter().take(LISTED_TOPICS / 2).map(|topic| SavedTopic {
+        name: topic.name.clone(),
+        topic_id: topic.id.clone(),
+        bytes: None,
+        until: Some(last_moment(topic, times).to_string()),
+    });
+
+    // If a successor were cut off, its name would seem to mean only the deleted topic.
+    let former_names: BTreeSet<&String> = state
+        .former
+        .iter()
+        .take(LISTED_TOPICS / 2)
+        .map(|topic| &topic.name)
+        .collect();
+    let mut existing: Vec<_> = state.topics.iter().collect();
+    existing.sort_by_key(|(name, _)| !former_names.contains(name));
+
+    let existing = existing.into_iter().map(|(name, topic)| SavedTopic {
+        name: name.clone(),
+        topic_id: topic.id.clone(),
+        bytes: Some(topic.partitions.values().map(|partition| partition.bytes).sum()),
+        until: None,
+    });
+    deleted.chain(existing).take(LISTED_TOPICS).collect()
+}
+
 impl Pod<'_> {
     /// The first pod also saves settings and groups, writes and deletes checkpoints, and deletes directories.
     fn is_first(&self) -> bool {
@@ -168,7 +206,8 @@ impl Pod<'_> {
         let mut metadata = self.clients.metadata(None).await?;
         ownership::claim(bucket, self.settings, &metadata.cluster_id).await?;
 
-        let mut times = bucket.checkpoints().await?;
+        let mut times = history::checkpoint_times(bucket, std::mem::take(&mut self.checkpoints)).await?;
+        self.note_lost_checkpoints(&times);
         let last = maintenance::first_intact(bucket, times.iter().rev(), problems).await?;
 
         let mut state = observe::topics(&self.clients, self.settings, &mut metadata, &last, problems).await?;
@@ -227,6 +266,24 @@ impl Pod<'_> {
         saved.and(maintained)
     }
 
+    fn note_lost_checkpoints(&mut self, times: &[Timestamp]) {
+        let now = Timestamp::now();
+
+        // The previous process may have deleted checkpoints by its own retention, and ended before it reported that.
+        let retention = self.schedule.retention;
+        let cutoff = expiry::cutoff(now, retention.min(self.report.retention.unwrap_or(retention)));
+        let Some(text) = history::lost_checkpoints(&self.report, times, cutoff) else {
+            return;
+        };
+
+        let loss = Loss { at: now, text };
+        self.report.losses.insert(0, loss.clone());
+        self.report.bucket_losses.push(loss);
+
+        self.report.restorable_from = times.first().copied();
+        self.report.last_checkpoint = times.last().copied();
+    }
+
     async fn write_progress(&mut self, bucket: &Bucket, state: &Checkpoint) -> Result<(), BackupError> {
         let mut progress = Checkpoint {
             time: state.time,
@@ -277,6 +334,9 @@ impl Pod<'_> {
         times.push(state.time);
 
         self.report.complete_until = state.complete_until();
+        self.report.last_complete_until = self.report.complete_until.or(self.report.last_complete_until);
+        self.report.last_checkpoint = Some(state.time);
+        self.report.topics = saved_topics(state, times);
         self.report.bytes = Some(state.partitions().map(|(_, partition)| partition.bytes).sum());
         Ok(())
     }
@@ -294,8 +354,15 @@ impl Pod<'_> {
                 problems.push(error.to_string());
             }
             self.report.restorable_from = times.first().copied();
+            self.report.retention = Some(self.schedule.retention);
         }
         let oldest = maintenance::first_intact(bucket, times.iter(), problems).await?;
+
+        // Other pods see checkpoints expire. If the first pod misses one, it has to find out what else is gone.
+        if !self.is_first() || times.first() == Some(&oldest.time) {
+            times.retain(|time| *time >= oldest.time);
+            self.checkpoints = times;
+        }
 
         // A full bucket can't note whose turn it is, so now and then all partitions have it.
         let checks_all = self.failures % 100 == 3;
@@ -305,12 +372,20 @@ impl Pod<'_> {
             self.schedule.interval
         };
         let own_partitions = self.own_partitions(state);
-        let checked = maintenance::check_samples(bucket, state, &own_partitions, &oldest, interval).await;
+        let mut checked = maintenance::check_samples(bucket, state, &own_partitions, &oldest, interval).await;
+
+        let losses = &mut self.report.bucket_losses;
+        checked = checked.and(
+            self.former_topic_checks
+                .check_next(bucket, &state.former, &oldest, losses)
+                .await,
+        );
         self.note_losses(state, cutoff);
 
         if self.is_first() && self.is_sweep_due() {
             maintenance::sweep(bucket, &oldest, state, self.schedule.interval).await?;
             progress::expire(bucket, cutoff).await?;
+            self.checkpoints.clear();
             self.last_sweep = Some(Instant::now());
         }
 
@@ -328,14 +403,19 @@ impl Pod<'_> {
     }
 
     fn note_losses(&mut self, state: &Checkpoint, cutoff: Timestamp) {
+        let bucket_losses = &mut self.report.bucket_losses;
+        bucket_losses.retain(|loss| loss.at >= cutoff);
+        bucket_losses.drain(..bucket_losses.len().saturating_sub(LISTED_TOPICS));
+
         let mut losses: Vec<_> = state
             .partitions()
             .filter_map(|(_, partition)| partition.loss.clone())
             .filter(|loss| loss.at >= cutoff)
             .collect();
-        losses.sort();
-
         self.report.loss_count = losses.len();
+
+        losses.extend_from_slice(&self.report.bucket_losses);
+        losses.sort();
         self.report.losses = losses.into_iter().rev().take(LISTED).collect();
     }
 }

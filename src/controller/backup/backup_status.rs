@@ -54,13 +54,17 @@ pub async fn write(
         .err()
         .unwrap_or_else(|| state(workload, &reports, interval.unwrap_or_default(), now));
 
-    let loss = reports.iter().flat_map(|report| &report.losses).max();
+    // A report that can't be read ends no loss, and no alert.
+    let figures = figures(&reports).unwrap_or_else(|| old.clone());
+    let loss = match reports.iter().flat_map(|report| &report.losses).max() {
+        Some(loss) => Some(loss.text.as_str()),
+        None => figures
+            .last_loss_at
+            .as_ref()
+            .map(|_| "status.problems names records that are missing"),
+    };
     let (is_complete, reason, message) = match (loss, state.reason()) {
-        (Some(loss), _) => (
-            ConditionStatus::False,
-            BackupReason::RecordsLost.into_str(),
-            loss.text.as_str(),
-        ),
+        (Some(loss), _) => (ConditionStatus::False, BackupReason::RecordsLost.into_str(), loss),
         _ if state.is_ready() => (
             ConditionStatus::True,
             BackupReason::Complete.into_str(),
@@ -85,18 +89,20 @@ pub async fn write(
         observed_generation: generation,
         conditions: [state.conditions(&old.conditions, generation, now), complete].concat(),
         next_action: Some(state.message().to_owned()),
-        ..figures(&reports).unwrap_or_else(|| old.clone())
+        ..figures
     };
 
     let seconds = |time: &Option<String>| time.as_ref()?.parse().ok().map(Timestamp::as_second);
+    let last_complete_until = reports.first().and_then(|report| report.last_complete_until);
     let gauges = if state.reason() == HIBERNATED {
         BackupGauges::default()
     } else {
         BackupGauges {
             ready: Some(state.is_ready().into()),
-            complete_until: seconds(&new.complete_until),
+            complete_until: seconds(&new.complete_until).or(last_complete_until.map(Timestamp::as_second)),
+            restorable_from: seconds(&new.restorable_from),
             verified: seconds(&new.verified_at),
-            last_loss: loss.map(|loss| loss.at.as_second()),
+            last_loss: seconds(&new.last_loss_at),
             bytes: new.bytes,
             interval,
         }
@@ -150,6 +156,7 @@ fn figures(reports: &[BackupReport]) -> Option<KafkaBackupStatus> {
     let text = |time: Timestamp| format!("{time:.0}");
 
     let losses: BTreeSet<_> = reports.iter().flat_map(|report| &report.losses).collect();
+    let last_loss_at = losses.last().map(|loss| text(loss.at));
     let summary = (first.loss_count > 1).then(|| {
         format!(
             "{} partitions have lost records; `productionkafka backup list` names them",
@@ -171,6 +178,8 @@ fn figures(reports: &[BackupReport]) -> Option<KafkaBackupStatus> {
             .and_then(|time| time.checked_add(SignedDuration::from_millis(999)).ok())
             .map(text),
         bytes: first.bytes,
+        last_loss_at,
+        topics: first.topics.clone(),
         verified_at: reports
             .iter()
             .map(|report| report.verified_at)

@@ -15,18 +15,24 @@ pub struct BackupLabels {
 pub struct BackupGauges {
     pub ready: Option<i64>,
     pub complete_until: Option<i64>,
+    pub restorable_from: Option<i64>,
     pub verified: Option<i64>,
     pub last_loss: Option<i64>,
     pub bytes: Option<i64>,
     pub interval: Option<i64>,
 }
 
-pub const GAUGES: [Row<BackupGauges>; 6] = [
+pub const GAUGES: [Row<BackupGauges>; 7] = [
     ("backup_ready", "1 if the KafkaBackup is ready", |backup| backup.ready),
     (
         "backup_complete_until_timestamp_seconds",
         "Everything before this time is in the bucket (status.completeUntil)",
         |backup| backup.complete_until,
+    ),
+    (
+        "backup_restorable_from_timestamp_seconds",
+        "The earliest moment that can be restored (status.restorableFrom)",
+        |backup| backup.restorable_from,
     ),
     (
         "backup_verified_timestamp_seconds",
