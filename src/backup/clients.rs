@@ -58,6 +58,12 @@ impl Clients {
         Ok(metadata)
     }
 
+    /// The longest time for which a quota has paused one lane since the last call.
+    pub fn take_throttled_seconds(&self) -> u64 {
+        let times = self.lanes.iter().map(KafkaClient::take_throttle_time);
+        times.max().unwrap_or_default().as_secs()
+    }
+
     /// The log directories of each broker.
     pub async fn log_dirs(&self, metadata: &ClusterMetadata) -> BTreeMap<i32, Result<Vec<LogDir>, KafkaError>> {
         let brokers = metadata.brokers.iter().filter_map(|broker| broker.node_id);

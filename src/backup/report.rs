@@ -22,6 +22,8 @@ pub struct BackupReport {
     pub problems: Vec<String>,
     /// Nothing is saved until somebody corrects the first problem.
     pub is_stalled: bool,
+    /// How long a quota has paused the pod since its last report.
+    pub throttled_seconds: u64,
     /// Only the first pod reports the rest, for all of them.
     pub complete_until: Option<Timestamp>,
     /// The same, but it stays while a new partition makes that unknown. The alert for an old backup depends on it.

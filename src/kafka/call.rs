@@ -13,7 +13,7 @@ use super::invalid_responses::Nonsense;
 use backon::{BackoffBuilder, ExponentialBuilder};
 use kafka_protocol::protocol::Request;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 use tokio::time::{Instant, timeout, timeout_at};
 
@@ -108,6 +108,8 @@ pub(crate) struct Caller {
     /// Index of the endpoint that last answered, for each kind of node. The next call starts there.
     broker_cursor: AtomicUsize,
     controller_cursor: AtomicUsize,
+    /// The sum of the pauses that nodes have asked for.
+    throttle_time: Mutex<Duration>,
 }
 
 impl Caller {
@@ -120,7 +122,12 @@ impl Caller {
             nonsense: Nonsense::default(),
             broker_cursor: AtomicUsize::new(0),
             controller_cursor: AtomicUsize::new(0),
+            throttle_time: Mutex::default(),
         }
+    }
+
+    pub(crate) fn take_throttle_time(&self) -> Duration {
+        std::mem::take(&mut *self.throttle_time.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Notifies `observer` of each call.
@@ -296,6 +303,7 @@ impl Caller {
 
         if let Some(pause) = throttle(A::throttle_ms(&response)) {
             connection.pause(pause);
+            *self.throttle_time.lock().unwrap_or_else(PoisonError::into_inner) += pause;
         }
 
         api.read(response).map_err(|refusal| match refusal {

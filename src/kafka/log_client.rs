@@ -104,6 +104,11 @@ impl KafkaClient {
         self.caller.call(Target::Node(leader), api).await
     }
 
+    /// How long quotas have made this client pause since the last call.
+    pub fn take_throttle_time(&self) -> Duration {
+        self.caller.take_throttle_time()
+    }
+
     /// Reads about `most` bytes of one partition.
     pub async fn fetch_one(&self, log: &Log, offset: i64, most: usize) -> Result<FetchedPartition, KafkaError> {
         let from = vec![log.from(LogPosition::at(offset))];

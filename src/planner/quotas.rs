@@ -3,7 +3,7 @@
 
 use crate::api::Quotas;
 use crate::kafka::{QuotaChange, QuotaEntity, QuotaName, QuotaValues};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The quotas of one user, for all its client ids.
 pub fn entity(user: &str) -> QuotaEntity {
@@ -65,10 +65,26 @@ pub fn change(
         }
     };
 
-    let ops: std::collections::BTreeMap<String, Option<f64>> = table
+    let ops: BTreeMap<String, Option<f64>> = table
         .filter(differs)
         .map(|(key, value)| (key.to_owned(), value))
         .collect();
+    (!ops.is_empty()).then_some(QuotaChange { entity, ops })
+}
+
+/// Exempts a user from the default quotas. Kafka has no other way than a quota of its own. One that somebody has
+/// already given it stays.
+pub fn exemption(user: &str, defaults: &Quotas, actual: Option<&QuotaValues>) -> Option<QuotaChange> {
+    const UNLIMITED: f64 = 1e15;
+
+    let mut ops = BTreeMap::new();
+    for key in named(Some(defaults)) {
+        if actual.is_none_or(|actual| !actual.contains_key(key)) {
+            ops.insert(key.to_owned(), Some(UNLIMITED));
+        }
+    }
+
+    let entity = entity(user);
     (!ops.is_empty()).then_some(QuotaChange { entity, ops })
 }
 

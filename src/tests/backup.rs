@@ -2,6 +2,8 @@
 
 use super::connect::says;
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread};
+use crate::model::principals;
+use crate::planner::quotas;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -132,5 +134,29 @@ fn a_restore_may_write_only_between_its_dry_run_and_its_end() {
             "RecordsMissing"
         );
         simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn backups_and_restores_are_exempt_from_the_default_quotas_unless_they_have_their_own() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        let backup = quotas::entity(principals::BACKUP.reserved);
+        let restore = quotas::entity(principals::RESTORE.reserved);
+        let by_hand = [("producer_byte_rate".to_owned(), 5e6)];
+        simulation.kafka.state().quotas.insert(restore.clone(), by_hand.into());
+        simulation.kill();
+
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["defaultUserQuotas"] = json!({"producerByteRate": 1000, "consumerByteRate": 1000});
+        });
+        let is_exempt = |simulation: &Simulation| simulation.kafka.state().quotas.contains_key(&backup);
+        assert!(simulation.until(is_exempt).await);
+        simulation.settle().await.unwrap();
+
+        let quotas = simulation.kafka.state().quotas.clone();
+        assert!(quotas[&backup]["consumer_byte_rate"] > 1e12);
+        assert!(quotas[&restore]["producer_byte_rate"] < 1e7);
+        simulation.stay_quiet().await.unwrap();
     });
 }

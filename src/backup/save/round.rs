@@ -102,6 +102,7 @@ pub async fn run(
             retry_interval = (retry_interval * 2).min(schedule.interval.unsigned_abs());
         }
 
+        pod.report.throttled_seconds = pod.clients.take_throttled_seconds();
         pod.report.problems = listed(problems);
         pod.clients.report(&pod.report).await;
 

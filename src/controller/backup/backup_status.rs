@@ -9,7 +9,7 @@ use crate::controller::resource::HIBERNATED;
 use crate::error::ReconcileError;
 use crate::k8s::resource_status::write_status;
 use crate::model::names::ClusterKey;
-use crate::model::quantities;
+use crate::model::{principals, quantities};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::BackupReason;
 use crate::runtime::metrics::{BackupGauges, BackupLabels};
@@ -132,7 +132,14 @@ fn state(workload: &Workload<'_>, reports: &[BackupReport], interval: i64, now: 
         None => {}
     }
 
-    let advice = "if this lasts, check that its pods run and that no transaction stays open, or raise spec.replicas";
+    let advice = match reports.iter().map(|report| report.throttled_seconds).max() {
+        Some(seconds @ 1..) => format!(
+            "Kafka has throttled it for {seconds} s of the last round: raise the quotas of user \"{}\"",
+            principals::BACKUP.reserved
+        ),
+        _ => "if this lasts, check that its pods run and that no transaction stays open, or raise spec.replicas"
+            .to_owned(),
+    };
     match reports.first().and_then(|report| report.complete_until) {
         None => ReadyState::waiting(
             BackupReason::Behind,

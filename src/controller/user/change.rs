@@ -9,6 +9,7 @@ use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::error::ReconcileError;
 use crate::kafka::QuotaChange;
+use crate::model::principals::{BACKUP, RESTORE};
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::quotas as quota;
 use crate::planner::ready_state::ReadyState;
@@ -42,6 +43,15 @@ pub(super) async fn change_kafka(
         change
             .quotas
             .extend(quota::change(entity.clone(), Some(wanted), actual, &BTreeSet::new()));
+
+        // A backup has to read what all applications write, so the limit of one would keep it behind for ever.
+        for names in [BACKUP, RESTORE] {
+            for principal in handle.state.principals.of(names) {
+                let user = principal.trim_start_matches("User:");
+                let actual = snapshot.quotas.get(&quota::entity(user));
+                change.quotas.extend(quota::exemption(user, wanted, actual));
+            }
+        }
     }
 
     let admin = handle.admin.as_ref();
