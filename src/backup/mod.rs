@@ -8,6 +8,7 @@ mod clients;
 pub mod deletion;
 mod error;
 pub mod plan;
+pub mod read_ahead;
 pub mod report;
 pub mod restore;
 pub mod save;

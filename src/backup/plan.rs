@@ -10,7 +10,7 @@ use super::bucket::Bucket;
 use super::checkpoint::{Checkpoint, FormerTopic, Partition, Topic};
 use super::deletion::Deletion;
 use super::error::BackupError;
-use super::segment::{Content, Piece, Segment, pieces};
+use super::segment::{Content, Coverage, Piece, Segment, coverage};
 use crate::api::{Pattern, TopicWildcard};
 use crate::kafka::TopicPartition;
 use jiff::{SignedDuration, Timestamp};
@@ -499,13 +499,23 @@ impl Selection {
         self.stale_since = later.stale_since(partition);
     }
 
-    pub async fn pieces(&self, bucket: &Bucket) -> Result<Vec<Piece>, BackupError> {
+    pub async fn coverage(&self, bucket: &Bucket) -> Result<Coverage, BackupError> {
         if self.offsets.is_empty() {
-            return Ok(Vec::new());
+            return Ok(Coverage::default());
         }
 
         let segments = Segment::list(bucket, &self.directory).await?;
-        pieces(&segments, self.offsets.clone(), &bucket.url_of(&self.directory))
+        Ok(coverage(
+            &segments,
+            self.offsets.clone(),
+            &bucket.url_of(&self.directory),
+        ))
+    }
+
+    /// Fails if an object is missing.
+    pub async fn pieces(&self, bucket: &Bucket) -> Result<Vec<Piece>, BackupError> {
+        let Coverage { pieces, missing } = self.coverage(bucket).await?;
+        missing.into_iter().next().map_or(Ok(pieces), Err)
     }
 
     /// Whether the piece has all records of its segment, and all of them belong to the moment.

@@ -36,7 +36,7 @@ pub struct Content {
 }
 
 impl Segment {
-    fn is_gap(&self) -> bool {
+    pub const fn is_gap(&self) -> bool {
         self.checksum.is_none()
     }
 
@@ -106,6 +106,18 @@ impl Segment {
         Ok(Content { part, url })
     }
 
+    /// The time of the first batch, in milliseconds since 1970. Only its header is read.
+    pub async fn first_timestamp(&self, bucket: &Bucket, directory: &str) -> Result<Option<i64>, BackupError> {
+        /// Where a batch has its largest timestamp (KIP-98).
+        const MAX_TIMESTAMP: Range<usize> = 35..43;
+
+        let header = bucket
+            .get_start(&self.path(directory), MAX_TIMESTAMP.end as u64)
+            .await?;
+        let bytes = header.get(MAX_TIMESTAMP).and_then(|bytes| bytes.try_into().ok());
+        Ok(bytes.map(i64::from_be_bytes).filter(|time| *time >= 0))
+    }
+
     /// Reads it, and decodes every record.
     pub async fn verify(&self, bucket: &Bucket, directory: &str) -> Result<(), BackupError> {
         let content = self.read(bucket, directory).await?;
@@ -141,6 +153,24 @@ impl Piece {
 }
 
 impl Content {
+    /// Joins consecutive segments.
+    pub fn concat(mut all: Vec<Self>) -> Option<Self> {
+        if all.len() < 2 {
+            return all.pop();
+        }
+
+        let parts: Vec<&[u8]> = all.iter().map(|content| content.part.records.as_ref()).collect();
+        let (first, last) = all.first().zip(all.last())?;
+        Some(Self {
+            part: FetchedPartition {
+                start: first.part.start,
+                records: parts.concat().into(),
+                ..last.part.clone()
+            },
+            url: format!("{}, or one of the next {}", first.url, all.len() - 1),
+        })
+    }
+
     pub fn damaged(&self) -> BackupError {
         BackupError::Damaged(self.url.clone())
     }
@@ -187,11 +217,24 @@ pub fn find<T>(
     Ok(found)
 }
 
+/// The pieces for a range of offsets, and an error for each part of it that no segment has.
+#[derive(Default)]
+pub struct Coverage {
+    pub pieces: Vec<Piece>,
+    pub missing: Vec<BackupError>,
+}
+
+/// Like [`coverage`], but fails if a part is missing.
+pub fn pieces(segments: &[Segment], offsets: Range<i64>, url: &str) -> Result<Vec<Piece>, BackupError> {
+    let Coverage { pieces, missing } = coverage(segments, offsets, url);
+    missing.into_iter().next().map_or(Ok(pieces), Err)
+}
+
 /// Takes each offset from exactly one segment. Segments overlap if a pod has ended before it noted its progress.
 ///
 /// `segments` is sorted by first offsets, and `url` is that of their directory.
-pub fn pieces(segments: &[Segment], offsets: Range<i64>, url: &str) -> Result<Vec<Piece>, BackupError> {
-    let mut taken = Vec::new();
+pub fn coverage(segments: &[Segment], offsets: Range<i64>, url: &str) -> Coverage {
+    let mut coverage = Coverage::default();
     let mut candidates: Vec<Segment> = Vec::new();
     let mut later = segments.iter().copied().peekable();
     let mut at = offsets.start;
@@ -213,20 +256,20 @@ pub fn pieces(segments: &[Segment], offsets: Range<i64>, url: &str) -> Result<Ve
             .iter()
             .max_by_key(|segment| (!segment.is_gap(), segment.next));
         let Some(&segment) = best else {
-            return Err(BackupError::Missing(format!(
-                "{url}/{at:020}.* with the offsets {at} to {}",
-                next_start - 1
-            )));
+            let name = format!("{url}/{at:020}.* with the offsets {at} to {}", next_start - 1);
+            coverage.missing.push(BackupError::Missing(name));
+            at = next_start;
+            continue;
         };
         let limit = if segment.is_gap() { next_start } else { offsets.end };
 
         let end = segment.next.min(limit);
-        taken.push(Piece {
+        coverage.pieces.push(Piece {
             segment,
             offsets: at..end,
         });
         at = end;
     }
 
-    Ok(taken)
+    coverage
 }

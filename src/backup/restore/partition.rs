@@ -6,6 +6,7 @@ use crate::backup::bucket::Bucket;
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
 use crate::backup::plan::Selection;
+use crate::backup::read_ahead::{self, Chunk};
 use crate::backup::segment::{self, Content, LARGEST_BATCH, Piece};
 use crate::kafka::log_client::{Edge, Log};
 use crate::kafka::records::{Batch, Origin, Record, Sizes, extract_before};
@@ -65,30 +66,29 @@ impl Writer<'_> {
         }
 
         let target = self.describe_target().await?;
-        for piece in pieces {
-            // The segment with Kafka's last record is always read, because that record is compared.
-            let records = piece.segment.records;
-            let is_before_last_record = translation.target_offset() + records < target.end_offset;
-            let has_group = translation.has_pending_before(piece.offsets.end);
-            if self.selection.takes_whole(piece) && is_before_last_record && !has_group {
-                translation.pass_unread(records);
-                self.restored.update(|count| count + records);
-                continue;
-            }
-
-            let content = piece.segment.read(self.bucket, &self.selection.directory).await?;
-            let stop = self.selection.stop(piece, &content)?;
-            let mut offsets = piece.offsets.start..stop.unwrap_or(piece.offsets.end);
-
-            if translation.target_offset() < target.end_offset {
-                offsets.start = self
-                    .skip_written(&target, &content, offsets.clone(), translation)
-                    .await?;
-            }
-            self.append(&target, &content, offsets, translation).await?;
-
-            if stop.is_some() {
+        let mut rest = pieces;
+        'windows: loop {
+            self.pass_written_segments(&target, &mut rest, translation);
+            let window = read_ahead::take_window(&mut rest);
+            if window.is_empty() {
                 break;
+            }
+
+            for Chunk { piece, content } in read_ahead::read(self.bucket, &self.selection.directory, window).await {
+                let content = content?;
+                let stop = self.selection.stop(&piece, &content)?;
+                let mut offsets = piece.offsets.start..stop.unwrap_or(piece.offsets.end);
+
+                if translation.target_offset() < target.end_offset {
+                    offsets.start = self
+                        .skip_written(&target, &content, offsets.clone(), translation)
+                        .await?;
+                }
+                self.append(&target, &content, offsets, translation).await?;
+
+                if stop.is_some() {
+                    break 'windows;
+                }
             }
         }
 
@@ -97,6 +97,23 @@ impl Writer<'_> {
             return Err(self.other_writer());
         }
         Ok(())
+    }
+
+    /// Passes the first pieces without reading them, as long as Kafka has their records and no group is in them.
+    fn pass_written_segments(&self, target: &TargetLog, pieces: &mut &[Piece], translation: &mut Translation) {
+        while let Some((piece, rest)) = pieces.split_first() {
+            // The segment with Kafka's last record is always read, because that record is compared.
+            let records = piece.segment.records;
+            let is_before_last_record = translation.target_offset() + records < target.end_offset;
+            let has_group = translation.has_pending_before(piece.offsets.end);
+            if !self.selection.takes_whole(piece) || !is_before_last_record || has_group {
+                return;
+            }
+
+            translation.pass_unread(records);
+            self.restored.update(|count| count + records);
+            *pieces = rest;
+        }
     }
 
     async fn describe_target(&self) -> Result<TargetLog, KafkaError> {
