@@ -4,7 +4,8 @@ use super::flags::OutputFlag;
 use super::output;
 use crate::api::{ObjectStorage, Pattern, PatternType};
 use crate::backup::bucket::Bucket;
-use crate::backup::plan::Plan;
+use crate::backup::plan::{Plan, last_moment};
+use crate::backup::read_ahead::{self, Chunk};
 use crate::backup::segment::{Segment, pieces};
 use crate::backup::{BackupError, Credentials};
 use crate::kafka::TopicPartition;
@@ -39,7 +40,8 @@ enum Command {
     List(BucketArgs),
     /// Read every checkpoint and every record. Exits with 1 if an object is missing or damaged.
     Verify(BucketArgs),
-    /// Print the records that a restore of a topic would write, one line of JSON each.
+    /// Print the records that a restore of a topic would write, one line of JSON each. Exits with 1 if it has
+    /// skipped a missing or damaged object.
     Dump {
         #[command(flatten)]
         place: BucketArgs,
@@ -187,11 +189,14 @@ pub(crate) async fn list(format: OutputFlag, bucket: &Bucket) -> Result<String, 
         ));
     }
 
-    lines.extend(
-        last.former
-            .iter()
-            .map(|old| format!("{:width$}  {:22}  only until {}", old.name, old.id, old.until)),
-    );
+    lines.extend(last.former.iter().map(|old| {
+        format!(
+            "{:width$}  {:22}  only until {}",
+            old.name,
+            old.id,
+            last_moment(old, &times)
+        )
+    }));
     lines.extend(
         last.partitions()
             .filter_map(|(_, partition)| partition.loss.as_ref())
@@ -261,10 +266,7 @@ pub(crate) async fn verify(format: OutputFlag, bucket: &Bucket) -> Result<(), Ba
             )
         },
     );
-    match tally.broken {
-        0 => Ok(()),
-        count => Err(BackupError::Invalid(format!("missing or damaged objects: {count}"))),
-    }
+    fail_for_lost_objects(tally.broken)
 }
 
 #[derive(Default)]
@@ -307,29 +309,54 @@ pub(crate) async fn dump(
     let warn = |text: &String| eprint!("{}", printable(text));
     plan.gaps.iter().chain(&plan.notes).for_each(warn);
 
-    for (id, selection) in &plan.partitions {
-        for piece in selection.pieces(bucket).await? {
-            if let Some(gap) = piece.gap(id) {
-                warn(&gap);
-            }
+    let mut lost_objects = 0;
+    let mut note_lost = |error: &BackupError| {
+        warn(&error.to_string());
+        lost_objects += 1;
+    };
 
-            let content = piece.segment.read(bucket, &selection.directory).await?;
-            let stop = selection.stop(&piece, &content)?;
-            let print = |record: &Record<'_>| {
-                line(id, record)
-                    .ok_or(io::ErrorKind::InvalidData.into())
-                    .and_then(|line| write!(to, "{}", printable(&line.to_string())))
-                    .err()
-            };
-            match content.find(piece.offsets.start..stop.unwrap_or(piece.offsets.end), print)? {
-                Some(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
-                Some(error) => return Err(BackupError::Invalid(format!("print a record of {id}: {error}"))),
-                None if stop.is_some() => break,
-                None => {}
+    'partitions: for (id, selection) in &plan.partitions {
+        let coverage = selection.coverage(bucket).await?;
+        coverage.missing.iter().for_each(&mut note_lost);
+
+        let mut rest = coverage.pieces.as_slice();
+        while !rest.is_empty() {
+            let window = read_ahead::take_window(&mut rest);
+            for Chunk { piece, content } in read_ahead::read(bucket, &selection.directory, window).await {
+                piece.gap(id).iter().for_each(warn);
+                let content = match content {
+                    Err(error) if error.is_lost_object() => {
+                        note_lost(&error);
+                        continue;
+                    }
+                    content => content?,
+                };
+
+                let stop = selection.stop(&piece, &content)?;
+                let print = |record: &Record<'_>| {
+                    line(id, record)
+                        .ok_or(io::ErrorKind::InvalidData.into())
+                        .and_then(|line| write!(to, "{}", printable(&line.to_string())))
+                        .err()
+                };
+                match content.find(piece.offsets.start..stop.unwrap_or(piece.offsets.end), print)? {
+                    Some(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
+                    Some(error) => return Err(BackupError::Invalid(format!("print a record of {id}: {error}"))),
+                    None if stop.is_some() => continue 'partitions,
+                    None => {}
+                }
             }
         }
     }
-    Ok(())
+
+    fail_for_lost_objects(lost_objects)
+}
+
+fn fail_for_lost_objects(count: usize) -> Result<(), BackupError> {
+    if count == 0 {
+        return Ok(());
+    }
+    Err(BackupError::Invalid(format!("missing or damaged objects: {count}")))
 }
 
 fn line(id: &TopicPartition, record: &Record<'_>) -> Option<Value> {
