@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 /// Beginnings of the names of the topics in which the pods report.
 pub const BACKUP_PREFIX: &str = "__productionkafka-backup-";
 pub const RESTORE_PREFIX: &str = "__productionkafka-restore-";
+/// This odd value of `max.message.bytes` shows that a topic has the temporary settings of a restore.
+pub const UNFINISHED_MARKER: &str = "104857599";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -131,9 +131,25 @@ impl KafkaClient {
         let api = Produce {
             batches,
             transactional_id: transactional_id.map(str::to_owned),
+            needs_timestamps: false,
             timeout_ms: self.broker_timeout_ms(),
         };
         self.caller.call(Target::Node(leader), api).await
+    }
+
+    /// Writes one batch, and returns the offset of its first record. Fails if the broker has replaced its timestamps.
+    pub async fn produce_unchanged(&self, log: &Log, batch: Bytes) -> Result<i64, KafkaError> {
+        let api = Produce {
+            batches: vec![(log.partition.clone(), batch)],
+            transactional_id: None,
+            needs_timestamps: true,
+            timeout_ms: self.broker_timeout_ms(),
+        };
+
+        let mut outcomes = self.caller.call(Target::Node(log.leader.id), api).await?;
+        let outcome = outcomes.remove(&log.partition);
+        let outcome = outcome.ok_or_else(|| KafkaError::missing("Produce", &log.partition))?;
+        outcome.map_err(|error| KafkaError::rejected("Produce", log.leader.id, error))
     }
 
     /// Deletes the records before these offsets. Returns the first offset that each log still has.

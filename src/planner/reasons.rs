@@ -71,6 +71,8 @@ pub enum TopicReason {
     Reassigning,
     /// The topic of an earlier resource is being deleted: wait until it is created again.
     Deleting,
+    /// A `KafkaRestore` writes to the topic, which has temporary settings: wait until it has succeeded.
+    Restoring,
     /// Kafka can't remove partitions: set `partitions` to at least the current number.
     FewerPartitions,
     /// The topic needs more brokers than the cluster has: lower `replicationFactor`, or [add brokers](scaling.md).

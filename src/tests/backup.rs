@@ -2,6 +2,7 @@
 
 use super::connect::says;
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread};
+use crate::backup::settings::UNFINISHED_MARKER;
 use crate::model::principals;
 use crate::planner::quotas;
 use serde_json::{Value, json};
@@ -158,5 +159,28 @@ fn backups_and_restores_are_exempt_from_the_default_quotas_unless_they_have_thei
         assert!(quotas[&backup]["consumer_byte_rate"] > 1e12);
         assert!(quotas[&restore]["producer_byte_rate"] < 1e7);
         simulation.stay_quiet().await.unwrap();
+    });
+}
+
+#[test]
+fn a_topic_gets_its_settings_only_after_its_restore() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        let apply = |simulation: &Simulation, config: Value| {
+            simulation.put_spec("KafkaTopic", "saved", &json!({"cluster": "orders", "config": config}));
+        };
+
+        // The restore would set this.
+        apply(simulation, json!({"max.message.bytes": UNFINISHED_MARKER}));
+        says(simulation, "kafkatopics", "saved", "Ready").await;
+        put(simulation, "KafkaRestore", json!({}));
+        says(simulation, RESTORES, "all", "Starting").await;
+
+        apply(simulation, json!({"message.timestamp.type": "LogAppendTime"}));
+        says(simulation, "kafkatopics", "saved", "Restoring").await;
+
+        report(simulation, "restore", 0, json!({"phase": "Succeeded"}));
+        says(simulation, "kafkatopics", "saved", "Ready").await;
+        simulation.assert_no_violations();
     });
 }

@@ -224,15 +224,12 @@ impl Writer<'_> {
             sequence,
             is_transactional: false,
         };
-        let batches = vec![(log.partition.clone(), batch.encode(Some(origin)))];
 
-        let mut outcomes = self.client.produce(log.leader.id, batches, None).await?;
-        match outcomes.remove(&log.partition) {
-            Some(Ok(base_offset)) if base_offset == target_offset => Ok(()),
-            Some(Ok(_)) => Err(self.other_writer()),
-            Some(Err(error)) => Err(KafkaError::rejected("Produce", log.leader.id, error).into()),
-            None => Err(KafkaError::missing("Produce", &log.partition).into()),
+        let base_offset = self.client.produce_unchanged(log, batch.encode(Some(origin))).await?;
+        if base_offset != target_offset {
+            return Err(self.other_writer());
         }
+        Ok(())
     }
 
     fn other_writer(&self) -> BackupError {

@@ -5,6 +5,7 @@ use crate::backup::checkpoint::Topic;
 use crate::backup::clients::Clients;
 use crate::backup::error::Obstacles;
 use crate::backup::plan::Plan;
+use crate::backup::settings::UNFINISHED_MARKER;
 use crate::kafka::log_client::{Edge, by_leader};
 use crate::kafka::views::NewTopic;
 use crate::kafka::{ClusterMetadata, ConfigChange, ConfigResource, ErrorCode, KafkaAdmin, KafkaError, TopicPartition};
@@ -16,8 +17,6 @@ use std::time::Duration;
 
 const RETENTION: &str = "retention.ms";
 const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
-/// This odd value of `max.message.bytes` also shows that a restore has created the topic, and hasn't finished it.
-const UNFINISHED_MARKER: &str = "104857599";
 const NO_LIMIT: &str = "9223372036854775807";
 const WHILE_RESTORING: [(&str, &str); 8] = [
     (MAX_MESSAGE_BYTES, UNFINISHED_MARKER),

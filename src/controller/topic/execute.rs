@@ -4,7 +4,8 @@
 use super::applied::AppliedConfig;
 use super::cache::RejectedChange;
 use super::reconciliation::{MAX_TOPICS_PER_RECONCILIATION, Reconciliation};
-use crate::api::{KafkaTopic, TeamResource};
+use crate::api::{KafkaTopic, RestorePhase, TeamResource};
+use crate::backup::settings::UNFINISHED_MARKER;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::queue::requeue::PENDING_REQUEST_INTERVAL;
 use crate::controller::resource;
@@ -17,7 +18,7 @@ use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::model::backoff::{backoff, is_waiting};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::TopicReason;
-use crate::planner::topic::{self, Owners, Step};
+use crate::planner::topic::{self, ExistingTopic, Owners, Step};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -247,8 +248,32 @@ fn next_step(
         return Some(Step::Report(ReadyState::waiting(TopicReason::Deleting, &message)));
     }
 
+    // Its settings could replace the timestamps of restored records, or delete them before they're all there.
+    if let Some(restore) = found.and_then(|found| restore_in_progress(reconciliation, found)) {
+        let message = format!("wait: KafkaRestore {restore} writes to the topic; spec.config is applied afterwards");
+        return Some(Step::Report(ReadyState::waiting(TopicReason::Restoring, &message)));
+    }
+
     let applied = reconciliation.cache.applied(topic).config;
     Some(topic::next_step(topic, &handle.cluster, found, &applied))
+}
+
+/// The name of the restore that has given the topic its temporary settings, unless that has ended or was deleted.
+fn restore_in_progress(reconciliation: &Reconciliation<'_>, found: &ExistingTopic) -> Option<String> {
+    if found.config.as_ref()?.get("max.message.bytes")? != UNFINISHED_MARKER {
+        return None;
+    }
+
+    let key = reconciliation.key;
+    let running = reconciliation
+        .context
+        .stores
+        .restores
+        .select(&key.namespace, |restore| {
+            let phase = restore.status.as_ref().and_then(|status| status.phase);
+            restore.spec.cluster == key.name && !restore.spec.dry_run && phase != Some(RestorePhase::Succeeded)
+        });
+    running.objects.first()?.metadata.name.clone()
 }
 
 /// Remembers the result of each change. Returns the states to report.

@@ -16,7 +16,7 @@ use kafka_protocol::messages::{
 
 use super::{counted, entries_by_topic, epoch, text, topic_name, verdict};
 use crate::kafka::call::{Api, Refusal, Repeat};
-use crate::kafka::errors::{BrokerError, ProtocolFault};
+use crate::kafka::errors::{BrokerError, ErrorCode, ProtocolFault};
 use crate::kafka::log::{AbortedTransaction, FetchedPartition, LogPosition, ReadFrom};
 use crate::kafka::partition::TopicPartition;
 
@@ -39,6 +39,8 @@ pub(crate) struct Produce {
     pub batches: Vec<(TopicPartition, Bytes)>,
     /// For batches that are part of a transaction.
     pub transactional_id: Option<String>,
+    /// Whether it is an error if the broker has replaced the timestamps (`LogAppendTime`).
+    pub needs_timestamps: bool,
     pub timeout_ms: i32,
 }
 
@@ -173,7 +175,12 @@ impl Api for Produce {
     fn read(&self, response: ProduceResponse) -> Result<Self::Output, Refusal> {
         let outcomes = response.responses.iter().flat_map(|topic| {
             topic.partition_responses.iter().map(|result| {
-                let outcome = verdict(result.error_code, result.error_message.as_ref());
+                let mut outcome = verdict(result.error_code, result.error_message.as_ref());
+                if self.needs_timestamps && outcome.is_ok() && result.log_append_time_ms >= 0 {
+                    let message = "the topic has got LogAppendTime, so Kafka has replaced timestamps: delete the topic";
+                    outcome = Err(BrokerError::new(ErrorCode::INVALID_TIMESTAMP, Some(message.to_owned())));
+                }
+
                 let partition = TopicPartition::new(topic.name.to_string(), result.index);
                 (partition, outcome.map(|()| result.base_offset))
             })
