@@ -49,6 +49,20 @@ spec:
               A restore. It only writes to topics that are missing or never had a record, and
               needs no KafkaBackup.
             properties:
+              acceptLoss:
+                description: |-
+                  Topics that are restored without the records of missing or damaged objects. `Complete` is then false. It can be changed
+                  while the restore runs.
+                items:
+                  description: >-
+                    The name of a topic. A `*` at its beginning or end stands for any text, as in
+                    `*-repartition`.
+                  maxLength: 251
+                  minLength: 1
+                  pattern: ^\*?[-._a-zA-Z0-9]*\*?$
+                  type: string
+                maxItems: 100
+                type: array
               cluster:
                 description: Name of the ProductionKafka in the same namespace that gets the topics.
                 maxLength: 30
@@ -57,12 +71,12 @@ spec:
                 type: string
               dryRun:
                 default: false
-                description: >-
-                  Only shows in the status what would be restored, and what is in the way. Set it
-                  to false to start.
+                description: |-
+                  Only reads the backup, and shows in the status what would be restored and what is in the way. Set it to false to restore
+                  exactly that.
                 type: boolean
               egress:
-                description: "Where the pods may connect to, besides Kafka, DNS and the port of the storage: a proxy, or the pods behind a Service."
+                description: "Where the pods may connect to, besides Kafka, DNS and the ports of the storage and its proxy: the pods behind a Service."
                 items:
                   description: TCP connections that a NetworkPolicy allows.
                   properties:
@@ -198,6 +212,26 @@ spec:
                   type: object
                 maxItems: 16
                 type: array
+              endAtCheckpoint:
+                description: |-
+                  Ends at the last checkpoint before that moment, where the positions of the groups fit the records. Set it for applications
+                  with exactly-once.
+                nullable: true
+                type: boolean
+              excludeTopics:
+                description: >-
+                  Topics that aren't restored, although `topics` matches them. It can be changed
+                  while the restore runs.
+                items:
+                  description: >-
+                    The name of a topic. A `*` at its beginning or end stands for any text, as in
+                    `*-repartition`.
+                  maxLength: 251
+                  minLength: 1
+                  pattern: ^\*?[-._a-zA-Z0-9]*\*?$
+                  type: string
+                maxItems: 100
+                type: array
               groups:
                 default:
                 - name: "*"
@@ -276,6 +310,22 @@ spec:
                     nullable: true
                     pattern: ^https?://([-.a-zA-Z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?(/[-._/a-zA-Z0-9]*)?$
                     type: string
+                  kmsKeyId:
+                    description: "Id, ARN or alias of the AWS KMS key that encrypts new objects (SSE-KMS). Default: the encryption of the bucket."
+                    maxLength: 2048
+                    minLength: 1
+                    nullable: true
+                    pattern: ^[-_:/a-zA-Z0-9]+$
+                    type: string
+                  proxy:
+                    description: >-
+                      HTTP proxy for all requests to the storage, for example
+                      `http://proxy.example.com:3128`.
+                    maxLength: 400
+                    minLength: 8
+                    nullable: true
+                    pattern: ^https?://([-.a-zA-Z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?/?$
+                    type: string
                   region:
                     description: "Region of the S3 bucket. Default: `us-east-1`, or that of the workload identity."
                     maxLength: 63
@@ -314,6 +364,8 @@ spec:
                   rule: has(self.secretName) || has(self.serviceAccountName)
                 - message: region is only for s3://
                   rule: "!has(self.region) || self.url.startsWith('s3:')"
+                - message: "kmsKeyId is only for s3://: set the default key of the bucket instead"
+                  rule: "!has(self.kmsKeyId) || self.url.startsWith('s3:')"
                 - message: account is required for az://, and not allowed otherwise
                   rule: has(self.account) == self.url.startsWith('az:')
               template:
@@ -1619,7 +1671,7 @@ spec:
                 minItems: 1
                 type: array
               until:
-                description: "The moment to return to, for example `2026-12-01T09:30:00Z`. Default: the last checkpoint."
+                description: "The moment to return to, for example `2026-12-01T09:30:00Z`. Default: all that the backup had at the dry run."
                 format: date-time
                 maxLength: 40
                 nullable: true
@@ -1634,6 +1686,10 @@ spec:
               rule: self.cluster == oldSelf.cluster
             - message: "what is restored can only be changed in a dry run: create another KafkaRestore"
               rule: "oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))"
+            - message: "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore"
+              rule: >-
+                oldSelf.dryRun || (has(self.endAtCheckpoint) && self.endAtCheckpoint) ==
+                (has(oldSelf.endAtCheckpoint) && oldSelf.endAtCheckpoint)
           status:
             default:
               observedGeneration: -1
@@ -1724,13 +1780,20 @@ spec:
                 nullable: true
                 type: integer
               topics:
-                description: The first 100 topics.
+                description: >-
+                  At most 100 topics, beginning with those that are blocked or will differ from
+                  the backup.
                 items:
                   properties:
                     bytes:
                       description: Size of these objects.
                       format: int64
                       type: integer
+                    differences:
+                      description: How it differs from the saved topic after the restore.
+                      items:
+                        type: string
+                      type: array
                     groups:
                       description: Number of groups that get positions in it.
                       format: int64
@@ -1742,6 +1805,22 @@ spec:
                       description: Number of its partitions.
                       format: int32
                       type: integer
+                    phase:
+                      description: >-
+                        How far this topic is. An application may start once all topics that it uses
+                        are `Succeeded`.
+                      enum:
+                      - Preparing
+                      - Planned
+                      - Restoring
+                      - Blocked
+                      - Succeeded
+                      nullable: true
+                      type: string
+                    problem:
+                      description: The first thing that is in its way.
+                      nullable: true
+                      type: string
                     records:
                       description: Records in the objects that are read.
                       format: int64
@@ -1758,6 +1837,11 @@ spec:
                   - topicId
                   type: object
                 type: array
+              verifiedRecords:
+                description: Records whose objects the dry run has read.
+                format: int64
+                nullable: true
+                type: integer
             type: object
         required:
         - spec

@@ -30,7 +30,8 @@ use serde::{Deserialize, Serialize};
 )]
 #[x_kube(
     validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create another KafkaRestore"),
-    validation = ("oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))", "what is restored can only be changed in a dry run: create another KafkaRestore")
+    validation = ("oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))", "what is restored can only be changed in a dry run: create another KafkaRestore"),
+    validation = ("oldSelf.dryRun || (has(self.endAtCheckpoint) && self.endAtCheckpoint) == (has(oldSelf.endAtCheckpoint) && oldSelf.endAtCheckpoint)", "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaRestoreSpec {
@@ -50,15 +51,25 @@ pub struct KafkaRestoreSpec {
     #[serde(default = "everything")]
     #[schemars(length(max = 100))]
     pub groups: Vec<Pattern>,
-    /// The moment to return to, for example `2026-12-01T09:30:00Z`. Default: the last checkpoint.
+    /// The moment to return to, for example `2026-12-01T09:30:00Z`. Default: all that the backup had at the dry run.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 40), extend("format" = "date-time"))]
     pub until: Option<String>,
+    /// Ends at the last checkpoint before that moment, where the positions of the groups fit the records. Set it for applications
+    /// with exactly-once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub end_at_checkpoint: Option<bool>,
+    /// Topics that are restored without the records of missing or damaged objects. `Complete` is then false. It can be changed
+    /// while the restore runs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100))]
+    pub accept_loss: Vec<TopicWildcard>,
     /// Text before the name of each topic and group, for example `restored.`. By default, they keep their names.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 40), regex(pattern = r"^[a-zA-Z0-9][a-zA-Z0-9._-]*$"))]
     pub prefix: Option<String>,
-    /// Only shows in the status what would be restored, and what is in the way. Set it to false to start.
+    /// Only reads the backup, and shows in the status what would be restored and what is in the way. Set it to false to restore
+    /// exactly that.
     #[serde(default)]
     pub dry_run: bool,
     #[serde(flatten)]
@@ -78,7 +89,7 @@ pub struct KafkaRestoreStatus {
     /// Time of the checkpoint from which settings and group positions come.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkpoint: Option<String>,
-    /// The first 100 topics.
+    /// At most 100 topics, beginning with those that are blocked or will differ from the backup.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub topics: Vec<RestoredTopic>,
     /// Records to restore. Until the end, this also counts those in the same objects that are left out.
@@ -87,6 +98,9 @@ pub struct KafkaRestoreStatus {
     /// Records that Kafka has.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restored_records: Option<i64>,
+    /// Records whose objects the dry run has read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verified_records: Option<i64>,
     /// What is in the way, and what the backup doesn't have; at most ten.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
@@ -103,14 +117,14 @@ pub struct KafkaRestoreStatus {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum RestorePhase {
-    /// Its pod starts, or reads the list of objects.
+    /// Its pod starts, or the dry run reads the objects.
     #[default]
     Preparing,
     /// The dry run has found nothing in the way.
     Planned,
     /// Records are being written.
     Restoring,
-    /// Something is in the way. The restore continues once that is corrected.
+    /// Something is in the way of a topic, or of all. The restore continues once that is corrected.
     Blocked,
     /// Kafka has the records and the positions.
     Succeeded,
@@ -131,4 +145,13 @@ pub struct RestoredTopic {
     pub bytes: i64,
     /// Number of groups that get positions in it.
     pub groups: i64,
+    /// How far this topic is. An application may start once all topics that it uses are `Succeeded`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub phase: Option<RestorePhase>,
+    /// The first thing that is in its way.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub problem: Option<String>,
+    /// How it differs from the saved topic after the restore.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub differences: Vec<String>,
 }

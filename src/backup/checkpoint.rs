@@ -36,6 +36,11 @@ pub struct Topic {
     pub id: String,
     pub partition_count: i32,
     pub config: BTreeMap<String, String>,
+    /// Its own settings that may not fit another cluster.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub cluster_config: BTreeMap<String, String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replication_factor: Option<usize>,
     /// A partition is missing until its pod has seen it.
     pub partitions: BTreeMap<i32, Partition>,
     /// By group and partition.

@@ -100,22 +100,3 @@ fn xml_element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
     let (_, content) = xml.split_once(&format!("<{name}>"))?;
     content.split(['<', '\n']).next()
 }
-
-/// Everything that is in the way of a restore.
-pub struct Obstacles(pub Vec<String>);
-
-impl Obstacles {
-    pub fn unless_empty(obstacles: Vec<String>) -> Result<(), Self> {
-        if obstacles.is_empty() {
-            Ok(())
-        } else {
-            Err(Self(obstacles))
-        }
-    }
-}
-
-impl<E: Into<BackupError>> From<E> for Obstacles {
-    fn from(error: E) -> Self {
-        Self(vec![error.into().to_string()])
-    }
-}

@@ -3,8 +3,9 @@
 
 use super::checkpoint::Loss;
 use crate::api::{RestorePhase, RestoredTopic, SavedTopic};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Entries of each list of texts.
 pub const LISTED: usize = 10;
@@ -29,6 +30,8 @@ pub struct BackupReport {
     /// The same, but it stays while a new partition makes that unknown. The alert for an old backup depends on it.
     pub last_complete_until: Option<Timestamp>,
     pub restorable_from: Option<Timestamp>,
+    /// The one that `restorable_from` follows.
+    pub retention: Option<SignedDuration>,
     pub last_checkpoint: Option<Timestamp>,
     pub bytes: Option<i64>,
     pub topics: Vec<SavedTopic>,
@@ -47,6 +50,18 @@ pub struct RestoreReport {
     pub phase: RestorePhase,
     /// It is stored before the first record is written.
     pub begun: Option<Begun>,
+    pub pin: Option<Pin>,
+    /// The ids of the saved topics that may have records of this restore, and aren't finished. `None` for a restore
+    /// that version 0.2.0 has begun, which began all of them.
+    pub started: Option<BTreeSet<String>>,
+    /// The ids of those that applications may use. They are never touched again.
+    pub finished: BTreeSet<String>,
+    pub finished_records: i64,
+    /// By topic, its own values of the settings that are changed until it is finished.
+    pub lifted: BTreeMap<String, BTreeMap<String, String>>,
+    /// The objects that finished topics have skipped, and the positions that their groups haven't got.
+    pub finished_gaps: Vec<String>,
+    pub verified_records: Option<i64>,
     pub checkpoint: Option<Timestamp>,
     pub topics: Vec<RestoredTopic>,
     pub records: Option<i64>,
@@ -55,6 +70,23 @@ pub struct RestoreReport {
     /// What the backup doesn't have.
     pub gaps: Vec<String>,
     pub notes: Vec<String>,
+}
+
+impl RestoreReport {
+    pub fn has_started(&self, topic_id: &str) -> bool {
+        self.begun.is_some() && self.started.as_ref().is_none_or(|started| started.contains(topic_id))
+    }
+}
+
+/// The state of the backup that the status shows. A restore uses that of its dry run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Pin {
+    /// The address, the topics and the moment that it is for.
+    pub request: String,
+    pub last_checkpoint: Timestamp,
+    pub planned_at: Timestamp,
+    pub is_dry_run: bool,
 }
 
 /// What every later attempt of a restore has to use, too.

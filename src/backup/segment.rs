@@ -111,6 +111,11 @@ impl Segment {
         /// Where a batch has its largest timestamp (KIP-98).
         const MAX_TIMESTAMP: Range<usize> = 35..43;
 
+        // Such an object is damaged, which reading all of it reports.
+        if usize::try_from(self.bytes).is_ok_and(|bytes| bytes < MAX_TIMESTAMP.end) {
+            return Ok(None);
+        }
+
         let header = bucket
             .get_start(&self.path(directory), MAX_TIMESTAMP.end as u64)
             .await?;

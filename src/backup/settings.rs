@@ -52,8 +52,21 @@ pub struct Schedule {
 #[serde(rename_all = "camelCase", default)]
 pub struct Request {
     pub until: Option<Timestamp>,
+    pub end_at_checkpoint: bool,
+    pub accept_loss: Vec<TopicWildcard>,
     pub prefix: String,
     pub dry_run: bool,
+}
+
+impl Request {
+    pub fn accepts_loss(&self, topic: &str) -> bool {
+        self.accept_loss.iter().any(|accepted| accepted.matches(topic))
+    }
+
+    /// The name that a saved topic or group gets.
+    pub fn target(&self, name: &str) -> String {
+        format!("{}{name}", self.prefix)
+    }
 }
 
 impl Settings {

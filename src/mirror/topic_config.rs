@@ -97,6 +97,18 @@ impl Config {
         self.values
     }
 
+    /// The value that the topic has itself.
+    pub fn own_value(&self, name: &str) -> Option<&str> {
+        if self.own.contains(name) { self.get(name) } else { None }
+    }
+
+    /// The topic's own settings that [`Self::portable`] leaves out, without the throttles of a move.
+    pub fn cluster_specific(&self) -> BTreeMap<String, String> {
+        let mut values = self.values.clone();
+        values.retain(|name, _| self.own.contains(name) && belongs_to_cluster(name) && !name.contains("throttled"));
+        values
+    }
+
     pub fn largest_batch(&self) -> Option<usize> {
         self.get(MAX_MESSAGE_BYTES)?.parse().ok()
     }

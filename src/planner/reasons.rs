@@ -235,10 +235,10 @@ pub enum ConnectorReason {
 #[strum(const_into_str)]
 pub enum BackupReason {
     /// The bucket or Kafka has returned an error, which the message quotes with a remedy: after a timeout, check
-    /// whether `spec.egress` needs a proxy or the port behind a Service.
+    /// whether `spec.storage.proxy` is needed, or the port behind a Service in `spec.egress`.
     BackupFailed,
     /// Nothing is saved until the storage is corrected: add the missing key to the Secret, or choose a new path if this
-    /// one belongs to another cluster or backup.
+    /// one belongs to another cluster or backup, or [take it over](backup.md#one-path-one-writer).
     InvalidStorage,
     /// The backup isn't complete up to a recent time: if `status.bytes` grows, wait or raise `replicas`, and otherwise
     /// look for an open transaction with `kafka-transactions.sh find-hanging`.
@@ -246,7 +246,7 @@ pub enum BackupReason {
     /// `Complete` is true, because everything before `completeUntil` is in the bucket: do nothing.
     Complete,
     /// `Complete` is false, because records are missing: if they expired, they are gone, so raise the topic's retention
-    /// or lower `interval`; if an object is missing or damaged, run [`backup
+    /// or exclude it; if an object is missing or damaged, run [`backup
     /// verify`](backup.md#read-a-backup-without-a-cluster), put the objects back from the bucket's versions, and check
     /// its lifecycle rules.
     RecordsLost,
@@ -256,9 +256,12 @@ pub enum BackupReason {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumIter, EnumMessage, IntoStaticStr)]
 #[strum(const_into_str)]
 pub enum RestoreReason {
+    /// The dry run reads every object: wait, or set `dryRun` to false to skip that.
+    Verifying,
     /// Records are being restored: wait, and keep their producers and consumers stopped.
     Restoring,
-    /// Something is in the way: correct what `status.problems` names, and the restore continues by itself.
+    /// Something is in the way: correct what `status.problems` names, and the restore continues by itself; other
+    /// topics don't wait for it, and `excludeTopics` or `acceptLoss` [get past it](restore.md#if-a-topic-is-blocked).
     RestoreBlocked,
     /// `Complete` is true, because all records and positions were restored: start the applications, and delete the
     /// resource.

@@ -51,7 +51,7 @@ spec:
                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 type: string
               egress:
-                description: "Where the pods may connect to, besides Kafka, DNS and the port of the storage: a proxy, or the pods behind a Service."
+                description: "Where the pods may connect to, besides Kafka, DNS and the ports of the storage and its proxy: the pods behind a Service."
                 items:
                   description: TCP connections that a NetworkPolicy allows.
                   properties:
@@ -187,6 +187,18 @@ spec:
                   type: object
                 maxItems: 16
                 type: array
+              excludeTopics:
+                description: Topics that aren't saved, although `topics` matches them.
+                items:
+                  description: >-
+                    The name of a topic. A `*` at its beginning or end stands for any text, as in
+                    `*-repartition`.
+                  maxLength: 251
+                  minLength: 1
+                  pattern: ^\*?[-._a-zA-Z0-9]*\*?$
+                  type: string
+                maxItems: 100
+                type: array
               groups:
                 default:
                 - name: "*"
@@ -279,6 +291,22 @@ spec:
                     nullable: true
                     pattern: ^https?://([-.a-zA-Z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?(/[-._/a-zA-Z0-9]*)?$
                     type: string
+                  kmsKeyId:
+                    description: "Id, ARN or alias of the AWS KMS key that encrypts new objects (SSE-KMS). Default: the encryption of the bucket."
+                    maxLength: 2048
+                    minLength: 1
+                    nullable: true
+                    pattern: ^[-_:/a-zA-Z0-9]+$
+                    type: string
+                  proxy:
+                    description: >-
+                      HTTP proxy for all requests to the storage, for example
+                      `http://proxy.example.com:3128`.
+                    maxLength: 400
+                    minLength: 8
+                    nullable: true
+                    pattern: ^https?://([-.a-zA-Z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?/?$
+                    type: string
                   region:
                     description: "Region of the S3 bucket. Default: `us-east-1`, or that of the workload identity."
                     maxLength: 63
@@ -317,8 +345,18 @@ spec:
                   rule: has(self.secretName) || has(self.serviceAccountName)
                 - message: region is only for s3://
                   rule: "!has(self.region) || self.url.startsWith('s3:')"
+                - message: "kmsKeyId is only for s3://: set the default key of the bucket instead"
+                  rule: "!has(self.kmsKeyId) || self.url.startsWith('s3:')"
                 - message: account is required for az://, and not allowed otherwise
                   rule: has(self.account) == self.url.startsWith('az:')
+              takeOverFrom:
+                description: |-
+                  Continues a backup that another copy of this cluster has written, for example before both resources were restored with
+                  Velero. The status names the value. Never set it in a drill.
+                maxLength: 63
+                minLength: 1
+                nullable: true
+                type: string
               template:
                 description: "Scheduling, metadata, environment and volumes of the pods. Default: the scheduling and metadata of the brokers."
                 nullable: true
@@ -1602,9 +1640,7 @@ spec:
                 default:
                 - name: "*"
                   patternType: Literal
-                description: >-
-                  Topics to save. Names that begin with `__` are left out, unless a pattern
-                  begins with `__connect-`.
+                description: "Topics to save. Of the names that begin with `__`, `{name: \"*\"}` only includes the offsets of Kafka Connect."
                 items:
                   description: One name, or all names with a prefix.
                   properties:
@@ -1686,6 +1722,10 @@ spec:
                   - type
                   type: object
                 type: array
+              lastLossAt:
+                description: When records were last found to be missing, if that is within `retention`.
+                nullable: true
+                type: string
               nextAction:
                 description: What happens next, or what you have to do.
                 nullable: true
@@ -1706,6 +1746,34 @@ spec:
                 description: The earliest `until` of a KafkaRestore.
                 nullable: true
                 type: string
+              topics:
+                description: >-
+                  The first 100 topics that can be restored, beginning with those that were
+                  deleted.
+                items:
+                  properties:
+                    bytes:
+                      description: Size of its saved records, if it still exists.
+                      format: int64
+                      nullable: true
+                      type: integer
+                    name:
+                      description: Name of the topic.
+                      type: string
+                    topicId:
+                      description: Its id in Kafka. A topic that was created again has another one.
+                      type: string
+                    until:
+                      description: >-
+                        For a topic that was deleted or isn't saved any more, the `until` of a
+                        KafkaRestore that gets all its saved records.
+                      nullable: true
+                      type: string
+                  required:
+                  - name
+                  - topicId
+                  type: object
+                type: array
               verifiedAt:
                 description: When every pod had last read samples of its objects back, and found them intact.
                 nullable: true

@@ -1649,7 +1649,9 @@ spec:
                 pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*$
                 type: string
               topics:
-                description: "Topics to copy, by their names on the other cluster. `{name: \"*\"}` means all except those whose names begin with `__`."
+                description: |-
+                  Topics to copy, by their names on the other cluster. `{name: "*"}` means all except those whose names begin with `__`.
+                  Name those yourself, for example `__connect-NAME.offset` for the offsets of source connectors.
                 items:
                   description: One name, or all names with a prefix.
                   properties:

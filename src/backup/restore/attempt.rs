@@ -1,260 +1,429 @@
-//! Plans, checks, writes and reports, again and again until nothing is in the way.
+//! One try to restore all topics that aren't finished. Each topic is prepared, written and finished by itself, so one
+//! that is blocked keeps no other from its applications.
 
 use super::groups::{self, Groups, Stage};
-use super::partition::Writer;
-use super::topics::Topics;
+use super::partition::{Writer, Written};
+use super::preview::{Preparation, Preview, TopicPreview, accepted_loss};
+use super::verification::Verified;
+use super::{topic_settings, topics};
 use crate::api::{RestorePhase, RestoredTopic};
 use crate::backup::bucket::Bucket;
+use crate::backup::checkpoint::Topic;
 use crate::backup::clients::Clients;
-use crate::backup::error::{BackupError, Obstacles};
-use crate::backup::plan::Plan;
-use crate::backup::report::{Begun, RestoreReport, listed};
+use crate::backup::error::BackupError;
+use crate::backup::plan::{Plan, Selection};
+use crate::backup::report::{Begun, LISTED, LISTED_TOPICS, RestoreReport, listed};
 use crate::backup::settings::{Request, Settings};
-use crate::backup::store::Credentials;
-use crate::kafka::bootstrap::ConnectionError;
-use crate::kafka::{Producer, TopicPartition};
+use crate::kafka::{KafkaClient, Producer, TopicPartition};
 use futures::future::join_all;
 use futures::{StreamExt, stream};
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::sleep;
 
-const FIRST_RETRY_INTERVAL: Duration = Duration::from_secs(2);
-const MAX_RETRY_INTERVAL: Duration = Duration::from_mins(1);
 const REPORT_INTERVAL: Duration = Duration::from_secs(3);
-const MAX_CONCURRENT_LISTINGS: usize = 8;
-const LISTED_TOPICS: usize = 100;
+/// The report must fit into one record, also once it lists topics and problems.
+const MAX_REPORT_BYTES: usize = 800_000;
+/// Brokers learn of a new topic or setting a moment after the controller.
+const METADATA_DELAY: Duration = Duration::from_millis(500);
 
-struct Restore<'a> {
-    settings: &'a Settings,
-    request: &'a Request,
-    clients: &'a Clients,
-    report: RestoreReport,
+pub struct Attempt<'a> {
+    pub settings: &'a Settings,
+    pub request: &'a Request,
+    pub clients: &'a Clients,
+    pub bucket: &'a Bucket,
+    pub plan: &'a Plan,
+    pub report: &'a RefCell<RestoreReport>,
+    pub preview: RefCell<Preview>,
+    /// Records that Kafka has, or that the dry run has checked.
+    pub records: Cell<i64>,
 }
 
-/// Returns once the restore or its dry run has succeeded. `tls` and `secret` are directories with the credentials for
-/// Kafka and for the bucket.
-pub async fn run(settings: &Settings, request: &Request, tls: &Path, secret: &Path) -> Result<(), ConnectionError> {
-    let clients = &Clients::new(settings, 0, tls).await?;
-
-    // A restore that has begun must continue with the same checkpoints and producer. Any other starts afresh.
-    let mut report: RestoreReport = clients.last_report().await;
-    if report.begun.is_none() {
-        report = RestoreReport::default();
-    }
-    report.generation = settings.generation;
-
-    let mut restore = Restore {
-        settings,
-        request,
-        clients,
-        report,
-    };
-    let mut retry_interval = FIRST_RETRY_INTERVAL;
-    while restore.report.phase != RestorePhase::Succeeded
-        && let Err(Obstacles(obstacles)) = restore.attempt(secret).await
-    {
-        for obstacle in &obstacles {
-            tracing::warn!("{obstacle}");
-        }
-
-        restore.report.phase = RestorePhase::Blocked;
-        restore.report.obstacles = listed(obstacles);
-        clients.report(&restore.report).await;
-
-        sleep(retry_interval).await;
-        retry_interval = (retry_interval * 2).min(MAX_RETRY_INTERVAL);
-    }
-
-    restore.report.obstacles.clear();
-    clients.report(&restore.report).await;
-    Ok(())
+/// The partitions of one topic that have all their records.
+#[derive(Default)]
+struct TopicProgress {
+    /// By partition.
+    records: BTreeMap<i32, i64>,
+    positions: Groups,
+    losses: Vec<String>,
 }
 
-impl Restore<'_> {
-    async fn attempt(&mut self, secret: &Path) -> Result<(), Obstacles> {
-        let storage = &self.settings.storage;
-        let bucket = &Bucket::open(storage, &Credentials::read(storage, secret)?)?;
-
-        let plan = self.plan(bucket).await?;
-        let topics = Topics {
-            clients: self.clients,
-            plan: &plan,
-            prefix: self.request.prefix.as_str(),
-        };
-
-        let mut obstacles = self.describe(bucket, &plan).await?;
-        obstacles.extend(topics.obstacles(self.report.begun.is_some()).await?);
-        Obstacles::unless_empty(obstacles)?;
-
-        topics.create(self.request.dry_run).await?;
-        if self.request.dry_run {
-            self.report.phase = RestorePhase::Planned;
-            return Ok(());
+impl Attempt<'_> {
+    pub async fn dry_run(&self, verified: &RefCell<BTreeMap<String, Verified>>) {
+        for (name, saved) in self.topics_to_continue() {
+            self.block_on_error(name, self.create_if_missing(name, saved).await);
         }
 
-        let producer = self.begin(&plan).await?;
-        let positions = self.write(bucket, &plan, producer).await?;
-        groups::commit(self.clients, positions, Stage::AfterRecords).await?;
+        let checks = stream::iter(&self.plan.partitions).for_each_concurrent(
+            self.clients.lanes.len(),
+            async |(id, selection)| {
+                let mut known = verified.borrow_mut().remove(&selection.directory).unwrap_or_default();
+                let checked = known.check(self.bucket, selection, &self.records).await;
+                verified.borrow_mut().insert(selection.directory.clone(), known);
 
-        let mut notes = topics.finish().await?;
-        notes.extend_from_slice(&plan.notes);
+                for error in checked.unwrap_or_else(|error| vec![error]) {
+                    self.preview.borrow_mut().add_error(self.request, id, &error);
+                }
+            },
+        );
+        tokio::select! {
+            () = checks => {}
+            () = self.report_progress(RestorePhase::Preparing) => {}
+        }
 
-        self.report.notes = listed(notes);
-        self.report.phase = RestorePhase::Succeeded;
-        // Until now, this has counted all records of the objects, also those that don't belong to the moment.
-        self.report.records = self.report.restored_records;
+        self.conclude(RestorePhase::Planned);
+    }
+
+    pub async fn restore(&self) -> Result<(), BackupError> {
+        for (name, saved) in self.topics_to_continue() {
+            self.block_on_error(name, self.create_if_missing(name, saved).await);
+        }
+
+        if !self.topics_to_continue().is_empty() {
+            let producer = self.begin().await?;
+            self.accept_all_records().await;
+
+            tokio::select! {
+                () = self.write(producer) => {}
+                () = self.report_progress(RestorePhase::Restoring) => {}
+            }
+        }
+
+        self.conclude(RestorePhase::Succeeded);
         Ok(())
     }
 
-    async fn plan(&self, bucket: &Bucket) -> Result<Plan, BackupError> {
-        let last_checkpoint = self.report.begun.map(|begun| begun.last_checkpoint);
-        let mut plan = Plan::new(bucket, &self.settings.topics, self.request.until, last_checkpoint).await?;
-
-        for topic in plan.topics.values_mut() {
-            topic.groups.retain(|group, _| self.settings.has_group(group));
-        }
-        Ok(plan)
+    fn topics_to_continue(&self) -> Vec<(&String, &Topic)> {
+        let preview = self.preview.borrow();
+        let can_continue = |name: &str| preview.topics.get(name).is_some_and(TopicPreview::can_continue);
+        self.plan.topics.iter().filter(|(name, _)| can_continue(name)).collect()
     }
 
-    /// Puts the plan into the report. Returns the objects that are missing.
-    async fn describe(&mut self, bucket: &Bucket, plan: &Plan) -> Result<Vec<String>, BackupError> {
-        let mut topics = BTreeMap::new();
-        for (name, topic) in &plan.topics {
-            let restored = RestoredTopic {
-                name: format!("{}{name}", self.request.prefix),
-                topic_id: topic.id.clone(),
-                partitions: topic.partition_count,
-                groups: topic.groups.len().try_into().unwrap_or_default(),
-                records: 0,
-                bytes: 0,
-            };
-            topics.insert(name, restored);
-        }
-
-        let mut gaps = plan.gaps.clone();
-        let mut missing = Vec::new();
-        let mut listings = stream::iter(&plan.partitions)
-            .map(async |(id, selection)| (id, selection.pieces(bucket).await))
-            .buffered(MAX_CONCURRENT_LISTINGS);
-        while let Some((id, pieces)) = listings.next().await {
-            if let Err(error @ BackupError::Missing(_)) = pieces {
-                missing.push(partition_obstacle(id, &error));
-                continue;
-            }
-
-            for piece in pieces? {
-                let topic = topics.entry(&id.topic).or_default();
-                topic.records += piece.segment.records;
-                topic.bytes += piece.segment.bytes;
-                gaps.extend(piece.gap(id));
-            }
-        }
-
-        self.report.checkpoint = Some(plan.checkpoint);
-        self.report.gaps = listed(gaps);
-        self.report.notes = listed(plan.notes.clone());
-        self.report.records = Some(topics.values().map(|topic| topic.records).sum());
-        self.report.topics = topics.into_values().take(LISTED_TOPICS).collect();
-        Ok(missing)
+    fn partitions_of<'s>(&'s self, topic: &str) -> impl Iterator<Item = (&'s TopicPartition, &'s Selection)> + use<'s> {
+        let all = TopicPartition::new(topic, 0)..=TopicPartition::new(topic, i32::MAX);
+        self.plan.partitions.range(all)
     }
 
-    /// Returns the producer that all attempts use.
-    async fn begin(&mut self, plan: &Plan) -> Result<Producer, Obstacles> {
-        if let Some(begun) = self.report.begun {
-            return Ok(Producer {
-                id: begun.producer_id,
-                epoch: begun.producer_epoch,
-            });
+    fn preparation(&self, name: &str) -> Preparation {
+        let preview = self.preview.borrow();
+        preview
+            .topics
+            .get(name)
+            .map(|topic| topic.preparation.clone())
+            .unwrap_or_default()
+    }
+
+    fn block_on_error(&self, name: &str, result: Result<(), BackupError>) {
+        if let Err(error) = result {
+            self.preview.borrow_mut().block(name, error.to_string());
+        }
+    }
+
+    /// A dry run only checks that Kafka would.
+    async fn create_if_missing(&self, name: &str, saved: &Topic) -> Result<(), BackupError> {
+        if self.preparation(name) == Preparation::Create {
+            let target = self.request.target(name);
+            topics::create(self.clients, &target, saved.partition_count, self.request.dry_run).await?;
+
+            // The values to put back were those of a topic that has since been deleted.
+            self.report.borrow_mut().lifted.remove(&target);
+        }
+        Ok(())
+    }
+
+    /// Stores which topics are begun, and returns the producer that all attempts use.
+    async fn begin(&self) -> Result<Producer, BackupError> {
+        let topics = self.topics_to_continue();
+        if topics
+            .iter()
+            .any(|(name, _)| self.preparation(name) == Preparation::Create)
+        {
+            sleep(METADATA_DELAY).await;
         }
 
         // Kafka rejects this commit for a group with members. Those would read everything from the beginning.
-        let mut beginnings = Groups::default();
-        for id in plan.partitions.keys() {
-            beginnings.add(plan, &self.request.prefix, id, &BTreeMap::new());
+        for (name, saved) in topics {
+            if !self.report.borrow().has_started(&saved.id) {
+                let mut beginnings = Groups::default();
+                for (id, _) in self.partitions_of(name) {
+                    beginnings.add(self.plan, &self.request.prefix, id, &BTreeMap::new());
+                }
+                let committed = groups::commit(self.clients, beginnings, Stage::BeforeRecords).await;
+                self.block_on_error(name, committed.map(drop));
+            }
         }
-        groups::commit(self.clients, beginnings, Stage::BeforeRecords).await?;
 
-        let transactional_id = self.settings.report_topic(0);
-        let producer = self.clients.admin.start_producer(&transactional_id).await?.producer;
+        let stored = self.report.borrow().begun;
+        let producer = match stored {
+            Some(begun) => Producer {
+                id: begun.producer_id,
+                epoch: begun.producer_epoch,
+            },
+            None => {
+                self.clients
+                    .admin
+                    .start_producer(&self.settings.report_topic(0))
+                    .await?
+                    .producer
+            }
+        };
 
         // This is stored before the first record, or the next pod would take the restored records for somebody else's.
-        self.report.begun = Some(Begun {
-            last_checkpoint: plan.last_checkpoint,
-            producer_id: producer.id,
-            producer_epoch: producer.epoch,
-        });
-        self.report.phase = RestorePhase::Restoring;
-        self.report.obstacles.clear();
-        self.clients.report(&self.report).await;
-
+        if self.note_started(producer)? {
+            self.send_report(RestorePhase::Restoring).await;
+        }
         Ok(producer)
     }
 
-    /// Writes all partitions. One that fails doesn't stop the others.
-    async fn write(&mut self, bucket: &Bucket, plan: &Plan, producer: Producer) -> Result<Groups, Obstacles> {
-        let clients = self.clients;
-        let prefix = self.request.prefix.as_str();
+    /// Returns whether the report has changed.
+    fn note_started(&self, producer: Producer) -> Result<bool, BackupError> {
+        let topics = self.topics_to_continue();
+        let mut report = self.report.borrow_mut();
+        let before = report.clone();
 
-        let queue = RefCell::new(plan.partitions.iter());
-        let restored = &Cell::new(0);
-        let positions = RefCell::new(Groups::default());
-        let obstacles = RefCell::new(Vec::new());
+        if report.begun.is_none() && !topics.is_empty() {
+            report.started = Some(BTreeSet::new());
+            report.begun = Some(Begun {
+                last_checkpoint: self.plan.last_checkpoint,
+                producer_id: producer.id,
+                producer_epoch: producer.epoch,
+            });
+        }
+
+        for (name, saved) in topics {
+            if let Some(started) = &mut report.started {
+                started.insert(saved.id.clone());
+            }
+            if let Preparation::AcceptAll(originals) = self.preparation(name) {
+                report.lifted.insert(self.request.target(name), originals);
+            }
+        }
+
+        if serde_json::to_vec(&*report).is_ok_and(|text| text.len() > MAX_REPORT_BYTES) {
+            *report = before;
+            return Err(BackupError::Invalid(
+                "there are too many topics for one restore: exclude some, and restore those with another".to_owned(),
+            ));
+        }
+        Ok(*report != before)
+    }
+
+    /// Call this once the values to put back are stored.
+    async fn accept_all_records(&self) {
+        let mut has_changed = false;
+        for (name, _) in self.topics_to_continue() {
+            if matches!(self.preparation(name), Preparation::AcceptAll(_)) {
+                self.block_on_error(name, topics::accept_all(self.clients, &self.request.target(name)).await);
+                has_changed = true;
+            }
+        }
+
+        // A broker with the old settings would replace timestamps.
+        if has_changed {
+            sleep(METADATA_DELAY * 4).await;
+        }
+    }
+
+    async fn write(&self, producer: Producer) {
+        let topics = self.topics_to_continue();
+
+        // Its pod hadn't seen any of these topics' partitions, which the plan reports as gaps.
+        for (name, _) in topics
+            .iter()
+            .filter(|(name, _)| self.partitions_of(name).next().is_none())
+        {
+            self.block_on_error(name, self.finish(name, TopicProgress::default()).await);
+        }
+
+        let queue = RefCell::new(topics.iter().flat_map(|(name, _)| self.partitions_of(name)));
+        let progress = RefCell::new(BTreeMap::new());
 
         // The closure ends the borrow before a lane waits, and another one needs the queue.
         let next_partition = || queue.borrow_mut().next();
-        let lanes = clients.lanes.iter().map(async |client| {
+        let lanes = self.clients.lanes.iter().map(async |client| {
             while let Some((id, selection)) = next_partition() {
-                let target = TopicPartition::new(format!("{prefix}{}", id.topic), id.partition);
-                let writer = Writer {
-                    clients,
-                    client,
-                    bucket,
-                    selection,
-                    target,
-                    producer,
-                    restored,
-                };
-
-                match writer.write(groups::source_offsets(plan, id)).await {
-                    Ok(translated) => positions.borrow_mut().add(plan, prefix, id, &translated),
-                    Err(error) => obstacles.borrow_mut().push(partition_obstacle(id, &error)),
+                match self.write_partition(client, producer, id, selection).await {
+                    Ok(written) => {
+                        let complete = self.add_partition(&mut progress.borrow_mut(), id, &written);
+                        if let Some(topic) = complete {
+                            self.block_on_error(&id.topic, self.finish(&id.topic, topic).await);
+                        }
+                    }
+                    Err(error) => self.preview.borrow_mut().block_partition(id, &error),
                 }
             }
         });
-        tokio::select! {
-            _ = join_all(lanes) => {}
-            () = self.report_progress(restored, &obstacles) => {}
+        join_all(lanes).await;
+    }
+
+    async fn write_partition(
+        &self,
+        client: &KafkaClient,
+        producer: Producer,
+        id: &TopicPartition,
+        selection: &Selection,
+    ) -> Result<Written, BackupError> {
+        let writer = Writer {
+            clients: self.clients,
+            client,
+            bucket: self.bucket,
+            selection,
+            target: TopicPartition::new(self.request.target(&id.topic), id.partition),
+            producer,
+            accepts_loss: self.request.accepts_loss(&id.topic),
+            restored: &self.records,
+        };
+        writer.write(groups::source_offsets(self.plan, id)).await
+    }
+
+    /// Returns the topic if this was its last partition.
+    fn add_partition(
+        &self,
+        progress: &mut BTreeMap<String, TopicProgress>,
+        id: &TopicPartition,
+        written: &Written,
+    ) -> Option<TopicProgress> {
+        let topic = progress.entry(id.topic.clone()).or_default();
+        topic.records.insert(id.partition, written.records);
+        topic
+            .positions
+            .add(self.plan, &self.request.prefix, id, &written.translated);
+        topic
+            .losses
+            .extend(written.lost.iter().take(LISTED).map(|error| accepted_loss(id, error)));
+
+        if topic.records.len() < self.partitions_of(&id.topic).count() {
+            return None;
+        }
+        progress.remove(&id.topic)
+    }
+
+    /// Gives a topic with all its records its groups and its settings.
+    async fn finish(&self, name: &str, progress: TopicProgress) -> Result<(), BackupError> {
+        let Some(saved) = self.plan.topics.get(name) else {
+            return Ok(());
+        };
+        let target = self.request.target(name);
+
+        // If the topic was deleted and created again meanwhile, the partitions that were done before are empty.
+        let metadata = self.clients.metadata(Some(vec![target.clone()])).await?;
+        let existing = topics::describe(self.clients, &metadata, &target).await?;
+        let Some(existing) = existing.filter(|existing| existing.has_at_least(&progress.records)) else {
+            return Err(BackupError::Invalid(format!(
+                "topic {target} was deleted during its restore, which begins again"
+            )));
+        };
+
+        let not_restored = groups::commit(self.clients, progress.positions, Stage::AfterRecords).await?;
+
+        let originals = self.report.borrow().lifted.get(&target).cloned();
+        if let Some(originals) = originals {
+            topics::put_back(self.clients, &target, originals).await?;
+        } else if topic_settings::is_unfinished(&existing.config) {
+            let values = self.preview.borrow_mut().final_settings(name, saved);
+            topics::finish_created(self.clients, &target, values).await?;
         }
 
-        self.report.restored_records = Some(restored.get());
-        Obstacles::unless_empty(obstacles.take())?;
-        Ok(positions.take())
+        if let Some(topic) = self.preview.borrow_mut().topics.get_mut(name) {
+            topic.status.phase = Some(RestorePhase::Succeeded);
+            tracing::info!(differences = ?topic.status.differences, "topic {target} is restored");
+        }
+
+        let mut report = self.report.borrow_mut();
+        if let Some(started) = &mut report.started {
+            started.remove(&saved.id);
+        }
+        report.lifted.remove(&target);
+        report.finished.insert(saved.id.clone());
+        report.finished_records += progress.records.values().sum::<i64>();
+        report.finished_gaps.extend(progress.losses);
+        report.finished_gaps.extend(not_restored);
+        report.finished_gaps.truncate(LISTED_TOPICS);
+        Ok(())
     }
 
     /// Never returns.
-    async fn report_progress(&mut self, restored: &Cell<i64>, obstacles: &RefCell<Vec<String>>) {
+    async fn report_progress(&self, phase: RestorePhase) {
+        let count = |report: &RestoreReport| report.restored_records.or(report.verified_records);
+        let mut finished = self.report.borrow().finished.len();
+
         loop {
             sleep(REPORT_INTERVAL).await;
 
             // Each attempt counts from 0, so a blocked restore stays blocked until it gets further than before.
-            let count = restored.get();
-            if self.report.restored_records.is_none_or(|reported| count > reported) {
-                self.report.phase = RestorePhase::Restoring;
-                self.report.restored_records = Some(count);
-                self.report.obstacles = listed(obstacles.borrow().clone());
-                self.clients.report(&self.report).await;
+            let has_more_records = count(&self.report.borrow()).is_none_or(|reported| self.records.get() > reported);
+            let finished_before = std::mem::replace(&mut finished, self.report.borrow().finished.len());
+            if has_more_records || finished > finished_before {
+                self.send_report(phase).await;
             }
         }
     }
-}
 
-fn partition_obstacle(id: &TopicPartition, error: &BackupError) -> String {
-    let advice = match error {
-        BackupError::Missing(_) | BackupError::Damaged(_) => "; put it back, or restore another moment",
-        _ => "",
-    };
-    format!("{id} can't be restored: {error}{advice}")
+    async fn send_report(&self, phase: RestorePhase) {
+        self.fill_report(phase);
+        let report = self.report.borrow().clone();
+        self.clients.report(&report).await;
+    }
+
+    /// `phase`: the result if nothing is in the way.
+    fn conclude(&self, phase: RestorePhase) {
+        self.fill_report(phase);
+
+        let mut report = self.report.borrow_mut();
+        if !report.obstacles.is_empty() {
+            report.phase = RestorePhase::Blocked;
+        } else if phase == RestorePhase::Succeeded {
+            // Until now, this has counted all records of the objects, also those that don't belong to the moment.
+            report.records = report.restored_records;
+        }
+    }
+
+    /// `phase`: that of the topics that are neither blocked nor finished.
+    fn fill_report(&self, phase: RestorePhase) {
+        let preview = self.preview.borrow();
+        let mut report = self.report.borrow_mut();
+
+        let mut topics: Vec<RestoredTopic> = preview.topics.values().map(|topic| topic.to_status(phase)).collect();
+        report.records = Some(topics.iter().map(|topic| topic.records).sum());
+
+        let mut notes = preview.notes.clone();
+        let different = topics.iter().filter(|topic| !topic.differences.is_empty()).count();
+        if different > 0 {
+            notes.insert(
+                0,
+                format!("topics that differ from the backup: {different}; status.topics says how"),
+            );
+        }
+
+        topics.sort_by_key(|topic| (topic.problem.is_none(), topic.differences.is_empty()));
+        topics.truncate(LISTED_TOPICS);
+
+        let mut gaps = preview.gaps.clone();
+        gaps.extend(
+            report
+                .finished_gaps
+                .iter()
+                .filter(|loss| !preview.gaps.contains(loss))
+                .cloned(),
+        );
+
+        if self.request.dry_run {
+            report.verified_records = Some(self.records.get());
+        } else if report.begun.is_some() {
+            report.restored_records = Some(self.records.get());
+        }
+        report.phase = phase;
+        report.checkpoint = Some(self.plan.checkpoint);
+        report.topics = topics;
+        report.obstacles = listed(
+            preview
+                .topics
+                .values()
+                .flat_map(|topic| topic.obstacles.clone())
+                .collect(),
+        );
+        report.gaps = listed(gaps);
+        report.notes = listed(notes);
+    }
 }

@@ -2,7 +2,7 @@
 
 use crate::backup::checkpoint::GroupPosition;
 use crate::backup::clients::Clients;
-use crate::backup::error::Obstacles;
+use crate::backup::error::BackupError;
 use crate::backup::plan::Plan;
 use crate::kafka::coordinators::Coordinator;
 use crate::kafka::{CommittedOffset, ErrorCode, LogPosition, Positions, TopicPartition};
@@ -47,28 +47,43 @@ impl Groups {
     }
 }
 
-pub async fn commit(clients: &Clients, groups: Groups, stage: Stage) -> Result<(), Obstacles> {
-    let mut obstacles = Vec::new();
+pub fn has_members(group: &str) -> String {
+    format!("group {group} has members: stop them until the restore has succeeded")
+}
+
+/// Returns a message for each position that isn't restored.
+pub async fn commit(clients: &Clients, groups: Groups, stage: Stage) -> Result<Vec<String>, BackupError> {
+    let mut not_restored = Vec::new();
     for (group, mut positions) in groups.0 {
         let current = clients.admin.positions(&group, None).await?;
 
         // A group that has moved on from the beginning has read restored records, and stays where it is.
         if stage == Stage::AfterRecords {
-            positions.retain(|id, _| current.get(id).is_none_or(|committed| committed.next.offset <= 0));
+            for (id, committed) in current.iter().filter(|(_, committed)| committed.next.offset > 0) {
+                if let Some(saved) = positions.remove(id)
+                    && saved.next.offset != committed.next.offset
+                {
+                    not_restored.push(format!(
+                        "group {group} has read {id} during the restore, so it is at offset {} instead of {}",
+                        committed.next.offset, saved.next.offset
+                    ));
+                }
+            }
         }
 
         let mut coordinator = Coordinator::of_group(&group);
-        match clients.admin.set_positions(&mut coordinator, positions).await {
-            Ok(()) => {}
-            Err(error) if error.code() == Some(ErrorCode::UNKNOWN_MEMBER_ID) => obstacles.push(format!(
-                "group {group} has members: stop them until the restore has succeeded"
-            )),
-            Err(error) => obstacles.push(format!(
-                "Kafka doesn't store the positions of group {group}: {}",
-                error.explain()
-            )),
+        if let Err(error) = clients.admin.set_positions(&mut coordinator, positions).await {
+            return Err(BackupError::Invalid(
+                if error.code() == Some(ErrorCode::UNKNOWN_MEMBER_ID) {
+                    has_members(&group)
+                } else {
+                    format!(
+                        "Kafka doesn't store the positions of group {group}: {}",
+                        error.explain()
+                    )
+                },
+            ));
         }
     }
-
-    Obstacles::unless_empty(obstacles)
+    Ok(not_restored)
 }

@@ -7,7 +7,11 @@
 mod attempt;
 mod groups;
 mod partition;
+mod preview;
+mod run;
+mod topic_settings;
 mod topics;
 mod translation;
+mod verification;
 
-pub use attempt::run;
+pub use run::run;

@@ -7,7 +7,7 @@ use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
 use crate::backup::plan::Selection;
 use crate::backup::read_ahead::{self, Chunk};
-use crate::backup::segment::{self, Content, LARGEST_BATCH, Piece};
+use crate::backup::segment::{self, Content, Coverage, LARGEST_BATCH, Piece};
 use crate::kafka::log_client::{Edge, Log};
 use crate::kafka::records::{Batch, Origin, Record, Sizes, extract_before};
 use crate::kafka::{ErrorCode, KafkaClient, KafkaError, LogPosition, Producer, TopicPartition};
@@ -26,6 +26,8 @@ pub struct Writer<'a> {
     pub selection: &'a Selection,
     pub target: TopicPartition,
     pub producer: Producer,
+    /// Whether missing and damaged objects are skipped.
+    pub accepts_loss: bool,
     /// Records of all partitions that Kafka has.
     pub restored: &'a Cell<i64>,
 }
@@ -38,16 +40,35 @@ struct TargetLog {
     sizes: Sizes,
 }
 
+/// A partition that has all its records.
+pub struct Written {
+    pub records: i64,
+    /// The target offset for each source offset.
+    pub translated: BTreeMap<i64, i64>,
+    /// The objects that were skipped.
+    pub lost: Vec<BackupError>,
+}
+
 impl Writer<'_> {
-    /// Returns the target offset for each of these source offsets.
-    pub async fn write(&self, source_offsets: BTreeSet<i64>) -> Result<BTreeMap<i64, i64>, BackupError> {
-        let pieces = self.selection.pieces(self.bucket).await?;
+    pub async fn write(&self, source_offsets: BTreeSet<i64>) -> Result<Written, BackupError> {
+        let Coverage { pieces, mut missing } = self.selection.coverage(self.bucket).await?;
+        if !self.accepts_loss && !missing.is_empty() {
+            return Err(missing.swap_remove(0));
+        }
 
         let mut retry_intervals = RETRY_INTERVALS_MS.into_iter();
         loop {
             let mut translation = Translation::new(source_offsets.clone());
-            let Err(error) = self.try_write(&pieces, &mut translation).await else {
-                return Ok(translation.finish());
+            let error = match self.try_write(&pieces, &mut translation).await {
+                Ok(damaged) => {
+                    missing.extend(damaged);
+                    return Ok(Written {
+                        records: translation.target_offset(),
+                        translated: translation.finish(),
+                        lost: missing,
+                    });
+                }
+                Err(error) => error,
             };
 
             match retry_intervals.next() {
@@ -60,22 +81,39 @@ impl Writer<'_> {
         }
     }
 
-    async fn try_write(&self, pieces: &[Piece], translation: &mut Translation) -> Result<(), BackupError> {
+    /// Returns the objects that were skipped.
+    async fn try_write(
+        &self,
+        pieces: &[Piece],
+        translation: &mut Translation,
+    ) -> Result<Vec<BackupError>, BackupError> {
+        let mut lost = Vec::new();
         if pieces.is_empty() {
-            return Ok(());
+            return Ok(lost);
         }
 
         let target = self.describe_target().await?;
         let mut rest = pieces;
         'windows: loop {
-            self.pass_written_segments(&target, &mut rest, translation);
+            // Only reading an object shows whether an earlier attempt has skipped it.
+            if !self.accepts_loss {
+                self.pass_written_segments(&target, &mut rest, translation);
+            }
+
             let window = read_ahead::take_window(&mut rest);
             if window.is_empty() {
                 break;
             }
 
             for Chunk { piece, content } in read_ahead::read(self.bucket, &self.selection.directory, window).await {
-                let content = content?;
+                let content = match content {
+                    Err(error) if self.accepts_loss && error.is_lost_object() => {
+                        lost.push(error);
+                        continue;
+                    }
+                    content => content?,
+                };
+
                 let stop = self.selection.stop(&piece, &content)?;
                 let mut offsets = piece.offsets.start..stop.unwrap_or(piece.offsets.end);
 
@@ -96,7 +134,7 @@ impl Writer<'_> {
         if translation.target_offset() < target.end_offset {
             return Err(self.other_writer());
         }
-        Ok(())
+        Ok(lost)
     }
 
     /// Passes the first pieces without reading them, as long as Kafka has their records and no group is in them.

@@ -65,6 +65,9 @@ fn initial_state(settings: &Settings, metadata: &ClusterMetadata, last: &Checkpo
         // Kafka can't remove partitions, so a lower count comes from old metadata.
         let partition_count = i32::try_from(described.partitions.len()).unwrap_or(i32::MAX);
         topic.partition_count = topic.partition_count.max(partition_count);
+
+        // A partition has more replicas while it is moved.
+        topic.replication_factor = described.partitions.values().map(|partition| partition.replicas).min();
         state.topics.insert(name.clone(), topic);
     }
 
@@ -105,7 +108,11 @@ async fn topic_settings(clients: &Clients, state: &mut Checkpoint) {
     for chunk in names.chunks(TOPICS_PER_REQUEST) {
         for (name, config) in describe_topics(&clients.admin, chunk.to_vec()).await {
             match config {
-                Ok(config) => state.topics.entry(name).or_default().config = config.portable(),
+                Ok(config) => {
+                    let topic = state.topics.entry(name).or_default();
+                    topic.cluster_config = config.cluster_specific();
+                    topic.config = config.portable();
+                }
                 Err(error) => {
                     let problem = format!("the settings of topic {name} aren't saved: {}", error.explain());
                     state.problems.push(problem);

@@ -37,12 +37,14 @@ pub fn bindings(settings: &Settings, principal: &str) -> Vec<AclBinding> {
             add(Topic, &settings.topics, "", &[Read, DescribeConfigs]);
             add(Group, &settings.groups, "", &[Describe]);
         }
-        Task::Restore(request) if request.dry_run => add(
-            Topic,
-            &settings.topics,
-            &request.prefix,
-            &[Describe, Create, DescribeConfigs],
-        ),
+        Task::Restore(request) if request.dry_run => {
+            add(
+                Topic,
+                &settings.topics,
+                &request.prefix,
+                &[Describe, Create, DescribeConfigs],
+            );
+        }
         Task::Restore(request) => {
             add(
                 Topic,

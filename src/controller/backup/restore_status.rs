@@ -26,6 +26,10 @@ pub async fn write(
     let state = match (status.phase.unwrap_or_default(), observation.running) {
         (RestorePhase::Succeeded, _) => succeeded(&status),
         (_, Err(state)) => state,
+        (RestorePhase::Preparing, _) if status.checkpoint.is_some() => ReadyState::waiting(
+            RestoreReason::Verifying,
+            "wait: the dry run checks every object, see status.verifiedRecords; set spec.dryRun to false to skip that",
+        ),
         (RestorePhase::Preparing, _) => workload.starting(0),
         (RestorePhase::Planned, _) => {
             ReadyState::ready("the dry run has ended: read the status, and set spec.dryRun to false to restore")
@@ -74,6 +78,7 @@ fn of(report: RestoreReport) -> KafkaRestoreStatus {
         topics: report.topics,
         records: report.records,
         restored_records: report.restored_records,
+        verified_records: report.verified_records,
         problems: listed([report.obstacles, report.gaps].concat()),
         notes: report.notes,
         ..KafkaRestoreStatus::default()
@@ -94,7 +99,7 @@ async fn store(
         (Some(RestorePhase::Succeeded), None) => (
             ConditionStatus::True,
             RestoreReason::Complete,
-            "all records and positions of that moment were restored",
+            "all records of that moment, and the positions of consumer groups at its checkpoint, were restored",
         ),
         (Some(RestorePhase::Succeeded), Some(gap)) => {
             (ConditionStatus::False, RestoreReason::RecordsMissing, gap.as_str())

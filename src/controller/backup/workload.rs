@@ -106,6 +106,8 @@ impl<'a> Workload<'a> {
         let mut findings = Findings::default();
         let request = Request {
             until: validate::until(spec, &mut findings),
+            end_at_checkpoint: spec.end_at_checkpoint.unwrap_or_default(),
+            accept_loss: spec.accept_loss.clone(),
             prefix: spec.prefix.clone().unwrap_or_default(),
             dry_run: spec.dry_run,
         };

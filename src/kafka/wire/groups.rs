@@ -39,6 +39,8 @@ pub struct ListedGroup {
     pub name: String,
     /// Share groups don't commit offsets.
     pub is_share: bool,
+    /// False for brokers that don't list the state of a group (KIP-518).
+    pub has_members: bool,
 }
 
 /// First version of `OffsetFetch` that accepts several groups (KIP-709).
@@ -80,6 +82,7 @@ impl Api for ListGroups {
         let groups = response.groups.into_iter().map(|group| ListedGroup {
             name: group.group_id.to_string(),
             is_share: group.group_type.eq_ignore_ascii_case(SHARE),
+            has_members: !matches!(group.group_state.as_str(), "" | "Empty" | "Dead"),
         });
         Ok(groups.collect())
     }
