@@ -71,6 +71,8 @@ enum Command {
     Replace(cluster::replace::Args),
     /// Compare the replicas of offline partitions, and elect those with the most records.
     Elect(cluster::elect::Args),
+    /// List the topics of a backup, or restore some after a dry run.
+    Restore(cluster::restore::Args),
     /// Run Kafka's own tools in a temporary pod, as a temporary user.
     Shell(cluster::shell::Args),
     /// Write an archive for support, with resources, events and logs, and without Secrets.
@@ -181,6 +183,7 @@ fn dispatch(chosen: Command) -> ExitCode {
         Command::Logs(args) => finish(cluster::logs::run(args)),
         Command::Replace(args) => finish(cluster::replace::run(args)),
         Command::Elect(args) => finish(cluster::elect::run(args)),
+        Command::Restore(args) => finish(cluster::restore::run(args)),
         Command::Shell(args) => finish(cluster::shell::run(args)),
         Command::Report(args) => finish(cluster::report::run(args)),
         Command::Completion(args) => print(completion::script(&args, command())),

@@ -31,7 +31,7 @@ fn every_command_with_a_result_prints_json() {
 #[test]
 fn kubectl_completes_commands_flags_and_values() {
     for (typed, offered) in [
-        ("res", "restart\nresume\n:4\n"),
+        ("res", "restart\nresume\nrestore\n:4\n"),
         ("mirror sw", "switch\n:4\n"),
         ("topics a --un", "--under-replicated\n:4\n"),
         ("status -o j", "json\n:4\n"),

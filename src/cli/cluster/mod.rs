@@ -6,6 +6,7 @@ pub mod groups;
 pub mod logs;
 pub mod replace;
 pub mod report;
+pub mod restore;
 mod selected;
 pub mod shell;
 pub mod topics;

@@ -1,0 +1,303 @@
+//! `restore`: lists what a backup has, or creates a `KafkaRestore`, shows its dry run, asks, and follows it. The
+//! restore's pod reads the bucket, so the caller needs no keys for it.
+
+mod text;
+
+use super::selected::ClusterArgs;
+use crate::api::conditions::is_true;
+use crate::api::{
+    ConditionType, KafkaBackup, KafkaRestore, KafkaRestoreSpec, KafkaRestoreStatus, Pattern, PatternType, RestorePhase,
+    SavedTopic, TopicWildcard,
+};
+use crate::cli::error::{CommandError, CommandResult, exit_code};
+use crate::cli::flags::{self, OutputFlag};
+use crate::cli::output;
+use crate::cli::terminal::Progress;
+use crate::k8s::request::bounded;
+use jiff::Timestamp;
+use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PostParams};
+use kube::{Api, Client, ResourceExt as _};
+use serde_json::json;
+use std::io::{self, IsTerminal as _};
+use std::process::ExitCode;
+use std::time::Duration;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Exit codes: 0 restored, or without --yes possible; 3 a topic is blocked, or records are missing; 1 an \
+                  error."
+)]
+pub struct Args {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// A topic to restore, or the beginning of names and a `*`. Without it, the command lists the saved topics.
+    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    topic: Vec<String>,
+    /// A topic to leave out. A `*` at its beginning or end stands for any text.
+    #[arg(long, value_name = "NAME", value_delimiter = ',', requires = "topic")]
+    exclude: Vec<String>,
+    /// A topic that is restored without the records of missing or damaged objects.
+    #[arg(long, value_name = "NAME", value_delimiter = ',', requires = "topic")]
+    accept_loss: Vec<String>,
+    /// The moment, for example 2026-12-01T09:30:00Z. By default the latest, or for one deleted topic its last.
+    #[arg(long, value_name = "TIME", requires = "topic")]
+    until: Option<Timestamp>,
+    /// End at the last checkpoint before that moment, where the positions of the groups fit the records.
+    #[arg(long, requires = "topic")]
+    end_at_checkpoint: bool,
+    /// Text before the name of each restored topic and group.
+    #[arg(long, requires = "topic")]
+    prefix: Option<String>,
+    /// The KafkaBackup whose storage is read. By default, the only one of the cluster.
+    #[arg(long, value_name = "NAME", value_parser = flags::name)]
+    backup: Option<String>,
+    /// Restore without asking.
+    #[arg(long, requires = "topic")]
+    yes: bool,
+}
+
+/// A `KafkaRestore` that this command has created.
+struct Restore {
+    api: Api<KafkaRestore>,
+    namespace: String,
+    name: String,
+}
+
+pub async fn run(args: Args) -> CommandResult {
+    let client = args.cluster.kube.client().await?;
+    let format = args.cluster.output;
+    let backup = find_backup(&client, &args).await?;
+
+    if args.topic.is_empty() {
+        let status = backup.status.clone().unwrap_or_default();
+        print(format, &status, &text::saved_topics(&backup.name_any(), &status));
+        return Ok(ExitCode::SUCCESS);
+    }
+
+    let spec = spec(&args, &backup);
+    if let (None, Some(until)) = (args.until, &spec.until) {
+        output::note(format_args!("the topic was deleted, so this restores it as of {until}"));
+    }
+
+    let restore = Restore::create(client, &backup, spec).await?;
+    let plan = restore.follow(RestorePhase::Planned).await?;
+    if !format.is_json() {
+        output::styled(text::plan(&plan));
+    }
+
+    let is_blocked = plan.phase != Some(RestorePhase::Planned);
+    if is_blocked || !(args.yes || is_confirmed(format)?) {
+        restore.delete().await?;
+        let advice = if is_blocked {
+            "correct that, or add --exclude or --accept-loss"
+        } else {
+            "add --yes to restore"
+        };
+        print(format, &plan, &format!("nothing was restored: {advice}\n"));
+        return Ok(exit_code(is_blocked));
+    }
+
+    restore.start().await?;
+    let result = restore.follow(RestorePhase::Succeeded).await?;
+    print(format, &result, &text::result(&restore.name, &result));
+    Ok(exit_code(!is_true(&result.conditions, ConditionType::Complete)))
+}
+
+/// `text` is escaped already.
+fn print(format: OutputFlag, value: &impl serde::Serialize, text: &str) {
+    if format.is_json() {
+        output::json(value);
+    } else {
+        output::styled(text);
+    }
+}
+
+async fn find_backup(client: &Client, args: &Args) -> Result<KafkaBackup, CommandError> {
+    let namespace = client.default_namespace();
+    let api: Api<KafkaBackup> = Api::default_namespaced(client.clone());
+    if let Some(name) = &args.backup {
+        return Ok(bounded("get", "KafkaBackup", namespace, name, api.get(name)).await?);
+    }
+
+    let cluster = &args.cluster.name;
+    let listed = bounded(
+        "list",
+        "the backups of",
+        namespace,
+        cluster,
+        api.list(&ListParams::default()),
+    )
+    .await?;
+    let mut backups = listed.items;
+    backups.retain(|backup| backup.spec.cluster == *cluster);
+
+    if backups.len() > 1 {
+        let names: Vec<String> = backups.iter().map(KafkaBackup::name_any).collect();
+        return Err(CommandError::Failed(format!(
+            "ProductionKafka {cluster} has the backups {}: choose one with --backup",
+            names.join(", ")
+        )));
+    }
+    backups.pop().ok_or_else(|| {
+        CommandError::Failed(format!(
+            "namespace {namespace} has no KafkaBackup of cluster {cluster}: name that of another cluster with --backup, \
+             or apply a KafkaRestore"
+        ))
+    })
+}
+
+fn spec(args: &Args, backup: &KafkaBackup) -> KafkaRestoreSpec {
+    let wildcards = |names: &[String]| names.iter().cloned().map(TopicWildcard).collect();
+    let saved = backup.status.as_ref().map_or(&[][..], |status| &status.topics);
+
+    let until = match (args.until, args.topic.as_slice()) {
+        (Some(until), _) => Some(until.to_string()),
+        (None, [topic]) => last_moment_if_deleted(topic, saved),
+        (None, _) => None,
+    };
+    KafkaRestoreSpec {
+        cluster: args.cluster.name.clone(),
+        storage: backup.spec.storage.clone(),
+        topics: args.topic.iter().map(|name| pattern(name)).collect(),
+        exclude_topics: wildcards(&args.exclude),
+        groups: vec![pattern("*")],
+        until,
+        end_at_checkpoint: args.end_at_checkpoint.then_some(true),
+        accept_loss: wildcards(&args.accept_loss),
+        prefix: args.prefix.clone(),
+        dry_run: true,
+        pods: backup.spec.pods.clone(),
+    }
+}
+
+fn pattern(name: &str) -> Pattern {
+    match name.strip_suffix('*') {
+        Some(start) if !start.is_empty() => Pattern {
+            name: start.to_owned(),
+            pattern_type: PatternType::Prefixed,
+        },
+        _ => Pattern {
+            name: name.to_owned(),
+            pattern_type: PatternType::Literal,
+        },
+    }
+}
+
+/// A `KafkaTopic` creates a deleted topic again. As long as that one is empty, people mean the former.
+fn last_moment_if_deleted(name: &str, saved: &[SavedTopic]) -> Option<String> {
+    let mut topics = saved.iter().filter(|topic| topic.name == name);
+    if topics.clone().any(|topic| topic.bytes > Some(0)) {
+        return None;
+    }
+    topics.find_map(|topic| topic.until.clone())
+}
+
+fn is_confirmed(format: OutputFlag) -> Result<bool, CommandError> {
+    if format.is_json() || !io::stdin().is_terminal() {
+        return Ok(false);
+    }
+
+    output::print("Restore these topics? [y/N] ");
+    let mut answer = String::new();
+    io::stdin()
+        .read_line(&mut answer)
+        .map_err(|error| CommandError::Io("read the answer".to_owned(), error))?;
+    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
+}
+
+impl Restore {
+    async fn create(client: Client, backup: &KafkaBackup, spec: KafkaRestoreSpec) -> Result<Self, CommandError> {
+        let name = format!(
+            "{:.24}-{}",
+            backup.name_any(),
+            Timestamp::now().strftime("%Y%m%d-%H%M%S")
+        );
+        let namespace = client.default_namespace().to_owned();
+        let api = Api::default_namespaced(client);
+
+        let resource = KafkaRestore::new(&name, spec);
+        bounded(
+            "create",
+            "KafkaRestore",
+            &namespace,
+            &name,
+            api.create(&PostParams::default(), &resource),
+        )
+        .await?;
+        output::note(format_args!(
+            "created KafkaRestore {name} as a dry run; it stays if you interrupt this command"
+        ));
+        Ok(Self { api, namespace, name })
+    }
+
+    async fn start(&self) -> Result<(), CommandError> {
+        let patch = Patch::Merge(json!({"spec": {"dryRun": false}}));
+        let parameters = PatchParams::default();
+        let request = self.api.patch(&self.name, &parameters, &patch);
+        bounded("patch", "KafkaRestore", &self.namespace, &self.name, request).await?;
+        Ok(())
+    }
+
+    async fn delete(&self) -> Result<(), CommandError> {
+        let parameters = DeleteParams::default();
+        let request = self.api.delete(&self.name, &parameters);
+        bounded("delete", "KafkaRestore", &self.namespace, &self.name, request).await?;
+        Ok(())
+    }
+
+    /// Shows the progress until the restore has this phase, or is blocked.
+    async fn follow(&self, goal: RestorePhase) -> Result<KafkaRestoreStatus, CommandError> {
+        let progress = Progress::start("waiting for the operator");
+        loop {
+            let resource = bounded(
+                "get",
+                "KafkaRestore",
+                &self.namespace,
+                &self.name,
+                self.api.get(&self.name),
+            )
+            .await?;
+            let generation = resource.metadata.generation;
+
+            if let Some(status) = resource
+                .status
+                .filter(|status| status.observed_generation == generation)
+            {
+                if status.phase == Some(goal) || status.phase == Some(RestorePhase::Blocked) {
+                    return Ok(status);
+                }
+                if is_true(&status.conditions, ConditionType::Stalled) {
+                    let why = status.next_action.unwrap_or_default();
+                    return Err(CommandError::Failed(format!("KafkaRestore {}: {why}", self.name)));
+                }
+                progress.show(&text::progress(&status));
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_deleted_topic_is_meant_unless_its_successor_has_records() {
+        let topic = |bytes: Option<i64>, until: Option<&str>| SavedTopic {
+            name: "orders".to_owned(),
+            bytes,
+            until: until.map(str::to_owned),
+            ..SavedTopic::default()
+        };
+
+        for (successor, until) in [(None, Some("newest")), (Some(0), Some("newest")), (Some(1), None)] {
+            let mut saved = vec![topic(None, Some("newest")), topic(None, Some("older"))];
+            saved.extend(successor.map(|bytes| topic(Some(bytes), None)));
+
+            assert_eq!(last_moment_if_deleted("orders", &saved).as_deref(), until);
+            assert_eq!(last_moment_if_deleted("other", &saved), None);
+        }
+    }
+}
