@@ -73,6 +73,8 @@ enum Command {
     Elect(cluster::elect::Args),
     /// List the topics of a backup, or restore some after a dry run.
     Restore(cluster::restore::Args),
+    /// Write all Secrets that a cluster, its users and its teams need after a disaster into one file.
+    ExportSecrets(cluster::export_secrets::Args),
     /// Run Kafka's own tools in a temporary pod, as a temporary user.
     Shell(cluster::shell::Args),
     /// Write an archive for support, with resources, events and logs, and without Secrets.
@@ -184,6 +186,7 @@ fn dispatch(chosen: Command) -> ExitCode {
         Command::Replace(args) => finish(cluster::replace::run(args)),
         Command::Elect(args) => finish(cluster::elect::run(args)),
         Command::Restore(args) => finish(cluster::restore::run(args)),
+        Command::ExportSecrets(args) => finish(cluster::export_secrets::run(args)),
         Command::Shell(args) => finish(cluster::shell::run(args)),
         Command::Report(args) => finish(cluster::report::run(args)),
         Command::Completion(args) => print(completion::script(&args, command())),

@@ -2,6 +2,7 @@
 
 pub mod edit;
 pub mod elect;
+pub mod export_secrets;
 pub mod groups;
 pub mod logs;
 pub mod replace;

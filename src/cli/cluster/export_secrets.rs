@@ -1,0 +1,313 @@
+//! `export-secrets`: writes every Secret that a cluster and its resources need after a disaster into one file. Git has
+//! the resources, and the backup has the records. A file with a gap would only show on that day, so none is written then.
+
+use super::selected::ClusterArgs;
+use crate::api::{KafkaBackup, KafkaConnect, KafkaMirror, KafkaUser, ProductionKafka, UserAuthenticationType};
+use crate::cli::error::{CommandError, CommandResult};
+use crate::k8s::request::bounded;
+use crate::model::names::{self, ClusterKey, ClusterNames};
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use kube::api::{ListParams, ObjectMeta};
+use kube::core::NamespaceResourceScope;
+use kube::{Api, Client, Resource, ResourceExt as _};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+/// Fields whose keys users choose, so that `secretName` in them means nothing.
+const FREE_MAPS: [&str; 6] = [
+    "annotations",
+    "config",
+    "labels",
+    "matchLabels",
+    "nodeSelector",
+    "volumeAttributes",
+];
+/// It has a second copy of the data, and would apply to the wrong object.
+const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Exit codes: 0 the file is complete; 1 a Secret is missing or can't be read, and the file is as it was."
+)]
+pub struct Args {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// The file, for `kubectl apply --server-side`. It has private keys and passwords: encrypt it.
+    #[arg(short, long)]
+    file: PathBuf,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct SecretKey {
+    namespace: String,
+    name: String,
+}
+
+/// The Secrets to export, each with a resource that can't do without it. The others are exported if they exist.
+#[derive(Default)]
+struct WantedSecrets(BTreeMap<SecretKey, Option<String>>);
+
+impl WantedSecrets {
+    fn add(&mut self, namespace: &str, name: String, needed_by: Option<String>) {
+        let namespace = namespace.to_owned();
+        let known = self.0.entry(SecretKey { namespace, name }).or_default();
+        *known = known.take().or(needed_by);
+    }
+
+    /// Adds the Secrets that the spec of a resource names.
+    fn add_named_by<K: Resource<DynamicType = ()> + serde::Serialize>(&mut self, resource: &K) {
+        let namespace = resource.namespace().unwrap_or_default();
+
+        let mut names = BTreeSet::new();
+        if let Some(spec) = json!(resource).get("spec") {
+            collect_secret_names(spec, &mut names);
+        }
+        for name in names {
+            self.add(&namespace, name, Some(described(resource)));
+        }
+    }
+}
+
+fn described<K: Resource<DynamicType = ()>>(resource: &K) -> String {
+    format!("{} {}", K::kind(&()), resource.name_any())
+}
+
+/// All kinds follow Kubernetes' names for such fields, so a new field needs no change here.
+fn collect_secret_names(value: &Value, names: &mut BTreeSet<String>) {
+    let name_of = |reference: &Value| reference.get("name").unwrap_or(reference).as_str().map(str::to_owned);
+
+    for item in value.as_array().into_iter().flatten() {
+        collect_secret_names(item, names);
+    }
+
+    for (field, value) in value.as_object().into_iter().flatten() {
+        if field == "secretName" || field.ends_with("SecretName") || field.ends_with("SecretRef") {
+            names.extend(name_of(value));
+        } else if field == "secrets" || field == "imagePullSecrets" {
+            names.extend(value.as_array().into_iter().flatten().filter_map(name_of));
+        } else if !FREE_MAPS.contains(&field.as_str()) {
+            collect_secret_names(value, names);
+        }
+    }
+}
+
+pub async fn run(args: Args) -> CommandResult {
+    let client = args.cluster.kube.client().await?;
+    let names = ClusterNames {
+        cluster: args.cluster.name.clone(),
+        namespace: client.default_namespace().to_owned(),
+        domain: String::new(),
+    };
+
+    let mut secrets = Vec::new();
+    let mut missing = Vec::new();
+    for (key, needed_by) in wanted_secrets(&client, &names).await?.0 {
+        let SecretKey { namespace, name } = &key;
+        match (read::<Secret>(&client, namespace, name).await?, needed_by) {
+            (Some(secret), _) => secrets.push(secret),
+            (None, Some(resource)) => missing.push(format!("Secret {namespace}/{name} of {resource}")),
+            (None, None) => {}
+        }
+    }
+    if !missing.is_empty() {
+        return Err(CommandError::Failed(format!(
+            "{} wasn't written, because these don't exist: {}; create them, or correct the resources",
+            args.file.display(),
+            missing.join(", ")
+        )));
+    }
+
+    let namespaces: BTreeSet<String> = secrets.iter().filter_map(Secret::namespace).collect();
+    let mut items: Vec<Value> = namespaces
+        .iter()
+        .map(|name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}))
+        .collect();
+    items.extend(secrets.iter().map(|secret| json!(secret)));
+
+    // Without it, the certificates of deleted users would be valid again.
+    let former_users = read::<ConfigMap>(&client, &names.namespace, &names.former_users()).await?;
+    items.extend(former_users.map(|config_map| json!(config_map)));
+
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
+    replace_file(&args.file, format!("{list:#}\n").as_bytes())
+        .map_err(|error| CommandError::Io(format!("write {}", args.file.display()), error))?;
+
+    let exported: Vec<String> = secrets
+        .iter()
+        .map(|secret| format!("{}/{}", secret.namespace().unwrap_or_default(), secret.name_any()))
+        .collect();
+    args.cluster
+        .output
+        .print(&json!({"file": args.file, "secrets": exported}), || {
+            format!(
+                "wrote {} Secrets to {}:\n  {}\n",
+                exported.len(),
+                args.file.display(),
+                exported.join("\n  ")
+            )
+        });
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn wanted_secrets(client: &Client, names: &ClusterNames) -> Result<WantedSecrets, CommandError> {
+    let namespace = &names.namespace;
+    let api: Api<ProductionKafka> = Api::default_namespaced(client.clone());
+    let cluster = bounded(
+        "get",
+        "ProductionKafka",
+        namespace,
+        &names.cluster,
+        api.get(&names.cluster),
+    )
+    .await?;
+
+    let mut wanted = WantedSecrets::default();
+    wanted.add_named_by(&cluster);
+    wanted.add(namespace, names.cluster_ca(), Some(described(&cluster)));
+    wanted.add(namespace, names.clients_ca(), Some(described(&cluster)));
+    wanted.add(namespace, names.delegation_key(), None);
+
+    for backup in list::<KafkaBackup>(client, namespace).await? {
+        if backup.spec.cluster == names.cluster {
+            wanted.add_named_by(&backup);
+        }
+    }
+    for mirror in list::<KafkaMirror>(client, namespace).await? {
+        if mirror.spec.cluster == names.cluster {
+            wanted.add_named_by(&mirror);
+        }
+    }
+    for connect in list::<KafkaConnect>(client, namespace).await? {
+        if connect.spec.cluster == names.cluster {
+            wanted.add_named_by(&connect);
+        }
+    }
+
+    let teams = cluster.spec.teams.iter().map(|team| &team.namespace);
+    for namespace in teams.chain([namespace]) {
+        for user in list::<KafkaUser>(client, namespace).await? {
+            if ClusterKey::named_by(&user) != ClusterKey::of(&cluster) {
+                continue;
+            }
+            wanted.add_named_by(&user);
+
+            // A user that was always rejected has no credentials that an application could have.
+            let has_credentials = user.status.as_ref().is_some_and(|status| status.secret.is_some());
+            if user.spec.authentication.kind != UserAuthenticationType::External {
+                let needed_by = has_credentials.then(|| described(&user));
+                wanted.add(namespace, names::credentials(&user.name_any()), needed_by);
+            }
+        }
+    }
+    Ok(wanted)
+}
+
+async fn list<K>(client: &Client, namespace: &str) -> Result<Vec<K>, CommandError>
+where
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + std::fmt::Debug,
+{
+    let api: Api<K> = Api::namespaced(client.clone(), namespace);
+    let listed = bounded(
+        "list",
+        "the resources",
+        namespace,
+        &K::plural(&()),
+        api.list(&ListParams::default()),
+    )
+    .await?;
+    Ok(listed.items)
+}
+
+/// Reads an object without what only this Kubernetes cluster knows. With its former owner, it would be deleted at once.
+async fn read<K>(client: &Client, namespace: &str, name: &str) -> Result<Option<K>, CommandError>
+where
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + std::fmt::Debug,
+    K: k8s_openapi::Resource,
+{
+    let api: Api<K> = Api::namespaced(client.clone(), namespace);
+    let Some(mut object) = bounded("get", K::KIND, namespace, name, api.get_opt(name)).await? else {
+        return Ok(None);
+    };
+
+    object.annotations_mut().remove(LAST_APPLIED);
+    let metadata = std::mem::take(object.meta_mut());
+    *object.meta_mut() = ObjectMeta {
+        name: metadata.name,
+        namespace: metadata.namespace,
+        labels: metadata.labels,
+        annotations: metadata.annotations,
+        ..ObjectMeta::default()
+    };
+    Ok(Some(object))
+}
+
+/// Only the owner can read the new file. If writing fails, the previous export stays.
+fn replace_file(path: &Path, content: &[u8]) -> io::Result<()> {
+    let temporary = path.with_added_extension(format!("{}.tmp", std::process::id()));
+
+    let mut options = OpenOptions::new();
+    options.write(true).create_new(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+
+    let mut file = options.open(&temporary)?;
+    let written = file.write_all(content).and_then(|()| file.sync_all());
+    drop(file);
+
+    let replaced = written.and_then(|()| fs::rename(&temporary, path));
+    if replaced.is_err() {
+        fs::remove_file(&temporary)?;
+    }
+    replaced
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use kube::CustomResourceExt as _;
+
+    /// A value for a schema in which each field whose name has "secret" names a Secret after its path.
+    fn example(schema: &Value, path: &str, expected: &mut BTreeSet<String>) -> Value {
+        if let Some(properties) = schema["properties"].as_object() {
+            let fields = properties.iter();
+            return fields
+                .map(|(name, field)| (name.clone(), example(field, &format!("{path}.{name}"), expected)))
+                .collect();
+        }
+        if schema["type"] == "array" {
+            return json!([example(&schema["items"], path, expected)]);
+        }
+
+        let field = path.trim_end_matches(".name").rsplit('.').next().unwrap();
+        if field.to_lowercase().contains("secret") {
+            expected.insert(path.to_owned());
+        }
+        json!(path)
+    }
+
+    #[test]
+    fn every_field_that_names_a_secret_is_found() {
+        for crd in [
+            ProductionKafka::crd(),
+            KafkaUser::crd(),
+            KafkaBackup::crd(),
+            KafkaMirror::crd(),
+            KafkaConnect::crd(),
+        ] {
+            let schema = &json!(crd)["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"];
+            let mut expected = BTreeSet::new();
+            let mut spec = example(schema, "spec", &mut expected);
+            spec["config"] = json!({"secretName": "only a setting"});
+
+            let mut found = BTreeSet::new();
+            collect_secret_names(&spec, &mut found);
+            assert!(!found.is_empty());
+            assert_eq!(found, expected);
+        }
+    }
+}
