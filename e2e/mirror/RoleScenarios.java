@@ -12,6 +12,7 @@ import org.apache.kafka.common.resource.ResourceType;
 /** Switches, failovers and drills. */
 final class RoleScenarios {
     static final List<Scenario> ALL = List.of(
+            shared("roles: the offsets of source connectors survive a switch", RoleScenarios::connectOffsets),
             shared(
                     "roles: a former primary lists all records that only it has, and waits for a decision",
                     RoleScenarios::divergence),
@@ -84,6 +85,19 @@ final class RoleScenarios {
         show.run();
         scene.west.records.write(topic, 10);
         east.copies.awaitExact(topic);
+    }
+
+    private static void connectOffsets(Scene scene) throws Exception {
+        String topic = scene.east.topics.create("__connect-" + scene.id + ".offset", 2, "cleanup.policy=compact");
+        scene.east.records.write(topic, 10);
+
+        Pair pair = scene.pair().topics(topic).start();
+        pair.west().copies.awaitExact(topic);
+        pair.west().status.awaitGreen();
+
+        Pair.switchOver(pair.east(), pair.west());
+        scene.west.records.write(topic, 10);
+        pair.east().copies.awaitExact(topic);
     }
 
     private static void differentTopics(Scene scene) throws Exception {
