@@ -2,14 +2,19 @@ package mirror;
 
 import static mirror.Wait.expectEqual;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.apache.kafka.clients.producer.ProducerRecord;
 
 /** How fast a topic is saved and restored, beside Kafka's performance tools, and how much memory that takes. */
 final class BackupBenchmark {
@@ -18,6 +23,12 @@ final class BackupBenchmark {
     private static final List<Case> CASES = List.of(
             new Case("lz4", "lz4", 6), new Case("uncompressed", "none", 6), new Case("1000_partitions", "lz4", 1000));
     private static final int RECORDS = 1_000_000;
+    private static final int SMALL_OBJECTS = 20_000;
+    private static final int RECORDS_PER_OBJECT = 5;
+    private static final int QUIET_PARTITIONS = 12;
+    private static final int ROUND_TRIP_MILLIS = 40;
+    /** A batch begins with its first offset and the length of the rest. */
+    private static final int BATCH_PREFIX_BYTES = Long.BYTES + Integer.BYTES;
 
     private final World world;
     private final Cluster cluster;
@@ -40,6 +51,70 @@ final class BackupBenchmark {
             measure(one, RECORDS / 10);
             measure(one, RECORDS);
         }
+        if (world.options.selects("small_objects")) {
+            measureSmallObjects();
+        }
+    }
+
+    /** Quiet partitions get an object in each round. Their number is a multiple of those that a pod works on. */
+    private void measureSmallObjects() throws Exception {
+        Scene scene = new Scene(world, ++runs);
+        String topic = cluster.topics.create(scene.name("quiet"), QUIET_PARTITIONS);
+        int records = SMALL_OBJECTS * RECORDS_PER_OBJECT;
+        cluster.records.write(
+                records,
+                index -> new ProducerRecord<>(
+                        topic, index % QUIET_PARTITIONS, null, Records.bytes(payloads.get(index % payloads.size()))),
+                "batch.size=0");
+
+        Bucket bucket = Bucket.s3(scene);
+        BackupPods.backup(scene, cluster, bucket).set("interval", "1h").start().awaitSaved().kill();
+        for (Path object : bucket.segments(topic)) {
+            split(object);
+        }
+        Benchmark.print("small_objects", bucket.segments(topic).size(), "objects");
+
+        Network.addDistance(world.options.delay, ROUND_TRIP_MILLIS, world.options.work.resolve("delay.log"));
+        String endpoint = bucket.storage().get("endpoint").replace("127.0.0.1", Network.DISTANT);
+        var storage = bucket.storage(Map.of("endpoint", endpoint));
+
+        Wait.patience = Duration.ofMinutes(10);
+        double released = Double.NaN;
+        if (world.options.released != null) {
+            BackupPods pods = BackupPods.restore(scene, cluster, bucket).storage(storage).prefix("released.");
+            pods.binary(world.options.released);
+            released = time("small_objects_released_restore", pods, BackupBenchmark::hasSucceeded, records, Double.NaN);
+        }
+
+        BackupPods pods = BackupPods.restore(scene, cluster, bucket).storage(storage).prefix("restored.");
+        time("small_objects_restore", pods, BackupBenchmark::hasSucceeded, records, released);
+        expectEqual("the restored records", (long) records, cluster.topics.size("restored." + topic));
+        scene.close();
+    }
+
+    /** Replaces an object by those that many rounds would have written. Each of its batches has one record. */
+    private static void split(Path object) throws Exception {
+        ByteBuffer rest = ByteBuffer.wrap(Files.readAllBytes(object));
+        Files.delete(object);
+
+        while (rest.hasRemaining()) {
+            int start = rest.position();
+            long first = rest.getLong(start);
+            int count = 0;
+            for (; count < RECORDS_PER_OBJECT && rest.hasRemaining(); count++) {
+                rest.position(rest.position() + BATCH_PREFIX_BYTES + rest.getInt(rest.position() + Long.BYTES));
+            }
+
+            byte[] content = Arrays.copyOfRange(rest.array(), start, rest.position());
+            CRC32C checksum = new CRC32C();
+            checksum.update(content);
+            String name = "%020d.%d.%d.%08x.log".formatted(first, first + count, count, checksum.getValue());
+            Files.write(object.resolveSibling(name), content);
+        }
+    }
+
+    private static boolean hasSucceeded(Report report) {
+        return report.phase().equals("Succeeded");
     }
 
     private void measure(Case one, int records) throws Exception {
@@ -58,7 +133,7 @@ final class BackupBenchmark {
         time(name + "backup", backup, it -> it.json().hasNonNull("completeUntil"), records, consumer);
         BackupPods restore = BackupPods.restore(scene, cluster, bucket).prefix("restored.");
         cluster.topics.create("restored." + topic, one.partitions);
-        time(name + "restore", restore, it -> it.phase().equals("Succeeded"), records, producer);
+        time(name + "restore", restore, BackupBenchmark::hasSucceeded, records, producer);
         expectEqual("the restored records", (long) records, cluster.topics.size("restored." + topic));
         scene.close();
         cluster.topics.delete(topic);
@@ -77,17 +152,20 @@ final class BackupBenchmark {
         return Child.tool(world.options, line + options).strip().replaceAll("(?s).*\n", "");
     }
 
-    /** From the start of the process to its report. */
-    private static void time(String name, BackupPods pods, Predicate<Report> isDone, int records, double other)
+    /** From the start of the process to its report. Returns the rate. `other` is the one to compare with, or NaN. */
+    private static double time(String name, BackupPods pods, Predicate<Report> isDone, int records, double other)
             throws Exception {
         pods.start();
         long begun = System.nanoTime();
         pods.await("ends", isDone);
         double rate = records * 1e9 / (System.nanoTime() - begun);
         Benchmark.print(name, rate, "records/s");
-        Benchmark.print(name + "_ratio", rate / other, "times");
+        if (!Double.isNaN(other)) {
+            Benchmark.print(name + "_ratio", rate / other, "times");
+        }
         Benchmark.print(name + "_cpu", pods.process().cpuSeconds(), "s");
         Benchmark.print(name + "_memory_peak", pods.process().peakMebibytes(), "MiB");
         pods.kill();
+        return rate;
     }
 }
