@@ -10,6 +10,7 @@ import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
 import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
+import static org.apache.kafka.common.resource.ResourceType.CLUSTER;
 import static org.apache.kafka.common.resource.ResourceType.GROUP;
 import static org.apache.kafka.common.resource.ResourceType.TOPIC;
 import static org.apache.kafka.common.resource.ResourceType.TRANSACTIONAL_ID;
@@ -29,12 +30,13 @@ import org.apache.kafka.common.acl.AclBinding;
 /** The processes of a backup or a restore, with the ACLs that the operator grants. */
 final class BackupPods {
     private final Cluster cluster;
-    private final String name;
+    final String name;
     private final String task;
     private final Path folder;
     private final Path secret;
     private final Spec spec = new Spec();
     private final List<Child> processes = new ArrayList<>();
+    private Path binary;
     private String pattern;
     private String prefix = "";
     private int pods = 1;
@@ -46,6 +48,7 @@ final class BackupPods {
         folder = Files.createTempDirectory(scene.world.options.work, scene.name(task));
         name = folder.getFileName().toString();
         secret = bucket.secret;
+        binary = scene.world.options.binary;
         pattern = scene.name("*");
         Files.copy(scene.world.ca.certificate, folder.resolve("ca.crt"));
         scene.world.ca.issue(name, folder.resolve("tls"));
@@ -67,6 +70,17 @@ final class BackupPods {
 
     BackupPods set(String field, Object value) {
         spec.set("task." + task + "." + field, value);
+        return this;
+    }
+
+    /** Sets a field that backups and restores have in common. */
+    BackupPods setShared(String field, Object value) {
+        spec.set(field, value);
+        return this;
+    }
+
+    BackupPods binary(Path program) {
+        binary = program;
         return this;
     }
 
@@ -96,7 +110,9 @@ final class BackupPods {
     }
 
     private List<AclBinding> acls() {
-        List<AclBinding> all = new ArrayList<>(Acls.allowing(name, TOPIC, reports() + "*", READ, WRITE, CREATE));
+        List<AclBinding> all = new ArrayList<>(
+                Acls.allowing(name, TOPIC, reports() + "*", READ, WRITE, CREATE, DESCRIBE_CONFIGS));
+        all.addAll(Acls.allowing(name, CLUSTER, "kafka-cluster", DESCRIBE));
         if (task.equals("backup")) {
             all.addAll(Acls.allowing(name, TOPIC, pattern, READ, DESCRIBE_CONFIGS));
             all.addAll(Acls.allowing(name, GROUP, pattern, DESCRIBE));
@@ -118,8 +134,8 @@ final class BackupPods {
         spec.set("generation", generation).set("topics", patterns).set("groups", patterns);
         Path settings = Files.writeString(folder.resolve("settings.json"), spec.render());
         for (int pod = 0; pod < pods; pod++) {
-            String line = "%s backup-pod --settings %s --tls %s --secret %s --pod %d"
-                    .formatted(cluster.world.options.binary, settings, folder, secret, pod);
+            String line = "env TMPDIR=%s %s backup-pod --settings %s --tls %s --secret %s --pod %d"
+                    .formatted(folder, binary, settings, folder, secret, pod);
             processes.add(new Child(List.of(line.split(" ")), folder.resolve(pod + ".log")));
         }
         return this;
@@ -133,6 +149,13 @@ final class BackupPods {
 
     Child process() {
         return processes.get(0);
+    }
+
+    /** The bytes of the records that wait for the next round. */
+    long spooledBytes() throws Exception {
+        try (var files = Files.list(folder.resolve(reports() + 0))) {
+            return files.mapToLong(file -> file.toFile().length()).sum();
+        }
     }
 
     /** Waits for a report of the first process that is like this. */
@@ -165,9 +188,13 @@ final class BackupPods {
         return this;
     }
 
+    Report awaitPhase(String phase) throws Exception {
+        return await("is " + phase, report -> report.phase().equals(phase));
+    }
+
     /** Waits until the restore has succeeded, and expects that it misses nothing. */
     BackupPods awaitRestored() throws Exception {
-        Report report = await("succeeds", it -> it.phase().equals("Succeeded"));
+        Report report = awaitPhase("Succeeded");
         expectEqual("the gaps", "[]", report.json().path("gaps").toString());
         return this;
     }

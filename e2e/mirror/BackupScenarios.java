@@ -29,15 +29,15 @@ final class BackupScenarios {
 
     private BackupScenarios() {}
 
-    private static BackupPods saved(Scene scene, Bucket bucket) throws Exception {
+    static BackupPods saved(Scene scene, Bucket bucket) throws Exception {
         return BackupPods.backup(scene, scene.east, bucket).start().awaitSaved();
     }
 
-    private static BackupPods restore(Scene scene, Bucket bucket) throws Exception {
+    static BackupPods restore(Scene scene, Bucket bucket) throws Exception {
         return BackupPods.restore(scene, scene.west, bucket);
     }
 
-    private static void expectEqualTopic(Scene scene, String topic) throws Exception {
+    static void expectEqualTopic(Scene scene, String topic) throws Exception {
         Row.expectSame(topic, scene.east.records.read(topic), scene.west.records.read(topic));
     }
 
@@ -54,7 +54,7 @@ final class BackupScenarios {
         String note = restore(scene, bucket).start().awaitRestored().awaitText("notes", "former topic");
         expectEqualTopic(scene, topic);
         BackupPods restore = BackupPods.restore(scene, scene.east, bucket).prefix("old.");
-        restore.set("until", note.split(" ")[1]).start().awaitRestored();
+        restore.set("until", note.split(" ")[1]).start().awaitPhase("Succeeded").expectText("gaps", "was last saved at");
         Row.expectSame("the former topic", before, scene.east.records.read("old." + topic));
         scene.east.topics.awaitSettings("old." + topic, "retention.ms=777000000");
         expectEqual("the group", 40L, scene.east.groups.position("old." + scene.name("readers"), first("old." + topic)));
@@ -79,6 +79,11 @@ final class BackupScenarios {
         restore(scene, bucket).set("until", until).start().awaitRestored();
         Row.expectSame(topic, scene.east.records.read(topic).subList(0, 40), scene.west.records.read(topic));
         expectEqual("the group", 7L, scene.west.groups.position(scene.name("readers"), first(topic)));
+
+        BackupPods exact = restore(scene, bucket).prefix("exact.").set("until", until).set("dryRun", true);
+        scene.notes.add(exact.start().awaitPhase("Planned").expectText("notes", "exactly-once", "endAtCheckpoint"));
+        exact.set("endAtCheckpoint", true).set("dryRun", false).start().awaitRestored();
+        expectEqual("the records at the checkpoint", 10L, scene.west.topics.size("exact." + topic));
     }
 
     private static void inTheWay(Scene scene) throws Exception {
@@ -100,7 +105,8 @@ final class BackupScenarios {
             });
             restore.kill();
             scene.west.topics.delete(topic);
-            scene.notes.add(restore.start().awaitText("obstacles", "has members"));
+            restore.set("dryRun", true).start().awaitText("obstacles", "has members");
+            scene.notes.add(restore.set("dryRun", false).start().awaitText("obstacles", "has members"));
         }
         restore.awaitRestored();
         expectEqualTopic(scene, topic);
@@ -117,13 +123,13 @@ final class BackupScenarios {
         Path object = bucket.segments(topic).get(1);
         String name = object.getFileName().toString();
         byte[] intact = Files.readAllBytes(object);
-        byte[] flipped = intact.clone();
-        flipped[flipped.length - 2] ^= 1;
         Files.delete(object);
         BackupPods restore = restore(scene, bucket).start();
         scene.notes.add(restore.awaitText("obstacles", name.substring(0, 20), "is missing"));
-        Files.write(object, flipped);
-        scene.notes.add(restore.awaitText("obstacles", name, "is damaged"));
+        restore.kill();
+        Files.write(object, intact);
+        Bucket.damage(object);
+        scene.notes.add(restore.start().awaitText("obstacles", name, "is damaged"));
         expectEqual("the records before it", 10L, scene.west.topics.size(topic));
         scene.notes.add(backup.start().awaitText("losses", name, "is saved again"));
         backup.awaitSaved();

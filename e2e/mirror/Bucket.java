@@ -3,8 +3,12 @@ package mirror;
 import static mirror.Wait.expect;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -33,6 +37,8 @@ final class Bucket {
     private final Path folder;
     private final int port = Network.freePort();
     private Child process;
+    /** The stem of the files of the S3 server's certificate, if it has one. */
+    private Path certificate;
 
     Bucket(Scene scene, Server server) throws Exception {
         this.server = server;
@@ -57,7 +63,7 @@ final class Bucket {
     }
 
     Map<String, String> storage() {
-        String endpoint = "http://127.0.0.1:" + port;
+        String endpoint = (certificate == null ? "http" : "https") + "://127.0.0.1:" + port;
         return switch (server) {
             case S3 -> Map.of("url", "s3://backups/kafka", "endpoint", endpoint, "region", "us-east-1");
             case AZURE -> Map.of("url", "az://backups/kafka", "endpoint", endpoint + "/suite", "account", "suite");
@@ -65,11 +71,45 @@ final class Bucket {
         };
     }
 
+    /** The same, with more fields or other values. */
+    Map<String, String> storage(Map<String, String> changes) {
+        var storage = new HashMap<>(storage());
+        storage.putAll(changes);
+        return storage;
+    }
+
+    Bucket withCertificate(Path stem) {
+        certificate = stem;
+        return this;
+    }
+
+    /** Gives the S3 bucket a default retention of one day, which nobody can shorten. */
+    Bucket lockObjects() throws Exception {
+        String body = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>"
+                + "<Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>";
+        byte[] digest = MessageDigest.getInstance("MD5").digest(Records.bytes(body));
+
+        Child.run("curl --silent --show-error --fail-with-body --noproxy * --aws-sigv4 aws:amz:us-east-1:s3 -X PUT"
+                + " --user suite:%s -H x-amz-content-sha256:UNSIGNED-PAYLOAD -H Content-MD5:%s --data %s %s"
+                        .formatted(
+                                KEY,
+                                Base64.getEncoder().encodeToString(digest),
+                                body,
+                                storage().get("endpoint") + "/backups?object-lock="));
+        return this;
+    }
+
     Bucket start() throws Exception {
         String line =
                 switch (server) {
-                    case S3 -> "%s --access suite --secret %s --port 127.0.0.1:%d --quiet posix --sidecar %s %s/buckets"
-                            .formatted(options.s3, KEY, port, Files.createDirectories(folder.resolve("meta")), folder);
+                    case S3 -> "%s --access suite --secret %s --port :%d%s --quiet posix --sidecar %s %s/buckets"
+                            .formatted(
+                                    options.s3,
+                                    KEY,
+                                    port,
+                                    certificate == null ? "" : " --cert %1$s.crt --key %1$s.key".formatted(certificate),
+                                    Files.createDirectories(folder.resolve("meta")),
+                                    folder);
                     case AZURE -> "env AZURITE_ACCOUNTS=suite:%s %s/.bin/azurite-blob --blobPort %d"
                                     .formatted(KEY, options.nodeModules, port)
                             + " --disableTelemetry --inMemoryPersistence --skipApiVersionCheck --silent";
@@ -95,6 +135,26 @@ final class Bucket {
                     .sorted()
                     .toList();
         }
+    }
+
+    /** Changes one bit of an object. Returns its intact content. */
+    static byte[] damage(Path object) throws Exception {
+        byte[] intact = Files.readAllBytes(object);
+        byte[] flipped = intact.clone();
+        flipped[flipped.length - 2] ^= 1;
+        Files.write(object, flipped);
+        return intact;
+    }
+
+    /** Like {@link #command}, for one that has to fail. Returns its output. */
+    String failingCommand(String words) throws Exception {
+        String output;
+        try {
+            output = command(words);
+        } catch (IOException failure) {
+            return failure.getMessage();
+        }
+        throw new AssertionError("`" + words + "` has succeeded: " + output);
     }
 
     /** Runs `productionkafka backup` on the S3 server. */

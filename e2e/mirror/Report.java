@@ -33,6 +33,23 @@ record Report(JsonNode json) {
         return texts("lost");
     }
 
+    /** The entry of a topic in the report of a backup or a restore. */
+    JsonNode topic(String name) {
+        for (JsonNode topic : json.path("topics")) {
+            if (topic.path("name").asText().equals(name)) {
+                return topic;
+            }
+        }
+        throw new AssertionError("the report has no topic " + name + ": " + json);
+    }
+
+    /** Expects that a field has all these words, and returns it. */
+    String expectText(String field, String... words) {
+        String text = json.path(field).toString();
+        Wait.expect(Arrays.stream(words).allMatch(text::contains), field + " is " + text + ", without " + List.of(words));
+        return text;
+    }
+
     /** A missing time is before all others. */
     Instant time(String field) {
         return json.hasNonNull(field) ? Instant.parse(json.get(field).asText()) : Instant.MIN;

@@ -25,7 +25,10 @@ final class Runner {
                     SizeScenarios.ALL,
                     MirrorMakerScenarios.ALL,
                     Differential.ALL,
+                    BucketScenarios.ALL,
                     BackupScenarios.ALL,
+                    HistoryScenarios.ALL,
+                    RestoreScenarios.ALL,
                     BackupDifferential.ALL)
             .flatMap(List::stream)
             .toList();

@@ -26,7 +26,7 @@ final class UpgradeScenarios {
 
     private UpgradeScenarios() {}
 
-    private static Path released(Scene scene) throws NoRelease {
+    static Path released(Scene scene) throws NoRelease {
         if (scene.world.options.released == null) {
             throw new NoRelease();
         }

@@ -4,8 +4,10 @@ use super::mirror_faults;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Measurement, Report};
 use anyhow::{Result, ensure};
-use local_cluster::build::{go, servers};
-use local_cluster::paths;
+use local_cluster::build::operator::Purpose;
+use local_cluster::build::{go, released, servers};
+use local_cluster::{paths, versions};
+use std::path::Path;
 use std::process::Command;
 
 pub const SUITE: Suite = Suite {
@@ -19,9 +21,15 @@ pub const SUITE: Suite = Suite {
     bench: Some(bench),
 };
 
-fn program(context: &Context, command: &str) -> Result<Command> {
+/// `folder` gets the binary of the last release.
+fn program(context: &Context, command: &str, folder: &Path) -> Result<Command> {
     let mut program = mirror_faults::program(context, command)?;
     program.arg("--s3").arg(go::one("versitygw")?);
+
+    // It isn't optimised, also for the benchmark: there it only waits for one object after the other.
+    if let Some(release) = released::operator(versions::LAST_RELEASE, Purpose::Suites)? {
+        program.arg("--released").arg(release.unpack_binary(folder)?);
+    }
     Ok(program)
 }
 
@@ -31,7 +39,8 @@ fn run(context: &Context) -> Result<Report> {
         report.skip("backups on real Kafka", "it starts brokers on this computer");
         return Ok(report);
     }
-    let mut program = program(context, "test")?;
+    let folder = tempfile::tempdir()?;
+    let mut program = program(context, "test", folder.path())?;
     program
         .arg("--samples")
         .arg(paths::repository().join("src/tests/released/backups"));
@@ -48,7 +57,11 @@ fn run(context: &Context) -> Result<Report> {
 /// Figures are printed as they come, and none are returned.
 fn bench(context: &Context) -> Result<Vec<Measurement>> {
     if context.is_local() {
-        let has_passed = mirror_faults::read_lines(&mut program(context, "bench-backup")?, |line| println!("{line}"))?;
+        let folder = tempfile::tempdir()?;
+        let mut program = program(context, "bench-backup", folder.path())?;
+        program.arg("--delay").arg(go::one("delay")?);
+
+        let has_passed = mirror_faults::read_lines(&mut program, |line| println!("{line}"))?;
         ensure!(has_passed, "the benchmark failed; its logs are in target/e2e/mirror");
     } else {
         println!("not measured: backups, whose benchmark starts brokers on this computer");
