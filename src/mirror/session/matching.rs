@@ -30,8 +30,10 @@ impl Fingerprint {
 }
 
 /// The records that follow a position in the source.
-#[derive(Default)]
-pub struct Window(Vec<Fingerprint>);
+pub struct Window {
+    records: Vec<Fingerprint>,
+    min_records: usize,
+}
 
 /// Where a window is in the target.
 pub enum Location {
@@ -42,18 +44,26 @@ pub enum Location {
 }
 
 impl Window {
+    /// The windows to try, one after the other. The copy may have compacted away all records of the short one.
+    pub fn short_and_long() -> [Self; 2] {
+        [MIN_WINDOW_RECORDS, MAX_WINDOW_RECORDS].map(|min_records| Self {
+            records: Vec::new(),
+            min_records,
+        })
+    }
+
     /// Returns whether the window is complete.
     pub fn add(&mut self, record: Fingerprint) -> bool {
         // A window of equal records would match too early in a longer series of them.
-        let differs = self.0.first().is_some_and(|first| first.hash != record.hash);
-        self.0.push(record);
+        let differs = self.records.first().is_some_and(|first| first.hash != record.hash);
+        self.records.push(record);
 
-        self.0.len() >= MAX_WINDOW_RECORDS || (self.0.len() >= MIN_WINDOW_RECORDS && differs)
+        self.records.len() >= MAX_WINDOW_RECORDS || (self.records.len() >= self.min_records && differs)
     }
 
     /// What the map says about the window. `lowest`: the first offset of the target that is worth reading.
     pub fn locate(&self, map: &OffsetMap, copied_until: i64, lowest: i64) -> Location {
-        let (Some(first), Some(last)) = (self.0.first(), self.0.last()) else {
+        let (Some(first), Some(last)) = (self.records.first(), self.records.last()) else {
             return Location::Exact(map.translate(copied_until).offset);
         };
 
@@ -68,7 +78,7 @@ impl Window {
     /// The time from which the target has to be read. `None` if a record has no time.
     pub fn earliest_time(&self) -> Option<i64> {
         // Producers set the times, so the first record need not be the oldest.
-        let earliest = self.0.iter().map(|record| record.time).min()?;
+        let earliest = self.records.iter().map(|record| record.time).min()?;
         (earliest >= 0).then_some(earliest)
     }
 }
@@ -88,8 +98,8 @@ pub struct Matcher<'a> {
 impl<'a> Matcher<'a> {
     pub fn new(window: &'a Window) -> Self {
         Self {
-            window: &window.0,
-            hashes: window.0.iter().map(|record| record.hash).collect(),
+            window: &window.records,
+            hashes: window.records.iter().map(|record| record.hash).collect(),
             recent: VecDeque::new(),
             found: None,
             compared: 0,
@@ -144,15 +154,14 @@ mod tests {
         (0..).zip(letters.bytes()).map(record).collect()
     }
 
-    fn find(window: &str, target: &str) -> Option<i64> {
-        let window = Window(records(window));
-        let mut matcher = Matcher::new(&window);
-        for record in records(target) {
-            if matcher.add(record) {
-                break;
-            }
-        }
-        matcher.found()
+    fn find(source: &str, target: &str) -> Option<i64> {
+        Window::short_and_long().into_iter().find_map(|mut window| {
+            records(source).into_iter().any(|record| window.add(record));
+
+            let mut matcher = Matcher::new(&window);
+            records(target).into_iter().any(|record| matcher.add(record));
+            matcher.found()
+        })
     }
 
     #[test]
@@ -163,12 +172,15 @@ mod tests {
         assert_eq!(find("ce", "abcdef"), Some(2), "the source is");
         assert_eq!(find("ab", "xabab"), Some(1), "the first of two places");
         assert_eq!(find("xy", "abc"), None);
+
+        let source = format!("{}cd", "xy".repeat(MIN_WINDOW_RECORDS));
+        assert_eq!(find(&source, "abcd"), Some(2), "the copy has none of the first records");
     }
 
     #[test]
     fn a_window_of_equal_records_grows_until_one_differs() {
         let letters = format!("{}bc", "a".repeat(100));
-        let mut window = Window::default();
+        let [mut window, _] = Window::short_and_long();
 
         let last = records(&letters).into_iter().position(|record| window.add(record));
         assert_eq!(last, Some(100));

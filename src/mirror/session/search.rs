@@ -68,7 +68,21 @@ impl Searcher {
             return Ok(None);
         }
 
-        let mut window = Window::default();
+        for window in Window::short_and_long() {
+            if let Some(offset) = self.find_window(partition, window, source_offset, lowest).await? {
+                return Ok(Some(offset));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn find_window(
+        &self,
+        partition: &SearchPartition,
+        mut window: Window,
+        source_offset: i64,
+        lowest: i64,
+    ) -> Result<Option<i64>, String> {
         let following = source_offset..partition.copied_until;
         self.read(&self.source, &partition.source, following, |record| window.add(record))
             .await?;

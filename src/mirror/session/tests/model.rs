@@ -113,7 +113,11 @@ impl Logs {
 
     /// The steps of `Searcher::find`, with the list in the place of both brokers.
     pub fn search(&self, source_offset: i64, lowest: i64) -> Option<i64> {
-        let mut window = Window::default();
+        let mut windows = Window::short_and_long().into_iter();
+        windows.find_map(|window| self.search_window(window, source_offset, lowest))
+    }
+
+    fn search_window(&self, mut window: Window, source_offset: i64, lowest: i64) -> Option<i64> {
         for record in &self.records {
             if record.source.offset >= source_offset && window.add(record.source) {
                 break;
