@@ -184,3 +184,36 @@ fn a_topic_gets_its_settings_only_after_its_restore() {
         simulation.assert_no_violations();
     });
 }
+
+#[test]
+fn the_values_of_alerts_stay_while_a_report_has_less_or_cannot_be_read() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        put(simulation, "KafkaBackup", json!({"interval": "1h"}));
+        let now = clock::now();
+        let has_gauge = |simulation: &Simulation, name: &str| {
+            let series = format!("\nproductionkafka_backup_{name}_timestamp_seconds{{");
+            simulation.metrics().contains(&series)
+        };
+
+        // A new partition isn't saved yet.
+        let losses = json!([{"at": now, "text": "expired"}]);
+        report(
+            simulation,
+            "backup",
+            0,
+            json!({"lastCompleteUntil": now, "losses": losses}),
+        );
+        says(simulation, BACKUPS, "all", "Behind").await;
+        assert!(has_gauge(simulation, "complete_until"));
+
+        simulation.kafka.state().cut_off = true;
+        let is_unread = |simulation: &Simulation| simulation.condition(BACKUPS, "all", "Ready")["reason"] != "Behind";
+        assert!(simulation.until(is_unread).await);
+        assert!(has_gauge(simulation, "last_loss"));
+        assert_eq!(
+            simulation.condition(BACKUPS, "all", "Complete")["reason"],
+            "RecordsLost"
+        );
+    });
+}

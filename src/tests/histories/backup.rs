@@ -12,6 +12,8 @@ pub enum BackupEvent {
         replicas: i32,
     },
     Restore,
+    /// It excludes topics and accepts a loss, perhaps while it runs.
+    RestoreGetsPast,
     RestoreSucceeds,
     /// By plural and name.
     Delete(&'static str, &'static str),
@@ -27,7 +29,11 @@ pub fn events() -> impl Strategy<Value = BackupEvent> {
     ];
     prop_oneof![
         (1..4).prop_map(|replicas| BackupEvent::Backup { replicas }),
-        select(vec![BackupEvent::Restore, BackupEvent::RestoreSucceeds]),
+        select(vec![
+            BackupEvent::Restore,
+            BackupEvent::RestoreGetsPast,
+            BackupEvent::RestoreSucceeds
+        ]),
         select(objects).prop_map(|(plural, name)| BackupEvent::Delete(plural, name)),
     ]
 }
@@ -36,6 +42,10 @@ pub fn happen(simulation: &Simulation, event: &BackupEvent) {
     match *event {
         BackupEvent::Backup { replicas } => put(simulation, "KafkaBackup", json!({"replicas": replicas})),
         BackupEvent::Restore => put(simulation, "KafkaRestore", json!({})),
+        BackupEvent::RestoreGetsPast => {
+            let spec = json!({"excludeTopics": ["*-repartition"], "acceptLoss": ["saved"]});
+            put(simulation, "KafkaRestore", spec);
+        }
         BackupEvent::RestoreSucceeds => report(simulation, "restore", 0, json!({"phase": "Succeeded"})),
         BackupEvent::Delete(plural, name) => simulation.delete(plural, name),
     }

@@ -321,17 +321,15 @@ impl Simulation {
         self.is_kubernetes_late = false;
     }
 
+    /// All metrics, as Prometheus reads them.
+    pub fn metrics(&self) -> String {
+        let context = &self.operator.as_ref().unwrap().reconcilers.context;
+        context.metrics.encode().unwrap()
+    }
+
     /// Value of the cluster's metric `productionkafka_cluster_<name>`.
     pub fn gauge(&self, name: &str) -> String {
-        let text = self
-            .operator
-            .as_ref()
-            .unwrap()
-            .reconcilers
-            .context
-            .metrics
-            .encode()
-            .unwrap();
+        let text = self.metrics();
         let line = text
             .lines()
             .find(|line| line.starts_with(&format!("productionkafka_cluster_{name}{{")));
