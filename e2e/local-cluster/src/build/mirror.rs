@@ -75,7 +75,8 @@ fn libraries() -> Result<PathBuf> {
     })
 }
 
-fn download(artefact: &str, version: &str, to: &Path) -> Result<()> {
+/// Downloads an artefact of Kafka with its dependencies.
+pub(super) fn download(artefact: &str, version: &str, to: &Path) -> Result<()> {
     let mut maven = Command::new("mvn");
     maven.args(["-B", "-q", "-f"]).arg(source().join("pom.xml"));
     maven.env("JAVA_HOME", jdk::home()?).args([

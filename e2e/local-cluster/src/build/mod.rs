@@ -28,6 +28,7 @@ pub mod released;
 pub mod servers;
 pub mod sources;
 pub mod store;
+pub mod streams;
 pub mod system;
 
 use crate::versions::Kafka;

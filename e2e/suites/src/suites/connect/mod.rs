@@ -3,7 +3,7 @@
 
 mod boundary;
 mod connectors;
-mod pipeline;
+pub(super) mod pipeline;
 mod workers;
 
 use super::observability::dashboards;

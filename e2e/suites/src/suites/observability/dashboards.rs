@@ -62,7 +62,11 @@ pub fn check_one(context: &Context, title: &str) -> Result<()> {
     let mut queries = queries(".*")?;
     queries.retain(|(panel, _)| panel.starts_with(title));
     ensure!(!queries.is_empty(), "{title} has no queries");
-    await_data(context, &Prometheus::start(context)?, queries.iter().collect())
+    await_data(
+        context,
+        &Prometheus::start_packaged(context, NAMESPACE)?,
+        queries.iter().collect(),
+    )
 }
 
 fn await_data(context: &Context, prometheus: &Prometheus<'_>, mut left: Vec<&(String, String)>) -> Result<()> {

@@ -9,7 +9,7 @@ mod failure_detection;
 pub mod fixture;
 mod full_disks;
 mod node_tuning;
-mod prometheus;
+pub(super) mod prometheus;
 mod runbooks;
 
 use self::prometheus::Prometheus;

@@ -4,7 +4,7 @@
 use super::fixture::{CLUSTER, NAMESPACE};
 use crate::harness::{Context, diagnosis, install};
 use anyhow::{Context as _, Result, ensure};
-use local_cluster::build::go;
+use local_cluster::build::{debian, go};
 use local_cluster::exec;
 use serde_json::{Value, json};
 use std::fs;
@@ -30,9 +30,22 @@ pub struct Prometheus<'a> {
 impl<'a> Prometheus<'a> {
     /// Starts Prometheus, and waits until every target is up.
     pub fn start(context: &'a Context) -> Result<Self> {
-        let (server, promtool) = (go::one("prometheus")?, go::one("promtool")?);
+        Self::start_with(context, NAMESPACE, go::one)
+    }
+
+    /// The same with the distribution's version, for suites that aren't worth the minutes of compiling the pinned one.
+    pub fn start_packaged(context: &'a Context, namespace: &str) -> Result<Self> {
+        Self::start_with(context, namespace, |name| {
+            let own_package = debian::program(name, name);
+            own_package.or_else(|_| debian::program("prometheus", name))
+        })
+    }
+
+    fn start_with(context: &'a Context, namespace: &str, program: impl Fn(&str) -> Result<PathBuf>) -> Result<Self> {
+        let server = program("prometheus")?;
+        let promtool = program("promtool")?;
         let folder = tempfile::tempdir().context("make a folder for Prometheus")?;
-        let targets = targets(context)?;
+        let targets = targets(context, namespace)?;
         let config = folder.path().join("prometheus.json");
         // JSON is valid YAML.
         fs::write(&config, config_of(&targets).to_string()).context("write Prometheus's configuration")?;
@@ -106,7 +119,7 @@ impl Drop for Prometheus<'_> {
 /// Address and labels of a scrape target.
 type Target = (String, Value);
 
-fn targets(context: &Context) -> Result<Vec<Target>> {
+fn targets(context: &Context, namespace: &str) -> Result<Vec<Target>> {
     let address = |pod: &Value, port: u16| {
         let ip = pod.pointer("/status/podIP").and_then(Value::as_str);
         ip.map(|ip| format!("{ip}:{port}")).context("a pod without an address")
@@ -115,10 +128,10 @@ fn targets(context: &Context) -> Result<Vec<Target>> {
     for pod in install::pods(context)? {
         all.push((address(&pod, 8080)?, json!({"job": "operator"})));
     }
-    let nodes = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", "productionkafka.dev/node-id"])?;
+    let nodes = context.kubectl_json(&["-n", namespace, "get", "pods", "-l", "productionkafka.dev/node-id"])?;
     for pod in diagnosis::items(&nodes) {
         let node = pod.pointer("/metadata/labels/productionkafka.dev~1node-id");
-        let labels = json!({"job": "kafka", "namespace": NAMESPACE, "name": CLUSTER, "node": node});
+        let labels = json!({"job": "kafka", "namespace": namespace, "name": CLUSTER, "node": node});
         all.push((address(pod, 9404)?, labels));
     }
     Ok(all)
