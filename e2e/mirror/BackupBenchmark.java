@@ -128,7 +128,7 @@ final class BackupBenchmark {
         double consumer = Double.parseDouble(tool("ConsumerPerformance", one, topic, records).replaceAll(".* ", ""));
         Benchmark.print(name + "producer", producer, "records/s");
         Benchmark.print(name + "consumer", consumer, "records/s");
-        Bucket bucket = Bucket.s3(scene);
+        Bucket bucket = Bucket.s3WithTls(scene);
         BackupPods backup = BackupPods.backup(scene, cluster, bucket).set("interval", "1h");
         time(name + "backup", backup, it -> it.json().hasNonNull("completeUntil"), records, consumer);
         BackupPods restore = BackupPods.restore(scene, cluster, bucket).prefix("restored.");

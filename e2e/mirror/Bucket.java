@@ -54,6 +54,15 @@ final class Bucket {
         return new Bucket(scene, Server.S3).start();
     }
 
+    /** An S3 server with TLS, as in a cloud. */
+    static Bucket s3WithTls(Scene scene) throws Exception {
+        Bucket bucket = new Bucket(scene, Server.S3);
+        Path stem = bucket.folder.resolve("server");
+        scene.world.ca.issue("s3", stem);
+        Files.copy(scene.world.ca.certificate, bucket.secret.resolve("ca.crt"));
+        return bucket.withCertificate(stem).start();
+    }
+
     void writeKeys() throws Exception {
         Files.writeString(secret.resolve("AWS_ACCESS_KEY_ID"), "suite");
         Files.writeString(secret.resolve("AWS_SECRET_ACCESS_KEY"), KEY + "\n");
@@ -90,6 +99,7 @@ final class Bucket {
         byte[] digest = MessageDigest.getInstance("MD5").digest(Records.bytes(body));
 
         Child.run("curl --silent --show-error --fail-with-body --noproxy * --aws-sigv4 aws:amz:us-east-1:s3 -X PUT"
+                + (certificate == null ? "" : " --cacert " + secret.resolve("ca.crt"))
                 + " --user suite:%s -H x-amz-content-sha256:UNSIGNED-PAYLOAD -H Content-MD5:%s --data %s %s"
                         .formatted(
                                 KEY,

@@ -20,6 +20,7 @@ final class BucketScenarios {
             shared("backup: an object that takes over a minute to upload is saved", BucketScenarios::slowLink),
             shared("backup: a bucket with Object Lock is written, and its refusals are named", BucketScenarios::locked),
             shared("backup: a proxy, and a policy that demands checksums and SSE-KMS", BucketScenarios::policy),
+            shared("backup: a server that knows fewer checksums is written", BucketScenarios::olderServers),
             shared("backup: a private CA, and a certificate that is a CA itself", BucketScenarios::privateCa));
 
     private BucketScenarios() {}
@@ -43,7 +44,7 @@ final class BucketScenarios {
 
     /** Without versions, this server's lock also refuses to overwrite, like a retention policy of GCS or Azure. */
     private static void locked(Scene scene) throws Exception {
-        Bucket bucket = Bucket.s3(scene).lockObjects();
+        Bucket bucket = Bucket.s3WithTls(scene).lockObjects();
         String topic = scene.topic("orders", 10);
         BackupPods backup = BackupPods.backup(scene, scene.east, bucket).pods(2);
         backup.start().awaitSaved();
@@ -78,6 +79,23 @@ final class BucketScenarios {
         restore(scene, bucket).storage(storage).start().awaitRestored();
         expectEqualTopic(scene, topic);
         expect(proxy.requests.get() > requests, "the restore hasn't used the proxy");
+    }
+
+    private static void olderServers(Scene scene) throws Exception {
+        Bucket bucket = Bucket.s3(scene);
+        String topic = scene.topic("orders", 10);
+        Proxy proxy = new Proxy(scene);
+        proxy.unknownHeaders = List.of("x-amz-checksum-crc64nvme");
+
+        BackupPods backup = BackupPods.backup(scene, scene.east, bucket).storage(bucket.storage(proxy.field()));
+        backup.start().awaitSaved();
+
+        proxy.unknownHeaders = List.of("x-amz-checksum-crc64nvme", "x-amz-checksum-sha256");
+        scene.east.records.write(topic, 10);
+        backup.awaitSaved();
+
+        restore(scene, bucket).start().awaitRestored();
+        expectEqualTopic(scene, topic);
     }
 
     private static void privateCa(Scene scene) throws Exception {

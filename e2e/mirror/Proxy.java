@@ -25,6 +25,9 @@ final class Proxy {
     /** An upload without one of these is denied. */
     volatile List<String> demandedHeaders = List.of();
 
+    /** An upload with one of these is invalid, as on a server that doesn't know them. */
+    volatile List<String> unknownHeaders = List.of();
+
     final AtomicInteger requests = new AtomicInteger();
 
     private final int port = Network.freePort();
@@ -56,6 +59,11 @@ final class Proxy {
 
         if (method.equals("PUT") && !demandedHeaders.stream().allMatch(exchange.getRequestHeaders()::containsKey)) {
             answer(exchange, 403, Records.bytes("<Error><Code>AccessDenied</Code></Error>"));
+            return;
+        }
+
+        if (unknownHeaders.stream().anyMatch(exchange.getRequestHeaders()::containsKey)) {
+            answer(exchange, 400, Records.bytes("<Error><Code>InvalidArgument</Code></Error>"));
             return;
         }
 

@@ -2,7 +2,7 @@
 
 use super::checkpoint::Checkpoint;
 use super::error::BackupError;
-use super::store::{self, Credentials};
+use super::store::{self, Credentials, UploadCheck};
 use crate::api::ObjectStorage;
 use bytes::{Bytes, BytesMut};
 use futures::stream::{self, BoxStream};
@@ -11,6 +11,7 @@ use jiff::Timestamp;
 use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt, PutPayload};
 use serde::{Deserialize, Serialize};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 /// The version of the layout that is written. No later one can be read.
@@ -38,7 +39,17 @@ pub struct Owner {
 
 pub struct Bucket {
     store: Box<dyn ObjectStore>,
+    /// Uploads try these in their order, and then `store`.
+    uploaders: Vec<Uploader>,
+    /// The first uploader that the server hasn't rejected.
+    accepted_uploader: AtomicUsize,
     url: String,
+}
+
+/// A client that sends a checksum with each upload.
+struct Uploader {
+    check: UploadCheck,
+    store: Box<dyn ObjectStore>,
 }
 
 /// An object in a directory.
@@ -67,11 +78,24 @@ impl Bucket {
         let url = storage.url.trim_end_matches('/').to_owned();
         let invalid = |why: &dyn std::fmt::Display| BackupError::Invalid(format!("can't use {url}: {why}"));
 
-        match store::open(storage, credentials) {
-            Ok(Some(store)) => Ok(Self { store, url }),
+        let open = |check| match store::open(storage, credentials, check) {
+            Ok(Some(store)) => Ok(store),
             Ok(None) => Err(invalid(&"write s3://, az://, gs:// or a directory")),
             Err(error) => Err(invalid(&error)),
+        };
+
+        let mut uploaders = Vec::new();
+        for &check in UploadCheck::checksums_for(&url) {
+            let store = open(check)?;
+            uploaders.push(Uploader { check, store });
         }
+
+        Ok(Self {
+            store: open(UploadCheck::SignatureOnly)?,
+            uploaders,
+            accepted_uploader: AtomicUsize::new(0),
+            url,
+        })
     }
 
     pub fn url_of(&self, path: &str) -> String {
@@ -126,10 +150,7 @@ impl Bucket {
         let size = u64::try_from(content.content_length()).unwrap_or(u64::MAX);
         let limit = ANSWER_TIMEOUT + Duration::from_secs(size / SLOWEST_UPLOAD_BYTES_PER_SECOND);
 
-        let Err(error) = self
-            .within(limit, "write", path, self.store.put(&location, content))
-            .await
-        else {
+        let Err(error) = self.upload(path, content, limit).await else {
             return Ok(());
         };
 
@@ -140,6 +161,31 @@ impl Bucket {
             Ok(existing) if existing.size == size => Ok(()),
             _ => Err(error),
         }
+    }
+
+    /// Uses the cheapest checksum that the server accepts.
+    async fn upload(&self, path: &str, content: PutPayload, limit: Duration) -> Result<(), BackupError> {
+        let location = Path::from(path);
+        let first = self.accepted_uploader.load(Ordering::Relaxed);
+
+        for (index, Uploader { check, store }) in self.uploaders.iter().enumerate().skip(first) {
+            match self
+                .within(limit, "write", path, store.put(&location, content.clone()))
+                .await
+            {
+                Ok(_) => {
+                    self.accepted_uploader.store(index, Ordering::Relaxed);
+                    return Ok(());
+                }
+                Err(error) if check.may_have_caused(&error) => {}
+                Err(error) => return Err(error),
+            }
+        }
+
+        self.within(limit, "write", path, self.store.put(&location, content))
+            .await?;
+        self.accepted_uploader.store(self.uploaders.len(), Ordering::Relaxed);
+        Ok(())
     }
 
     /// Sorted by name.

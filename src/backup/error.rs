@@ -50,6 +50,11 @@ impl BackupError {
         }
     }
 
+    /// Whether the bucket has answered with this HTTP status.
+    pub fn has_status(&self, status: &str) -> bool {
+        matches!(self, Self::Storage { cause, .. } if cause.starts_with(status))
+    }
+
     /// Whether the bucket has answered, and doesn't have the object as it was written.
     pub const fn is_lost_object(&self) -> bool {
         matches!(self, Self::Missing(_) | Self::Damaged(_))

@@ -3,7 +3,7 @@
 use super::error::BackupError;
 use crate::api::ObjectStorage;
 use crate::secret::Redacted;
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, Checksum};
+use object_store::aws::{AmazonS3Builder, Checksum};
 use object_store::azure::MicrosoftAzureBuilder;
 use object_store::gcp::GoogleCloudStorageBuilder;
 use object_store::local::LocalFileSystem;
@@ -18,6 +18,40 @@ use std::time::Duration;
 const BYTE_ORDER_MARK: char = '\u{feff}';
 /// The agents of workload identities run on the Kubernetes node, where a proxy can't reach them.
 const NOT_PROXIED: &str = "169.254.0.0/16,fd00:ec2::/64,metadata.google.internal";
+
+/// How an S3 server can tell that an upload has arrived intact. A bucket with Object Lock demands a checksum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UploadCheck {
+    /// The default of AWS's own tools. With TLS the content isn't signed, because hashing it takes more CPU time than
+    /// all other work of a backup.
+    Crc64,
+    /// For older servers.
+    Sha256,
+    /// For servers that reject every checksum.
+    SignatureOnly,
+}
+
+impl UploadCheck {
+    /// The checksums to try for an address, the cheapest first.
+    pub fn checksums_for(url: &str) -> &'static [Self] {
+        if url.starts_with("s3://") {
+            &[Self::Crc64, Self::Sha256]
+        } else {
+            &[]
+        }
+    }
+
+    /// Whether the server may accept the upload with the next check.
+    pub fn may_have_caused(self, error: &BackupError) -> bool {
+        let is_unknown = error.has_status("400") || error.has_status("501");
+        match self {
+            // A bucket policy can deny unsigned content.
+            Self::Crc64 => is_unknown || error.has_status("403"),
+            Self::Sha256 => is_unknown,
+            Self::SignatureOnly => false,
+        }
+    }
+}
 
 /// What is used besides the variables of the process.
 #[derive(Debug, Default)]
@@ -112,7 +146,11 @@ fn read_key(secret: &Path, name: &str) -> Result<Option<String>, BackupError> {
 }
 
 /// `None` if the address has an unknown scheme.
-pub fn open(storage: &ObjectStorage, credentials: &Credentials) -> object_store::Result<Option<Box<dyn ObjectStore>>> {
+pub fn open(
+    storage: &ObjectStorage,
+    credentials: &Credentials,
+    check: UploadCheck,
+) -> object_store::Result<Option<Box<dyn ObjectStore>>> {
     let Some((scheme, rest)) = storage.url.split_once("://") else {
         return Ok(Some(Box::new(LocalFileSystem::new_with_prefix(&storage.url)?)));
     };
@@ -146,10 +184,13 @@ pub fn open(storage: &ObjectStorage, credentials: &Credentials) -> object_store:
                 builder = builder.with_config(key, value);
             }
 
-            // A bucket with Object Lock rejects an object without a checksum.
-            if builder.get_config_value(&AmazonS3ConfigKey::Checksum).is_none() {
-                builder = builder.with_checksum_algorithm(Checksum::SHA256);
-            }
+            builder = match check {
+                UploadCheck::Crc64 => builder
+                    .with_checksum_algorithm(Checksum::CRC64NVME)
+                    .with_unsigned_payload(!allows_http),
+                UploadCheck::Sha256 => builder.with_checksum_algorithm(Checksum::SHA256),
+                UploadCheck::SignatureOnly => builder,
+            };
             if let Some(key) = &storage.kms_key_id {
                 builder = builder.with_sse_kms_encryption(key);
             }
