@@ -242,8 +242,13 @@ impl Attempt<'_> {
         // The closure ends the borrow before a lane waits, and another one needs the queue.
         let next_partition = || queue.borrow_mut().next();
         let lanes = self.clients.lanes.iter().map(async |client| {
+            let mut last_topic = None;
             while let Some((id, selection)) = next_partition() {
-                match self.write_partition(client, producer, id, selection).await {
+                let writer = self.writer(client, producer, id, selection);
+                match writer
+                    .write(groups::source_offsets(self.plan, id), &mut last_topic)
+                    .await
+                {
                     Ok(written) => {
                         let complete = self.add_partition(&mut progress.borrow_mut(), id, &written);
                         if let Some(topic) = complete {
@@ -257,14 +262,14 @@ impl Attempt<'_> {
         join_all(lanes).await;
     }
 
-    async fn write_partition(
-        &self,
-        client: &KafkaClient,
+    fn writer<'s>(
+        &'s self,
+        client: &'s KafkaClient,
         producer: Producer,
         id: &TopicPartition,
-        selection: &Selection,
-    ) -> Result<Written, BackupError> {
-        let writer = Writer {
+        selection: &'s Selection,
+    ) -> Writer<'s> {
+        Writer {
             clients: self.clients,
             client,
             bucket: self.bucket,
@@ -273,8 +278,7 @@ impl Attempt<'_> {
             producer,
             accepts_loss: self.request.accepts_loss(&id.topic),
             restored: &self.records,
-        };
-        writer.write(groups::source_offsets(self.plan, id)).await
+        }
     }
 
     /// Returns the topic if this was its last partition.

@@ -10,7 +10,7 @@ use crate::backup::read_ahead::{self, Chunk};
 use crate::backup::segment::{self, Content, Coverage, LARGEST_BATCH, Piece};
 use crate::kafka::log_client::{Edge, Log};
 use crate::kafka::records::{Batch, Origin, Record, Sizes, extract_before};
-use crate::kafka::{ErrorCode, KafkaClient, KafkaError, LogPosition, Producer, TopicPartition};
+use crate::kafka::{ClusterMetadata, ErrorCode, KafkaClient, KafkaError, LogPosition, Producer, TopicPartition};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -32,6 +32,13 @@ pub struct Writer<'a> {
     pub restored: &'a Cell<i64>,
 }
 
+/// The topic that a lane has written last. The metadata of a topic grows with its partitions, so it isn't requested
+/// again for each of them.
+pub struct TargetTopic {
+    metadata: ClusterMetadata,
+    sizes: Sizes,
+}
+
 /// The partition in Kafka when a try begins.
 struct TargetLog {
     log: Log,
@@ -50,7 +57,11 @@ pub struct Written {
 }
 
 impl Writer<'_> {
-    pub async fn write(&self, source_offsets: BTreeSet<i64>) -> Result<Written, BackupError> {
+    pub async fn write(
+        &self,
+        source_offsets: BTreeSet<i64>,
+        last_topic: &mut Option<TargetTopic>,
+    ) -> Result<Written, BackupError> {
         let Coverage { pieces, mut missing } = self.selection.coverage(self.bucket).await?;
         if !self.accepts_loss && !missing.is_empty() {
             return Err(missing.swap_remove(0));
@@ -59,7 +70,7 @@ impl Writer<'_> {
         let mut retry_intervals = RETRY_INTERVALS_MS.into_iter();
         loop {
             let mut translation = Translation::new(source_offsets.clone());
-            let error = match self.try_write(&pieces, &mut translation).await {
+            let error = match self.try_write(&pieces, &mut translation, last_topic).await {
                 Ok(damaged) => {
                     missing.extend(damaged);
                     return Ok(Written {
@@ -71,6 +82,8 @@ impl Writer<'_> {
                 Err(error) => error,
             };
 
+            // The leader may have changed.
+            *last_topic = None;
             match retry_intervals.next() {
                 Some(wait) if is_retriable(&error) => tokio::time::sleep(Duration::from_millis(wait)).await,
                 _ => return Err(error),
@@ -86,13 +99,14 @@ impl Writer<'_> {
         &self,
         pieces: &[Piece],
         translation: &mut Translation,
+        last_topic: &mut Option<TargetTopic>,
     ) -> Result<Vec<BackupError>, BackupError> {
         let mut lost = Vec::new();
         if pieces.is_empty() {
             return Ok(lost);
         }
 
-        let target = self.describe_target().await?;
+        let target = self.describe_target(last_topic).await?;
         let mut rest = pieces;
         'windows: loop {
             // Only reading an object shows whether an earlier attempt has skipped it.
@@ -154,21 +168,35 @@ impl Writer<'_> {
         }
     }
 
-    async fn describe_target(&self) -> Result<TargetLog, KafkaError> {
+    async fn describe_target(&self, last_topic: &mut Option<TargetTopic>) -> Result<TargetLog, KafkaError> {
         let id = &self.target;
-        let metadata = self.clients.metadata(Some(vec![id.topic.clone()])).await?;
+        let topic = match last_topic.take() {
+            Some(topic) if topic.metadata.topics.contains_key(&id.topic) => topic,
+            _ => self.describe_topic().await?,
+        };
+        let TargetTopic { metadata, sizes } = last_topic.insert(topic);
+
         let Some(log) = metadata.log(id) else {
             return Err(KafkaError::missing("Metadata", &format!("a leader of {id}")));
         };
-
         let end_offset = self.client.log_offset(Edge::End, &log).await?;
+        Ok(TargetLog {
+            log,
+            end_offset,
+            sizes: *sizes,
+        })
+    }
 
-        let config = topics::config(self.clients, &id.topic).await?;
+    async fn describe_topic(&self) -> Result<TargetTopic, KafkaError> {
+        let name = &self.target.topic;
+        let metadata = self.clients.metadata(Some(vec![name.clone()])).await?;
+
+        let config = topics::config(self.clients, name).await?;
         let sizes = Sizes {
             batch: config.largest_batch().unwrap_or(LARGEST_BATCH),
             record: LARGEST_BATCH,
         };
-        Ok(TargetLog { log, end_offset, sizes })
+        Ok(TargetTopic { metadata, sizes })
     }
 
     /// Passes the records that Kafka has, and compares the last one. Returns the source offset after them.
