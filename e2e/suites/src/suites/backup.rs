@@ -22,12 +22,11 @@ pub const SUITE: Suite = Suite {
 };
 
 /// `folder` gets the binary of the last release.
-fn program(context: &Context, command: &str, folder: &Path) -> Result<Command> {
+fn program(context: &Context, command: &str, folder: &Path, purpose: Purpose) -> Result<Command> {
     let mut program = mirror_faults::program(context, command)?;
     program.arg("--s3").arg(go::one("versitygw")?);
 
-    // It isn't optimised, also for the benchmark: there it only waits for one object after the other.
-    if let Some(release) = released::operator(versions::LAST_RELEASE, Purpose::Suites)? {
+    if let Some(release) = released::operator(versions::LAST_RELEASE, purpose)? {
         program.arg("--released").arg(release.unpack_binary(folder)?);
     }
     Ok(program)
@@ -40,7 +39,7 @@ fn run(context: &Context) -> Result<Report> {
         return Ok(report);
     }
     let folder = tempfile::tempdir()?;
-    let mut program = program(context, "test", folder.path())?;
+    let mut program = program(context, "test", folder.path(), Purpose::Suites)?;
     program
         .arg("--samples")
         .arg(paths::repository().join("src/tests/released/backups"));
@@ -58,7 +57,7 @@ fn run(context: &Context) -> Result<Report> {
 fn bench(context: &Context) -> Result<Vec<Measurement>> {
     if context.is_local() {
         let folder = tempfile::tempdir()?;
-        let mut program = program(context, "bench-backup", folder.path())?;
+        let mut program = program(context, "bench-backup", folder.path(), Purpose::Measurement)?;
         program.arg("--delay").arg(go::one("delay")?);
 
         let has_passed = mirror_faults::read_lines(&mut program, |line| println!("{line}"))?;
