@@ -1,21 +1,14 @@
-//! Which records belong to a moment.
-//!
-//! The last checkpoint before it gives the topics, their settings, the groups and all records up to its ends. Then each
-//! partition continues up to its first record with a later time, and at most to its end in the next checkpoint. If
-//! the topic was deleted before that checkpoint, the objects of `deletion` give the ends.
-//!
-//! `Timeline` and `Planner` decide without a clock or I/O. [`Plan::new`] reads the checkpoints that they ask for.
+//! Makes a plan from one checkpoint at a time, because a backup can have 100,000 and most plans need one or two.
 
-use super::bucket::Bucket;
-use super::checkpoint::{Checkpoint, FormerTopic, Partition, Topic};
-use super::deletion::Deletion;
-use super::error::BackupError;
-use super::segment::{Content, Coverage, Piece, Segment, coverage};
+use super::selection::Selection;
+use super::timeline::Timeline;
 use crate::api::{Pattern, TopicWildcard};
+use crate::backup::checkpoint::{Checkpoint, FormerTopic, Topic};
+use crate::backup::deletion::Deletion;
+use crate::backup::error::BackupError;
 use crate::kafka::TopicPartition;
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 pub struct Plan {
     /// The time of the checkpoint before the moment.
@@ -36,52 +29,7 @@ pub struct Plan {
     pub share_groups: Vec<String>,
 }
 
-/// What is asked of a backup.
-#[derive(Default)]
-pub struct Query<'a> {
-    pub topics: &'a [Pattern],
-    pub excluded: &'a [TopicWildcard],
-    /// Without it, everything is restored.
-    pub until: Option<Timestamp>,
-    pub ends_at_checkpoint: bool,
-    /// Later checkpoints are ignored, so that a plan can be made again.
-    pub last_checkpoint: Option<Timestamp>,
-    /// The same for topics that were deleted later.
-    pub planned_at: Option<Timestamp>,
-}
-
-/// The records of one partition.
-#[derive(Clone, Debug)]
-pub struct Selection {
-    pub directory: String,
-    generation: i64,
-    pub(super) offsets: Range<i64>,
-    /// Records before this offset belong to the moment, whatever their times.
-    certain_end: i64,
-    /// The backup has the records before this offset.
-    saved_end: i64,
-    /// The end is that of this time, so a later checkpoint has to give it.
-    stale_since: Option<Timestamp>,
-    moment: Timestamp,
-}
-
-/// A moment, and the times of the checkpoints around it.
-pub(super) struct Timeline {
-    moment: Timestamp,
-    /// No moment was asked for.
-    is_latest: bool,
-    /// All records that were saved before a topic's deletion belong to the moment.
-    takes_deleted_topics_whole: bool,
-    times: Vec<Timestamp>,
-    oldest: Timestamp,
-    /// The last checkpoint that isn't after the moment.
-    pub base: Timestamp,
-    later: Vec<Timestamp>,
-    newest: Timestamp,
-}
-
-/// Makes a plan from one checkpoint at a time, because a backup can have 100,000 and most plans need one or two.
-pub(super) struct Planner<'a> {
+pub(in crate::backup) struct Planner<'a> {
     timeline: &'a Timeline,
     patterns: &'a [Pattern],
     plan: Plan,
@@ -95,116 +43,6 @@ pub(super) struct Planner<'a> {
     ended: BTreeSet<String>,
     pub deletions: Vec<Deletion>,
     pub excluded: &'a [TopicWildcard],
-}
-
-impl Plan {
-    /// Checkpoints after `last` are ignored, so that a plan can be made again.
-    pub async fn new(
-        bucket: &Bucket,
-        topics: &[Pattern],
-        until: Option<Timestamp>,
-        last: Option<Timestamp>,
-    ) -> Result<Self, BackupError> {
-        let query = Query {
-            topics,
-            until,
-            last_checkpoint: last,
-            ..Query::default()
-        };
-        Self::of(bucket, &query).await
-    }
-
-    pub async fn of(bucket: &Bucket, query: &Query<'_>) -> Result<Self, BackupError> {
-        // This rejects a format that this version doesn't know.
-        bucket.owner_if_intact().await?;
-
-        let times = bucket.checkpoints().await?;
-        let mut timeline = Timeline::new(times, query.until, query.last_checkpoint, &bucket.url_of(""))?;
-        if query.ends_at_checkpoint {
-            timeline.moment = timeline.base;
-            timeline.takes_deleted_topics_whole = false;
-        }
-
-        let base = bucket.checkpoint(timeline.base).await?;
-        let mut planner = Planner::new(&timeline, query.topics, base);
-        planner.excluded = query.excluded;
-        planner.deletions = Deletion::list(bucket).await?;
-        if let Some(planned_at) = query.planned_at {
-            planner.deletions.retain(|deletion| deletion.noticed_at <= planned_at);
-        }
-
-        while let Some(time) = planner.next_checkpoint() {
-            let later = bucket.checkpoint(time).await?;
-            planner.add_checkpoint(later);
-        }
-
-        // The last checkpoint only gives hints here, so it must not keep an earlier moment from being restored.
-        let former = match bucket.checkpoint(timeline.newest).await {
-            Err(BackupError::Damaged(_)) => Vec::new(),
-            checkpoint => checkpoint?.former,
-        };
-        planner.finish(former)
-    }
-}
-
-impl Timeline {
-    /// `times`: of all checkpoints at `url`, the oldest first. Without `until`, the moment is that of the newest.
-    pub fn new(
-        mut times: Vec<Timestamp>,
-        until: Option<Timestamp>,
-        last: Option<Timestamp>,
-        url: &str,
-    ) -> Result<Self, BackupError> {
-        // A restore continues by counting the records in Kafka, so each of its attempts must select the same ones.
-        if let Some(last) = last {
-            times.retain(|time| *time <= last);
-        }
-        let (Some(&oldest), Some(&newest)) = (times.first(), times.last()) else {
-            return Err(BackupError::Invalid(format!(
-                "there is no checkpoint in {url}: check the url"
-            )));
-        };
-
-        let moment = until.unwrap_or(newest);
-        let up_to_moment = times.partition_point(|time| *time <= moment);
-        let (earlier, later) = times.split_at(up_to_moment);
-        let later = later.to_vec();
-        let Some(&base) = earlier.last() else {
-            return Err(BackupError::Invalid(format!(
-                "the backup begins at {oldest}: choose a later moment"
-            )));
-        };
-
-        Ok(Self {
-            moment,
-            is_latest: until.is_none(),
-            takes_deleted_topics_whole: until.is_none(),
-            times,
-            oldest,
-            base,
-            later,
-            newest,
-        })
-    }
-
-    fn is_at_checkpoint(&self) -> bool {
-        self.moment == self.base
-    }
-
-    fn restore_hint(&self, topic: &FormerTopic) -> String {
-        let until = last_moment(topic, &self.times);
-        format!(
-            "until: {until} restores the former topic {} with id {}",
-            topic.name, topic.id
-        )
-    }
-}
-
-/// The last moment that restores a former topic: just before the first checkpoint that doesn't have it.
-pub fn last_moment(topic: &FormerTopic, times: &[Timestamp]) -> Timestamp {
-    let next = times.get(times.partition_point(|time| *time <= topic.until));
-    let just_before = next.and_then(|next| next.checked_sub(SignedDuration::from_millis(1)).ok());
-    just_before.unwrap_or(topic.until)
 }
 
 impl<'a> Planner<'a> {
@@ -473,75 +311,4 @@ impl<'a> Planner<'a> {
 
 fn is_named(patterns: &[Pattern], topic: &str) -> bool {
     patterns.iter().any(|pattern| pattern.matches(topic))
-}
-
-impl Selection {
-    /// For a partition that the checkpoint before the moment doesn't have.
-    fn empty(id: &TopicPartition, partition: &Partition, moment: Timestamp) -> Self {
-        Self {
-            directory: partition.directory(id),
-            generation: partition.generation,
-            offsets: partition.first..partition.first,
-            certain_end: partition.first,
-            saved_end: partition.first,
-            stale_since: None,
-            moment,
-        }
-    }
-
-    /// Whether its end is known, and everything before that is saved.
-    fn is_complete(&self) -> bool {
-        self.saved_end >= self.offsets.end && self.stale_since.is_none()
-    }
-
-    fn extend_to(&mut self, later: &Checkpoint, partition: &Partition) {
-        self.offsets.end = self.offsets.end.max(partition.end);
-        self.stale_since = later.stale_since(partition);
-    }
-
-    pub async fn coverage(&self, bucket: &Bucket) -> Result<Coverage, BackupError> {
-        if self.offsets.is_empty() {
-            return Ok(Coverage::default());
-        }
-
-        let segments = Segment::list(bucket, &self.directory).await?;
-        Ok(coverage(
-            &segments,
-            self.offsets.clone(),
-            &bucket.url_of(&self.directory),
-        ))
-    }
-
-    /// Fails if an object is missing.
-    pub async fn pieces(&self, bucket: &Bucket) -> Result<Vec<Piece>, BackupError> {
-        let Coverage { pieces, missing } = self.coverage(bucket).await?;
-        missing.into_iter().next().map_or(Ok(pieces), Err)
-    }
-
-    /// Whether the piece has all records of its segment, and all of them belong to the moment.
-    pub fn takes_whole(&self, piece: &Piece) -> bool {
-        piece.offsets == (piece.segment.first..piece.segment.next) && piece.offsets.end <= self.certain_end
-    }
-
-    /// The offset of the first record that is too late. The partition ends there.
-    pub fn stop(&self, piece: &Piece, content: &Content) -> Result<Option<i64>, BackupError> {
-        let uncertain = self.uncertain_offsets(piece);
-        if uncertain.is_empty() {
-            return Ok(None);
-        }
-
-        content.find(uncertain, |record| {
-            self.is_too_late(record.time).then_some(record.offset)
-        })
-    }
-
-    /// The offsets at which timestamps decide. Producers can set any timestamp, so it doesn't count for a record that
-    /// Kafka is known to have had before the moment.
-    pub(super) fn uncertain_offsets(&self, piece: &Piece) -> Range<i64> {
-        piece.offsets.start.max(self.certain_end)..piece.offsets.end
-    }
-
-    pub(super) fn is_too_late(&self, timestamp_ms: i64) -> bool {
-        timestamp_ms > self.moment.as_millisecond()
-    }
 }

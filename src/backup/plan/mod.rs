@@ -1,0 +1,87 @@
+//! Which records belong to a moment.
+//!
+//! The last checkpoint before it gives the topics, their settings, the groups and all records up to its ends. Then each
+//! partition continues up to its first record with a later time, and at most to its end in the next checkpoint. If
+//! the topic was deleted before that checkpoint, the objects of `deletion` give the ends.
+//!
+//! `Timeline` and `Planner` decide without a clock or I/O. [`Plan::new`] reads the checkpoints that they need.
+
+mod planner;
+mod selection;
+mod timeline;
+
+pub use planner::Plan;
+pub(super) use planner::Planner;
+pub use selection::Selection;
+pub(super) use timeline::Timeline;
+pub use timeline::last_moment;
+
+use super::bucket::Bucket;
+use super::deletion::Deletion;
+use super::error::BackupError;
+use crate::api::{Pattern, TopicWildcard};
+use jiff::Timestamp;
+
+/// The topics and the moment to restore.
+#[derive(Default)]
+pub struct Query<'a> {
+    pub topics: &'a [Pattern],
+    pub excluded: &'a [TopicWildcard],
+    /// Without it, everything is restored.
+    pub until: Option<Timestamp>,
+    pub ends_at_checkpoint: bool,
+    /// Later checkpoints are ignored, so that a plan can be made again.
+    pub last_checkpoint: Option<Timestamp>,
+    /// The same for topics that were deleted later.
+    pub planned_at: Option<Timestamp>,
+}
+
+impl Plan {
+    /// Checkpoints after `last` are ignored, so that a plan can be made again.
+    pub async fn new(
+        bucket: &Bucket,
+        topics: &[Pattern],
+        until: Option<Timestamp>,
+        last: Option<Timestamp>,
+    ) -> Result<Self, BackupError> {
+        let query = Query {
+            topics,
+            until,
+            last_checkpoint: last,
+            ..Query::default()
+        };
+        Self::of(bucket, &query).await
+    }
+
+    pub async fn of(bucket: &Bucket, query: &Query<'_>) -> Result<Self, BackupError> {
+        // This rejects a format that this version doesn't know.
+        bucket.owner_if_intact().await?;
+
+        let times = bucket.checkpoints().await?;
+        let mut timeline = Timeline::new(times, query.until, query.last_checkpoint, &bucket.url_of(""))?;
+        if query.ends_at_checkpoint {
+            timeline.moment = timeline.base;
+            timeline.takes_deleted_topics_whole = false;
+        }
+
+        let base = bucket.checkpoint(timeline.base).await?;
+        let mut planner = Planner::new(&timeline, query.topics, base);
+        planner.excluded = query.excluded;
+        planner.deletions = Deletion::list(bucket).await?;
+        if let Some(planned_at) = query.planned_at {
+            planner.deletions.retain(|deletion| deletion.noticed_at <= planned_at);
+        }
+
+        while let Some(time) = planner.next_checkpoint() {
+            let later = bucket.checkpoint(time).await?;
+            planner.add_checkpoint(later);
+        }
+
+        // The last checkpoint only gives hints here, so it must not keep an earlier moment from being restored.
+        let former = match bucket.checkpoint(timeline.newest).await {
+            Err(BackupError::Damaged(_)) => Vec::new(),
+            checkpoint => checkpoint?.former,
+        };
+        planner.finish(former)
+    }
+}
