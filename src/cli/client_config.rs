@@ -35,6 +35,8 @@ pub struct Args {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum Format {
     Java,
+    /// Without the settings of the tuning profile, for example for share consumers.
+    JavaConnection,
     Librdkafka,
     Kcat,
 }
@@ -43,6 +45,7 @@ impl Format {
     const fn file(self) -> &'static str {
         match self {
             Self::Java => "client.properties",
+            Self::JavaConnection => "connection.properties",
             Self::Librdkafka => "librdkafka.conf",
             Self::Kcat => "kcat.conf",
         }

@@ -2,7 +2,8 @@
 //! so it works wherever the Secret is mounted. `librdkafka.conf` and `kcat.conf` refer to files and need the Secret
 //! mounted at [`MOUNT`].
 //!
-//! Besides the connection settings, the files have the client settings of the cluster's tuning profile.
+//! `client.properties` and `librdkafka.conf` also have the client settings of the cluster's tuning profile. The other
+//! files have only the connection: share consumers reject some of those settings, and not every library reads lz4.
 
 use crate::api::Profile;
 use crate::model::client_tuning;
@@ -17,6 +18,8 @@ const JAVA_SETUP_MS: u32 = 3_000;
 const LIBRDKAFKA_SETUP_MS: u32 = 10_000;
 /// Path where the Secret must be mounted for the files that refer to others.
 pub const MOUNT: &str = "/etc/kafka-credentials";
+/// Settings that are also keys of their own, for frameworks and charts that take variables.
+const SINGLE_SETTINGS: [&str; 3] = ["security.protocol", "sasl.mechanism", "sasl.jaas.config"];
 
 /// How the application authenticates. There's no `Debug`, because it contains a password.
 #[derive(Clone, Copy)]
@@ -46,18 +49,27 @@ pub fn client_files(
             .map(owned),
     );
 
-    let mut java = java(bootstrap_servers, ca, credentials);
-    java.extend(
+    let java_connection = java(bootstrap_servers, ca, credentials);
+    let mut java_tuned = java_connection.clone();
+    java_tuned.extend(
         client_tuning::client_settings(profile)
             .filter_map(|setting| setting.java)
             .map(owned),
     );
 
-    BTreeMap::from([
-        ("client.properties".to_owned(), properties::text(&java)),
+    let mut files = BTreeMap::from([
+        ("client.properties".to_owned(), properties::text(&java_tuned)),
+        ("connection.properties".to_owned(), properties::text(&java_connection)),
         ("librdkafka.conf".to_owned(), lines(&tuned)),
+        ("connection.conf".to_owned(), lines(&connection)),
         ("kcat.conf".to_owned(), lines(&connection)),
-    ])
+    ]);
+    files.extend(
+        java_connection
+            .into_iter()
+            .filter(|(key, _)| SINGLE_SETTINGS.contains(&key.as_str())),
+    );
+    files
 }
 
 fn owned((key, value): (&str, &str)) -> (String, String) {

@@ -21,20 +21,22 @@ fn folder() -> PathBuf {
 /// What must not change, by object: credentials, CAs, volumes and the identity.
 fn kept(simulation: &Simulation) -> BTreeMap<String, Value> {
     let state = simulation.api.state();
-    let secrets = state.of_kind("secrets").map(|(key, secret)| {
-        let mut data = secret["data"].clone();
-        for settings in CLIENT_SETTINGS {
-            data.as_object_mut().and_then(|data| data.remove(settings));
+    let mut all = BTreeMap::new();
+
+    // Each key counts by itself, because a Secret may get new ones.
+    for (name, secret) in state.of_kind("secrets") {
+        all.insert(name.to_string(), Value::Null);
+
+        for (key, value) in secret["data"].as_object().into_iter().flatten() {
+            // The certificate of client listeners is issued again with more names. Brokers reload it.
+            if !CLIENT_SETTINGS.contains(&key.as_str()) && key != "server.pem" {
+                all.insert(format!("{name} {key}"), value.clone());
+            }
         }
-        // The certificate of client listeners is issued again with more names. Brokers reload it.
-        data.as_object_mut().and_then(|data| data.remove("server.pem"));
-        (key, data)
-    });
-    let volumes = state
-        .of_kind("persistentvolumeclaims")
-        .map(|(key, claim)| (key, claim["metadata"]["uid"].clone()));
-    let all = secrets.chain(volumes);
-    let mut all: BTreeMap<String, Value> = all.map(|(key, value)| (key.to_string(), value)).collect();
+    }
+    for (name, claim) in state.of_kind("persistentvolumeclaims") {
+        all.insert(name.to_string(), claim["metadata"]["uid"].clone());
+    }
     drop(state);
     let identity = &simulation.get("configmaps", "orders-identity").unwrap()["data"]["identity.json"];
     let identity: Value = serde_json::from_str(identity.as_str().unwrap()).unwrap();
