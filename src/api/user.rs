@@ -31,6 +31,7 @@ use serde::{Deserialize, Serialize};
     validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaUser for the other cluster"),
     validation = ("has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)", "clusterNamespace can't be changed: delete the resource and create it again"),
     validation = ("!has(self.listener) || self.authentication.type != 'External'", "listener isn't possible with type: External: such a user has no Secret"),
+    validation = ("!has(self.pkcs12) || !self.pkcs12 || self.authentication.type != 'External'", "pkcs12 isn't possible with type: External: such a user has no Secret"),
     validation = ("self.authentication.type == oldSelf.authentication.type", "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"),
     validation = ("!has(self.authentication.principalName) && !has(oldSelf.authentication.principalName) || has(self.authentication.principalName) && has(oldSelf.authentication.principalName) && self.authentication.principalName == oldSelf.authentication.principalName", "authentication.principalName can't be changed: delete the KafkaUser and create it again")
 )]
@@ -63,6 +64,10 @@ pub struct KafkaUserSpec {
     /// More labels and annotations of the Secret with the credentials, for example for tools that copy it to other namespaces.
     #[serde(default, skip_serializing_if = "ExtraMetadata::is_empty")]
     pub secret: ExtraMetadata,
+    /// Adds PKCS#12 stores to the Secret, for applications that can't read PEM: `ca.p12` with `ca.password`, and with `Mtls`
+    /// also `user.p12` with `user.password`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub pkcs12: bool,
 }
 
 /// How the user authenticates.

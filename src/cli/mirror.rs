@@ -279,6 +279,7 @@ fn permissions(mirror: &KafkaMirror) -> KafkaUser {
     KafkaUser::new(
         &format!("mirror-{}", mirror.spec.cluster),
         KafkaUserSpec {
+            pkcs12: false,
             cluster_namespace: None,
             listener: None,
             cluster: mirror.name_any(),

@@ -27,6 +27,6 @@ pub use external_certificate::problem as own_certificate_problem;
 pub use inspect::{CertificateFacts, PublicKeyAlgorithm, Usages, inspect, serial_of};
 pub use key_algorithm::KeyAlgorithm;
 pub use leaf::{Leaf, LeafRequest, issue};
-pub use pkcs12::pkcs12;
+pub use pkcs12::{key_store, pkcs12, trust_store};
 pub use renewal::{ExistingLeaf, IssueReason, LeafDecision, Renewal, decide};
 pub use stacked::are_stacked;

@@ -70,6 +70,11 @@ pub fn delegation_secret(cluster: &Cluster, texts: &Texts) -> DesiredObject {
 
 /// Everything that an application needs to connect. The Secret is deleted together with the `KafkaUser`.
 pub fn credentials_secret(user: &UserOwner<'_>, texts: &Texts) -> DesiredObject {
+    credentials_secret_with(user, texts, BTreeMap::new())
+}
+
+/// The same with more keys, whose values need not be text.
+pub fn credentials_secret_with(user: &UserOwner<'_>, texts: &Texts, files: BTreeMap<String, Vec<u8>>) -> DesiredObject {
     let cluster = ClusterNames {
         cluster: user.cluster.to_owned(),
         namespace: user.namespace.to_owned(),
@@ -86,7 +91,7 @@ pub fn credentials_secret(user: &UserOwner<'_>, texts: &Texts) -> DesiredObject 
         owner_references: Some(vec![labels::owner("KafkaUser", user.name, user.uid)]),
         ..labels::plain(user.namespace, &names::credentials(user.name), labels)
     };
-    secret(metadata, texts)
+    secret_with(metadata, texts, files)
 }
 
 fn surviving(names: &ClusterNames, name: &str) -> ObjectMeta {
@@ -98,12 +103,18 @@ fn owned(cluster: &Cluster, name: &str) -> ObjectMeta {
 }
 
 fn secret(metadata: ObjectMeta, texts: &Texts) -> DesiredObject {
+    secret_with(metadata, texts, BTreeMap::new())
+}
+
+fn secret_with(metadata: ObjectMeta, texts: &Texts, files: BTreeMap<String, Vec<u8>>) -> DesiredObject {
     let name = metadata.name.clone().unwrap_or_default();
     let bytes = |(key, text): (&String, &String)| (key.clone(), ByteString(text.clone().into_bytes()));
+    let files = files.into_iter().map(|(key, content)| (key, ByteString(content)));
+
     let object = Secret {
         metadata,
         type_: Some("Opaque".into()),
-        data: Some(texts.iter().map(bytes).collect()),
+        data: Some(texts.iter().map(bytes).chain(files).collect()),
         ..Secret::default()
     };
     DesiredObject::new(ObjectKind::Secret, &name, &object)

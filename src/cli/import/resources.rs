@@ -108,6 +108,7 @@ fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, imported: &mut Imp
         let has_password = snapshot.passwords.contains(name);
         let authentication = authentication(name, &resource, has_password, imported);
         let spec = KafkaUserSpec {
+            pkcs12: false,
             cluster_namespace: None,
             listener: None,
             cluster: cluster.to_owned(),

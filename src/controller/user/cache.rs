@@ -18,6 +18,10 @@ use jiff::Timestamp;
 use std::collections::HashMap;
 use std::time::Duration;
 
+/// Keys of the certificate in a user's Secret.
+pub const CERTIFICATE: &str = "user.crt";
+pub const KEY: &str = "user.key";
+
 /// Keys of the passwords in a user's Secret.
 pub const PASSWORD: &str = "password";
 pub const NEXT: &str = "password.next";

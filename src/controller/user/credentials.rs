@@ -4,8 +4,9 @@
 //!
 //! This module must not write a password in plain text to anything but that Secret.
 
-use super::cache::{NEXT, PASSWORD, SecretTexts, StoredCredentials, UserCache};
+use super::cache::{CERTIFICATE, KEY, NEXT, PASSWORD, SecretTexts, StoredCredentials, UserCache};
 use super::certificate::user_leaf;
+use super::key_stores;
 use super::ownership::Before;
 use super::password_from::{self, Source};
 use super::principals::{name_of, reported_generation};
@@ -36,8 +37,6 @@ pub struct ClusterUser<'a> {
 
 /// Key of the Secret: the state of the rotation.
 const ROTATION: &str = "rotation.json";
-pub const CERTIFICATE: &str = "user.crt";
-const KEY: &str = "user.key";
 /// Keys with values that can't be created again from other objects.
 const STORED_KEYS: [&str; 4] = [PASSWORD, NEXT, CERTIFICATE, KEY];
 
@@ -240,7 +239,8 @@ pub async fn keep(
         cluster: &handle.key.name,
         template: &user.spec.secret,
     };
-    let secret = render::credentials_secret(&owner, texts).into();
+    let stores = key_stores::files(context, user, texts).await?;
+    let secret = render::credentials_secret_with(&owner, texts, stores).into();
 
     // Used for one attempt only: after that the Secret may exist, even if the attempt failed.
     if std::mem::take(&mut cached.is_absent) {

@@ -139,7 +139,7 @@ pub async fn record_without_cluster(
         let own = credentials::stored(context, user).await?.flatten();
         let facts = own
             .as_ref()
-            .and_then(|own| pki::inspect(own.text(credentials::CERTIFICATE)?).ok());
+            .and_then(|own| pki::inspect(own.text(super::cache::CERTIFICATE)?).ok());
         let now = context.now();
         let until = match facts {
             Some(facts) => facts.not_after.checked_add(EXPIRY_MARGIN),

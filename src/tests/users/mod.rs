@@ -7,6 +7,7 @@ mod application;
 mod credential_rotation;
 mod deleted_users;
 mod incidents;
+mod key_stores;
 mod many_users;
 mod ownership;
 mod password_from;
