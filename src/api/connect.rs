@@ -1,6 +1,8 @@
 //! `KafkaConnect`: a group of Kafka Connect workers, with everything that their connectors may use.
 
-use super::{AclRule, Condition, NetworkPeer, PodTemplate, PoolJvm, Resources, UserRole, default_version, settings};
+use super::{
+    AclRule, Condition, LogLevel, NetworkPeer, PodTemplate, PoolJvm, Resources, UserRole, default_version, settings,
+};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -82,6 +84,11 @@ pub struct KafkaConnectSpec {
     )]
     #[schemars(extend("maxProperties" = 128, "additionalProperties" = settings::value_schema()))]
     pub config: BTreeMap<String, String>,
+    /// Log levels by name of the logger, for example `io.debezium: DEBUG`, or `root` for all. A change restarts the workers.
+    /// At `DEBUG`, a plugin may log records and passwords.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 64))]
+    pub loggers: BTreeMap<String, LogLevel>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -103,7 +110,23 @@ pub struct WorkerPods {
     pub jvm: PoolJvm,
     /// Scheduling, metadata, environment and volumes of the pods. Default: the scheduling and metadata of the brokers.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = with_shorter_grace_period)]
     pub template: Option<PodTemplate>,
+}
+
+/// Seconds. Tasks get 20 of them to commit their offsets.
+pub(crate) const LEAST_WORKER_GRACE_PERIOD: i64 = 30;
+
+/// Unlike a broker, a worker has no log to recover after it was killed.
+fn with_shorter_grace_period(schema: &mut schemars::Schema) {
+    let field = schema.pointer_mut("/properties/terminationGracePeriodSeconds");
+    if let Some(field) = field.and_then(serde_json::Value::as_object_mut) {
+        field.insert("minimum".into(), LEAST_WORKER_GRACE_PERIOD.into());
+        field.insert(
+            "description".into(),
+            "How long a worker may take to stop. Default: 60.".into(),
+        );
+    }
 }
 
 const fn two() -> i32 {

@@ -54,6 +54,7 @@ pub use cluster::{
     default_version,
 };
 pub use conditions::ConditionType;
+pub(crate) use connect::LEAST_WORKER_GRACE_PERIOD;
 pub use connect::{
     Archive, EgressRule, InstalledPlugin, KafkaConnect, KafkaConnectSpec, KafkaConnectStatus, MOST_WORKERS, Plugin,
     WorkerPods,
@@ -80,7 +81,7 @@ pub use mirror::{
 pub use node_status::{NodePhase, NodeStatus, VolumeStatus};
 pub use pod_template::{
     ConfigMapFiles, CsiFiles, DnsConfig, EmptyDirectory, ExtraMount, ExtraVariable, ExtraVolume, PodTemplate,
-    SecretFiles,
+    SecretFiles, SecretKey, VariableSource,
 };
 pub use pools::{NodePool, Reclaim, Resources, Role, Storage, Volume};
 pub use quantity::{DurationText, Quantity};

@@ -79,16 +79,38 @@ pub struct PodTemplate {
     pub termination_grace_period_seconds: Option<i64>,
 }
 
-/// An environment variable. It must not be a secret: mount a Secret instead.
+/// An environment variable. All who can read pods can read its `value`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ExtraVariable {
     /// Name of the variable.
     #[schemars(length(min = 1, max = 128), regex(pattern = r"^[A-Za-z_][A-Za-z0-9_]*$"))]
     pub name: String,
-    /// Value of the variable.
+    /// Value of the variable. Default: empty.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(length(max = 4096))]
     pub value: String,
+    /// Takes the value from a Secret. Only a KafkaConnect may do that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value_from: Option<VariableSource>,
+}
+
+/// Where the value of a variable comes from.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct VariableSource {
+    pub secret_key_ref: SecretKey,
+}
+
+/// A key of a Secret that `spec.secrets` lists.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SecretKey {
+    /// Name of the Secret.
+    #[schemars(length(min = 1, max = 253))]
+    pub name: String,
+    /// Key in the Secret.
+    #[schemars(length(min = 1, max = 253))]
+    pub key: String,
 }
 
 /// A volume with files for Kafka.

@@ -2,15 +2,32 @@
 //! Errors that end Kafka also go to the termination message of Kubernetes. The last lines of the log aren't sufficient
 //! for that, because Kafka logs a lot during an orderly shutdown.
 
-use crate::api::Audit;
+use crate::api::{Audit, LogLevel};
+use crate::model::log_levels::ROOT;
+use std::collections::BTreeMap;
 
 /// Pattern of a log line. The operator also parses it for the status.
 const LINE: &str = "%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z'}{UTC} %p %m (%c)%n";
 
+/// Logs the error that ends a worker.
+const WORKER_MAIN: &str = "org.apache.kafka.connect.cli";
+/// Logs each request.
+const REST_SERVER: &str = "org.apache.kafka.connect.runtime.rest.RestServer";
+
 /// The file of a Connect worker. Each line names its connector and task. Classes that log all their settings are
 /// silent, because the references to Secrets are resolved in them.
-pub fn of_worker() -> String {
+pub fn of_worker(levels: &BTreeMap<String, LogLevel>) -> String {
     let line = LINE.replace("%m", "%X{connector.context}%m");
+
+    let mut levels: BTreeMap<&str, LogLevel> = levels.iter().map(|(name, level)| (name.as_str(), *level)).collect();
+    let root = levels.remove(ROOT).unwrap_or(LogLevel::Info).as_str();
+    let cli = levels.remove(WORKER_MAIN).unwrap_or(LogLevel::Info).as_str();
+    levels.entry(REST_SERVER).or_insert(LogLevel::Warn);
+    let others: String = levels
+        .iter()
+        .map(|(name, level)| format!("    - name: \"{name}\"\n      level: {}\n", level.as_str()))
+        .collect();
+
     format!(
         r#"Configuration:
   status: WARN
@@ -29,18 +46,16 @@ pub fn of_worker() -> String {
         pattern: "{LINE}%ex{{2}}"
   Loggers:
     Root:
-      level: INFO
+      level: {root}
       AppenderRef:
       - ref: STDOUT
     Logger:
-    - name: org.apache.kafka.connect.cli
-      level: INFO
+    - name: {WORKER_MAIN}
+      level: {cli}
       AppenderRef:
       - ref: TERMINATION
         level: ERROR
-    - name: org.apache.kafka.connect.runtime.rest.RestServer
-      level: WARN
-"#
+{others}"#
     )
 }
 

@@ -1,19 +1,32 @@
 //! What the pod template of a pool adds to the Kafka container: environment, volumes, mounts and name resolution.
 
 use super::file_paths::KEY_MODE;
-use crate::api::{ExtraVolume, PodTemplate};
+use crate::api::{ExtraVariable, ExtraVolume, PodTemplate};
 use k8s_openapi::api::core::v1::{
-    CSIVolumeSource, ConfigMapVolumeSource, EmptyDirVolumeSource, EnvVar, KeyToPath, PodDNSConfig, SecretVolumeSource,
-    Volume, VolumeMount,
+    CSIVolumeSource, ConfigMapVolumeSource, EmptyDirVolumeSource, EnvVar, EnvVarSource, KeyToPath, PodDNSConfig,
+    SecretKeySelector, SecretVolumeSource, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 
 pub fn environment(template: &PodTemplate) -> impl Iterator<Item = EnvVar> {
-    template.env.iter().map(|variable| EnvVar {
+    template.env.iter().map(variable)
+}
+
+fn variable(variable: &ExtraVariable) -> EnvVar {
+    let source = variable.value_from.as_ref().map(|source| EnvVarSource {
+        secret_key_ref: Some(SecretKeySelector {
+            name: source.secret_key_ref.name.clone(),
+            key: source.secret_key_ref.key.clone(),
+            optional: None,
+        }),
+        ..EnvVarSource::default()
+    });
+
+    EnvVar {
         name: variable.name.clone(),
-        value: Some(variable.value.clone()),
-        value_from: None,
-    })
+        value: source.is_none().then(|| variable.value.clone()),
+        value_from: source,
+    }
 }
 
 pub fn volumes(template: &PodTemplate) -> impl Iterator<Item = Volume> {

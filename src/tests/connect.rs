@@ -203,6 +203,12 @@ fn a_rejected_spec_leaves_the_workers_and_their_connectors_alone() {
                 json!({"key": "${secret:db:password}"}),
                 "isn't in spec.secrets",
             ),
+            (
+                "template",
+                json!({"env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "orders-cluster-ca", "key": "tls.key"}}}]}),
+                "isn't in spec.secrets",
+            ),
+            ("loggers", json!({"a\"b": "INFO"}), "isn't the name of a logger"),
             ("version", json!("4.0.0"), "doesn't know Kafka 4.0.0"),
             ("resources", json!({"limits": {"memory": "100Mi"}}), "at least 512Mi"),
             ("jvm", json!({"options": ["-javaagent:x"]}), "spec.jvm.options"),

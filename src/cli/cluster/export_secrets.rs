@@ -86,7 +86,11 @@ fn collect_secret_names(value: &Value, names: &mut BTreeSet<String>) {
     }
 
     for (field, value) in value.as_object().into_iter().flatten() {
-        if field == "secretName" || field.ends_with("SecretName") || field.ends_with("SecretRef") {
+        if field == "secretName"
+            || field == "secretKeyRef"
+            || field.ends_with("SecretName")
+            || field.ends_with("SecretRef")
+        {
             names.extend(name_of(value));
         } else if field == "secrets" || field == "imagePullSecrets" {
             names.extend(value.as_array().into_iter().flatten().filter_map(name_of));

@@ -59,6 +59,19 @@ const PROPERTIES: [&str; 23] = [
     "user.timezone",
 ];
 
+/// Options that workers may have, and brokers may not.
+const FOR_PLUGINS: [&str; 9] = [
+    "--add-exports",
+    "--add-opens",
+    "-Djavax.net.ssl.keyStore",
+    "-Djavax.net.ssl.keyStoreType",
+    "-Djavax.net.ssl.trustStore",
+    "-Djavax.net.ssl.trustStorePassword",
+    "-Djavax.net.ssl.trustStoreType",
+    "-Djava.security.krb5.conf",
+    "-Djdk.http.auth.tunneling.disabledSchemes",
+];
+
 pub fn check(options: &[String], findings: &mut Findings) -> Vec<String> {
     for option in options {
         if let Some(message) = rejection(option) {
@@ -81,6 +94,48 @@ pub fn of_pool(options: &[String], path: &str, findings: &mut Findings) -> Vec<S
     options.to_vec()
 }
 
+/// Checks the options of Connect workers. Their plugins are any code and have properties of their own, so only options
+/// that undo what the operator sets are rejected.
+pub(super) fn of_workers(options: &[String], path: &str, findings: &mut Findings) {
+    for option in options {
+        let name = option.split('=').next().unwrap_or_default();
+        let is_one_word = !option.contains(is_shell_character);
+
+        // The password of a trust store protects no secret, and Java needs it to read the certificates.
+        if is_one_word && FOR_PLUGINS.contains(&name) {
+            continue;
+        }
+
+        if is_secret(option) {
+            findings.add(format!("{path}.options[{name}]"), SECRET);
+        } else if let Some(message) = rejection(option) {
+            findings.add(format!("{path}.options[{option}]"), message);
+        } else if !is_plugin_property(name)
+            && let Some(message) = unknown(option)
+        {
+            findings.add(format!("{path}.options[{option}]"), message);
+        }
+    }
+}
+
+/// Log4j takes its properties in any case, and they load code and other configurations.
+fn is_plugin_property(name: &str) -> bool {
+    const LOAD_CODE_OR_WEAKEN_TLS: [&str; 5] = [
+        "-Dcom.sun.jndi",
+        "-Djava.naming",
+        "-Djava.rmi",
+        "-Djdk.tls",
+        "-Dsun.security",
+    ];
+
+    let is_of_jdk = LOAD_CODE_OR_WEAKEN_TLS.iter().any(|prefix| name.starts_with(prefix));
+    name.starts_with("-D") && !is_of_jdk && !name.to_ascii_lowercase().contains("log4j")
+}
+
+fn is_shell_character(letter: char) -> bool {
+    letter.is_whitespace() || "'\"$`\\".contains(letter)
+}
+
 /// What is wrong with an option that has a secret.
 pub const SECRET: &str = "is a secret, and all who can read pods can read it: remove it";
 
@@ -101,7 +156,7 @@ pub fn names_secret(name: &str) -> bool {
 fn rejection(option: &str) -> Option<&'static str> {
     if !option.starts_with("-X") && !option.starts_with("-D") {
         Some("isn't an option that starts with -X or -D")
-    } else if option.contains(|c: char| c.is_whitespace() || "'\"$`\\".contains(c)) {
+    } else if option.contains(is_shell_character) {
         Some("has a space, quote or shell character: write one option per list entry")
     } else if option.starts_with("-Xmx") || option.starts_with("-Xms") {
         Some("is set by tuning.jvm.heap: use that")
@@ -166,6 +221,28 @@ fn is_number(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn workers_get_what_plugins_need_and_keep_their_limits() {
+        for (option, is_allowed) in [
+            ("-Djavax.net.ssl.trustStore=/etc/connect/secrets/db/store.jks", true),
+            ("-Djavax.net.ssl.trustStorePassword=changeit", true),
+            ("-Doracle.jdbc.timezoneAsRegion=false", true),
+            ("--add-opens=java.base/java.nio=ALL-UNNAMED", true),
+            ("--add-opens=a -javaagent:b", false),
+            ("-Djavax.net.ssl.keyStorePassword=a", false),
+            ("-Dorg.apache.kafka.allowed.login.modules=a", false),
+            ("-Dcom.sun.management.jmxremote.port=1", false),
+            ("-DLog4jContextSelector=a", false),
+            ("-Dcom.sun.jndi.ldap.object.trustURLCodebase=true", false),
+            ("-Dsun.security.ssl.allowUnsafeRenegotiation=true", false),
+            ("-XX:+ManagementServer", false),
+        ] {
+            let mut findings = Findings::default();
+            of_workers(&[option.to_owned()], "spec.jvm", &mut findings);
+            assert_eq!(findings.0.is_empty(), is_allowed, "{option}");
+        }
+    }
 
     #[test]
     fn tuning_options_are_allowed_and_harmful_options_are_not() {

@@ -6,7 +6,7 @@ use super::findings::Findings;
 use super::jvm::names_secret;
 use super::kubernetes_names::is_dns_label;
 use super::{metadata, objects};
-use crate::api::{DnsConfig, ExtraVariable, ExtraVolume, PodTemplate, ProductionKafkaSpec};
+use crate::api::{DnsConfig, ExtraVariable, ExtraVolume, LEAST_WORKER_GRACE_PERIOD, PodTemplate, ProductionKafkaSpec};
 use k8s_openapi::api::core::v1::{HostAlias, TopologySpreadConstraint};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -73,7 +73,26 @@ const LEAST_DOTS: u32 = 4;
 /// Minimum grace period in seconds. See `render::pod`.
 const LEAST_GRACE: i64 = 300;
 
+/// What runs in the pods.
+#[derive(Clone, Copy)]
+pub(super) enum Workload<'a> {
+    /// Kafka, or the operator's own code.
+    Kafka,
+    /// Connect workers, whose variables may come from these Secrets.
+    Workers(&'a [String]),
+}
+
 pub fn check(template: &PodTemplate, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
+    check_for(Workload::Kafka, template, path, facts, findings);
+}
+
+pub(super) fn check_for(
+    workload: Workload<'_>,
+    template: &PodTemplate,
+    path: &str,
+    facts: &ValidationFacts,
+    findings: &mut Findings,
+) {
     metadata::check(&template.labels, &template.annotations, path, findings);
     metadata::selector(&template.node_selector, &format!("{path}.nodeSelector"), findings);
 
@@ -93,7 +112,10 @@ pub fn check(template: &PodTemplate, path: &str, facts: &ValidationFacts, findin
         );
     }
 
-    environment(&template.env, path, findings);
+    environment(workload, &template.env, path, findings);
+    for variable in &template.env {
+        variable_source(workload, variable, path, facts, findings);
+    }
     volumes(template, path, facts, findings);
     mounts(template, path, findings);
 
@@ -104,13 +126,17 @@ pub fn check(template: &PodTemplate, path: &str, facts: &ValidationFacts, findin
         dns(resolver, &format!("{path}.dnsConfig"), findings);
     }
 
+    let (least, why) = match workload {
+        Workload::Kafka => (LEAST_GRACE, "a broker that is killed needs log recovery when it starts"),
+        Workload::Workers(_) => (LEAST_WORKER_GRACE_PERIOD, "tasks need the time to commit their offsets"),
+    };
     if template
         .termination_grace_period_seconds
-        .is_some_and(|seconds| seconds < LEAST_GRACE)
+        .is_some_and(|seconds| seconds < least)
     {
         findings.add(
             format!("{path}.terminationGracePeriodSeconds"),
-            format!("is less than {LEAST_GRACE}: a broker that is killed needs log recovery when it starts"),
+            format!("is less than {least}: {why}"),
         );
     }
 }
@@ -148,7 +174,13 @@ fn spread<'a>(
     objects::selectors(constraint, path, findings);
 }
 
-fn environment(variables: &[ExtraVariable], path: &str, findings: &mut Findings) {
+/// One in 64 keys in base64 begins with a slash, too. A mounted file is in a directory like `/etc` or `/mnt`.
+fn is_file_path(value: &str) -> bool {
+    let directory = value.strip_prefix('/').and_then(|rest| rest.split_once('/'));
+    directory.is_some_and(|(name, _)| name.chars().all(|letter| letter.is_ascii_lowercase() || letter == '-'))
+}
+
+fn environment(workload: Workload<'_>, variables: &[ExtraVariable], path: &str, findings: &mut Findings) {
     let mut names = BTreeSet::new();
     for variable in variables {
         let name = variable.name.as_str();
@@ -157,6 +189,15 @@ fn environment(variables: &[ExtraVariable], path: &str, findings: &mut Findings)
             !text.starts_with(|c: char| c.is_ascii_digit())
                 && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
         };
+
+        let is_path = match workload {
+            Workload::Kafka => false,
+            Workload::Workers(_) => is_file_path(&variable.value),
+        };
+        let shows_secret = names_secret(name)
+            && !name.to_ascii_uppercase().ends_with("_FILE")
+            && !is_path
+            && variable.value_from.is_none();
 
         if name.is_empty() || !is_name(name) {
             findings.add(
@@ -168,15 +209,46 @@ fn environment(variables: &[ExtraVariable], path: &str, findings: &mut Findings)
                 at,
                 "belongs to the operator, or could load code: remove it; JVM options go into tuning.jvm.options",
             );
-        } else if names_secret(name) && !name.to_ascii_uppercase().ends_with("_FILE") {
+        } else if shows_secret {
+            let remedy = match workload {
+                Workload::Kafka => "mount a Secret with volumes",
+                Workload::Workers(_) => "use valueFrom",
+            };
             findings.add(
                 at,
-                "is a secret, and all who can read pods can read it: mount a Secret with volumes",
+                format!("is a secret, and all who can read pods can read it: {remedy}"),
             );
         } else if !names.insert(name) {
             findings.add(at, "is there twice: remove one");
         }
     }
+}
+
+fn variable_source(
+    workload: Workload<'_>,
+    variable: &ExtraVariable,
+    path: &str,
+    facts: &ValidationFacts,
+    findings: &mut Findings,
+) {
+    let Some(source) = &variable.value_from else { return };
+    let name = &source.secret_key_ref.name;
+    let key = &source.secret_key_ref.key;
+    let keys = facts.secrets.as_ref().and_then(|secrets| secrets.get(name));
+
+    // The list keeps the operator's own Secrets out, and restarts the workers when a value changes.
+    let problem = match workload {
+        Workload::Kafka => "is only possible in a KafkaConnect: mount a Secret with volumes".to_owned(),
+        Workload::Workers(_) if !variable.value.is_empty() => "isn't possible beside value: remove one".to_owned(),
+        Workload::Workers(listed) if !listed.contains(name) => {
+            format!("Secret {name} isn't in spec.secrets of a KafkaConnect: add it there")
+        }
+        Workload::Workers(_) if keys.is_some_and(|keys| !keys.contains(key)) => {
+            format!("Secret {name} has no key {key}: add it")
+        }
+        Workload::Workers(_) => return,
+    };
+    findings.add(format!("{path}.env[{}].valueFrom", variable.name), problem);
 }
 
 fn volumes(template: &PodTemplate, path: &str, facts: &ValidationFacts, findings: &mut Findings) {

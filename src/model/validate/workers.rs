@@ -2,7 +2,8 @@
 
 use super::facts::ValidationFacts;
 use super::findings::Findings;
-use super::{image, jvm, objects, pod_template};
+use super::pod_template::Workload;
+use super::{image, jvm, logging, objects, pod_template};
 use crate::api::{KafkaConnectSpec, KafkaConnectorSpec, PodTemplate, WorkerPods};
 use crate::model::connect::SecretReference;
 use crate::model::{KafkaVersion, quantities};
@@ -43,6 +44,17 @@ pub fn template_secrets(template: Option<&PodTemplate>) -> impl Iterator<Item = 
 
 /// `path`: the field that has the version and the pods. Of `facts`, only the Secrets count.
 pub fn pods(version: &str, pods: &WorkerPods, path: &str, facts: &ValidationFacts) -> Findings {
+    pods_with_secrets(version, pods, path, facts, &[])
+}
+
+/// `secrets`: those from which variables may come.
+fn pods_with_secrets(
+    version: &str,
+    pods: &WorkerPods,
+    path: &str,
+    facts: &ValidationFacts,
+    secrets: &[String],
+) -> Findings {
     let mut findings = Findings::default();
     let is_newer_patch_with_image = pods.image.is_some() && KafkaVersion::newer_patch(version).is_some();
     if KafkaVersion::parse(version).is_none() && !is_newer_patch_with_image {
@@ -54,7 +66,7 @@ pub fn pods(version: &str, pods: &WorkerPods, path: &str, facts: &ValidationFact
     }
 
     image::check_at(pods.image.as_deref(), &format!("{path}.image"), &mut findings);
-    jvm::of_pool(&pods.jvm.options, &format!("{path}.jvm"), &mut findings);
+    jvm::of_workers(&pods.jvm.options, &format!("{path}.jvm"), &mut findings);
 
     if let Some(resources) = &pods.resources {
         let limit = resources.limits.get("memory").and_then(quantities::bytes);
@@ -67,7 +79,13 @@ pub fn pods(version: &str, pods: &WorkerPods, path: &str, facts: &ValidationFact
     }
 
     if let Some(template) = &pods.template {
-        pod_template::check(template, &format!("{path}.template"), facts, &mut findings);
+        pod_template::check_for(
+            Workload::Workers(secrets),
+            template,
+            &format!("{path}.template"),
+            facts,
+            &mut findings,
+        );
         for mount in template
             .volume_mounts
             .iter()
@@ -85,7 +103,7 @@ pub fn pods(version: &str, pods: &WorkerPods, path: &str, facts: &ValidationFact
 }
 
 pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
-    let mut findings = pods(&spec.version, &spec.pods, "spec", facts);
+    let mut findings = pods_with_secrets(&spec.version, &spec.pods, "spec", facts, &spec.secrets);
 
     for plugin in &spec.plugins {
         let path = format!("spec.plugins[{}]", plugin.name);
@@ -110,6 +128,10 @@ pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
     for key in spec.config.keys().filter(|key| is_own(key)) {
         findings.add(format!("spec.config[{key}]"), "is set by the operator: remove it");
     }
+    for name in spec.loggers.keys() {
+        logging::check_name(name, format!("spec.loggers[{name}]"), &mut findings);
+    }
+
     references(&spec.config, spec, facts, &mut findings);
     findings
 }

@@ -104,3 +104,27 @@ fn a_password_of_the_source_stays_text_and_is_not_in_the_connector() {
         Some("username")
     );
 }
+
+#[test]
+fn workers_get_variables_from_secrets_log_levels_and_a_sidecar_on_request() {
+    let all = rendered("a", |connect| {
+        let variable = json!({"name": "KEY", "valueFrom": {"secretKeyRef": {"name": "lake", "key": "key"}}});
+        let template = json!({"env": [variable], "labels": {"sidecar.istio.io/inject": "true"}});
+        connect.spec.pods.template = serde_json::from_value(template).unwrap();
+        connect.spec.loggers = serde_json::from_value(json!({"root": "WARN", "io.debezium": "DEBUG"})).unwrap();
+    });
+
+    let pod = &all.stateful_set.body["spec"]["template"];
+    let variables = pod["spec"]["containers"][0]["env"].as_array().unwrap();
+    assert_eq!(
+        variables.last().unwrap(),
+        &json!({"name": "KEY", "valueFrom": {"secretKeyRef": {"name": "lake", "key": "key"}}})
+    );
+    assert_eq!(pod["metadata"]["labels"]["sidecar.istio.io/inject"], "true");
+
+    let file = all.prerequisites[0].body["data"]["log4j2.yaml"].as_str().unwrap();
+    let file: Value = crate::cli::yaml::from_str(file).unwrap();
+    let loggers = &file["Configuration"]["Loggers"];
+    assert_eq!(loggers["Root"]["level"], "WARN");
+    assert_eq!(loggers["Logger"][1], json!({"name": "io.debezium", "level": "DEBUG"}));
+}

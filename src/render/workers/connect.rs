@@ -47,6 +47,7 @@ pub fn workers<'a>(
         credentials: names::credentials(&connect_names.objects()),
         secrets: spec.secrets.clone(),
         token_endpoint: None,
+        loggers: spec.loggers.clone(),
         config: spec
             .config
             .iter()

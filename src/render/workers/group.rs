@@ -1,6 +1,6 @@
 //! What the objects of a group of workers are rendered from.
 
-use crate::api::{EgressRule, Plugin, PodTemplate, WorkerPods};
+use crate::api::{EgressRule, LogLevel, Plugin, PodTemplate, WorkerPods};
 use crate::model::Cluster;
 use crate::render::desired_object::{DesiredObject, ObjectKind};
 use crate::render::labels;
@@ -50,6 +50,7 @@ pub struct Workers<'a> {
     pub(super) token_endpoint: Option<&'a str>,
     /// More settings. They replace defaults, but not the group, its topics, the REST listener or the login.
     pub(super) config: BTreeMap<String, String>,
+    pub(super) loggers: BTreeMap<String, LogLevel>,
 }
 
 impl Group {

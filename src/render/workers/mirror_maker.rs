@@ -64,6 +64,7 @@ pub fn workers<'a>(
         pods: &spec.pods,
         plugins: &[],
         service_account: None,
+        loggers: BTreeMap::new(),
         manager: Manager::Mirror(mirror.metadata.name.as_deref().unwrap_or_default()),
         egress: vec![EgressRule {
             to: Vec::new(),

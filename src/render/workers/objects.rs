@@ -24,7 +24,7 @@ pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Wo
     let cluster = workers.cluster;
     let files = BTreeMap::from([
         (pod::PROPERTIES.to_owned(), properties::text(workers)),
-        (pod::LOGGING.to_owned(), log4j2::of_worker()),
+        (pod::LOGGING.to_owned(), log4j2::of_worker(&workers.loggers)),
     ]);
 
     let mut template = pod::template(workers, operator_image);

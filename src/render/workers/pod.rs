@@ -2,15 +2,17 @@
 
 use super::group::{STORE, TLS, Workers};
 use super::plugins;
-use crate::api::{Quantity, Resources};
+use crate::api::{PodTemplate, Quantity, Resources};
 use crate::model::connect::SECRETS;
 use crate::model::ports;
 use crate::render::environment::{NO_CONFIG_PROVIDERS, SCRAM_MODULE, variable};
+use crate::render::labels::{ISTIO_SIDECAR, LINKERD_SIDECAR};
 use crate::render::volumes::{files, keys, mount, scratch, some_keys, tools};
 use crate::render::{containers, helper_pod, probes};
 use k8s_openapi::api::core::v1::{
     Container, ContainerPort, EnvVar, ExecAction, PodSpec, PodTemplateSpec, Probe, Volume, VolumeMount,
 };
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 const CONFIG: &str = "/etc/connect/config";
 const CREDENTIALS: &str = "/etc/connect/credentials";
@@ -20,6 +22,12 @@ pub const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLogi
 pub const OAUTH_MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
 /// Seconds. Tasks get 20 of them to commit their offsets.
 const GRACE_PERIOD: i64 = 60;
+/// A restarted broker has another address, which Java would otherwise learn only after 30 s.
+const JVM_OPTIONS: [&str; 3] = [
+    "-XX:+ExitOnOutOfMemoryError",
+    "-Dsun.net.inetaddr.ttl=5",
+    "-Dsun.net.inetaddr.negative.ttl=1",
+];
 /// For plugins, and for the files that connectors buffer.
 const LOCAL_STORAGE: &str = "8Gi";
 
@@ -52,9 +60,30 @@ pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec 
         helper_pod::add(given, &mut spec);
     }
 
+    let mut metadata = helper_pod::metadata_from(base, workers.group.labels.clone());
+    if let Some(given) = given {
+        keep_sidecars(given, &mut metadata);
+    }
+
     PodTemplateSpec {
-        metadata: Some(helper_pod::metadata_from(base, workers.group.labels.clone())),
+        metadata: Some(metadata),
         spec: Some(spec),
+    }
+}
+
+/// Workers may need a sidecar to reach a database in a mesh. They get one only if their own template asks for it.
+fn keep_sidecars(given: &PodTemplate, metadata: &mut ObjectMeta) {
+    if let Some(value) = given.labels.get(ISTIO_SIDECAR) {
+        metadata
+            .labels
+            .get_or_insert_default()
+            .insert(ISTIO_SIDECAR.into(), value.clone());
+    }
+    if let Some(value) = given.annotations.get(LINKERD_SIDECAR) {
+        metadata
+            .annotations
+            .get_or_insert_default()
+            .insert(LINKERD_SIDECAR.into(), value.clone());
     }
 }
 
@@ -117,7 +146,9 @@ fn environment(workers: &Workers<'_>) -> Vec<EnvVar> {
         Some(size) => format!("-Xmx{size}"),
     };
 
-    let options: Vec<&str> = std::iter::once("-XX:+ExitOnOutOfMemoryError")
+    // The JVM takes the last value of a property, so the user's come after these.
+    let options: Vec<&str> = JVM_OPTIONS
+        .into_iter()
         .chain(jvm.options.iter().map(String::as_str))
         .collect();
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 const DIRECTORY_PROVIDER: &str = "org.apache.kafka.common.config.provider.DirectoryConfigProvider";
 const JSON: &str = "org.apache.kafka.connect.json.JsonConverter";
 
-const DEFAULTS: [(&str, &str); 11] = [
+const DEFAULTS: [(&str, &str); 15] = [
     ("key.converter", JSON),
     ("value.converter", JSON),
     ("exactly.once.source.support", "enabled"),
@@ -19,6 +19,11 @@ const DEFAULTS: [(&str, &str); 11] = [
     ("consumer.session.timeout.ms", "10000"),
     ("offset.flush.interval.ms", "5000"),
     ("task.shutdown.graceful.timeout.ms", "20000"),
+    // Clients give up the former address of a restarted broker after this time.
+    ("socket.connection.setup.timeout.ms", "3000"),
+    ("admin.socket.connection.setup.timeout.ms", "3000"),
+    ("consumer.socket.connection.setup.timeout.ms", "3000"),
+    ("producer.socket.connection.setup.timeout.ms", "3000"),
     // The cluster's default.
     ("config.storage.replication.factor", "-1"),
     ("offset.storage.replication.factor", "-1"),
@@ -27,10 +32,44 @@ const DEFAULTS: [(&str, &str); 11] = [
 
 /// The client settings that a connector may override. With an address or a login, it could send the workers'
 /// credentials to a server of its choice.
-const OVERRIDES: &str = "auto.offset.reset,batch.size,buffer.memory,client.id,compression.type,delivery.timeout.ms,\
-fetch.max.bytes,fetch.max.wait.ms,fetch.min.bytes,group.id,heartbeat.interval.ms,isolation.level,linger.ms,\
-max.partition.fetch.bytes,max.poll.interval.ms,max.poll.records,max.request.size,request.timeout.ms,session.timeout.ms,\
-transaction.timeout.ms";
+const OVERRIDES: [&str; 36] = [
+    "acks",
+    "auto.offset.reset",
+    "batch.size",
+    "buffer.memory",
+    "client.id",
+    "client.rack",
+    "compression.type",
+    "connections.max.idle.ms",
+    "default.api.timeout.ms",
+    "delivery.timeout.ms",
+    "enable.idempotence",
+    "fetch.max.bytes",
+    "fetch.max.wait.ms",
+    "fetch.min.bytes",
+    "group.id",
+    "heartbeat.interval.ms",
+    "isolation.level",
+    "linger.ms",
+    "max.block.ms",
+    "max.in.flight.requests.per.connection",
+    "max.partition.fetch.bytes",
+    "max.poll.interval.ms",
+    "max.poll.records",
+    "max.request.size",
+    "metadata.max.age.ms",
+    "partition.assignment.strategy",
+    "receive.buffer.bytes",
+    "reconnect.backoff.max.ms",
+    "reconnect.backoff.ms",
+    "request.timeout.ms",
+    "retries",
+    "retry.backoff.max.ms",
+    "retry.backoff.ms",
+    "send.buffer.bytes",
+    "session.timeout.ms",
+    "transaction.timeout.ms",
+];
 
 pub fn text(workers: &Workers<'_>) -> String {
     let mut settings = BTreeMap::from(DEFAULTS.map(|(key, value)| (key.to_owned(), value.to_owned())));
@@ -46,7 +85,7 @@ pub fn text(workers: &Workers<'_>) -> String {
 
     set("plugin.path", plugins::DIRECTORY);
     set("connector.client.config.override.policy", "Allowlist");
-    set("connector.client.config.override.allowlist", OVERRIDES);
+    set("connector.client.config.override.allowlist", &OVERRIDES.join(","));
 
     // The provider fails if its directory doesn't exist.
     if !workers.secrets.is_empty() {
