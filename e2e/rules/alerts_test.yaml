@@ -456,6 +456,36 @@ tests:
         description: A change was rejected, or its tasks don't start. status.nextAction says why.
         runbook_url: RUNBOOKS/connector.md
 
+- name: skipped records are lost unless they reach the dead letter topic, and a snapshot is no outage
+  interval: 1m
+  input_series:
+  - {series: 'kafka_connect_task_error_records_skipped_total{namespace="n", connect="pipes", connector="kept"}', values: '0+1x9'}
+  - {series: 'kafka_connect_task_error_deadletterqueue_produce_requests_total{namespace="n", connect="pipes", connector="kept"}', values: '0+1x9'}
+  - {series: 'kafka_connect_task_error_deadletterqueue_produce_failures_total{namespace="n", connect="pipes", connector="kept"}', values: '0x9'}
+  - {series: 'kafka_connect_task_error_records_skipped_total{namespace="n", connect="pipes", connector="lost"}', values: '0+1x9'}
+  - {series: 'kafka_connect_task_error_deadletterqueue_produce_requests_total{namespace="n", connect="pipes", connector="lost"}', values: '0+1x9'}
+  - {series: 'kafka_connect_task_error_deadletterqueue_produce_failures_total{namespace="n", connect="pipes", connector="lost"}', values: '0+1x9'}
+  - {series: 'debezium_streaming_connected{namespace="n", connect="pipes", topic_prefix="shop"}', values: '0x9'}
+  - {series: 'debezium_streaming_connected{namespace="n", connect="pipes", topic_prefix="new"}', values: '0x9'}
+  - {series: 'debezium_snapshot_snapshotrunning{namespace="n", connect="pipes", topic_prefix="new"}', values: '1x9'}
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: KafkaConnectorDropsRecords
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, connect: pipes, connector: lost}
+      exp_annotations:
+        summary: connector n/lost skips records that reach no dead letter topic
+        description: errors.tolerance lets it pass them. The worker's log says why.
+        runbook_url: RUNBOOKS/connector.md
+  - eval_time: 4m
+    alertname: KafkaConnectorDisconnected
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, connect: pipes, topic_prefix: shop}
+      exp_annotations:
+        summary: Debezium's connector for shop in n has no connection to its database
+        description: Changes wait in the database's log, and are lost if it deletes them first.
+        runbook_url: RUNBOOKS/connector.md
+
 - name: all workers are down, one is, or there should be none
   interval: 1m
   input_series:

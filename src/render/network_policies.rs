@@ -49,11 +49,11 @@ pub(super) fn network_policies(cluster: &Cluster, operator_namespace: Option<&st
 /// Selects all nodes for both directions. Traffic that no policy allows is then denied.
 fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
     let names = &cluster.names;
-    let readers = match cluster.metrics_peers.as_slice() {
-        [] => vec![any_namespace()],
-        // The operator reads them, too.
-        peers => peers.iter().map(peer).chain([operator.clone()]).collect(),
-    };
+    let mut readers = metrics_readers(cluster);
+    // The operator reads them, too.
+    if !cluster.metrics_peers.is_empty() {
+        readers.push(operator.clone());
+    }
     let metrics = cluster.jmx_exporter.then(|| from(ports::METRICS, readers));
 
     let spec = NetworkPolicySpec {
@@ -67,6 +67,13 @@ fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
         ]),
     };
     policy(cluster, "nodes", spec)
+}
+
+fn metrics_readers(cluster: &Cluster) -> Vec<NetworkPolicyPeer> {
+    match cluster.metrics_peers.as_slice() {
+        [] => vec![any_namespace()],
+        peers => peers.iter().map(peer).collect(),
+    }
 }
 
 fn controllers(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
@@ -156,6 +163,7 @@ pub(super) fn workers(
     rules: &[EgressRule],
 ) -> DesiredObject {
     let group = pods(metadata.labels.clone().unwrap_or_default());
+    let exports_metrics = cluster.jmx_exporter && matches!(manager, Manager::Operator(_));
     let (manager, listeners) = match manager {
         Manager::Operator(namespace) => (
             operator(*namespace),
@@ -167,7 +175,11 @@ pub(super) fn workers(
         ),
     };
 
-    let ingress = vec![from(ports::CONNECT, vec![group.clone(), manager])];
+    let mut ingress = vec![from(ports::CONNECT, vec![group.clone(), manager])];
+    if exports_metrics {
+        ingress.push(from(ports::METRICS, metrics_readers(cluster)));
+    }
+
     let mut egress = vec![
         to(&listeners, behind_service(&cluster.names, labels::BROKER)),
         to(&[ports::CONNECT], group),

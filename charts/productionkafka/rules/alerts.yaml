@@ -300,6 +300,29 @@ groups:
       summary: "connector {{ $labels.namespace }}/{{ $labels.connector }} doesn't run as its spec says"
       description: "A change was rejected, or its tasks don't start. status.nextAction says why."
       runbook_url: RUNBOOKS/connector.md
+  - alert: KafkaConnectorDropsRecords
+    expr: >-
+      sum by (namespace, connect, connector) (
+        increase(kafka_connect_task_error_records_skipped_total[10m])
+        - increase(kafka_connect_task_error_deadletterqueue_produce_requests_total[10m])
+        + increase(kafka_connect_task_error_deadletterqueue_produce_failures_total[10m])
+      ) > 0
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: "connector {{ $labels.namespace }}/{{ $labels.connector }} skips records that reach no dead letter topic"
+      description: "errors.tolerance lets it pass them. The worker's log says why."
+      runbook_url: RUNBOOKS/connector.md
+  - alert: KafkaConnectorDisconnected
+    expr: >-
+      min by (namespace, connect, topic_prefix) (debezium_streaming_connected) == 0
+      unless on (namespace, connect, topic_prefix) debezium_snapshot_snapshotrunning == 1
+    for: 3m
+    labels: {severity: warning}
+    annotations:
+      summary: "Debezium's connector for {{ $labels.topic_prefix }} in {{ $labels.namespace }} has no connection to its database"
+      description: "Changes wait in the database's log, and are lost if it deletes them first."
+      runbook_url: RUNBOOKS/connector.md
   - alert: KafkaConnectDown
     expr: productionkafka_connect_ready_workers == 0 and productionkafka_connect_desired_workers > 0
     for: 5m

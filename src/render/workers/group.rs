@@ -53,6 +53,13 @@ pub struct Workers<'a> {
     pub(super) loggers: BTreeMap<String, LogLevel>,
 }
 
+impl Workers<'_> {
+    /// A mirror has metrics of its own.
+    pub(super) const fn exports_metrics(&self) -> bool {
+        self.cluster.jmx_exporter && matches!(self.manager, Manager::Operator(_))
+    }
+}
+
 impl Group {
     pub fn pod(&self, number: i32) -> String {
         format!("{}-{number}", self.name)

@@ -2,6 +2,7 @@
 
 pub mod connect;
 mod group;
+mod jmx_exporter;
 pub mod mirror_maker;
 mod objects;
 mod plugins;

@@ -1,7 +1,7 @@
 //! The StatefulSet of the workers, and the objects around it.
 
 use super::group::Workers;
-use super::{pod, properties};
+use super::{jmx_exporter, pod, properties};
 use crate::model::ports;
 use crate::render::desired_object::{DesiredObject, ObjectKind};
 use crate::render::hashes::hash_of;
@@ -22,10 +22,13 @@ pub struct WorkerObjects {
 pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> WorkerObjects {
     let group = &workers.group;
     let cluster = workers.cluster;
-    let files = BTreeMap::from([
+    let mut files = BTreeMap::from([
         (pod::PROPERTIES.to_owned(), properties::text(workers)),
         (pod::LOGGING.to_owned(), log4j2::of_worker(&workers.loggers)),
     ]);
+    if workers.exports_metrics() {
+        files.insert(jmx_exporter::FILE.to_owned(), jmx_exporter::RULES.to_owned());
+    }
 
     let mut template = pod::template(workers, operator_image);
     let revision = hash_of(json!([template, files, secrets]).to_string().as_bytes());

@@ -1,7 +1,7 @@
 //! The pod of a worker: an unmodified Kafka image, and the operator's binary for the readiness probe.
 
 use super::group::{STORE, TLS, Workers};
-use super::plugins;
+use super::{jmx_exporter, plugins};
 use crate::api::{PodTemplate, Quantity, Resources};
 use crate::model::connect::SECRETS;
 use crate::model::ports;
@@ -16,6 +16,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 const CONFIG: &str = "/etc/connect/config";
 const CREDENTIALS: &str = "/etc/connect/credentials";
+const EXPORTER: &str = "/opt/productionkafka/jmx_prometheus_javaagent.jar";
 pub const PROPERTIES: &str = "worker.properties";
 pub const LOGGING: &str = "log4j2.yaml";
 pub const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
@@ -153,11 +154,20 @@ fn environment(workers: &Workers<'_>) -> Vec<EnvVar> {
         .collect();
 
     // A connector's settings must not read the worker's files, or load code with a login module (CVE-2023-25194).
-    let limits = format!(
+    let mut kafka_options = format!(
         "{NO_CONFIG_PROVIDERS} -Dorg.apache.kafka.allowed.login.modules={SCRAM_MODULE},{PLAIN_MODULE},{OAUTH_MODULE} \
          -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={}",
         workers.token_endpoint.unwrap_or_default().replace('$', "$$")
     );
+
+    if workers.exports_metrics() {
+        let agent = format!(
+            " -javaagent:{EXPORTER}={}:{CONFIG}/{}",
+            ports::METRICS,
+            jmx_exporter::FILE
+        );
+        kafka_options.push_str(&agent);
+    }
 
     vec![
         variable("KAFKA_HEAP_OPTS", &heap),
@@ -168,7 +178,7 @@ fn environment(workers: &Workers<'_>) -> Vec<EnvVar> {
             "KAFKA_LOG4J_OPTS",
             &format!("-Dlog4j2.configurationFile={CONFIG}/{LOGGING}"),
         ),
-        variable("KAFKA_OPTS", &limits),
+        variable("KAFKA_OPTS", &kafka_options),
         variable("LOG_DIR", "/tmp/logs"),
     ]
 }
@@ -189,12 +199,7 @@ fn worker(workers: &Workers<'_>, resources: &Resources) -> Container {
     Container {
         command: Some(containers::command(&["sh", "-ec", &start(workers)])),
         env: Some(environment(workers)),
-        ports: Some(vec![ContainerPort {
-            name: Some("https".into()),
-            container_port: ports::CONNECT,
-            protocol: Some("TCP".into()),
-            ..ContainerPort::default()
-        }]),
+        ports: Some(container_ports(workers)),
         volume_mounts: Some(mounts(workers)),
         // There's no liveness probe: a worker is also unhealthy while Kafka is down, and a restart wouldn't help.
         readiness_probe: Some(Probe {
@@ -205,6 +210,21 @@ fn worker(workers: &Workers<'_>, resources: &Resources) -> Container {
         }),
         ..containers::container("worker", &image, resources)
     }
+}
+
+fn container_ports(workers: &Workers<'_>) -> Vec<ContainerPort> {
+    let port = |name: &str, container_port| ContainerPort {
+        name: Some(name.into()),
+        container_port,
+        protocol: Some("TCP".into()),
+        ..ContainerPort::default()
+    };
+
+    let mut all = vec![port("https", ports::CONNECT)];
+    if workers.exports_metrics() {
+        all.push(port("metrics", ports::METRICS));
+    }
+    all
 }
 
 /// Copies the login into the settings, for the worker and each kind of client. With a config provider instead,
