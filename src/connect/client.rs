@@ -66,6 +66,8 @@ impl ConnectClient {
         #[derive(Deserialize)]
         struct Info {
             config: Config,
+            #[serde(rename = "type")]
+            kind: Option<String>,
         }
         #[derive(Deserialize)]
         struct Status {
@@ -78,6 +80,7 @@ impl ConnectClient {
 
         let connector = |Expanded { info, status }| Connector {
             config: info.config,
+            is_sink: info.kind.as_deref() == Some("sink"),
             instance: status.connector,
             tasks: status.tasks,
         };

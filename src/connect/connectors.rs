@@ -18,6 +18,7 @@ impl fmt::Debug for Config {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Connector {
     pub config: Config,
+    pub is_sink: bool,
     pub instance: Instance,
     pub tasks: Vec<Task>,
 }

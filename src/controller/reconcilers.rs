@@ -197,7 +197,7 @@ impl Reconcilers {
 
     async fn connect(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
         let mut cache = self.connects.take(key).unwrap_or_default();
-        let cluster_of = |cluster: &ClusterKey| Some(Arc::clone(&self.serving(cluster)?.cluster));
+        let cluster_of = |cluster: &ClusterKey| self.serving(cluster);
         let result = connect::reconcile(&self.context, key, cluster_of, &mut cache).await;
         if result.is_some() {
             self.connects.set(key, cache);

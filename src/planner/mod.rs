@@ -9,6 +9,7 @@ pub(crate) mod broker_config_difference;
 pub mod broker_start;
 pub mod capacity;
 pub mod cluster;
+pub mod connector;
 pub mod credential_rotation;
 pub mod disk_replacement;
 pub mod feature_levels;

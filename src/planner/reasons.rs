@@ -221,8 +221,15 @@ pub enum ConnectorReason {
     /// plugin to the `KafkaConnect`.
     UnknownClass,
     /// The connector or a task has failed: remove the cause in the message, and for a record that can't be processed,
-    /// set `errors.tolerance` or [move the offsets](connect.md#connectors).
+    /// set `errors.tolerance` or [move the offsets](connectors.md#offsets).
     TaskFailed,
+    /// A topic that the connector names or writes to doesn't exist: correct the name, create a `KafkaTopic`, or [let the
+    /// source create its topics](connectors.md#topics).
+    TopicMissing,
+    /// The workers lack the ACL in the message: add it to `roles` or `acls` of the `KafkaConnect`.
+    AclMissing,
+    /// A task can't reach its database or server, and tries again by itself: remove the cause in the message.
+    Retrying,
     /// Failed tasks were restarted, and must keep running for a while: wait.
     Restarted,
     /// The `KafkaConnect` doesn't exist, or none of its workers answers: check `spec.connect`, and read the status of

@@ -240,3 +240,112 @@ fn somebody_elses_user_is_not_taken_over() {
         assert_eq!(simulation.get("kafkausers", "connect-other").unwrap()["spec"], spec);
     });
 }
+
+fn grant(simulation: &Simulation, role: &str) {
+    let group = (role == "Consumer").then(|| json!({"name": "events"}));
+    let mut role = json!({"type": role, "topic": {"name": "events.", "patternType": "Prefixed"}});
+    json_patch::merge(&mut role, &json!({"group": group}));
+    simulation.put_spec(
+        "KafkaConnect",
+        "pipes",
+        &json!({"cluster": "orders", "secrets": ["db"], "roles": [role]}),
+    );
+}
+
+#[test]
+fn a_sink_that_can_read_nothing_names_the_topic_or_the_acl() {
+    with_connector(async |simulation| {
+        grant(simulation, "Consumer");
+        for topic in ["events.a", "hidden.a"] {
+            simulation.put_spec("KafkaTopic", topic, &json!({"cluster": "orders", "partitions": 1}));
+        }
+
+        for (config, reason, words) in [
+            (json!({"topics": "events.a"}), "Ready", "nothing to do"),
+            (
+                json!({"topics": "events.a, events.b"}),
+                "TopicMissing",
+                "topic events.b doesn't exist",
+            ),
+            (json!({"topics": "hidden.a"}), "AclMissing", "Read on Topic hidden.a"),
+            (
+                json!({"topics.regex": "hidden[.].*"}),
+                "AclMissing",
+                "Read on Topic hidden.a",
+            ),
+            (json!({"topics.regex": "vents.*"}), "TopicMissing", "no topic matches"),
+            (json!({"topics.regex": ".*[.]a"}), "Ready", "nothing to do"),
+            (
+                json!({"consumer.override.group.id": "old"}),
+                "AclMissing",
+                "Read on Group old",
+            ),
+            (
+                json!({"file": "${configmaps:settings:file}"}),
+                "InvalidConfig",
+                "no config provider configmaps",
+            ),
+            (
+                json!({"file": "${date:now:yyyyMMdd}"}),
+                "Ready",
+                "gets that reference as text",
+            ),
+            (
+                json!({"fails": "GroupAuthorizationException: Not authorized to access group: g"}),
+                "TaskFailed",
+                "Read on Group g",
+            ),
+        ] {
+            put(simulation, "one", "Running", &config);
+            let message = says(simulation, CONNECTORS, "one", reason).await;
+            assert!(message.contains(words), "{config}: {message}");
+        }
+    });
+}
+
+#[test]
+fn dead_letters_that_would_be_lost_reject_a_change_and_are_reported_for_a_running_connector() {
+    with_connector(async |simulation| {
+        // The workers replace a reference, so the operator doesn't look for this topic.
+        let config = json!({"topics": "${topic}", "errors.deadletterqueue.topic.name": "events.dead"});
+        put(simulation, "one", "Running", &config);
+        let message = says(simulation, CONNECTORS, "one", "AclMissing").await;
+        assert!(message.contains("Write on Topic events.dead"), "{message}");
+        assert_eq!(changes(simulation), [""; 0]);
+
+        grant(simulation, "Producer");
+        says(simulation, CONNECTORS, "one", "Ready").await;
+        grant(simulation, "Consumer");
+        says(simulation, CONNECTORS, "one", "AclMissing").await;
+
+        put(simulation, "one", "Paused", &config);
+        says(simulation, CONNECTORS, "one", "Ready").await;
+        put(simulation, "one", "Running", &config);
+        says(simulation, CONNECTORS, "one", "AclMissing").await;
+        assert_eq!(changes(simulation).last().unwrap(), "PUT /connectors/pipes.one/resume");
+    });
+}
+
+#[test]
+fn a_task_that_keeps_retrying_is_reported_without_secrets_until_it_is_quiet() {
+    with_connector(async |simulation| {
+        put(
+            simulation,
+            "one",
+            "Running",
+            &json!({"password": "${secret:db:password}"}),
+        );
+        simulation.api.state().pod_log = "2026-12-01T09:00:00.000Z ERROR [pipes.one|task-0] RetriableException from \
+                                          SinkTask:\nConnection refused for hunter2"
+            .into();
+        let message = says(simulation, CONNECTORS, "one", "Retrying").await;
+        assert!(
+            message.contains("refused for ${secret:db:password}; check that the server runs"),
+            "{message}"
+        );
+        simulation.stay_quiet().await.unwrap();
+
+        simulation.api.state().pod_log.clear();
+        says(simulation, CONNECTORS, "one", "Ready").await;
+    });
+}

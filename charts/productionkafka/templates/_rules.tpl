@@ -29,6 +29,10 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
+# Logs: only the log of a Connect worker shows that a task waits for a topic or a database. No other log is read.
+- apiGroups: [""]
+  resources: [pods/log]
+  verbs: [get]
 # Secrets: CAs, keys and credentials that the operator creates. It reads them by name. Without list and watch it can't
 # collect the Secrets of others. It deletes the keys of decommissioned brokers.
 - apiGroups: [""]

@@ -2,6 +2,7 @@
 
 use super::decide::History;
 use super::requests::Requests;
+use super::standstills::Standstills;
 use crate::api::InstalledPlugin;
 use crate::controller::resource::ClusterMissing;
 use crate::controller::workers::{Certificate, Secrets};
@@ -14,6 +15,7 @@ pub struct ConnectCache {
     /// By the name of the resource.
     pub(super) connectors: BTreeMap<String, History>,
     pub(super) requests: Requests,
+    pub(super) standstills: Standstills,
     /// Why the connectors of deleted resources aren't deleted yet, by their names on the workers.
     pub(super) undeleted: BTreeMap<String, String>,
 }

@@ -10,8 +10,13 @@ use crate::controller::resource::HIBERNATED;
 use crate::controller::workers::{Pods, Secrets};
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
+use crate::kafka::{AclOperation, AclResourceType};
 use crate::model::names::ClusterKey;
 use crate::model::validate::findings::Findings;
+use crate::planner::connector::access::{WorkerAccess, missing_acl};
+use crate::planner::connector::hints::{self, Hints};
+use crate::planner::connector::settings::{self, KafkaFacts, Settings};
+use crate::planner::connector::worker_log::Standstill;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::ConnectorReason;
 use crate::runtime::metrics::{ConnectorGauges, ConnectorLabels};
@@ -26,43 +31,25 @@ const MAX_LISTED_TASKS: usize = 20;
 const MAX_LISTED_ERRORS: usize = 3;
 const TASK_FAILED: &str = ConnectorReason::TaskFailed.into_str();
 
-/// Texts in a plugin's error, and what to check then.
-const HINTS: [(&[&str], &str); 2] = [
-    (
-        &["AuthorizationException"],
-        "allow it in spec.roles or spec.acls of the KafkaConnect",
-    ),
-    (
-        &[
-            "Connection refused",
-            "onnect timed out",
-            "Connection timed out",
-            "connection attempt failed",
-        ],
-        "check that spec.egress of the KafkaConnect allows the address",
-    ),
-];
-
-fn with_hint(text: String) -> String {
-    match HINTS
-        .iter()
-        .find(|(patterns, _)| patterns.iter().any(|pattern| text.contains(pattern)))
-    {
-        Some((_, hint)) => format!("{text}; {hint}"),
-        None => text,
-    }
-}
-
 /// The state after a request has failed.
 pub fn refused(refusal: &Refusal, action: &Action, secrets: &Secrets) -> ReadyState {
     let redacted = |text: &str| match action {
         Action::Create(config, _) | Action::Configure(config) => secrets.redact(text, config),
         Action::SetState(_) | Action::Restart | Action::Delete => text.to_owned(),
     };
+    let no_settings = Settings::new();
+    let hints = Hints {
+        settings: match action {
+            Action::Create(config, _) | Action::Configure(config) => &config.0,
+            Action::SetState(_) | Action::Restart | Action::Delete => &no_settings,
+        },
+        access: &WorkerAccess::default(),
+        is_sink: false,
+    };
     let invalid = |why: String| {
         ReadyState::refused(
             ConnectorReason::InvalidConfig,
-            &with_hint(format!("the settings are rejected, so nothing was changed: {why}")),
+            &hints.add_to(format!("the settings are rejected, so nothing was changed: {why}")),
         )
     };
 
@@ -84,7 +71,7 @@ pub fn refused(refusal: &Refusal, action: &Action, secrets: &Secrets) -> ReadySt
             } => invalid(redacted(message)),
             _ => ReadyState::waiting(
                 ConnectorReason::RequestFailed,
-                &with_hint(format!("retry: {}", redacted(&error.explain()))),
+                &hints.add_to(format!("retry: {}", redacted(&error.explain()))),
             ),
         },
     }
@@ -98,6 +85,10 @@ pub struct ObservedConnector<'a> {
     pub history: &'a History,
     pub pods: &'a Pods,
     pub secrets: &'a Secrets,
+    pub kafka: &'a KafkaFacts<'a>,
+    pub standstill: Option<&'a Standstill>,
+    /// Why a worker's log, which shows standstills, can't be read.
+    pub unread_log: Option<&'a str>,
     pub now: Timestamp,
 }
 
@@ -148,7 +139,7 @@ impl ObservedConnector<'_> {
             ready: self
                 .check(decide::target(resource.spec.state))
                 .err()
-                .unwrap_or_else(|| ReadyState::ready("nothing to do")),
+                .unwrap_or_else(|| ReadyState::ready(&self.remark())),
             state: self
                 .live
                 .map(|live| self.state_of(live.failure().unwrap_or(&live.instance))),
@@ -206,11 +197,14 @@ impl ObservedConnector<'_> {
         }
 
         if target == TargetState::Running && live.tasks.is_empty() {
-            let message = format!(
-                "wait: the connector has no tasks; if this lasts, see the log of worker {:.63}",
-                live.instance.pod()
-            );
+            let advice = hints::client_without_login(&live.config.0)
+                .unwrap_or_else(|| format!("if this lasts, see the log of worker {:.63}", live.instance.pod()));
+            let message = format!("wait: the connector has no tasks; {advice}");
             return Err(ReadyState::waiting(ConnectorReason::Applying, &message));
+        }
+
+        if target == TargetState::Running {
+            self.check_progress(live)?;
         }
 
         if history.is_on_probation(self.now) {
@@ -223,10 +217,59 @@ impl ObservedConnector<'_> {
         Ok(())
     }
 
+    /// Fails if the tasks run, and still can't move their records.
+    fn check_progress(&self, live: &Connector) -> Result<(), ReadyState> {
+        if let Some(mistake) = settings::mistakes(&live.config.0, self.kafka).pop() {
+            return Err(mistake.state);
+        }
+        if live.is_sink {
+            settings::check_sink(&live.config.0, self.kafka)?;
+        }
+
+        match self.standstill {
+            Some(Standstill::UnknownTopic(topic)) if self.kafka.lacks_topic(topic) => {
+                Err(settings::waiting_for_topic(topic, self.kafka))
+            }
+            Some(Standstill::DeniedTopic(topic)) if self.kafka.access.lacks_on_topic(AclOperation::Write, topic) => {
+                let message = missing_acl(AclOperation::Write, AclResourceType::Topic, topic);
+                Err(ReadyState::waiting(ConnectorReason::AclMissing, &message))
+            }
+            Some(Standstill::Retrying(trace)) => {
+                let why = self
+                    .hints(live)
+                    .add_to(cause(&self.secrets.redact(trace, &live.config)));
+                let message = format!("a task keeps failing, and tries again by itself: {why}");
+                Err(ReadyState::waiting(ConnectorReason::Retrying, &message))
+            }
+            // The log is older than the topic or the ACL.
+            Some(Standstill::UnknownTopic(_) | Standstill::DeniedTopic(_)) | None => Ok(()),
+        }
+    }
+
+    /// The message of a connector that is ready.
+    fn remark(&self) -> String {
+        if let Some(why) = self.unread_log {
+            return format!("the tasks run, but it's unknown whether they wait for something: {why:.500}");
+        }
+
+        let warning = self.live.and_then(|live| settings::unknown_provider(&live.config.0));
+        warning.unwrap_or_else(|| "nothing to do".to_owned())
+    }
+
+    fn hints<'h>(&'h self, live: &'h Connector) -> Hints<'h> {
+        Hints {
+            settings: &live.config.0,
+            access: &self.kafka.access,
+            is_sink: live.is_sink,
+        }
+    }
+
     fn failure(&self, live: &Connector, failed: &Instance) -> ReadyState {
         let task = live.tasks.iter().find(|task| task.instance == *failed);
         let what = task.map_or_else(|| "the connector".to_owned(), |task| format!("task {}", task.id));
-        let why = with_hint(self.error(live, failed).unwrap_or_else(|| "see its log".to_owned()));
+        let why = self
+            .hints(live)
+            .add_to(self.error(live, failed).unwrap_or_else(|| "see its log".to_owned()));
         let then = match &self.history.of_state {
             Some(setback) => setback.state.message().to_owned(),
             None => format!("next restart at {:.0}", self.history.next_restart().unwrap_or(self.now)),

@@ -17,6 +17,7 @@ use crate::k8s::request::bounded;
 use crate::model::connect::ConnectNames;
 use crate::model::names::ClusterKey;
 use crate::model::validate::workers as validate;
+use crate::planner::connector::settings::{self, KafkaFacts};
 use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::reasons::ConnectorReason;
 use kube::{Api, ResourceExt};
@@ -36,6 +37,7 @@ pub struct Observation<'a> {
     pub pods: &'a Pods,
     /// All workers run as the spec says.
     pub is_settled: bool,
+    pub kafka: KafkaFacts<'a>,
     pub plugins: Vec<InstalledPlugin>,
     pub connectors: BTreeMap<String, Connector>,
     pub client: ConnectClient,
@@ -149,6 +151,9 @@ pub async fn reconcile(
             history,
             pods: observation.pods,
             secrets,
+            kafka: &observation.kafka,
+            standstill: cache.standstills.of(&name),
+            unread_log: cache.standstills.problem.as_deref(),
             now,
         }
         .report(resource);
@@ -216,6 +221,17 @@ impl Observation<'_> {
         hasher.finish()
     }
 
+    /// A mistake that the connector runs with already is only reported, so that it can still be edited and resumed.
+    fn check_changed_settings(&self, name: &str, config: &Config) -> Result<(), ReadyState> {
+        let live = self.connectors.get(name).map(|live| &live.config.0);
+        let mut mistakes = settings::mistakes(&config.0, &self.kafka).into_iter();
+
+        match mistakes.find(|mistake| live.and_then(|live| live.get(mistake.key)) != config.0.get(mistake.key)) {
+            Some(mistake) => Err(mistake.state),
+            None => Ok(()),
+        }
+    }
+
     fn checked_config(&self, name: &str, resource: &KafkaConnector, secrets: &Secrets) -> Result<Config, ReadyState> {
         if let Some(state) = ready_state::of_stub(resource) {
             return Err(state);
@@ -226,7 +242,9 @@ impl Observation<'_> {
         let connect = &resource.spec.connect;
         let installed: Vec<&str> = self.plugins.iter().map(|plugin| plugin.class.as_str()).collect();
         if installed.contains(&class.as_str()) {
-            return Ok(decide::config(name, resource));
+            let config = decide::config(name, resource);
+            self.check_changed_settings(name, &config)?;
+            return Ok(config);
         }
 
         let installed = if installed.is_empty() {

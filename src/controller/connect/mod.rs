@@ -6,6 +6,7 @@ mod connectors;
 mod decide;
 mod reconcile;
 mod requests;
+mod standstills;
 mod user;
 mod worker_status;
 

@@ -6,6 +6,7 @@ use super::connectors::{self, Observation};
 use super::{user, worker_status};
 use crate::api::KafkaConnect;
 use crate::connect::{Config, ConnectError, Worker};
+use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::{PENDING_REQUEST_INTERVAL, Requeue};
 use crate::controller::resource::Absence;
@@ -14,6 +15,8 @@ use crate::error::ReconcileError;
 use crate::model::names::{self, ClusterKey};
 use crate::model::validate::workers as validate;
 use crate::model::{Cluster, ports};
+use crate::planner::connector::access::WorkerAccess;
+use crate::planner::connector::settings::KafkaFacts;
 use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::reasons::{ConnectReason, ConnectorReason};
 use crate::render::workers::{Group, connect as render};
@@ -31,7 +34,7 @@ const MAX_WORKERS_TRIED: usize = 2;
 pub async fn reconcile(
     context: &Context,
     key: &ClusterKey,
-    cluster_of: impl Fn(&ClusterKey) -> Option<Arc<Cluster>>,
+    cluster_of: impl Fn(&ClusterKey) -> Option<Arc<ClusterHandle>>,
     cache: &mut ConnectCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
     let mut requeue = Requeue::after(IDLE_INTERVAL);
@@ -110,17 +113,24 @@ impl Reconciliation<'_> {
 
     async fn run(
         &self,
-        cluster: &Cluster,
+        handle: &ClusterHandle,
         cache: &mut ConnectCache,
         requeue: &mut Requeue,
     ) -> Result<(), ReconcileError> {
         let context = self.context;
         cache.workers.cluster_missing.ended();
-        let applied = self.apply(cluster, &mut cache.workers).await;
+        let applied = self.apply(&handle.cluster, &mut cache.workers).await;
 
         // What has ended by now shows in the observation that follows.
         connectors::note_outcomes(context, self.key, cache);
-        let observation = self.observe(applied.is_ok(), &mut cache.workers).await;
+        let observation = self.observe(applied.is_ok(), handle, &mut cache.workers).await;
+        if let Ok(observation) = &observation {
+            cache
+                .standstills
+                .refresh(context, &self.pods, &observation.connectors)
+                .await;
+        }
+
         let written = match &observation {
             Ok(observation) => connectors::reconcile(context, self.key, observation, cache, requeue).await,
             Err(state) => connectors::report_unknown(context, self.key, state, cache).await,
@@ -156,7 +166,13 @@ impl Reconciliation<'_> {
             .chain([&credentials])
             .collect();
         let secrets_read = cache.secrets.refresh(context, &group.namespace, mounted).await;
-        cache.secrets.of_workers = spec.config.values().cloned().collect();
+
+        let variables = spec.pods.template.iter().flat_map(|template| &template.env);
+        let references = variables.filter_map(|variable| {
+            let source = &variable.value_from.as_ref()?.secret_key_ref;
+            Some(format!("${{secret:{}:{}}}", source.name, source.key))
+        });
+        cache.secrets.of_workers = spec.config.values().cloned().chain(references).collect();
 
         let certificate = workers::certificate(context, cluster, group, &mut cache.certificate).await?;
         if let Some(state) = ready_state::of_stub(self.connect) {
@@ -199,8 +215,28 @@ impl Reconciliation<'_> {
         self.pods.check(group, desired.replicas, &revision).map_err(redacted)
     }
 
+    fn kafka_facts<'k>(&self, handle: &'k ClusterHandle) -> KafkaFacts<'k> {
+        let user = self.context.stores.users.get(&self.group.namespace, &self.group.name);
+        let access = user.map(|user| WorkerAccess::of(&user, &handle.cluster.security.super_users));
+
+        let topics = handle.kafka.partitions.as_ref().map(|view| {
+            let first_partitions = view.partitions.iter().filter(|partition| partition.partition == 0);
+            let described = first_partitions.map(|partition| partition.topic.as_str());
+            described.chain(view.errors.keys().map(String::as_str)).collect()
+        });
+        KafkaFacts {
+            access: access.unwrap_or_default(),
+            topics,
+        }
+    }
+
     /// Asks the newest workers, because they have the latest plugins and Secrets.
-    async fn observe(&self, is_settled: bool, cache: &mut WorkersCache) -> Result<Observation<'_>, ReadyState> {
+    async fn observe<'s>(
+        &'s self,
+        is_settled: bool,
+        handle: &'s ClusterHandle,
+        cache: &mut WorkersCache,
+    ) -> Result<Observation<'s>, ReadyState> {
         let mut why = format!("no worker of KafkaConnect {} is ready: see its status", self.key.name);
         let mut ready: Vec<_> = self.pods.ready().collect();
         ready.sort_by_key(|pod| pod.created);
@@ -234,6 +270,7 @@ impl Reconciliation<'_> {
                         connect: self.connect,
                         pods: &self.pods,
                         is_settled,
+                        kafka: self.kafka_facts(handle),
                         plugins: cache.plugins.clone(),
                         connectors,
                         client,

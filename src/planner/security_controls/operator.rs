@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 /// The permissions that the operator uses: API group, resource, verbs. The chart grants exactly these, each with its
 /// reason (`templates/_rules.tpl`, `templates/rbac.yaml`).
-pub(crate) const USED: [(&str, &str, &[&str]); 42] = [
+pub(crate) const USED: [(&str, &str, &[&str]); 43] = [
     (
         "",
         "configmaps",
@@ -26,6 +26,7 @@ pub(crate) const USED: [(&str, &str, &[&str]); 42] = [
     ("", "persistentvolumes", &["get"]),
     ("", "pods", &["create", "delete", "get", "list", "watch"]),
     ("", "pods/eviction", &["create"]),
+    ("", "pods/log", &["get"]),
     ("", "secrets", &["create", "delete", "get", "patch"]),
     ("", "serviceaccounts", &["get", "patch"]),
     ("", "services", &["create", "delete", "get", "list", "patch", "watch"]),

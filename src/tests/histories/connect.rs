@@ -21,6 +21,8 @@ pub enum ConnectEvent {
         setting: &'static str,
     },
     FailTasks,
+    /// The workers log that a task retries, until the faults end.
+    Retry,
 }
 
 pub fn events() -> impl Strategy<Value = ConnectEvent> {
@@ -43,6 +45,7 @@ pub fn events() -> impl Strategy<Value = ConnectEvent> {
         1 => (0..4).prop_map(ConnectEvent::Workers),
         1 => Just(ConnectEvent::DeleteWorkers),
         1 => Just(ConnectEvent::FailTasks),
+        1 => Just(ConnectEvent::Retry),
     ]
 }
 
@@ -63,6 +66,10 @@ pub fn happen(simulation: &Simulation, event: &ConnectEvent) {
                 &json!({"connect": "pipes", "class": "Sink", "state": state, "config": {setting: "x"}}),
             );
         }
+        ConnectEvent::Retry => {
+            let line = "2026-12-01T09:00:00.000Z ERROR [pipes.one|task-0] RetriableException from SinkTask:";
+            simulation.api.state().pod_log = line.into();
+        }
         ConnectEvent::FailTasks => {
             for connector in simulation.kafka.state().connect.all.values_mut() {
                 connector.has_failed = true;
@@ -73,6 +80,7 @@ pub fn happen(simulation: &Simulation, event: &ConnectEvent) {
 
 /// Corrects the connectors, and gives them workers.
 pub fn correct(simulation: &Simulation) {
+    simulation.api.state().pod_log.clear();
     let resources = simulation.api.state().list("kafkaconnectors");
     let has_connectors = !simulation.kafka.state().connect.all.is_empty();
     if has_connectors || !resources.is_empty() {

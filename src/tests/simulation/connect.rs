@@ -112,6 +112,6 @@ impl Connector {
         }
 
         let tasks = Vec::from_iter((self.state != "STOPPED").then_some(task));
-        json!({"info": {"config": self.config}, "status": {"connector": instance, "tasks": tasks}})
+        json!({"info": {"config": self.config, "type": "sink"}, "status": {"connector": instance, "tasks": tasks}})
     }
 }
