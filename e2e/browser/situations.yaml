@@ -97,6 +97,8 @@ situations:
     network-busy: {brokerLoad: {networkBusy: [100, 101], slowRequests: [100]}}
     slow-requests: {brokerLoad: {slowRequests: [102], unknown: [101]}}
     lag: {laggingGroups: [{group: billing, moreThan: 100000}]}
+    not-ready: {notReady: {topics: 1, users: 0, lockedOutUsers: 0, examples: ["KafkaTopic payments: InvalidSpec"]}}
+    locked-out: {notReady: {topics: 0, users: 2, lockedOutUsers: 2, examples: ["KafkaUser shop/shop-app: NotAllowed"]}}
     certificate: {conditions: {CertificatesValid: ["False", Expiring, "a certificate expires at 2026-12-02 08:00 UTC"]}}
     ca-lost: {cause: AuthorityLost, nextAction: "wait: the Secret of the cluster CA is missing"}
     deleted: {cause: Paused, nextAction: "wait: paused", conditions: {DeletionHeld: ["True", DeletionProtection, the resource was deleted]}}

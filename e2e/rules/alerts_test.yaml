@@ -486,6 +486,30 @@ tests:
         description: Changes wait in the database's log, and are lost if it deletes them first.
         runbook_url: RUNBOOKS/connector.md
 
+- name: a team is locked out, and a topic is rejected
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_cluster_topics_not_ready{namespace="n", name="orders"}', values: '1x20'}
+  - {series: 'productionkafka_cluster_users_not_ready{namespace="n", name="orders"}', values: '3x20'}
+  - {series: 'productionkafka_cluster_users_locked_out{namespace="n", name="orders"}', values: '3x20'}
+  alert_rule_test:
+  - eval_time: 2m
+    alertname: KafkaUsersLockedOut
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: orders}
+      exp_annotations:
+        summary: 3 users of n/orders have lost their access
+        description: spec.teams doesn't allow them any more, so their applications can't log in.
+        runbook_url: RUNBOOKS/topics-and-users.md
+  - eval_time: 16m
+    alertname: KafkaTopicsOrUsersNotReady
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: orders}
+      exp_annotations:
+        summary: 1 topics and users of n/orders aren't ready
+        description: Their specs aren't applied. status.notReady names the first ones.
+        runbook_url: RUNBOOKS/topics-and-users.md
+
 - name: all workers are down, one is, or there should be none
   interval: 1m
   input_series:

@@ -92,9 +92,9 @@ pub use security::{
 };
 pub use status::{
     AnsweredRestart, BrokerLoadStatus, CapacityStatus, Condition, ConditionStatus, DataLossStatus, LaggingGroup,
-    ListenerStatus, ObserverStatus, PartitionProblem, ProductionKafkaStatus, QuorumStatus, RebalanceGoal,
-    RebalancePhase, RebalanceStatus, ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus, SurvivorStatus,
-    TopicShare, UpgradeStatus, VoterStatus,
+    ListenerStatus, NotReadyStatus, ObserverStatus, PartitionProblem, ProductionKafkaStatus, QuorumStatus,
+    RebalanceGoal, RebalancePhase, RebalanceStatus, ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus,
+    SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus,
 };
 pub use team::{Team, TeamResource};
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};

@@ -55,6 +55,8 @@ pub struct ProductionKafkaStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lag_unknown: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    pub not_ready: Option<NotReadyStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub broker_load: Option<BrokerLoadStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_loss: Option<DataLossStatus>,
@@ -87,6 +89,21 @@ impl ProductionKafkaStatus {
         let (ready, desired) = self.brokers.as_ref()?.split_once('/')?;
         Some([ready.parse().ok()?, desired.parse().ok()?])
     }
+}
+
+/// KafkaTopics and KafkaUsers, also of teams, that are rejected or have waited for two minutes. Absent if there are none.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct NotReadyStatus {
+    /// Number of KafkaTopics.
+    pub topics: i32,
+    /// Number of KafkaUsers.
+    pub users: i32,
+    /// Number of those users that have worked, and have lost their access by a change of `spec.teams`.
+    pub locked_out_users: i32,
+    /// The first five with their reasons, those that are locked out first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub examples: Vec<String>,
 }
 
 /// The last loss of records or topics, until it is acknowledged.

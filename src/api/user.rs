@@ -335,6 +335,9 @@ pub struct KafkaUserStatus {
     /// The operator manages this user in Kafka. Until then, deleting the resource changes nothing in Kafka.
     #[serde(default, skip_serializing_if = "is_false")]
     pub applied: bool,
+    /// The user has worked, and has lost its access because `spec.teams` of the cluster doesn't allow it any more.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub locked_out: bool,
     /// ACLs that the principal had before this resource and that the resource doesn't list. They stay, even when the resource
     /// is deleted. To manage one, list it in `spec.acls`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

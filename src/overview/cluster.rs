@@ -1,6 +1,7 @@
 //! The entry of a `ProductionKafka`.
 
 use super::cluster_problems::{diagnose, first_step};
+use super::dependents;
 use super::entry::{Entry, Fact, Health, Kind, Node, Topic, command};
 use super::runbook::Runbook;
 use super::text::{age, brokers, count, number};
@@ -36,6 +37,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         known(disks(status), Topic::Disks, Runbook::DiskFull),
         known(certificates(status), Topic::Certificates, Runbook::CertificateExpiry),
         consumers(status).map(|fact| explained(fact, Runbook::ConsumerLag)),
+        status.not_ready.as_ref().map(dependents::fact),
         unknown_load(status).map(|fact| explained(fact, Runbook::SlowRequests)),
     ];
 
@@ -52,6 +54,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
             .map(|node_status| node(node_status, status))
             .collect(),
         replication: status.replication.clone(),
+        lagging_groups: status.lagging_groups.clone(),
         conditions: status.conditions.clone(),
         ..Entry::new(Kind::ProductionKafka, &resource.metadata, diagnose(resource, status))
     }

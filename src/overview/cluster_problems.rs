@@ -1,5 +1,6 @@
 //! Finds what is wrong with a cluster, and how urgent it is.
 
+use super::dependents;
 use super::entry::{Diagnosis, Health, command};
 use super::runbook::Runbook;
 use super::text::{brokers, count, number};
@@ -49,6 +50,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         all.extend(filling_disk(resource, status));
         all.extend(load(resource, status));
         all.extend(lag(status));
+        all.extend(status.not_ready.as_ref().map(dependents::diagnosis));
 
         if !all.iter().any(|diagnosis| diagnosis.health.needs_attention()) {
             all.extend(unmet(ConditionType::Ready, Runbook::BrokerFailure));

@@ -1,7 +1,7 @@
 //! What is shown of one resource.
 
 use super::runbook::Runbook;
-use crate::api::{Condition, NodePhase, NodeStatus, ReplicationStatus};
+use crate::api::{Condition, LaggingGroup, NodePhase, NodeStatus, ReplicationStatus};
 use kube::core::ObjectMeta;
 use serde::Serialize;
 
@@ -13,6 +13,8 @@ pub enum Kind {
     KafkaConnector,
     KafkaBackup,
     KafkaRestore,
+    /// Those of a cluster that isn't shown itself.
+    TopicsAndUsers,
 }
 
 impl Kind {
@@ -24,6 +26,7 @@ impl Kind {
             Self::KafkaConnector => "connector",
             Self::KafkaBackup => "backup",
             Self::KafkaRestore => "restore",
+            Self::TopicsAndUsers => "topics and users of",
         }
     }
 }
@@ -191,6 +194,7 @@ pub struct Entry {
     pub facts: Vec<Fact>,
     pub nodes: Vec<Node>,
     pub replication: Option<ReplicationStatus>,
+    pub lagging_groups: Vec<LaggingGroup>,
     pub conditions: Vec<Condition>,
     /// The newest first.
     pub events: Vec<RecentEvent>,
@@ -219,6 +223,7 @@ impl Entry {
             facts: Vec::new(),
             nodes: Vec::new(),
             replication: None,
+            lagging_groups: Vec::new(),
             conditions: Vec::new(),
             events: Vec::new(),
         }

@@ -3,6 +3,7 @@
 
 mod cluster;
 mod cluster_problems;
+pub mod dependents;
 pub mod entry;
 pub mod page;
 pub mod runbook;

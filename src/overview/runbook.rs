@@ -20,6 +20,7 @@ pub enum Runbook {
     OperatorDown,
     QuorumLoss,
     SlowRequests,
+    TopicsAndUsers,
     UnderReplicatedPartitions,
     Upgrade,
 }

@@ -7,6 +7,7 @@ use axum::Router;
 use axum::extract::Request;
 use axum::http::{Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use percent_encoding::percent_decode_str;
 use std::sync::Arc;
 
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; \
@@ -103,11 +104,13 @@ impl StatusServer {
             return typed("application/json", serde_json::json!(overview).to_string());
         }
 
+        let filter = parameter("filter=").unwrap_or_default().replace('+', " ");
         typed(
             "text/html; charset=utf-8",
             Page {
                 overview: &overview,
                 manual: &self.manual,
+                filter: &percent_decode_str(&filter).decode_utf8_lossy(),
             }
             .render(chosen),
         )

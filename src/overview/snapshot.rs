@@ -1,5 +1,6 @@
 //! All entries at one moment. The terminal, the page and their JSON show this type.
 
+use super::dependents::{self, Dependent, Row};
 use super::entry::{Diagnosis, Entry, Health, Kind, RecentEvent};
 use super::runbook::Runbook;
 use super::{cluster, workloads};
@@ -8,6 +9,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
 use kube::core::{DynamicObject, ObjectMeta};
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Number of events that are shown for a resource.
@@ -22,6 +24,7 @@ pub enum Observed {
     Connector(Arc<KafkaConnector>),
     Backup(Arc<KafkaBackup>),
     Restore(Arc<KafkaRestore>),
+    Dependent(Arc<Dependent>),
     Event(Arc<Event>),
     Unreadable(Box<Entry>),
     /// No operator has a ready pod.
@@ -39,6 +42,7 @@ impl Observed {
             Kind::KafkaConnector => object.try_parse().map(Arc::new).map(Self::Connector),
             Kind::KafkaBackup => object.try_parse().map(Arc::new).map(Self::Backup),
             Kind::KafkaRestore => object.try_parse().map(Arc::new).map(Self::Restore),
+            Kind::TopicsAndUsers => return Self::unreadable(kind, &metadata, "no resource has this kind".into()),
         };
 
         parsed.unwrap_or_else(|error| {
@@ -56,10 +60,13 @@ impl Observed {
 }
 
 #[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Overview {
     pub time: Timestamp,
     /// The worst first.
     pub items: Vec<Entry>,
+    /// The worst first.
+    pub topics_and_users: Vec<Row>,
     /// What couldn't be checked.
     pub notes: Vec<String>,
 }
@@ -67,6 +74,7 @@ pub struct Overview {
 impl Overview {
     pub fn of(observed: &[Observed], now: Timestamp) -> Self {
         let mut items = Vec::new();
+        let mut rows = Vec::new();
         let mut notes = Vec::new();
         let mut events = Vec::new();
         let mut is_outdated = false;
@@ -78,12 +86,16 @@ impl Overview {
                 Observed::Connector(resource) => items.push(workloads::connector(resource)),
                 Observed::Backup(resource) => items.push(workloads::backup(resource, now)),
                 Observed::Restore(resource) => items.push(workloads::restore(resource)),
+                Observed::Dependent(resource) => rows.push(Row::at(resource, now)),
                 Observed::Unreadable(entry) => items.push((**entry).clone()),
                 Observed::Event(event) => events.push(&**event),
                 Observed::OperatorDown => is_outdated = true,
                 Observed::Note(note) => notes.push(note.clone()),
             }
         }
+
+        rows.sort_by_cached_key(|row| (row.health, row.resource.full_name()));
+        items.extend(without_cluster(&rows, &items, now));
 
         let workers: Vec<Entry> = items
             .iter()
@@ -104,6 +116,7 @@ impl Overview {
         Self {
             time: now,
             items,
+            topics_and_users: rows,
             notes,
         }
     }
@@ -114,6 +127,8 @@ impl Overview {
         self.items.retain(|entry| {
             entry.name.is_empty() || is_chosen(entry) || chosen.iter().any(|parent| entry.belongs_to(parent))
         });
+        self.topics_and_users
+            .retain(|row| chosen.iter().any(|cluster| row.resource.belongs_to(cluster)));
     }
 
     /// The entries that belong to no other one.
@@ -128,6 +143,23 @@ impl Overview {
             .filter(|entry| !parents.iter().any(|parent| entry.belongs_to(parent)))
             .collect()
     }
+}
+
+/// An entry for each cluster that has topics or users here, and isn't among `entries`.
+fn without_cluster(rows: &[Row], entries: &[Entry], now: Timestamp) -> Vec<Entry> {
+    let mut by_cluster: BTreeMap<(&str, &str), Vec<&Row>> = BTreeMap::new();
+    for row in rows {
+        let cluster = (row.resource.cluster_namespace.as_str(), row.resource.cluster.as_str());
+        by_cluster.entry(cluster).or_default().push(row);
+    }
+
+    for entry in entries.iter().filter(|entry| entry.kind == Kind::ProductionKafka) {
+        by_cluster.remove(&(entry.namespace.as_str(), entry.name.as_str()));
+    }
+    by_cluster
+        .values()
+        .filter_map(|rows| dependents::without_cluster(rows, now))
+        .collect()
 }
 
 fn mark_outdated(entry: &mut Entry) {

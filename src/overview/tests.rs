@@ -3,6 +3,7 @@
 #[path = "../../e2e/suites/src/suites/plugin/situations.rs"]
 mod situations;
 
+use super::dependents::{Dependent, DependentKind};
 use super::entry::{Health, Kind};
 use super::page::{self, Page};
 use super::runbook::{Manual, Runbook};
@@ -105,6 +106,7 @@ fn markup_and_control_characters_stay_text() {
     let page = Page {
         overview,
         manual: &Manual::default(),
+        filter: "",
     };
 
     let pages = [page.render(None), page.render(Some(&page::id(&overview.items[0])))];
@@ -142,6 +144,7 @@ fn the_page_of_100_failing_brokers_and_200_connectors_is_below_100_kib() {
     let html = Page {
         overview: &overview(&all),
         manual: &Manual::default(),
+        filter: "",
     }
     .render(Some("ProductionKafka/kafka/orders"));
 
@@ -182,4 +185,57 @@ async fn the_local_page_needs_its_host_name_and_its_token() {
             .unwrap();
         assert_eq!(response.status(), code, "{method} {host}{path}");
     }
+}
+
+fn topic_of_shop(name: &str, reason: &str) -> Observed {
+    let condition = |kind: &str, is_true: bool| {
+        json!({"type": kind, "status": if is_true { "True" } else { "False" }, "reason": reason, "message": "<why>",
+            "lastTransitionTime": "2026-12-01T09:29:30Z", "observedGeneration": 1})
+    };
+    let topic = json!({
+        "apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaTopic",
+        "metadata": {"name": name, "namespace": "shop", "generation": 1},
+        "spec": {"cluster": "orders", "clusterNamespace": "kafka"},
+        "status": {"conditions": [condition("Ready", reason == "Ready"), condition("Stalled", reason == "NotAllowed")]},
+    });
+    let topic = Dependent::parse(DependentKind::KafkaTopic, serde_json::from_value(topic).unwrap());
+    Observed::Dependent(topic.unwrap().into())
+}
+
+#[test]
+fn a_team_sees_its_rejected_topics_without_the_cluster() {
+    for (reason, health) in [
+        ("Ready", Health::Healthy),
+        ("Pending", Health::Progressing),
+        ("NotAllowed", Health::Warning),
+    ] {
+        let all = overview(&[topic_of_shop("a", "Ready"), topic_of_shop("b", reason)]);
+        assert_eq!(all.items[0].diagnosis.health, health);
+        assert_eq!(
+            text(&all).contains("KafkaTopic shop/b"),
+            health == Health::Warning,
+            "{}",
+            text(&all)
+        );
+    }
+}
+
+#[test]
+fn the_page_of_5000_topics_has_the_problems_first_and_a_filter() {
+    let topics = (0..5_000).map(|number| topic_of_shop(&format!("t{number}"), "Ready"));
+    let others = [observed(resource("orders")), topic_of_shop("wrong", "NotAllowed")];
+    let overview = &overview(&topics.chain(others).collect::<Vec<_>>());
+    let html = |filter| {
+        let page = Page {
+            overview,
+            manual: &Manual::default(),
+            filter,
+        };
+        page.render(Some("ProductionKafka/kafka/orders"))
+    };
+
+    let all = html("");
+    assert!(all.len() < 20 << 10 && all.contains("NotAllowed: &lt;why&gt;"));
+    assert!(all.find("shop/wrong").unwrap() < all.find("shop/t0").unwrap());
+    assert!(html("T4999").contains("5,001 topics, 1 matching"));
 }

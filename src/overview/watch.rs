@@ -1,5 +1,6 @@
 //! Keeps the resources of an overview in memory, with one list and one watch for each kind.
 
+use super::dependents::{Dependent, DependentKind};
 use super::entry::Kind;
 use super::snapshot::{Observed, Overview};
 use crate::api::{GROUP, VERSION};
@@ -26,12 +27,19 @@ const REJECTED_RETRY_INTERVAL: Duration = Duration::from_secs(300);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Source {
     Resources(Kind),
+    Dependents(DependentKind),
     Events,
     Operators,
 }
 
+/// What is kept of an object. It is parsed once for each change, and not for each request of the page.
+enum Item {
+    Parsed(Observed),
+    Operator { name: String, is_down: bool },
+}
+
 /// The objects of a source by uid, or why they aren't known.
-type Listing = Result<BTreeMap<String, DynamicObject>, String>;
+type Listing = Result<BTreeMap<String, Item>, String>;
 type Listings = watch::Sender<BTreeMap<Source, Listing>>;
 
 pub struct Watches {
@@ -41,7 +49,9 @@ pub struct Watches {
 
 fn sources() -> impl Iterator<Item = Source> {
     Kind::iter()
+        .filter(|kind| *kind != Kind::TopicsAndUsers)
         .map(Source::Resources)
+        .chain(DependentKind::iter().map(Source::Dependents))
         .chain([Source::Events, Source::Operators])
 }
 
@@ -91,8 +101,10 @@ impl Watches {
 
 impl Source {
     fn api(self, client: &Client, namespace: Option<&str>) -> Api<DynamicObject> {
+        let own = |kind: String| ApiResource::from_gvk(&GroupVersionKind::gvk(GROUP, VERSION, &kind));
         let resource = match self {
-            Self::Resources(kind) => ApiResource::from_gvk(&GroupVersionKind::gvk(GROUP, VERSION, &kind.to_string())),
+            Self::Resources(kind) => own(kind.to_string()),
+            Self::Dependents(kind) => own(kind.to_string()),
             Self::Events => ApiResource::erase::<Event>(&()),
             Self::Operators => ApiResource::erase::<Deployment>(&()),
         };
@@ -106,7 +118,7 @@ impl Source {
     fn selection(self) -> watcher::Config {
         let all = watcher::Config::default();
         match self {
-            Self::Resources(_) => all,
+            Self::Resources(_) | Self::Dependents(_) => all,
             // The API server sends no bookmarks for events, so it must end a quiet watch before the client's read
             // timeout does.
             Self::Events => all.timeout(120).fields(&format!(
@@ -117,33 +129,57 @@ impl Source {
         }
     }
 
-    fn observed(self, listing: &Listing) -> Vec<Observed> {
-        match (self, listing.as_ref().map(BTreeMap::values)) {
-            (Self::Resources(kind), Ok(all)) => all.map(|object| Observed::parse(kind, object.clone())).collect(),
-            (Self::Resources(kind), Err(why)) => vec![Observed::unreadable(kind, &ObjectMeta::default(), why.clone())],
-            (Self::Events, Ok(all)) => all
-                .flat_map(|event| event.clone().try_parse().map(Arc::new))
-                .map(Observed::Event)
-                .collect(),
-            (Self::Events, Err(why)) => vec![Observed::Note(format!("events aren't shown: {why}"))],
-            (Self::Operators, Ok(all)) => {
-                let is_down = |deployment: &&DynamicObject| deployment.data.pointer("/status/readyReplicas").is_none();
-                if all.clone().all(|deployment| is_down(&deployment)) {
-                    return vec![Observed::OperatorDown];
-                }
+    fn item(self, mut object: DynamicObject) -> Item {
+        object.metadata.managed_fields = None;
+        object.metadata.annotations = None;
 
-                let note = |deployment: &DynamicObject| {
-                    format!(
-                        "operator {}/{} has no ready pod, so the status of its resources may be out of date",
-                        deployment.namespace().unwrap_or_default(),
-                        deployment.name_any()
-                    )
+        let observed = match self {
+            Self::Resources(kind) => Observed::parse(kind, object),
+            Self::Dependents(kind) => match Dependent::parse(kind, object) {
+                Ok(resource) => Observed::Dependent(Arc::new(resource)),
+                Err(why) => Observed::Note(why),
+            },
+            Self::Events => match object.try_parse() {
+                Ok(event) => Observed::Event(Arc::new(event)),
+                Err(error) => Observed::Note(format!("an event isn't shown: {error}")),
+            },
+            Self::Operators => {
+                return Item::Operator {
+                    name: format!("{}/{}", object.namespace().unwrap_or_default(), object.name_any()),
+                    is_down: object.data.pointer("/status/readyReplicas").is_none(),
                 };
-                all.filter(is_down).map(note).map(Observed::Note).collect()
             }
-            (Self::Operators, Err(why)) => {
-                vec![Observed::Note(format!("it's unknown whether the operator runs: {why}"))]
-            }
+        };
+        Item::Parsed(observed)
+    }
+
+    fn observed(self, listing: &Listing) -> Vec<Observed> {
+        let items = match listing {
+            Ok(all) => all.values(),
+            Err(why) => return vec![self.unlisted(why)],
+        };
+
+        let is_down = |item: &Item| matches!(item, Item::Operator { is_down: true, .. });
+        if self == Self::Operators && items.clone().all(is_down) {
+            return vec![Observed::OperatorDown];
+        }
+
+        let observed = items.filter_map(|item| match item {
+            Item::Parsed(observed) => Some(observed.clone()),
+            Item::Operator { is_down: false, .. } => None,
+            Item::Operator { name, .. } => Some(Observed::Note(format!(
+                "operator {name} has no ready pod, so the status of its resources may be out of date"
+            ))),
+        });
+        observed.collect()
+    }
+
+    fn unlisted(self, why: &str) -> Observed {
+        match self {
+            Self::Resources(kind) => Observed::unreadable(kind, &ObjectMeta::default(), why.to_owned()),
+            Self::Dependents(kind) => Observed::Note(format!("no {kind} is shown: {why}")),
+            Self::Events => Observed::Note(format!("events aren't shown: {why}")),
+            Self::Operators => Observed::Note(format!("it's unknown whether the operator runs: {why}")),
         }
     }
 }
@@ -183,11 +219,7 @@ async fn keep_watching(source: Source, api: Api<DynamicObject>, listings: Listin
 async fn follow(source: Source, api: Api<DynamicObject>, listings: &Listings) -> Result<(), watcher::Error> {
     let mut events = Box::pin(watcher(api, source.selection()));
     let mut listed = BTreeMap::new();
-    let row = |mut object: DynamicObject| {
-        object.metadata.managed_fields = None;
-        object.metadata.annotations = None;
-        [(object.uid().unwrap_or_default(), object)]
-    };
+    let row = |object: DynamicObject| [(object.uid().unwrap_or_default(), source.item(object))];
 
     while let Some(event) = events.try_next().await? {
         listings.send_modify(|all| match (event, all.get_mut(&source)) {

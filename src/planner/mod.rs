@@ -11,6 +11,7 @@ pub mod capacity;
 pub mod cluster;
 pub mod connector;
 pub mod credential_rotation;
+pub mod dependents;
 pub mod disk_replacement;
 pub mod feature_levels;
 pub mod hibernation;

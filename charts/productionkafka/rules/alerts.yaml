@@ -173,6 +173,24 @@ groups:
       runbook_url: RUNBOOKS/connection-limit.md
 - name: kafka-operations
   rules:
+  - alert: KafkaUsersLockedOut
+    expr: productionkafka_cluster_users_locked_out > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $value }} users of {{ $labels.namespace }}/{{ $labels.name }} have lost their access"
+      description: "spec.teams doesn't allow them any more, so their applications can't log in."
+      runbook_url: RUNBOOKS/topics-and-users.md
+  - alert: KafkaTopicsOrUsersNotReady
+    expr: >-
+      productionkafka_cluster_topics_not_ready + productionkafka_cluster_users_not_ready
+      - productionkafka_cluster_users_locked_out > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $value }} topics and users of {{ $labels.namespace }}/{{ $labels.name }} aren't ready"
+      description: "Their specs aren't applied. status.notReady names the first ones."
+      runbook_url: RUNBOOKS/topics-and-users.md
   - alert: KafkaCertificateExpiring
     expr: productionkafka_cluster_certificates_valid == 0
     for: 15m

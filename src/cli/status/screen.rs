@@ -9,6 +9,7 @@ use crate::overview::text::{count, shortened};
 /// Limits that keep a large cluster on one screen.
 const MAX_NODES: usize = 12;
 const MAX_DETAILS: usize = 4;
+const MAX_TOPICS_AND_USERS: usize = 10;
 
 pub fn text(overview: &Overview, manual: &Manual) -> String {
     let Some(worst) = overview.items.first() else {
@@ -38,8 +39,36 @@ pub fn text(overview: &Overview, manual: &Manual) -> String {
         parts.push(table(Some(["RESOURCE", "HEALTH", "REASON", "SUMMARY"]), rows));
     }
 
+    parts.extend(topics_and_users(overview));
     parts.extend(overview.notes.iter().map(|note| format!("note: {}\n", plain(note))));
     parts.join("\n")
+}
+
+/// Only those with a problem.
+fn topics_and_users(overview: &Overview) -> Option<String> {
+    let all = overview.topics_and_users.iter();
+    let problems: Vec<_> = all.filter(|row| row.health.needs_attention()).collect();
+    if problems.is_empty() {
+        return None;
+    }
+
+    let rows = problems.iter().take(MAX_TOPICS_AND_USERS).map(|row| {
+        let resource = &row.resource;
+        [
+            plain(format_args!(
+                "{} {}/{}",
+                resource.kind, resource.namespace, resource.name
+            )),
+            coloured(row.health, row.health),
+            plain(format_args!("{}: {}", resource.reason, resource.message)),
+        ]
+    });
+    let text = table(Some(["TOPIC OR USER", "HEALTH", "REASON"]), rows);
+
+    Some(match problems.len().saturating_sub(MAX_TOPICS_AND_USERS) {
+        0 => text,
+        more => format!("{text}and {more} more (-o json)\n"),
+    })
 }
 
 fn headline(entry: &Entry, manual: &Manual) -> String {

@@ -55,6 +55,7 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         .as_ref()
         .filter(|rollout| rollout.phase != RolloutPhase::Settled);
     let since = unsettled.and_then(|rollout| rollout.since.as_ref()?.parse::<jiff::Timestamp>().ok());
+    let not_ready = wanted.not_ready.clone().unwrap_or_default();
 
     ClusterReport {
         hibernated: false,
@@ -96,6 +97,9 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         days_until_full: cache.observed.disk_usage.days.and_then(unsigned),
         data_bytes: usage.map(|usage| usage.data.0),
         rollout_waiting: Some(unsettled.map_or(0, |rollout| unsigned(rollout.waiting).unwrap_or_default())),
+        topics_not_ready: unsigned(not_ready.topics),
+        users_not_ready: unsigned(not_ready.users),
+        users_locked_out: unsigned(not_ready.locked_out_users),
         rollout_since: since.and_then(unix_seconds),
         thresholds: thresholds(resource, cache),
     }

@@ -169,6 +169,7 @@ async fn reconcile_objects(
     input.snapshot.addresses = addresses;
     input.snapshot.users = users.clone();
     input.now = context.now();
+    input.snapshot.not_ready = context.stores.not_ready(&input.cluster, input.now);
 
     let rendered = RenderedCluster::of(
         &render_input(&input, &context.settings, &certs.running.serials, &withheld),

@@ -247,6 +247,7 @@ fn status(
             old.rotation.clone()
         },
         applied: others.is_some(),
+        locked_out: false,
         other_acls: others
             .into_iter()
             .flat_map(|others| &others.acls)

@@ -66,6 +66,7 @@ pub fn sort(
             };
             let status = KafkaUserStatus {
                 observed_generation: generation,
+                locked_out: old.locked_out || (are_in_force && was_applied(&user)),
                 conditions: state.conditions(&old.conditions, generation, now),
                 ..kept
             };

@@ -244,6 +244,14 @@ impl WatchCache {
         users
     }
 
+    /// The topics and users of a cluster that aren't ready.
+    pub fn not_ready(&self, cluster: &Cluster, now: jiff::Timestamp) -> Option<crate::api::NotReadyStatus> {
+        let key = cluster_key(&cluster.names);
+        let topics = self.topics.naming(&key).objects;
+        let users = self.users.naming(&key).objects;
+        crate::planner::dependents::not_ready(&topics, &users, &cluster.teams, now)
+    }
+
     /// The mirrors that copy to a cluster, sorted by name.
     pub fn mirrors_of(&self, cluster: &ClusterKey) -> Vec<Arc<KafkaMirror>> {
         self.mirrors

@@ -1,5 +1,9 @@
 //! The HTML of the status page. maud escapes every value.
 
+mod parts;
+mod tables;
+
+use self::parts::{MAX_MESSAGE_CHARS, badge};
 use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Node, Topic};
 use super::runbook::{Manual, Runbook};
 use super::snapshot::Overview;
@@ -17,7 +21,6 @@ pub const ICON: &str = include_str!("icon.svg");
 /// Limits that keep the page of a large cluster below 100 KiB. Its JSON has everything.
 const MAX_RELATED: usize = 30;
 const MAX_NODE_MESSAGES: usize = 10;
-const MAX_MESSAGE_CHARS: usize = 240;
 
 /// The value of the parameter `show`.
 pub fn id(entry: &Entry) -> String {
@@ -27,6 +30,8 @@ pub fn id(entry: &Entry) -> String {
 pub struct Page<'a> {
     pub overview: &'a Overview,
     pub manual: &'a Manual,
+    /// Chooses topics and users.
+    pub filter: &'a str,
 }
 
 impl Page<'_> {
@@ -63,6 +68,8 @@ impl Page<'_> {
                         @if let Some(entry) = entry {
                             // Its own element, so that the open sections behind it keep their place in an update.
                             .parts { (self.resource(entry)) }
+                            .parts { (tables::lagging_groups(&entry.lagging_groups)) }
+                            .parts { (tables::topics_and_users(&self.overview.topics_and_users, self.filter)) }
                             (self.history(entry))
                         } @else {
                             (self.index(chosen))
@@ -207,10 +214,6 @@ impl Page<'_> {
             }
         }
     }
-}
-
-fn badge(health: Health) -> Markup {
-    html! { span.badge.(health) { (health) } }
 }
 
 fn row(entry: &Entry, worst: &Entry) -> Markup {

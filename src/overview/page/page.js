@@ -1,6 +1,7 @@
 // Fetches the page again, and changes only the nodes that differ. So focus, selection and open sections stay.
 
 const INTERVAL_MS = 2000;
+const TYPING_PAUSE_MS = 150;
 
 /**
  * @param {ChildNode} shown
@@ -25,17 +26,38 @@ function update(shown, fetched) {
 }
 
 async function refresh() {
+  const address = location.href;
   try {
-    const response = await fetch(location.href, { signal: AbortSignal.timeout(5 * INTERVAL_MS) });
+    const response = await fetch(address, { signal: AbortSignal.timeout(5 * INTERVAL_MS) });
     if (!response.ok) throw new Error(response.statusText);
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    // The filter has changed meanwhile.
+    if (address !== location.href) return;
     document.title = page.title;
     update(document.body, page.body);
   } catch {
     document.title = "Unknown: no connection";
     document.getElementById("offline")?.removeAttribute("hidden");
   }
-  setTimeout(refresh, INTERVAL_MS);
 }
 
-setTimeout(refresh, INTERVAL_MS);
+async function keepRefreshing() {
+  await refresh();
+  setTimeout(keepRefreshing, INTERVAL_MS);
+}
+
+let typing = 0;
+
+// The server filters, because the page has only the first rows. The address keeps the filter for a link.
+document.addEventListener("input", ({ target }) => {
+  if (!(target instanceof HTMLInputElement)) return;
+  const others = location.search.replace(/&filter=[^&]*/, "");
+  history.replaceState(null, "", `${others}&filter=${encodeURIComponent(target.value)}`);
+  clearTimeout(typing);
+  typing = window.setTimeout(refresh, TYPING_PAUSE_MS);
+});
+
+const filter = document.querySelector("input");
+if (filter) filter.value = new URLSearchParams(location.search).get("filter") ?? "";
+
+setTimeout(keepRefreshing, INTERVAL_MS);

@@ -73,6 +73,10 @@ pub struct ClusterReport {
     pub rollout_waiting: Option<u64>,
     /// When the current phase of a rolling restart began, in seconds since 1970; `None` if no restart is due.
     pub rollout_since: Option<u64>,
+    /// From `status.notReady`.
+    pub topics_not_ready: Option<u64>,
+    pub users_not_ready: Option<u64>,
+    pub users_locked_out: Option<u64>,
     pub thresholds: Thresholds,
 }
 
@@ -94,7 +98,7 @@ pub struct Thresholds {
 type Read = fn(&ClusterReport) -> Option<u64>;
 
 /// Name after the prefix `productionkafka_`, help text, and source of the value.
-const GAUGES: [(&str, &str, Read); 36] = [
+const GAUGES: [(&str, &str, Read); 39] = [
     (
         "cluster_hibernated",
         "1 if no Kafka pod should run (spec.maintenance.hibernated)",
@@ -120,6 +124,21 @@ const GAUGES: [(&str, &str, Read); 36] = [
         "cluster_deletion_held",
         "1 if the resource was deleted and deletion protection keeps it (condition DeletionHeld)",
         |report| Some(u64::from(report.deletion_held)),
+    ),
+    (
+        "cluster_topics_not_ready",
+        "KafkaTopics that are rejected or have waited for two minutes (status.notReady)",
+        |report| report.topics_not_ready,
+    ),
+    (
+        "cluster_users_not_ready",
+        "KafkaUsers that are rejected or have waited for two minutes (status.notReady)",
+        |report| report.users_not_ready,
+    ),
+    (
+        "cluster_users_locked_out",
+        "KafkaUsers that have lost their access by a change of spec.teams",
+        |report| report.users_locked_out,
     ),
     (
         "cluster_leaving_volumes",

@@ -184,6 +184,9 @@ fn report(some: Option<u64>) -> ClusterReport {
         data_bytes: some,
         rollout_waiting: some,
         rollout_since: some,
+        topics_not_ready: some,
+        users_not_ready: some,
+        users_locked_out: some,
         thresholds: Thresholds {
             disk_warning_percent: some,
             disk_critical_percent: some,

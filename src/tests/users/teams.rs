@@ -308,3 +308,30 @@ fn a_stalled_user_cannot_write_to_a_mirrored_topic() {
         assert!(rights_of(&simulation, "User:shop-app").contains(&"Deny Write shop.carts *".to_owned()));
     });
 }
+
+#[test]
+fn the_cluster_reports_a_team_that_is_locked_out_and_no_stranger() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        let not_ready = |simulation: &Simulation| {
+            simulation.get("productionkafkas", "orders").unwrap()["status"]["notReady"].take()
+        };
+        let shop = simulation.get("productionkafkas", "orders").unwrap()["spec"]["teams"][0].take();
+
+        put(&simulation, "KafkaUser", "stranger/app", &json!({}));
+        minutes(&mut simulation).await;
+        assert_eq!(not_ready(&simulation), Value::Null);
+
+        for (field, typing_error) in [("userPrefixes", json!(["shp-"])), ("namespace", json!("shp"))] {
+            edit(&simulation, |spec| spec["teams"][0][field] = typing_error);
+            minutes(&mut simulation).await;
+            assert_eq!(not_ready(&simulation)["lockedOutUsers"], 2, "{field}");
+            assert_eq!(not_ready(&simulation)["examples"][0], "KafkaUser shop/app: NotAllowed");
+            simulation.stay_quiet().await.unwrap();
+
+            edit(&simulation, |spec| spec["teams"][0] = shop.clone());
+            minutes(&mut simulation).await;
+            assert_eq!(not_ready(&simulation), Value::Null);
+        }
+    });
+}

@@ -37,6 +37,7 @@ pub struct Snapshot {
     pub certificates: CertificateSnapshot,
     pub volumes: VolumeSnapshot,
     pub users: UsersReport,
+    pub not_ready: Option<crate::api::NotReadyStatus>,
     /// Lag of consumer groups in records.
     pub consumer_lag: Vec<(String, u64)>,
     pub consumer_lag_problem: Option<String>,

@@ -65,6 +65,7 @@ pub fn status(
         rollout: old.rollout.filter(|rollout| rollout.canary),
         broker_load: None,
         lagging_groups: Vec::new(),
+        not_ready: None,
         ..old
     }
 }

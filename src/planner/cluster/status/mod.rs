@@ -103,6 +103,7 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
         rebalance: report.rebalance.clone().or_else(|| old?.rebalance.clone()),
         lagging_groups: lag::lagging(&input.snapshot.consumer_lag, &input.resource.spec.monitoring.thresholds),
         lag_unknown: input.snapshot.consumer_lag_problem.clone(),
+        not_ready: input.snapshot.not_ready.clone(),
         data_loss: data_loss::status(input),
         broker_load: broker_load::status(input),
         loggers: loggers.or(old.map(|old| &old.loggers)).cloned().unwrap_or_default(),

@@ -1,0 +1,180 @@
+//! The topics and users of clusters. There are thousands, so they are rows of tables and no entries.
+
+use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Topic};
+use super::runbook::Runbook;
+use super::text::{count, shortened};
+use crate::api::{KafkaTopic, KafkaUser, NotReadyStatus, TeamResource};
+use crate::planner::dependents::{NotReady, Readiness, Stage};
+use jiff::Timestamp;
+use kube::core::{DynamicObject, ObjectMeta};
+use serde::Serialize;
+use std::sync::Arc;
+
+const MAX_MESSAGE_CHARS: usize = 500;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display, strum::EnumIter)]
+pub enum DependentKind {
+    KafkaTopic,
+    KafkaUser,
+}
+
+/// The little that is kept of a resource.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Dependent {
+    pub kind: DependentKind,
+    pub namespace: String,
+    pub name: String,
+    pub cluster_namespace: String,
+    pub cluster: String,
+    /// The main figures in a few words.
+    pub summary: String,
+    pub reason: String,
+    pub message: String,
+    #[serde(skip)]
+    readiness: Readiness,
+}
+
+/// A dependent at one moment.
+#[derive(Clone, Debug, Serialize)]
+pub struct Row {
+    pub health: Health,
+    #[serde(flatten, serialize_with = "serialize_shared")]
+    pub resource: Arc<Dependent>,
+}
+
+fn serialize_shared<S: serde::Serializer>(resource: &Arc<Dependent>, serializer: S) -> Result<S::Ok, S::Error> {
+    Dependent::serialize(resource, serializer)
+}
+
+impl Dependent {
+    pub fn parse(kind: DependentKind, object: DynamicObject) -> Result<Self, String> {
+        let unreadable = |error| format!("this version can't read a {kind}; use that of the operator: {error}");
+
+        Ok(match kind {
+            DependentKind::KafkaTopic => {
+                let topic: KafkaTopic = object.try_parse().map_err(unreadable)?;
+                let partitions = topic.status.as_ref().and_then(|status| status.partitions);
+                let summary = partitions.map(|partitions| count(partitions, "partition"));
+                Self::new(kind, &topic, Readiness::of_topic(&topic), summary.unwrap_or_default())
+            }
+            DependentKind::KafkaUser => {
+                let user: KafkaUser = object.try_parse().map_err(unreadable)?;
+                let summary = format!("{:?}", user.spec.authentication.kind);
+                Self::new(kind, &user, Readiness::of_user(&user), summary)
+            }
+        })
+    }
+
+    fn new(kind: DependentKind, resource: &impl TeamResource, mut readiness: Readiness, summary: String) -> Self {
+        Self {
+            kind,
+            namespace: resource.namespace().unwrap_or_default(),
+            name: resource.name_any(),
+            cluster_namespace: resource.cluster_namespace().unwrap_or_default().to_owned(),
+            cluster: resource.cluster_name().to_owned(),
+            summary,
+            reason: readiness.reason.clone(),
+            message: shortened(&std::mem::take(&mut readiness.message), MAX_MESSAGE_CHARS),
+            readiness,
+        }
+    }
+
+    /// Its name, after the namespace if that is a team's.
+    pub fn full_name(&self) -> String {
+        if self.namespace == self.cluster_namespace {
+            return self.name.clone();
+        }
+        format!("{}/{}", self.namespace, self.name)
+    }
+
+    pub fn belongs_to(&self, entry: &Entry) -> bool {
+        matches!(entry.kind, Kind::ProductionKafka | Kind::TopicsAndUsers)
+            && self.cluster == entry.name
+            && self.cluster_namespace == entry.namespace
+    }
+}
+
+impl Row {
+    pub fn at(resource: &Arc<Dependent>, now: Timestamp) -> Self {
+        let health = match resource.readiness.stage(now) {
+            Stage::LockedOut => Health::Critical,
+            Stage::Rejected | Stage::Overdue => Health::Warning,
+            Stage::Applying => Health::Progressing,
+            Stage::Hibernated => Health::Paused,
+            Stage::Ready => Health::Healthy,
+        };
+        Self {
+            health,
+            resource: Arc::clone(resource),
+        }
+    }
+}
+
+pub fn diagnosis(not_ready: &NotReadyStatus) -> Diagnosis {
+    let first = not_ready.examples.first().map(String::as_str).unwrap_or_default();
+
+    let diagnosis = if not_ready.locked_out_users > 0 {
+        let users = count(not_ready.locked_out_users, "user");
+        let message = format!("a change of spec.teams has locked out {users}, such as {first}");
+        Diagnosis::new(Health::Critical, "UsersLockedOut", message)
+    } else {
+        let message = format!("not ready: {}, such as {first}", counts(not_ready));
+        Diagnosis::new(Health::Warning, "TopicsOrUsersNotReady", message)
+    };
+    diagnosis.see(Runbook::TopicsAndUsers)
+}
+
+pub fn fact(not_ready: &NotReadyStatus) -> Fact {
+    Fact::new(
+        Topic::Problems,
+        format!("{} not ready", counts(not_ready)),
+        not_ready.examples.clone(),
+    )
+}
+
+fn counts(not_ready: &NotReadyStatus) -> String {
+    let all = [(not_ready.topics, "topic"), (not_ready.users, "user")];
+    let present = all.into_iter().filter(|(number, _)| *number > 0);
+    present
+        .map(|(number, noun)| count(number, noun))
+        .collect::<Vec<_>>()
+        .join(" and ")
+}
+
+/// The entry for topics and users whose cluster isn't shown, as in the namespace of a team. `rows`: the worst first.
+pub fn without_cluster(rows: &[&Row], now: Timestamp) -> Option<Entry> {
+    let worst = rows.first()?;
+    let metadata = ObjectMeta {
+        namespace: Some(worst.resource.cluster_namespace.clone()),
+        name: Some(worst.resource.cluster.clone()),
+        ..ObjectMeta::default()
+    };
+
+    let mut not_ready = NotReady::default();
+    for Row { resource, .. } in rows {
+        match resource.kind {
+            DependentKind::KafkaTopic => not_ready.add_topic(&resource.full_name(), &resource.readiness, now),
+            DependentKind::KafkaUser => not_ready.add_user(&resource.full_name(), &resource.readiness, now),
+        }
+    }
+
+    let diagnosis = match not_ready.finish() {
+        Some(not_ready) => diagnosis(&not_ready),
+        None if worst.health == Health::Healthy => Diagnosis::new(
+            Health::Healthy,
+            "Ready",
+            "all are ready; the cluster itself isn't checked from here",
+        ),
+        None => Diagnosis::new(worst.health, &worst.resource.reason, &worst.resource.message),
+    };
+
+    let topics = rows
+        .iter()
+        .filter(|row| row.resource.kind == DependentKind::KafkaTopic)
+        .count();
+    Some(Entry {
+        summary: format!("{}, {}", count(topics, "topic"), count(rows.len() - topics, "user")),
+        ..Entry::new(Kind::TopicsAndUsers, &metadata, vec![diagnosis])
+    })
+}
