@@ -17,6 +17,7 @@ use kube::core::{DeserializeGuard, NamespaceResourceScope};
 use kube::runtime::watcher::Event;
 use kube::{Resource, ResourceExt};
 use serde::de::DeserializeOwned;
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 /// Returns the given resource as it would be stored, and the existing one, if any. It keeps the status and the uid, has
@@ -66,7 +67,12 @@ pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result
     let listed = bounded("list", "Pod", &key.namespace, "", pods.list(&objects_of(key))).await?;
     feed(listed.items, |event| drop(context.stores.pod_event(&None, event)));
 
-    for namespace in teams.iter().map(|team| &team.namespace).chain([&key.namespace]) {
+    let namespaces: BTreeSet<&String> = teams
+        .iter()
+        .map(|team| &team.namespace)
+        .chain([&key.namespace])
+        .collect();
+    for namespace in namespaces {
         let stores = &context.stores;
         let scope = Some(namespace.clone());
         feed(resources(context, namespace).await?, |event| {

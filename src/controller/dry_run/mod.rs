@@ -14,6 +14,7 @@ mod objects;
 mod removed;
 mod restarts;
 mod settings;
+mod users;
 mod value;
 
 use super::cluster::cache::ClusterCache;
@@ -98,7 +99,9 @@ pub async fn draft_with_request(
 ) -> Result<Preview, ReconcileError> {
     let key = ClusterKey::of(given);
     let (resource, before) = live::as_applied(context, given).await?;
-    live::fill(context, &key, &resource.spec.teams).await?;
+    let mut teams = resource.spec.teams.clone();
+    teams.extend(before.iter().flat_map(|before| before.spec.teams.clone()));
+    live::fill(context, &key, &teams).await?;
     let facts =
         validation_facts::gather(context, &resource, CachedFacts::default(), &mut StateCache::default()).await?;
 
@@ -121,16 +124,10 @@ pub async fn draft_with_request(
     };
 
     preview.notes.extend(validate::empty_zones(&resource.spec, &facts));
-    let changed_teams = before
-        .iter()
-        .flat_map(|before| &before.spec.teams)
-        .filter(|team| !cluster.teams.contains(team));
-    preview.notes.extend(changed_teams.map(|team| {
-        format!(
-            "team {} changes or is removed: its users lose the access that it no longer has, and its topics stay",
-            team.namespace
-        )
-    }));
+    if let Some(before) = &before {
+        let users = context.stores.users.naming(&key).objects;
+        preview.notes.extend(users::notes(&users, &before.spec, &resource.spec));
+    }
 
     let before = before.and_then(|before| validate(&before, &facts).ok());
     preview.capacity = capacity::change(before.as_ref(), &cluster);
