@@ -11,7 +11,8 @@ use super::partition::LogEnds;
 use super::partition::TopicPartition;
 use super::sizes::EntryCount;
 use super::views::CommittedOffsets;
-use super::wire::groups::{Edge, FetchOffsets, ListGroups};
+use super::wire::groups::{Edge, FetchOffsets, GroupType, ListGroups, ListedGroup};
+use super::wire::share_offsets::ReadShareOffsets;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -60,19 +61,28 @@ impl KafkaClient {
         coordinator: Target,
         ends: &LogEnds,
     ) -> Result<BTreeMap<String, Option<u64>>, KafkaError> {
+        let listed = self.caller.call(coordinator, ListGroups).await?;
+        let (sharing, committing): (Vec<_>, Vec<_>) = listed.into_iter().partition(|group| group.is_share);
+        let names = |batch: &[ListedGroup]| batch.iter().map(|group| group.name.clone()).collect();
+
         let mut lags = BTreeMap::new();
-        for batch in self.committing_groups(coordinator).await?.chunks(GROUPS_PER_REQUEST) {
+        for batch in committing.chunks(GROUPS_PER_REQUEST) {
             let api = FetchOffsets {
-                groups: batch.to_vec(),
+                groups: names(batch),
                 listed: Arc::default(),
             };
             let committed = self.caller.call(coordinator, api).await?;
 
             for group in batch {
-                let offsets = committed.get(group);
-                if offsets.is_none_or(|offsets| !offsets.is_empty()) {
-                    lags.insert(group.clone(), offsets.and_then(|offsets| lag(offsets, ends)));
-                }
+                add_lag(&mut lags, group, committed.get(&group.name), ends);
+            }
+        }
+
+        for batch in sharing.chunks(GROUPS_PER_REQUEST) {
+            let started = self.caller.call(coordinator, ReadShareOffsets(names(batch))).await?;
+            for group in batch {
+                let offsets = started.get(&group.name).and_then(|offsets| offsets.as_ref().ok());
+                add_lag(&mut lags, group, offsets, ends);
             }
         }
         Ok(lags)
@@ -97,6 +107,24 @@ impl KafkaClient {
     }
 }
 
+/// `offsets`: `None` if they can't be read.
+fn add_lag(
+    lags: &mut BTreeMap<String, Option<u64>>,
+    group: &ListedGroup,
+    offsets: Option<&BTreeMap<TopicPartition, i64>>,
+    ends: &LogEnds,
+) {
+    // A consumer that fails on its first record never commits, and may be any distance behind.
+    let should_have_offsets = group.has_members && group.kind != GroupType::Other;
+
+    let known = match offsets {
+        Some(offsets) if !offsets.is_empty() => lag(offsets, ends),
+        Some(_) if !should_have_offsets => return,
+        _ => None,
+    };
+    lags.insert(group.name.clone(), known);
+}
+
 /// Without the end of one partition, the sum would be too small, and the group would seem to catch up.
 fn lag(offsets: &BTreeMap<TopicPartition, i64>, ends: &LogEnds) -> Option<u64> {
     offsets.iter().try_fold(0_u64, |sum, (partition, offset)| {
@@ -108,6 +136,26 @@ fn lag(offsets: &BTreeMap<TopicPartition, i64>, ends: &LogEnds) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_group_without_offsets_has_an_unknown_lag_only_while_it_consumes() {
+        for (kind, has_members, expected) in [
+            (GroupType::Classic, true, Some(None)),
+            (GroupType::Classic, false, None),
+            (GroupType::Other, true, None),
+        ] {
+            let group = ListedGroup {
+                name: "g".into(),
+                is_share: false,
+                has_members,
+                kind,
+                state: String::new(),
+            };
+            let mut lags = BTreeMap::new();
+            add_lag(&mut lags, &group, Some(&BTreeMap::new()), &LogEnds::new());
+            assert_eq!(lags.remove("g"), expected);
+        }
+    }
 
     #[test]
     fn a_lag_is_the_sum_over_all_partitions_or_unknown() {

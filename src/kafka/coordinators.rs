@@ -150,6 +150,21 @@ impl KafkaClient {
         }
     }
 
+    /// The broker that coordinates a group, whether that exists or not.
+    pub async fn coordinator_of(&self, group: &str) -> Result<i32, KafkaError> {
+        let mut retries = Retries::new();
+        loop {
+            let found = self
+                .find_coordinators(CoordinatorType::Groups, &[group.to_owned()])
+                .await
+                .pop();
+            match found.ok_or_else(|| KafkaError::missing(FindCoordinators::NAME, &group))? {
+                (_, Ok(broker)) => return Ok(broker),
+                (_, Err(error)) => retries.pause(error).await?,
+            }
+        }
+    }
+
     /// The groups that a broker coordinates, and that the client may describe.
     pub async fn list_groups(&self, broker: i32) -> Result<Vec<ListedGroup>, KafkaError> {
         self.caller.call(Target::Node(broker), ListGroups).await
@@ -180,7 +195,7 @@ impl KafkaClient {
         all
     }
 
-    async fn positions_at(&self, broker: i32, groups: Vec<String>, is_stable: bool) -> GroupPositions {
+    pub(super) async fn positions_at(&self, broker: i32, groups: Vec<String>, is_stable: bool) -> GroupPositions {
         let mut all = GroupPositions::new();
         for names in groups.chunks(NAMES_PER_REQUEST) {
             let api = ReadPositions {
@@ -212,7 +227,7 @@ impl KafkaClient {
         outcomes_by_name(names, answer, FindCoordinators::NAME, "the cluster")
     }
 
-    async fn coordinated<A: Api + Clone>(
+    pub(super) async fn coordinated<A: Api + Clone>(
         &self,
         coordinator: &mut Coordinator,
         api: A,
@@ -278,7 +293,7 @@ fn start_producer_request(id: &str, current: Option<Producer>) -> StartProducer 
 }
 
 /// The outcome for each name of a request.
-fn outcomes_by_name<T>(
+pub(super) fn outcomes_by_name<T>(
     names: &[String],
     mut answer: Result<BTreeMap<String, Result<T, BrokerError>>, KafkaError>,
     api: &'static str,

@@ -21,6 +21,7 @@ pub mod endpoint;
 pub mod errors;
 pub mod features;
 mod frames;
+pub mod group_descriptions;
 pub mod internal_topics;
 mod invalid_responses;
 pub mod log;

@@ -18,9 +18,6 @@ use crate::kafka::errors::{BrokerError, ProtocolFault};
 use crate::kafka::partition::TopicPartition;
 use crate::kafka::sizes::{EntryCount, check_names};
 
-/// The type of share groups.
-const SHARE: &str = "share";
-
 /// A place in a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Edge {
@@ -41,6 +38,36 @@ pub struct ListedGroup {
     pub is_share: bool,
     /// False for brokers that don't list the state of a group (KIP-518).
     pub has_members: bool,
+    pub kind: GroupType,
+    /// For example `Stable` or `Empty`.
+    pub state: String,
+}
+
+/// The protocol of a group's members.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, strum::Display)]
+pub enum GroupType {
+    Classic,
+    /// KIP-848.
+    Consumer,
+    /// KIP-932.
+    Share,
+    /// KIP-1071.
+    Streams,
+    /// Its members read no topics, like Connect workers.
+    Other,
+}
+
+impl GroupType {
+    fn of(group_type: &str, protocol_type: &str) -> Self {
+        match (group_type.to_ascii_lowercase().as_str(), protocol_type) {
+            ("consumer", _) => Self::Consumer,
+            ("share", _) => Self::Share,
+            ("streams", _) => Self::Streams,
+            // A group that only commits offsets has no protocol.
+            ("classic" | "", "consumer" | "") => Self::Classic,
+            _ => Self::Other,
+        }
+    }
 }
 
 /// First version of `OffsetFetch` that accepts several groups (KIP-709).
@@ -79,10 +106,15 @@ impl Api for ListGroups {
     fn read(&self, response: ListGroupsResponse) -> Result<Vec<ListedGroup>, Refusal> {
         verdict(response.error_code, None)?;
 
-        let groups = response.groups.into_iter().map(|group| ListedGroup {
-            name: group.group_id.to_string(),
-            is_share: group.group_type.eq_ignore_ascii_case(SHARE),
-            has_members: !matches!(group.group_state.as_str(), "" | "Empty" | "Dead"),
+        let groups = response.groups.into_iter().map(|group| {
+            let kind = GroupType::of(&group.group_type, &group.protocol_type);
+            ListedGroup {
+                name: group.group_id.to_string(),
+                is_share: kind == GroupType::Share,
+                has_members: !matches!(group.group_state.as_str(), "" | "Empty" | "Dead"),
+                kind,
+                state: group.group_state.to_string(),
+            }
         });
         Ok(groups.collect())
     }

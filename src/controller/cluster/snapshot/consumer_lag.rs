@@ -60,7 +60,9 @@ impl ConsumerLag {
 
         for (group, lag) in answers.into_iter().flatten().flatten() {
             if lag.is_none() {
-                problem.get_or_insert_with(|| format!("the offsets of group {group:.249} can't be read"));
+                problem.get_or_insert_with(|| {
+                    format!("group {group:.249} has committed no offsets, or they can't be read")
+                });
             }
             if let Some(lag) = lag.or_else(|| last.get(&group).copied()) {
                 lags.insert(group, lag);
