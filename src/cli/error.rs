@@ -12,7 +12,7 @@ pub enum CommandError {
     Client(#[from] ClientError),
     #[error("ask Kafka")]
     Kafka(#[from] KafkaError),
-    #[error("use the operator's certificate")]
+    #[error("use the certificate in the Secret")]
     Tls(#[from] TlsError),
     #[error(transparent)]
     Server(#[from] ServerError),

@@ -43,14 +43,20 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Show the health of clusters, mirrors, Connect and backups, the worst first.
+    /// Show the health of clusters, topics, users, mirrors, Connect and backups, the worst first.
     Status(status::Args),
     /// Show the same as a live, read-only web page on this computer.
     Ui(status::ui::Args),
     /// List the topics of a cluster.
-    Topics(cluster::topics::Args),
-    /// List the consumer groups of a cluster, the one with the largest lag first.
-    Groups(cluster::groups::Args),
+    Topics(cluster::topic::list::Args),
+    /// Describe a topic, or read or write a few records.
+    #[command(subcommand)]
+    Topic(cluster::topic::Command),
+    /// List the consumer groups and share groups of a cluster, the one with the largest lag first.
+    Groups(cluster::group::list::Args),
+    /// Describe a group, or reset its offsets.
+    #[command(subcommand)]
+    Group(cluster::group::Command),
     /// Print the logs of all Kafka nodes, merged by time.
     Logs(cluster::logs::Args),
     /// Restart the nodes, each when Kafka can spare it.
@@ -180,8 +186,10 @@ fn dispatch(chosen: Command) -> ExitCode {
         Command::Rebalance(args) if args.cancel => request(Request::CancelRebalance, args.edit),
         Command::Rebalance(args) => request(Request::Rebalance, args.edit),
         Command::Renew(args) => request(Request::Renew, args),
-        Command::Topics(args) => finish(cluster::topics::run(args)),
-        Command::Groups(args) => finish(cluster::groups::run(args)),
+        Command::Topics(args) => finish(cluster::topic::list::run(args)),
+        Command::Topic(command) => finish(cluster::topic::run(command)),
+        Command::Groups(args) => finish(cluster::group::list::run(args)),
+        Command::Group(command) => finish(cluster::group::run(command)),
         Command::Logs(args) => finish(cluster::logs::run(args)),
         Command::Replace(args) => finish(cluster::replace::run(args)),
         Command::Elect(args) => finish(cluster::elect::run(args)),

@@ -54,16 +54,10 @@ impl PortForward {
     }
 
     pub fn client(&self, identity: &ClientIdentity, endpoints: Endpoints) -> Result<KafkaClient, TlsError> {
-        let options = ClientOptions {
-            client_id: "kubectl-productionkafka".into(),
-            dial_timeout: DIAL_TIMEOUT,
-            retries: 2,
-            ..ClientOptions::default()
-        };
         Ok(KafkaClient::new(
             Transport::Tunnel(identity.client_config()?, Arc::new(self.clone())),
             endpoints,
-            options,
+            client_options(),
         ))
     }
 
@@ -84,36 +78,54 @@ impl PortForward {
             .ok_or(io::ErrorKind::HostUnreachable)?
             .name;
 
-        let forwarder = self.api.portforward(pod, &[port]).await;
-        let mut forwarder = forwarder.map_err(|error| {
-            io::Error::other(format!(
-                "forward a port of pod {pod} (permission pods/portforward): {error}"
-            ))
-        })?;
-        Ok(Box::new(
-            forwarder.take_stream(port).ok_or(io::ErrorKind::NotConnected)?,
-        ))
+        forward_port(&self.api, pod, port).await
     }
 }
 
-impl Dialer for PortForward {
-    /// In a pod, the direct way is tried first.
-    fn dial<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
-        Box::pin(async move {
-            let is_in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
-            if is_in_pod && let Ok(Ok(stream)) = timeout(DIRECT_DIAL_TIMEOUT, Direct.dial(address)).await {
-                return Ok(stream);
-            }
+pub fn client_options() -> ClientOptions {
+    ClientOptions {
+        client_id: "kubectl-productionkafka".into(),
+        dial_timeout: DIAL_TIMEOUT,
+        retries: 2,
+        ..ClientOptions::default()
+    }
+}
 
-            let forwarded = self.forward(address).await;
-            if forwarded.is_err()
-                && !is_in_pod
-                && let Ok(Ok(stream)) = timeout(DIRECT_DIAL_TIMEOUT, Direct.dial(address)).await
-            {
-                return Ok(stream);
-            }
-            forwarded
-        })
+pub async fn forward_port(api: &Api<Pod>, pod: &str, port: u16) -> io::Result<Box<dyn Stream>> {
+    let forwarder = api.portforward(pod, &[port]).await;
+    let mut forwarder = forwarder.map_err(|error| {
+        io::Error::other(format!(
+            "forward a port of pod {pod} (permission pods/portforward): {error}"
+        ))
+    })?;
+    Ok(Box::new(
+        forwarder.take_stream(port).ok_or(io::ErrorKind::NotConnected)?,
+    ))
+}
+
+/// Connects to an address of the pod network, directly or with `forward`. In a pod, the direct way is tried first.
+pub async fn directly_or(
+    address: &str,
+    forward: impl Future<Output = io::Result<Box<dyn Stream>>>,
+) -> io::Result<Box<dyn Stream>> {
+    let is_in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
+    if is_in_pod && let Ok(Ok(stream)) = timeout(DIRECT_DIAL_TIMEOUT, Direct.dial(address)).await {
+        return Ok(stream);
+    }
+
+    let forwarded = forward.await;
+    if forwarded.is_err()
+        && !is_in_pod
+        && let Ok(Ok(stream)) = timeout(DIRECT_DIAL_TIMEOUT, Direct.dial(address)).await
+    {
+        return Ok(stream);
+    }
+    forwarded
+}
+
+impl Dialer for PortForward {
+    fn dial<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
+        Box::pin(directly_or(address, self.forward(address)))
     }
 }
 

@@ -28,6 +28,8 @@ pub enum Transport {
     Tls(Arc<ClientConfig>),
     /// TLS over another way than a direct TCP connection.
     Tunnel(Arc<ClientConfig>, Arc<dyn Dialer>),
+    /// The same with SASL.
+    TunnelWithLogin(Arc<ClientConfig>, Arc<dyn Dialer>, Login),
     /// Each new connection gets the current credentials.
     Provided(Arc<dyn Credentials>),
     /// For tests only: the product has no plaintext listener.
@@ -142,13 +144,17 @@ impl Pool {
                 tls: Some(Arc::clone(config)),
                 login: None,
             },
+            Transport::TunnelWithLogin(config, _, login) => Access {
+                tls: Some(Arc::clone(config)),
+                login: Some(login.clone()),
+            },
             Transport::Provided(credentials) => credentials.current().await.map_err(KafkaError::Credentials)?,
             #[cfg(test)]
             Transport::Plain => Access::default(),
         };
 
         let dialer: &dyn Dialer = match &self.transport {
-            Transport::Tunnel(_, tunnel) => &**tunnel,
+            Transport::Tunnel(_, tunnel) | Transport::TunnelWithLogin(_, tunnel, _) => &**tunnel,
             _ => &Direct,
         };
 

@@ -9,10 +9,11 @@ use super::partition::TopicPartition;
 use super::records::{Batch, CommittedBatches, Origin};
 use super::sizes::LARGEST;
 use super::topic_id::TopicId;
+use super::views::PartitionsView;
 pub use super::wire::groups::Edge;
 use super::wire::groups::LogOffsets;
 use super::wire::layout::ReadLayout;
-use super::wire::logs::{DeleteRecords, Fetch, Parts, Produce};
+use super::wire::logs::{DeleteRecords, Fetch, Parts, Produce, ProduceOnce};
 use super::wire::partitions::Partitions;
 use bytes::Bytes;
 use futures::future::join_all;
@@ -88,6 +89,12 @@ impl KafkaClient {
         self.caller.call(Target::Brokers, ReadLayout(Partitions { of })).await
     }
 
+    /// The replicas of each partition of one topic.
+    pub async fn partitions_of_topic(&self, topic: &str) -> Result<PartitionsView, KafkaError> {
+        let of = Some(vec![topic.to_owned()]);
+        self.caller.call(Target::Brokers, Partitions { of }).await
+    }
+
     /// Reads partitions from these positions on, about `most` bytes in all. Waits for new records if there are none.
     pub async fn fetch(
         &self,
@@ -145,6 +152,21 @@ impl KafkaClient {
             needs_timestamps: true,
             timeout_ms: self.broker_timeout_ms(),
         };
+
+        let mut outcomes = self.caller.call(Target::Node(log.leader.id), api).await?;
+        let outcome = outcomes.remove(&log.partition);
+        let outcome = outcome.ok_or_else(|| KafkaError::missing("Produce", &log.partition))?;
+        outcome.map_err(|error| KafkaError::rejected("Produce", log.leader.id, error))
+    }
+
+    /// Writes a batch that has no sequence number. After an error, Kafka may or may not have it.
+    pub async fn produce_once(&self, log: &Log, batch: Bytes) -> Result<i64, KafkaError> {
+        let api = ProduceOnce(Produce {
+            batches: vec![(log.partition.clone(), batch)],
+            transactional_id: None,
+            needs_timestamps: false,
+            timeout_ms: self.broker_timeout_ms(),
+        });
 
         let mut outcomes = self.caller.call(Target::Node(log.leader.id), api).await?;
         let outcome = outcomes.remove(&log.partition);

@@ -3,11 +3,13 @@
 pub mod edit;
 pub mod elect;
 pub mod export_secrets;
-pub mod groups;
+pub mod group;
 pub mod logs;
+mod offsets;
 pub mod replace;
 pub mod report;
 pub mod restore;
 mod selected;
+mod session;
 pub mod shell;
-pub mod topics;
+pub mod topic;

@@ -1,7 +1,7 @@
 //! Batches that are ready to be written.
 
 use super::format::{APPEND_TIME, COMPRESSION, HEADER, MAGIC, PREFIX, TRANSACTIONAL};
-use super::record::Record;
+use super::record::{Fields, Record};
 use super::stored::StoredBatch;
 use super::{compression, varint};
 use crate::kafka::log::{LogPosition, Producer};
@@ -73,6 +73,17 @@ impl Batch {
     /// A batch with one record that has only a value.
     pub fn of_value(value: &[u8], time: i64) -> Self {
         Self::of_contents([varint::content(None, Some(value))], time)
+    }
+
+    /// A batch with one record.
+    pub fn of_fields(fields: &Fields<'_>, time: i64) -> Self {
+        Self::of_contents(
+            [varint::content_with_headers(
+                [fields.key, fields.value],
+                &fields.headers,
+            )],
+            time,
+        )
     }
 
     /// A batch of records with these keys and values. One without a value is a tombstone.

@@ -48,13 +48,25 @@ pub fn read_pair<'a>(from: &mut &'a [u8]) -> Option<[Option<&'a [u8]>; 2]> {
 
 /// The key, the value and no headers, as a record has them.
 pub fn content(key: Option<&[u8]>, value: Option<&[u8]>) -> Vec<u8> {
+    content_with_headers([key, value], &[])
+}
+
+pub fn content_with_headers(key_and_value: [Option<&[u8]>; 2], headers: &[[Option<&[u8]>; 2]]) -> Vec<u8> {
     let mut content = Vec::new();
-    for field in [key, value] {
-        write(&mut content, field.map_or(-1, length));
+    write_pair(&mut content, key_and_value);
+
+    write(&mut content, i64::try_from(headers.len()).unwrap_or(i64::MAX));
+    for header in headers {
+        write_pair(&mut content, *header);
+    }
+    content
+}
+
+fn write_pair(content: &mut Vec<u8>, pair: [Option<&[u8]>; 2]) {
+    for field in pair {
+        write(content, field.map_or(-1, length));
         content.extend_from_slice(field.unwrap_or_default());
     }
-    write(&mut content, 0);
-    content
 }
 
 pub fn length(bytes: &[u8]) -> i64 {

@@ -44,6 +44,9 @@ pub(crate) struct Produce {
     pub timeout_ms: i32,
 }
 
+/// The same for batches without a sequence number, which Kafka would append again.
+pub(crate) struct ProduceOnce(pub Produce);
+
 /// Deletes the records before these offsets. The broker must be the leader of the partitions.
 pub(crate) struct DeleteRecords {
     pub before: BTreeMap<TopicPartition, i64>,
@@ -186,6 +189,26 @@ impl Api for Produce {
             })
         });
         Ok(outcomes.collect())
+    }
+
+    fn throttle_ms(response: &ProduceResponse) -> i32 {
+        response.throttle_time_ms
+    }
+}
+
+impl Api for ProduceOnce {
+    const NAME: &'static str = Produce::NAME;
+    const REPEAT: Repeat = Repeat::IfNotSent;
+    const NEWEST: i16 = Produce::NEWEST;
+    type Request = ProduceRequest;
+    type Output = <Produce as Api>::Output;
+
+    fn request(&self, version: i16) -> Result<ProduceRequest, ProtocolFault> {
+        self.0.request(version)
+    }
+
+    fn read(&self, response: ProduceResponse) -> Result<Self::Output, Refusal> {
+        self.0.read(response)
     }
 
     fn throttle_ms(response: &ProduceResponse) -> i32 {

@@ -1,9 +1,9 @@
 //! `topics`: the topics in Kafka, or the partitions that are missing replicas.
 
-use super::selected::{ClusterArgs, SelectedCluster};
+use crate::cli::cluster::session::{Session, SessionArgs};
 use crate::cli::error::{CommandResult, exit_code};
 use crate::cli::output;
-use crate::cli::terminal::{Progress, known, plain, table};
+use crate::cli::terminal::{Cell, Progress, known, plain, table};
 use crate::kafka::{KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, TopicPartition};
 use crate::planner::capacity::units::Bytes;
 use serde::Serialize;
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[command(after_help = "Exit codes: 0 the list is complete; 3 Kafka couldn't describe some topics; 1 an error.")]
 pub struct Args {
     #[command(flatten)]
-    cluster: ClusterArgs,
+    session: SessionArgs,
     /// List the partitions that have no leader, or a replica that isn't in sync.
     #[arg(long)]
     under_replicated: bool,
@@ -45,7 +45,7 @@ struct Partition<'a> {
 
 pub async fn run(args: Args) -> CommandResult {
     let progress = Progress::start("asking Kafka");
-    let kafka = SelectedCluster::open(&args.cluster).await?.kafka().await?;
+    let kafka = Session::open(&args.session).await?.kafka;
     let mut view = kafka.partitions_without_copies().await?;
     view.partitions
         .sort_by(|left, right| (&left.topic, left.partition).cmp(&(&right.topic, right.partition)));
@@ -59,7 +59,7 @@ pub async fn run(args: Args) -> CommandResult {
     };
     drop(progress);
 
-    if args.cluster.output.is_json() {
+    if args.session.cluster.output.is_json() {
         output::json(&serde_json::json!({"items": items}));
     } else {
         output::styled(text);
@@ -70,7 +70,8 @@ pub async fn run(args: Args) -> CommandResult {
     Ok(exit_code(!view.errors.is_empty()))
 }
 
-/// The size of each partition's largest replica. Brokers that don't answer leave theirs unknown.
+/// The size of each partition's largest replica. Brokers that don't answer leave theirs unknown, and so does a user
+/// without `Describe` on the cluster.
 async fn sizes(
     kafka: &KafkaClient,
     partitions: &[PartitionState],
@@ -158,21 +159,21 @@ fn partition_table(all: &[Partition<'_>]) -> String {
         return "no partition is under-replicated\n".into();
     }
 
-    let ids = |ids: &[i32]| {
-        if ids.is_empty() {
-            plain("none")
-        } else {
-            plain(ids.iter().map(i32::to_string).collect::<Vec<_>>().join(","))
-        }
-    };
     let rows = all.iter().map(|partition| {
         [
             plain(partition.topic),
             plain(partition.index),
-            ids(partition.leader.as_slice()),
-            ids(partition.in_sync),
-            ids(&partition.missing),
+            broker_ids(partition.leader.as_slice()),
+            broker_ids(partition.in_sync),
+            broker_ids(&partition.missing),
         ]
     });
     table(Some(["TOPIC", "PARTITION", "LEADER", "IN-SYNC", "MISSING"]), rows)
+}
+
+pub fn broker_ids(ids: &[i32]) -> Cell {
+    if ids.is_empty() {
+        return plain("none");
+    }
+    plain(ids.iter().map(i32::to_string).collect::<Vec<_>>().join(","))
 }

@@ -1,0 +1,249 @@
+//! A connection to Kafka, as the operator or as a `KafkaUser`. A user needs no Secret of the cluster's namespace.
+
+use super::selected::{ClusterArgs, SelectedCluster};
+use crate::api::{KafkaUser, TeamResource as _};
+use crate::cli::error::CommandError;
+use crate::cli::flags;
+use crate::cli::port_forward::{client_options, directly_or, forward_port, nodes_of};
+use crate::k8s::request::bounded;
+use crate::kafka::log_client::Log;
+use crate::kafka::tls::{self, Trust};
+use crate::kafka::{
+    AclOperation, AclResourceType, ClientIdentity, Dialer, Direct, ErrorCode, KafkaClient, KafkaError, Login,
+    ScramMechanism, Stream, TopicPartition, Transport, bootstrap,
+};
+use crate::model::names;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::render::labels::BROKER;
+use futures::future::BoxFuture;
+use k8s_openapi::api::core::v1::{Pod, Secret};
+use kube::{Api, ResourceExt as _};
+use std::io;
+use std::sync::Arc;
+use tokio::sync::OnceCell;
+
+#[derive(Debug, clap::Args)]
+pub struct SessionArgs {
+    #[command(flatten)]
+    pub cluster: ClusterArgs,
+    /// Log in with the Secret of this KafkaUser, whose namespace is that of `--namespace`. By default, with the operator's
+    /// certificate.
+    #[arg(long, value_name = "NAME", value_parser = flags::name)]
+    pub user: Option<String>,
+}
+
+pub struct Session {
+    pub kafka: KafkaClient,
+    user: Option<String>,
+}
+
+/// An ACL that a request needs.
+#[derive(Clone, Copy)]
+pub struct Needs<'a> {
+    pub operation: AclOperation,
+    pub kind: AclResourceType,
+    pub name: &'a str,
+}
+
+impl<'a> Needs<'a> {
+    pub const fn on_topic(operation: AclOperation, name: &'a str) -> Self {
+        Self {
+            operation,
+            kind: AclResourceType::Topic,
+            name,
+        }
+    }
+
+    pub const fn on_group(operation: AclOperation, name: &'a str) -> Self {
+        Self {
+            operation,
+            kind: AclResourceType::Group,
+            name,
+        }
+    }
+}
+
+impl Session {
+    pub async fn open(args: &SessionArgs) -> Result<Self, CommandError> {
+        let kafka = match &args.user {
+            Some(user) => as_user(&args.cluster, user).await?,
+            None => SelectedCluster::open(&args.cluster).await?.kafka().await?,
+        };
+        Ok(Self {
+            kafka,
+            user: args.user.clone(),
+        })
+    }
+
+    /// Names the ACL if Kafka has denied the request.
+    pub fn explain(&self, error: KafkaError, needs: Needs<'_>) -> CommandError {
+        let denied = match needs.kind {
+            AclResourceType::Group => ErrorCode::GROUP_AUTHORIZATION_FAILED,
+            _ => ErrorCode::TOPIC_AUTHORIZATION_FAILED,
+        };
+        let Some(user) = self.user.as_ref().filter(|_| error.code() == Some(denied)) else {
+            return error.into();
+        };
+
+        let Needs { operation, kind, name } = needs;
+        CommandError::Failed(format!(
+            "KafkaUser {user} has no ACL {operation:?} on {kind:?} {name}: add it to its spec.roles or spec.acls ({error})"
+        ))
+    }
+
+    /// These partitions of a topic, or all if there are no numbers.
+    pub async fn logs(&self, topic: &str, numbers: &[i32]) -> Result<Vec<Log>, CommandError> {
+        let mut metadata = self.kafka.layout(Some(vec![topic.to_owned()])).await?;
+        if let Some(error) = metadata.errors.remove(topic) {
+            return Err(self.explain_topic(topic, error));
+        }
+
+        let existing = metadata.topics.get(topic).map(|layout| &layout.partitions);
+        let existing: Vec<i32> = existing.into_iter().flat_map(|all| all.keys().copied()).collect();
+        let chosen = if numbers.is_empty() { &existing } else { numbers };
+
+        let log = |number: &i32| {
+            let id = TopicPartition::new(topic, *number);
+            let why = if existing.contains(number) {
+                "has no leader"
+            } else {
+                "doesn't exist"
+            };
+            metadata
+                .log(&id)
+                .ok_or_else(|| CommandError::Failed(format!("partition {id} {why}")))
+        };
+        chosen.iter().map(log).collect()
+    }
+
+    /// Why Kafka's metadata doesn't have a topic.
+    pub fn explain_topic(&self, topic: &str, error: crate::kafka::BrokerError) -> CommandError {
+        if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION {
+            return CommandError::Failed(format!("topic {topic} doesn't exist"));
+        }
+
+        let error = KafkaError::Broker {
+            api: "Metadata",
+            address: "the cluster".into(),
+            error,
+        };
+        self.explain(error, Needs::on_topic(AclOperation::Describe, topic))
+    }
+}
+
+async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandError> {
+    let clients = args.kube.clients().await?;
+    let namespace = clients.calls.default_namespace();
+
+    let users = Api::<KafkaUser>::default_namespaced(clients.calls.clone());
+    let user = bounded("get", "KafkaUser", namespace, name, users.get(name)).await?;
+    if user.spec.cluster != args.name {
+        let cluster = &user.spec.cluster;
+        return Err(CommandError::Failed(format!(
+            "KafkaUser {name} belongs to cluster {cluster}, not to {}",
+            args.name
+        )));
+    }
+
+    let secret = names::credentials(name);
+    let secrets = Api::<Secret>::default_namespaced(clients.calls.clone());
+    let files = bounded("get", "Secret", namespace, &secret, secrets.get(&secret)).await?;
+    let files = files.data.unwrap_or_default();
+    let bytes = |key: &str| files.get(key).map(|value| value.0.clone()).unwrap_or_default();
+    let text = |key: &str| String::from_utf8_lossy(&bytes(key)).into_owned();
+
+    let dialer = Arc::new(ListenerDialer {
+        api: Api::namespaced(clients.watches.clone(), user.cluster_namespace().unwrap_or(namespace)),
+        cluster: args.name.clone(),
+        pods: OnceCell::new(),
+    });
+    let transport = if files.contains_key("user.key") {
+        let identity = ClientIdentity {
+            ca: bytes("ca.crt"),
+            chain: bytes("user.crt"),
+            key: crate::secret::Secret::new(bytes("user.key")),
+        };
+        Transport::Tunnel(identity.client_config()?, dialer)
+    } else {
+        // The Secrets of version 0.2.0 have the mechanism only in this file.
+        let is_second = text("kcat.conf")
+            .lines()
+            .any(|line| line == "sasl.mechanism=SCRAM-SHA-256");
+        let login = Login::Scram {
+            mechanism: if is_second {
+                ScramMechanism::Sha256
+            } else {
+                ScramMechanism::Sha512
+            },
+            user: text("username"),
+            password: crate::secret::Secret::new(bytes("password")),
+        };
+        Transport::TunnelWithLogin(tls::anonymous(&bytes("ca.crt"), Trust::Given)?, dialer, login)
+    };
+
+    let servers: Vec<String> = text("bootstrap.servers").split(',').map(str::to_owned).collect();
+    let endpoints = bootstrap::endpoints(&servers)
+        .map_err(|error| CommandError::Failed(format!("Secret {secret} has no usable bootstrap.servers: {error}")))?;
+
+    let kafka = KafkaClient::new(transport, endpoints, client_options());
+    kafka.use_brokers(&kafka.layout(Some(Vec::new())).await?);
+    Ok(kafka)
+}
+
+/// Reaches the addresses that a client listener advertises. Those inside Kubernetes need a forwarded port.
+struct ListenerDialer {
+    api: Api<Pod>,
+    cluster: String,
+    pods: OnceCell<Vec<Pod>>,
+}
+
+impl ListenerDialer {
+    async fn forward(&self, host: &str, port: &str) -> io::Result<Box<dyn Stream>> {
+        let list = async || self.api.list(&nodes_of(&self.cluster)).await.map(|list| list.items);
+        let pods = self.pods.get_or_try_init(list).await.map_err(|error| {
+            io::Error::other(format!(
+                "{host} is inside Kubernetes, so you need to list the pods of the cluster and to forward their ports: {error}"
+            ))
+        })?;
+
+        let name = host.split('.').next().unwrap_or_default();
+        if pods.iter().any(|pod| pod.name_any() == name) {
+            return forward_port(&self.api, name, port.parse().map_err(io::Error::other)?).await;
+        }
+
+        let mut brokers = pods
+            .iter()
+            .filter(|pod| pod.labels().contains_key(BROKER) && KafkaPod::of(pod).ready);
+        let (pod, port) = brokers
+            .find_map(|pod| Some((pod, self.port_behind(name, pod)?)))
+            .ok_or_else(|| io::Error::other(format!("no broker behind {host} is ready")))?;
+        forward_port(&self.api, &pod.name_any(), port).await
+    }
+
+    /// The port of the pod to which a bootstrap Service leads. It has the name of the listener.
+    fn port_behind(&self, service: &str, pod: &Pod) -> Option<u16> {
+        let listener = service
+            .strip_prefix(&self.cluster)?
+            .strip_prefix('-')?
+            .strip_suffix("-bootstrap")?;
+
+        let containers = &pod.spec.as_ref()?.containers;
+        let mut ports = containers.iter().flat_map(|container| container.ports.iter().flatten());
+        ports
+            .find(|port| port.name.as_deref() == Some(listener))?
+            .container_port
+            .try_into()
+            .ok()
+    }
+}
+
+impl Dialer for ListenerDialer {
+    fn dial<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
+        match address.rsplit_once(':') {
+            Some((host, port)) if host.split('.').any(|label| label == "svc") => {
+                Box::pin(directly_or(address, self.forward(host, port)))
+            }
+            _ => Direct.dial(address),
+        }
+    }
+}

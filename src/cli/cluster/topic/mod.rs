@@ -1,0 +1,26 @@
+//! `topic` and `topics`. Names and flags are those of `rpk` and `kafkactl`.
+
+mod consume;
+mod describe;
+pub mod list;
+mod produce;
+
+use crate::cli::error::CommandResult;
+
+#[derive(Debug, clap::Subcommand)]
+pub enum Command {
+    /// Show the partitions of a topic with their offsets, and its settings.
+    Describe(describe::Args),
+    /// Print committed records. No group is joined, and no offset is committed.
+    Consume(consume::Args),
+    /// Write each line of standard input as a record.
+    Produce(produce::Args),
+}
+
+pub async fn run(command: Command) -> CommandResult {
+    match command {
+        Command::Describe(args) => describe::run(args).await,
+        Command::Consume(args) => consume::run(args).await,
+        Command::Produce(args) => produce::run(args).await,
+    }
+}
