@@ -8,7 +8,8 @@ import axe from "axe-core";
 import { launch } from "puppeteer-core";
 
 /** @typedef {import("puppeteer-core").Page} Page */
-/** @typedef {{name: string, url: string, shows: string, change?: {command: string, shows: string}}} Visit */
+/** @typedef {{text: string, shows: string, hides: string}} Filter */
+/** @typedef {{name: string, url: string, shows: string, filter?: Filter, change?: {command: string, shows: string}}} Visit */
 
 /** @type {(page: Page, text: string) => Promise<unknown>} */
 const shows = (page, text) => page.waitForFunction((words) => document.body.innerText.includes(words), {}, text);
@@ -42,6 +43,15 @@ async function follow(page, change) {
   await page.waitForSelector("#offline", { hidden: true });
 }
 
+/** @type {(page: Page, filter: Filter) => Promise<void>} */
+async function search(page, filter) {
+  await page.type("#filter", filter.text);
+  await shows(page, filter.shows);
+  const tables = await page.$$eval("table", (all) => all.map((table) => table.innerText).join());
+  assert.ok(!tables.includes(filter.hides), "the filter has hidden nothing");
+  assert.ok(await page.$("#filter:focus"), "an update has lost the focus");
+}
+
 /** @type {Visit[]} */
 const visits = JSON.parse(readFileSync(0, "utf8"));
 // Chromium's sandbox doesn't start for root, which the local cluster needs.
@@ -58,6 +68,7 @@ try {
     await shows(page, visit.shows);
     await inspect(page, visit.name);
     assert.deepEqual(errors, []);
+    if (visit.filter) await search(page, visit.filter);
     if (visit.change) await follow(page, visit.change);
     await page.close();
   }

@@ -25,6 +25,10 @@ pub fn jar(sources: &Path, jar: &Path) -> Result<()> {
 
 /// Like [`jar`], with the given libraries.
 pub fn jar_against(sources: &Path, libraries: &[PathBuf], jar: &Path) -> Result<()> {
+    jar_with_lints(sources, libraries, "-Xlint:all", jar)
+}
+
+pub(super) fn jar_with_lints(sources: &Path, libraries: &[PathBuf], lints: &str, jar: &Path) -> Result<()> {
     let work = tempfile::tempdir()?;
     let classes = work.path().join("classes");
     let files = digest::files(sources)?;
@@ -32,7 +36,7 @@ pub fn jar_against(sources: &Path, libraries: &[PathBuf], jar: &Path) -> Result<
     let home = jdk::home()?;
 
     let mut compile = Command::new(home.join("bin/javac"));
-    compile.args(["--release", "17", "-Xlint:all", "-Werror", "-cp"]);
+    compile.args(["--release", "17", lints, "-Werror", "-cp"]);
     compile.arg(std::env::join_paths(libraries)?);
     compile.arg("-d").arg(&classes).args(files);
     exec::quietly(&mut compile).context("compile Java")?;

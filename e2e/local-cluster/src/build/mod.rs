@@ -4,6 +4,7 @@
 //! then renamed, so that a crash leaves no incomplete entry. A lock per entry prevents two commands from building
 //! the same one.
 
+pub mod applications;
 pub mod archive;
 pub mod browser;
 mod cache;

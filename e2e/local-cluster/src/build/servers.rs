@@ -49,7 +49,7 @@ pub fn azurite() -> Result<PathBuf> {
     Ok(npm::install("azurite", &versions::AZURITE)?.join("node_modules"))
 }
 
-fn build(name: &str, recipe: &str, fill: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
+pub(super) fn build(name: &str, recipe: &str, fill: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
     let entry = format!("image-servers-{:.12}.tar", digest::hex(recipe.as_bytes()));
     cached(&entry, |archive| {
         println!("assembling {name}");
@@ -91,20 +91,17 @@ fn postgres_packages() -> Result<Vec<String>> {
 
 fn plugins() -> Result<PathBuf> {
     let pom = paths::repository().join("e2e/connect/pom.xml");
-    cached(&format!("connect-plugins-{:.12}", digest::file(&pom)?), |to| {
-        packages::for_maven()?;
-        let mut maven = Command::new("mvn");
-        maven
-            .args(["-B", "-q", "prepare-package", "-f"])
-            .arg(&pom)
-            .env("JAVA_HOME", jdk::home()?);
-        maven.arg(format!(
-            "-Dmaven.repo.local={}",
-            paths::cache()?.join("maven").display()
-        ));
+    cached(&format!("connect-plugins-{:.12}", digest::file(&pom)?), |to| maven(&pom, &[], to))
+}
 
-        // Two Maven processes must not write to the same local repository.
-        let _lock = super::lock("maven")?;
-        exec::quietly(maven.arg(format!("-Dlibs.dir={}", to.display())))
-    })
+/// Runs a Maven file that copies jars into the folder `to`.
+pub(super) fn maven(pom: &Path, flags: &[&str], to: &Path) -> Result<()> {
+    packages::for_maven()?;
+    let mut maven = Command::new("mvn");
+    maven.args(["-B", "-q", "prepare-package", "-f"]).arg(pom).args(flags).env("JAVA_HOME", jdk::home()?);
+    maven.arg(format!("-Dmaven.repo.local={}", paths::cache()?.join("maven").display()));
+
+    // Two Maven processes must not write to the same local repository.
+    let _lock = super::lock("maven")?;
+    exec::quietly(maven.arg(format!("-Dlibs.dir={}", to.display())))
 }

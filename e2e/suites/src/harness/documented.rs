@@ -30,6 +30,12 @@ pub fn all_commands(text: &str) -> Vec<&str> {
     found
 }
 
+/// The content of each block of code in this language.
+pub fn blocks<'a>(text: &'a str, language: &str) -> Vec<&'a str> {
+    let fenced = text.split("```").skip(1).step_by(2);
+    fenced.filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

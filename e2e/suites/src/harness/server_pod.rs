@@ -36,6 +36,18 @@ pub const S3: ServerPod = ServerPod {
 exec versitygw --access suite --secret "$PASSWORD" --quiet posix --sidecar /tmp/attributes /data"#,
 };
 
+/// It needs the image `applications::MYSQL`. It is down while the file `/data/down` exists.
+pub const MYSQL: ServerPod = ServerPod {
+    name: "mysql",
+    port: 3306,
+    script: r#"server="/opt/conda/bin/mysqld --no-defaults --basedir=/opt/conda --datadir=/data/db --socket=/tmp/socket"
+server="$server --mysqlx=OFF --performance-schema=OFF --secure-file-priv=NULL --innodb-redo-log-capacity=8M"
+$server --initialize-insecure
+echo "create database if not exists shop; create user if not exists shop identified by '$PASSWORD'; grant all on *.* to shop;" |
+  tr ';' '\n' | sed '/^$/d; s/$/;/' > /tmp/init.sql
+while true; do [ -e /data/down ] && sleep 1 || $server --init-file=/tmp/init.sql || true; done"#,
+};
+
 /// Serves `/debezium.tar.gz`.
 pub const FILES: ServerPod = ServerPod {
     name: "files",
@@ -52,14 +64,18 @@ pub const SILENT: ServerPod = ServerPod {
 
 pub fn start(context: &Context, namespace: &str, all: &[ServerPod]) -> Result<()> {
     containerd::load(&context.target().name, &servers::image()?)?;
+    start_from(context, namespace, servers::IMAGE, all)
+}
 
+/// The same from another image, which the cluster has.
+pub fn start_from(context: &Context, namespace: &str, image: &str, all: &[ServerPod]) -> Result<()> {
     for ServerPod { name, port, script } in all {
         let metadata = json!({"name": name, "namespace": namespace, "labels": {"app": name, "role": "server"}});
         let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {
             "terminationGracePeriodSeconds": 1, "enableServiceLinks": false,
             "securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}},
             "containers": [{
-                "name": "server", "image": servers::IMAGE, "command": ["sh", "-ec", script],
+                "name": "server", "image": image, "command": ["sh", "-ec", script],
                 "env": [{"name": "PASSWORD", "value": PASSWORD}],
                 "startupProbe": {"tcpSocket": {"port": port}, "periodSeconds": 1, "failureThreshold": 120},
                 "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}},

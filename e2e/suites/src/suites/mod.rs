@@ -1,10 +1,12 @@
 //! The list of all suites. Each suite has a file or folder here and a line in `ALL`.
 
 mod access;
+mod applications;
 mod backup;
 mod certificates;
 mod chaos;
 mod connect;
+mod connectors;
 mod disaster;
 mod incidents;
 mod ledger;
@@ -79,7 +81,9 @@ pub const ALL: &[Suite] = &[
     networks::SUITE,
     teams::SUITE,
     strimzi::SUITE,
+    applications::SUITE,
     connect::SUITE,
+    connectors::SUITE,
     backup::SUITE,
     disaster::SUITE,
     scale::SUITE,

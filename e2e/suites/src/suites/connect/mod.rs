@@ -6,7 +6,6 @@ mod connectors;
 pub(super) mod pipeline;
 mod workers;
 
-use super::observability::dashboards;
 use super::{networks, rolling_updates};
 use crate::harness::server_pod::{self, S3, SILENT};
 use crate::harness::suite::Suite;
@@ -91,9 +90,6 @@ fn tests(context: &Context, mut report: Report) -> Result<Report> {
             || boundary::grants(it),
         );
         report.test("verify checks the workers", || boundary::controls(it));
-        report.test("every query of the dashboard returns data", || {
-            dashboards::check_one(context, "Kafka: Connect")
-        });
         report.test(
             "a wrong checksum stops one worker, and a changed Secret restarts them one at a time",
             || workers::updates(it),

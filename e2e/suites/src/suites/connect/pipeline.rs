@@ -100,7 +100,7 @@ impl Pipeline<'_> {
             .map(drop)
     }
 
-    pub(super) fn patch(&self, object: &str, spec: &Value) -> Result<()> {
+    pub fn patch(&self, object: &str, spec: &Value) -> Result<()> {
         self.kubectl(&[
             "patch",
             object,
@@ -111,23 +111,23 @@ impl Pipeline<'_> {
         .map(drop)
     }
 
-    pub(super) fn kubectl(&self, words: &[&str]) -> Result<String> {
+    pub fn kubectl(&self, words: &[&str]) -> Result<String> {
         self.context.kubectl(&[&["-n", self.namespace], words].concat())
     }
 
-    pub(super) fn field(&self, object: &str, path: &str) -> Result<String> {
+    pub fn field(&self, object: &str, path: &str) -> Result<String> {
         self.kubectl(&["get", object, "-o", &format!("jsonpath={{{path}}}")])
     }
 
-    pub(super) fn ready(&self, object: &str) -> Result<Value> {
+    pub fn ready(&self, object: &str) -> Result<Value> {
         resources::wait_ready(self.context, self.namespace, object, READY)
     }
 
-    pub(super) fn says(&self, object: &str, words: &[&str]) -> Result<Value> {
+    pub fn says(&self, object: &str, words: &[&str]) -> Result<Value> {
         resources::wait_message(self.context, self.namespace, object, words)
     }
 
-    pub(super) fn exec(&self, pod: &str, line: &str) -> Result<String> {
+    pub fn exec(&self, pod: &str, line: &str) -> Result<String> {
         Ok(self.kubectl(&["exec", pod, "--", "sh", "-c", line])?.trim().to_owned())
     }
 

@@ -59,14 +59,14 @@ fn filled(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
 
 /// Checks the dashboard with this title, for resources in any namespace.
 pub fn check_one(context: &Context, title: &str) -> Result<()> {
+    check_with(context, &Prometheus::start_packaged(context, NAMESPACE)?, title)
+}
+
+pub fn check_with(context: &Context, prometheus: &Prometheus<'_>, title: &str) -> Result<()> {
     let mut queries = queries(".*")?;
     queries.retain(|(panel, _)| panel.starts_with(title));
     ensure!(!queries.is_empty(), "{title} has no queries");
-    await_data(
-        context,
-        &Prometheus::start_packaged(context, NAMESPACE)?,
-        queries.iter().collect(),
-    )
+    await_data(context, prometheus, queries.iter().collect())
 }
 
 fn await_data(context: &Context, prometheus: &Prometheus<'_>, mut left: Vec<&(String, String)>) -> Result<()> {

@@ -134,6 +134,13 @@ fn targets(context: &Context, namespace: &str) -> Result<Vec<Target>> {
         let labels = json!({"job": "kafka", "namespace": namespace, "name": CLUSTER, "node": node});
         all.push((address(pod, 9404)?, labels));
     }
+
+    let workers = context.kubectl_json(&["get", "pods", "--all-namespaces", "-l", "productionkafka.dev/connect"])?;
+    for pod in diagnosis::items(&workers) {
+        let connect = pod.pointer("/metadata/labels/productionkafka.dev~1connect");
+        let labels = json!({"job": "kafka", "namespace": pod.pointer("/metadata/namespace"), "connect": connect});
+        all.push((address(pod, 9404)?, labels));
+    }
     Ok(all)
 }
 

@@ -3,7 +3,7 @@
 pub(super) mod commands;
 mod json_output;
 mod load;
-mod page;
+pub(super) mod page;
 mod situations;
 
 use super::rolling_updates::fixture::{READY, resource_to_apply};

@@ -56,6 +56,12 @@ impl<'a> StatusPage<'a> {
         self.open(&json!([{"name": name, "url": format!("{}?show=ProductionKafka/{NAMESPACE}/orders", self.url), "shows": shows}]))
     }
 
+    /// Types `filter` on the page of an entry, and expects that it then shows one text and not the other.
+    pub fn filter(&self, entry: &str, filter: &str, shows: &str, hides: &str) -> Result<()> {
+        let filter = json!({"text": filter, "shows": shows, "hides": hides});
+        self.open(&json!([{"name": "filter", "url": format!("{}?show={entry}", self.url), "shows": hides, "filter": filter}]))
+    }
+
     pub fn healthy(&self) -> Result<()> {
         self.plugin.eventually("status", 0, &["Healthy"])?;
         self.visit("real-healthy", "all 6 nodes run")?;
