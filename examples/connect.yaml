@@ -1,5 +1,5 @@
 # Changes of a PostgreSQL table go to Kafka with Debezium, and from there into an Apache Iceberg table in S3. It uses the
-# cluster of dev.yaml. docs/connect.md lists what else you need: the database, the bucket, two Secrets and Iceberg's plugin.
+# cluster of dev.yaml. docs/connectors.md lists what else you need: the database, the bucket, two Secrets and Iceberg's plugin.
 apiVersion: productionkafka.dev/v1alpha1
 kind: KafkaConnect
 metadata:

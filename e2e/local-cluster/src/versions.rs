@@ -115,7 +115,12 @@ pub const BROWSER_TOOLS: [&str; 5] = [
 
 /// The clients of the suite `applications`, and their linters. Spring Boot is in `e2e/applications/pom.xml`, and
 /// franz-go in its `go.mod`.
-pub const CLIENT_PACKAGES: [&str; 4] = ["python=3.13", "python-confluent-kafka=2.14.0", "kafka-python=2.3.0", "nodejs=24"];
+pub const CLIENT_PACKAGES: [&str; 4] = [
+    "python=3.13",
+    "python-confluent-kafka=2.14.0",
+    "kafka-python=2.3.0",
+    "nodejs=24",
+];
 pub const PYTHON_LINTERS: [&str; 3] = ["python=3.13", "mypy=2.3.0", "ruff=0.16.9"];
 pub const KAFKAJS: &str = "kafkajs@2.2.4";
 pub const MYSQL_PACKAGES: [&str; 2] = ["mysql-server=9.6.0", "mysql-client=9.6.0"];

@@ -55,7 +55,14 @@ fn image(name: &str, parts: &[(PathBuf, &str)]) -> Result<PathBuf> {
             fs::create_dir_all(target.parent().unwrap_or(layer))?;
             exec::quietly(Command::new("cp").arg("-a").arg(source).arg(target))?;
         }
-        for unneeded in ["conda-meta", "include", "share/doc", "share/man", "share/terminfo", "lib/terminfo"] {
+        for unneeded in [
+            "conda-meta",
+            "include",
+            "share/doc",
+            "share/man",
+            "share/terminfo",
+            "lib/terminfo",
+        ] {
             remove(&layer.join("opt/conda").join(unneeded))?;
         }
         Ok(())
@@ -69,21 +76,29 @@ fn environment(packages: &[&str]) -> Result<PathBuf> {
 }
 
 fn node_tools() -> Result<PathBuf> {
-    let checkers = versions::BROWSER_TOOLS.into_iter().filter(|name| !name.contains("-core@"));
+    let checkers = versions::BROWSER_TOOLS
+        .into_iter()
+        .filter(|name| !name.contains("-core@"));
     npm::install("kafkajs", &checkers.chain([versions::KAFKAJS]).collect::<Vec<_>>())
 }
 
 /// The jars of one profile.
 fn jars(profile: &str) -> Result<PathBuf> {
     let pom = paths::repository().join("e2e/applications/pom.xml");
-    cached(&format!("jars-{profile}-{:.12}", digest::file(&pom)?), |to| servers::maven(&pom, &["-P", profile], to))
+    cached(&format!("jars-{profile}-{:.12}", digest::file(&pom)?), |to| {
+        servers::maven(&pom, &["-P", profile], to)
+    })
 }
 
 fn franz_go() -> Result<PathBuf> {
     let module = examples().join("franz-go");
     cached(&format!("franz-go-{}", digest::key(&module, &[])?), |program| {
         exec::quietly(go::command(&module).args(["vet", "."]))?;
-        exec::quietly(go::command(&module).args(["build", "-buildvcs=false", "-o"]).arg(program))
+        exec::quietly(
+            go::command(&module)
+                .args(["build", "-buildvcs=false", "-o"])
+                .arg(program),
+        )
     })
 }
 
@@ -105,11 +120,22 @@ pub fn lint() -> Result<()> {
     let python = environment(&versions::CLIENT_PACKAGES)?.join("bin/python");
 
     let mut ruff = Command::new(linters.join("ruff"));
-    exec::quietly(ruff.args(["check", "--no-cache"]).args(PYTHON_PROGRAMS).current_dir(examples()))?;
+    exec::quietly(
+        ruff.args(["check", "--no-cache"])
+            .args(PYTHON_PROGRAMS)
+            .current_dir(examples()),
+    )?;
 
     // kafka-python has no types.
     let mut mypy = Command::new(linters.join("python"));
-    mypy.args(["-m", "mypy", "--strict", "--ignore-missing-imports", "--cache-dir=/dev/null", "--python-executable"]);
+    mypy.args([
+        "-m",
+        "mypy",
+        "--strict",
+        "--ignore-missing-imports",
+        "--cache-dir=/dev/null",
+        "--python-executable",
+    ]);
     exec::quietly(mypy.arg(python).args(PYTHON_PROGRAMS).current_dir(examples()))?;
 
     let folder = node_tools()?;

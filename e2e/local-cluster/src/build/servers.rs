@@ -91,15 +91,24 @@ fn postgres_packages() -> Result<Vec<String>> {
 
 fn plugins() -> Result<PathBuf> {
     let pom = paths::repository().join("e2e/connect/pom.xml");
-    cached(&format!("connect-plugins-{:.12}", digest::file(&pom)?), |to| maven(&pom, &[], to))
+    cached(&format!("connect-plugins-{:.12}", digest::file(&pom)?), |to| {
+        maven(&pom, &[], to)
+    })
 }
 
 /// Runs a Maven file that copies jars into the folder `to`.
 pub(super) fn maven(pom: &Path, flags: &[&str], to: &Path) -> Result<()> {
     packages::for_maven()?;
     let mut maven = Command::new("mvn");
-    maven.args(["-B", "-q", "prepare-package", "-f"]).arg(pom).args(flags).env("JAVA_HOME", jdk::home()?);
-    maven.arg(format!("-Dmaven.repo.local={}", paths::cache()?.join("maven").display()));
+    maven
+        .args(["-B", "-q", "prepare-package", "-f"])
+        .arg(pom)
+        .args(flags)
+        .env("JAVA_HOME", jdk::home()?);
+    maven.arg(format!(
+        "-Dmaven.repo.local={}",
+        paths::cache()?.join("maven").display()
+    ));
 
     // Two Maven processes must not write to the same local repository.
     let _lock = super::lock("maven")?;

@@ -18,6 +18,8 @@ use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 const NAMESPACE: &str = "connectors";
+/// The file sink of Kafka 4.3 uses a class that 4.4 lacks.
+const WORKERS: &str = "4.3.2";
 const CLIENT: &str = "/opt/conda/bin/mysql --no-defaults --socket=/tmp/socket --user=root shop";
 /// A standstill must show within this time.
 const NOTICED: Duration = Duration::from_mins(5);
@@ -26,7 +28,7 @@ pub const SUITE: Suite = Suite {
     name: "connectors",
     about: "Debezium with MySQL through a new table, a rotation and an outage; sinks without topics, and dead letters",
     nodes: 1,
-    kafka: &[DEFAULT_KAFKA],
+    kafka: &[DEFAULT_KAFKA, WORKERS],
     operator: true,
     namespaces: &[NAMESPACE],
     run,
@@ -46,15 +48,34 @@ fn run(context: &Context) -> Result<Report> {
     }
 
     let shop = Shop {
-        pipeline: Pipeline { context, namespace: NAMESPACE, cluster: "dev" },
+        pipeline: Pipeline {
+            context,
+            namespace: NAMESPACE,
+            cluster: "dev",
+        },
         plugin: Plugin::install(context, NAMESPACE)?,
     };
     if report.setup("the guide's example captures a table", || shop.start()) {
-        report.test("a new table gets its topic, or the status names the missing one", || shop.new_tables());
-        report.test("a sink names what it can't read, and dead letters need their ACL", || shop.sinks());
-        report.test("workers take a trust store, a variable from a Secret and log levels", || shop.worker_settings());
-        report.test("the connector continues through a rotation of the workers' password", || shop.rotation());
-        report.test("every query of the dashboard returns data, and an outage of the database shows", || shop.outage());
+        report.test(
+            "a new table gets its topic, or the status names the missing one",
+            || shop.new_tables(),
+        );
+        report.test(
+            "a sink names what it can't read, and dead letters need their ACL",
+            || shop.sinks(),
+        );
+        report.test(
+            "workers take a trust store, a variable from a Secret and log levels",
+            || shop.worker_settings(),
+        );
+        report.test(
+            "the connector continues through a rotation of the workers' password",
+            || shop.rotation(),
+        );
+        report.test(
+            "every query of the dashboard returns data, and an outage of the database shows",
+            || shop.outage(),
+        );
     }
     resources::end(context, NAMESPACE, report)
 }
@@ -69,22 +90,29 @@ impl Shop<'_> {
 
     fn create(&self, kind: &str, name: &str, spec: &Value) -> Result<()> {
         let metadata = json!({"name": name, "namespace": NAMESPACE});
-        let resource = json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": kind, "metadata": metadata, "spec": spec});
+        let resource =
+            json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": kind, "metadata": metadata, "spec": spec});
         self.pipeline.context.apply(&resource.to_string()).map(drop)
     }
 
     fn sql(&self, statements: &str) -> Result<()> {
         self.pipeline.context.wait_until("MySQL answers", READY, || {
-            self.pipeline.exec("mysql", &format!("{CLIENT} -e \"{statements}\"")).map(|_| Some(()))
+            self.pipeline
+                .exec("mysql", &format!("{CLIENT} -e \"{statements}\""))
+                .map(|_| Some(()))
         })
     }
 
     fn insert(&self, table: &str, item: &str) -> Result<()> {
-        self.sql(&format!("create table if not exists {table} (item varchar(50) primary key); insert into {table} values ('{item}')"))
+        self.sql(&format!(
+            "create table if not exists {table} (item varchar(50) primary key); insert into {table} values ('{item}')"
+        ))
     }
 
     fn expect_once(&self, table: &str, item: &str) -> Result<()> {
-        let records = self.plugin.eventually(&format!("topic consume dev shop.shop.{table}"), 0, &[item])?;
+        let records = self
+            .plugin
+            .eventually(&format!("topic consume dev shop.shop.{table}"), 0, &[item])?;
         let count = records.lines().filter(|record| record.contains(item)).count();
         ensure!(count == 1, "{count} records have {item}");
         Ok(())
@@ -98,10 +126,20 @@ impl Shop<'_> {
         let patch = json!({"metadata": {"namespace": NAMESPACE}, "spec": {"tuning": {"jvm": {"options": JVM}}}});
         let cluster = resources::example("dev.yaml", "dev", &patch)?;
         resources::start(context, NAMESPACE, ("dev", &cluster.to_string()), READY)?;
-        self.pipeline.kubectl(&["create", "secret", "generic", "shop-db", &format!("--from-literal=password={PASSWORD}")])?;
+        self.pipeline.kubectl(&[
+            "create",
+            "secret",
+            "generic",
+            "shop-db",
+            &format!("--from-literal=password={PASSWORD}"),
+        ])?;
 
-        let plugins = ["mysql", "file"].map(|name| json!({"name": name, "image": applications::MYSQL, "directory": name}));
-        self.apply("pipes", &json!({"plugins": plugins, "jvm": {"options": JVM}}))?;
+        let plugins =
+            ["mysql", "file"].map(|name| json!({"name": name, "image": applications::MYSQL, "directory": name}));
+        self.apply(
+            "pipes",
+            &json!({"version": WORKERS, "plugins": plugins, "jvm": {"options": JVM}}),
+        )?;
         self.apply("shop-history", &json!({}))?;
 
         server_pod::start_from(context, NAMESPACE, applications::MYSQL, &[MYSQL])?;
@@ -115,7 +153,8 @@ impl Shop<'_> {
         self.insert("carts", "first-cart")?;
         self.expect_once("carts", "first-cart")?;
 
-        let without_creation = json!({"topic.creation.default.partitions": null, "topic.creation.default.replication.factor": null});
+        let without_creation =
+            json!({"topic.creation.default.partitions": null, "topic.creation.default.replication.factor": null});
         self.apply("shop", &json!({"config": without_creation}))?;
         self.pipeline.ready("pkcr/shop")?;
         self.insert("orders", "after-the-edit")?;
@@ -123,26 +162,42 @@ impl Shop<'_> {
 
         let begun = Instant::now();
         self.insert("returns", "first-return")?;
-        self.pipeline.says("pkcr/shop", &["TopicMissing", "shop.shop.returns"])?;
+        self.pipeline
+            .says("pkcr/shop", &["TopicMissing", "shop.shop.returns"])?;
         println!("          the status has it after {:.0?}", begun.elapsed());
 
-        self.create("KafkaTopic", "shop.shop.returns", &json!({"cluster": "dev", "partitions": 1}))?;
+        self.create(
+            "KafkaTopic",
+            "shop.shop.returns",
+            &json!({"cluster": "dev", "partitions": 1}),
+        )?;
         self.pipeline.ready("pkcr/shop")?;
         self.expect_once("returns", "first-return")
     }
 
     fn sinks(&self) -> Result<()> {
         let sink = |config: Value| {
-            let mut all = json!({"file": "/tmp/sink", "errors.tolerance": "all", "consumer.override.metadata.max.age.ms": 5000});
+            let mut all =
+                json!({"file": "/tmp/sink", "errors.tolerance": "all", "consumer.override.metadata.max.age.ms": 5000});
             resources::merge(&mut all, &config);
             let class = "org.apache.kafka.connect.file.FileStreamSinkConnector";
-            self.create("KafkaConnector", "sink", &json!({"connect": "pipes", "class": class, "config": all}))
+            self.create(
+                "KafkaConnector",
+                "sink",
+                &json!({"connect": "pipes", "class": class, "config": all}),
+            )
         };
 
         for (config, words) in [
             (json!({"topics": "shop.misspelt"}), ["TopicMissing", "shop.misspelt"]),
-            (json!({"topics.regex": "shop[.]shop[.].*"}), ["AclMissing", "Read on Topic shop.shop.carts"]),
-            (json!({"topics": "shop-history", "errors.deadletterqueue.topic.name": "dead"}), ["AclMissing", "Write on Topic dead"]),
+            (
+                json!({"topics.regex": "shop[.]shop[.].*"}),
+                ["AclMissing", "Read on Topic shop.shop.carts"],
+            ),
+            (
+                json!({"topics": "shop-history", "errors.deadletterqueue.topic.name": "dead"}),
+                ["AclMissing", "Write on Topic dead"],
+            ),
         ] {
             sink(config)?;
             self.pipeline.says("pkcr/sink", &words)?;
@@ -156,12 +211,22 @@ impl Shop<'_> {
         });
         sink(config)?;
         self.pipeline.ready("pkcr/sink")?;
-        self.plugin.eventually("topic consume dev shop.dead", 0, &["returns"]).map(drop)
+        self.plugin
+            .eventually("topic consume dev shop.dead", 0, &["returns"])
+            .map(drop)
     }
 
     fn worker_settings(&self) -> Result<()> {
         let store = "-Djavax.net.ssl.trustStore=/etc/connect/secrets/connect-pipes-kafka-credentials/ca.p12";
-        let options = [&JVM[..], &[store, "-Doracle.jdbc.timezoneAsRegion=false", "--add-opens=java.base/java.nio=ALL-UNNAMED"]].concat();
+        let options = [
+            &JVM[..],
+            &[
+                store,
+                "-Doracle.jdbc.timezoneAsRegion=false",
+                "--add-opens=java.base/java.nio=ALL-UNNAMED",
+            ],
+        ]
+        .concat();
         let variable = json!({"name": "AWS_SECRET_ACCESS_KEY", "valueFrom": {"secretKeyRef": {"name": "shop-db", "key": "password"}}});
         let spec = json!({
             "jvm": {"options": options},
@@ -171,11 +236,16 @@ impl Shop<'_> {
         self.pipeline.patch("pku/connect-pipes", &json!({"pkcs12": true}))?;
         self.pipeline.patch("pkc/pipes", &spec)?;
 
-        self.pipeline.context.wait_until("the worker has the settings", READY, || {
-            ensure!(self.pipeline.exec("connect-pipes-0", "echo $AWS_SECRET_ACCESS_KEY")? == PASSWORD, "no variable");
-            let log = self.pipeline.kubectl(&["logs", "connect-pipes-0", "-c", "worker"])?;
-            Ok(log.contains("Z DEBUG [pipes.shop|").then_some(()))
-        })
+        self.pipeline
+            .context
+            .wait_until("the worker has the settings", READY, || {
+                ensure!(
+                    self.pipeline.exec("connect-pipes-0", "echo $AWS_SECRET_ACCESS_KEY")? == PASSWORD,
+                    "no variable"
+                );
+                let log = self.pipeline.kubectl(&["logs", "connect-pipes-0", "-c", "worker"])?;
+                Ok(log.contains("Z DEBUG [pipes.shop|").then_some(()))
+            })
     }
 
     fn rotation(&self) -> Result<()> {
@@ -184,10 +254,14 @@ impl Shop<'_> {
         let rotation = json!({"authentication": {"rotation": {"request": "now"}}});
         self.pipeline.patch("pku/connect-pipes", &rotation)?;
 
-        self.pipeline.context.wait_until("the worker has the new login", READY, || {
-            ensure!(worker()? != before, "it hasn't restarted");
-            self.pipeline.exec("connect-pipes-0", "grep SCRAM-SHA-256 /tmp/worker.properties").map(Some)
-        })?;
+        self.pipeline
+            .context
+            .wait_until("the worker has the new login", READY, || {
+                ensure!(worker()? != before, "it hasn't restarted");
+                self.pipeline
+                    .exec("connect-pipes-0", "grep SCRAM-SHA-256 /tmp/worker.properties")
+                    .map(Some)
+            })?;
         self.pipeline.ready("pkc/pipes")?;
 
         // A change of the schema needs the connector's own producer.
@@ -200,13 +274,21 @@ impl Shop<'_> {
         let context = self.pipeline.context;
         let prometheus = Prometheus::start_packaged(context, NAMESPACE)?;
         dashboards::check_with(context, &prometheus, "Kafka: Connect")?;
-        ensure!(prometheus.query(r#"ALERTS{alertname=~"KafkaConnectorD.*"}"#)?.is_empty(), "an alert is pending");
+        ensure!(
+            prometheus
+                .query(r#"ALERTS{alertname=~"KafkaConnectorD.*"}"#)?
+                .is_empty(),
+            "an alert is pending"
+        );
 
         let begun = Instant::now();
-        self.pipeline.exec("mysql", &format!("touch /data/down; {CLIENT} -e shutdown"))?;
+        self.pipeline
+            .exec("mysql", &format!("touch /data/down; {CLIENT} -e shutdown"))?;
         let sign = context.wait_until("the outage shows", NOTICED, || {
             std::thread::sleep(Duration::from_secs(3));
-            let ready = self.pipeline.field("pkcr/shop", r#".status.conditions[?(@.type=="Ready")]"#)?;
+            let ready = self
+                .pipeline
+                .field("pkcr/shop", r#".status.conditions[?(@.type=="Ready")]"#)?;
             if ready.contains("Retrying") || ready.contains("TaskFailed") {
                 return Ok(Some(ready));
             }

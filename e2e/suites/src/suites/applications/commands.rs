@@ -14,62 +14,136 @@ fn as_user(application: &str, words: &str) -> String {
 }
 
 fn records(plugin: &Plugin<'_>, flags: &str) -> Result<Vec<Value>> {
-    let lines = plugin.expect(&as_user("spring", &format!("topic consume orders greetings -o json {flags}")), 0, &[])?;
+    let lines = plugin.expect(
+        &as_user("spring", &format!("topic consume orders greetings -o json {flags}")),
+        0,
+        &[],
+    )?;
     Ok(lines.lines().map(serde_json::from_str).collect::<Result<_, _>>()?)
 }
 
 fn produce_line(plugin: &Plugin<'_>, line: &str, flags: &str) -> Result<Value> {
-    let command = as_user("spring", &format!("topic produce orders greetings -n {TEAM} -o json {flags}"));
-    Ok(serde_json::from_str(&plugin.sh(&format!("printf '{line}' | productionkafka {command}"))?)?)
+    let command = as_user(
+        "spring",
+        &format!("topic produce orders greetings -n {TEAM} -o json {flags}"),
+    );
+    Ok(serde_json::from_str(
+        &plugin.sh(&format!("printf '{line}' | productionkafka {command}"))?,
+    )?)
 }
 
 pub fn describe(plugin: &Plugin<'_>) -> Result<()> {
-    for (application, kind) in [("spring", "Classic"), ("kafkajs", "Classic"), ("franz-go", "Stable"), ("share", "Share")] {
+    for (application, kind) in [
+        ("spring", "Classic"),
+        ("kafkajs", "Classic"),
+        ("franz-go", "Stable"),
+        ("share", "Share"),
+    ] {
         let words = as_user(application, &format!("group describe orders greeter-{application}"));
         println!("{}", plugin.eventually(&words, 0, &[kind, "Stable", " at 10."])?);
     }
 
     let own = plugin.json(&as_user("spring", "groups orders"))?;
-    ensure!(own.pointer("/items/0/members") == Some(&json!(1)) && own.pointer("/items/1").is_none(), "{own}");
+    ensure!(
+        own.pointer("/items/0/members") == Some(&json!(1)) && own.pointer("/items/1").is_none(),
+        "{own}"
+    );
     plugin.expect(&as_user("spring", "topics orders"), 0, &["greetings"])?;
     let topic = as_user("spring", "topic describe orders greetings");
-    plugin.expect(&topic, 3, &["LOG-END-OFFSET", "no ACL DescribeConfigs on Topic greetings"])?;
+    plugin.expect(
+        &topic,
+        3,
+        &["LOG-END-OFFSET", "no ACL DescribeConfigs on Topic greetings"],
+    )?;
 
     let owner = Plugin::install(plugin.context, OWNER)?;
-    println!("{}", owner.eventually("groups orders", 0, &["greeter-share", "greeter-streams"])?);
-    println!("{}", owner.expect("topic describe orders greetings", 0, &["retention.ms"])?);
+    println!(
+        "{}",
+        owner.eventually("groups orders", 0, &["greeter-share", "greeter-streams"])?
+    );
+    println!(
+        "{}",
+        owner.expect("topic describe orders greetings", 0, &["retention.ms"])?
+    );
 
     // Streams writes in transactions, whose markers are no records.
     let loud = owner.expect("topic consume orders greetings-loud", 0, &["SPRING-", "KAFKAJS-"])?;
-    ensure!(loud.lines().all(|line| line.split('\t').count() == 5 && !line.contains('\\')), "{loud}");
-    println!("{}", plugin.expect(&as_user("spring", "topic consume orders greetings --offset -1"), 0, &[])?);
+    ensure!(
+        loud.lines()
+            .all(|line| line.split('\t').count() == 5 && !line.contains('\\')),
+        "{loud}"
+    );
+    println!(
+        "{}",
+        plugin.expect(&as_user("spring", "topic consume orders greetings --offset -1"), 0, &[])?
+    );
     ensure!(records(plugin, "--num 4")?.len() == 4, "--num is ignored");
     Ok(())
 }
 
 pub fn produce(plugin: &Plugin<'_>) -> Result<()> {
-    let of_java = records(plugin, "")?.into_iter().filter(|record| record.get("key").is_some_and(Value::is_string));
+    let of_java = records(plugin, "")?
+        .into_iter()
+        .filter(|record| record.get("key").is_some_and(Value::is_string));
     let of_java: Vec<Value> = of_java.collect();
     for record in of_java.iter().step_by(of_java.len().div_ceil(6).max(1)) {
         let key = record.get("key").context("a key")?;
         let written = produce_line(plugin, "again", &format!("-k {key}"))?;
-        ensure!(written.get("partition") == record.get("partition"), "Java has chosen {record}, not {written}");
+        ensure!(
+            written.get("partition") == record.get("partition"),
+            "Java has chosen {record}, not {written}"
+        );
     }
 
     let written = produce_line(plugin, r"a\033[2J\r\n", "-p 1 -H from:cli")?;
     let place = format!("-p 1 --num 1 --offset {}", written.get("offset").context("an offset")?);
     let record = records(plugin, &place)?.pop().context("the record")?;
-    ensure!(record.get("value") == Some(&json!("a\u{1b}[2J")) && record.pointer("/headers/0/value") == Some(&json!("cli")), "{record}");
-    plugin.expect(&as_user("spring", &format!("topic consume orders greetings {place}")), 0, &[r"a\u001b[2J"])?;
+    ensure!(
+        record.get("value") == Some(&json!("a\u{1b}[2J")) && record.pointer("/headers/0/value") == Some(&json!("cli")),
+        "{record}"
+    );
+    plugin.expect(
+        &as_user("spring", &format!("topic consume orders greetings {place}")),
+        0,
+        &[r"a\u001b[2J"],
+    )?;
 
     for (application, words, error) in [
-        ("share", "topic produce orders greetings < team", "no ACL Write on Topic greetings"),
-        ("streams", "topic consume orders greetings-loud", "no ACL Read on Topic greetings-loud"),
-        ("spring", "topic consume orders greetings-loud", "no ACL Describe on Topic greetings-loud"),
-        ("spring", "group describe orders greeter-share", "no ACL Describe on Group greeter-share"),
-        ("spring", "topic consume orders greetings -p 7", "greetings-7 doesn't exist"),
-        ("spring", "group seek orders greeter-spring --to start --execute", "stop its consumers first"),
-        ("spring", "group seek orders greeter-spring --offset 999999", "has no offset 999999"),
+        (
+            "share",
+            "topic produce orders greetings < team",
+            "no ACL Write on Topic greetings",
+        ),
+        (
+            "streams",
+            "topic consume orders greetings-loud",
+            "no ACL Read on Topic greetings-loud",
+        ),
+        (
+            "spring",
+            "topic consume orders greetings-loud",
+            "no ACL Describe on Topic greetings-loud",
+        ),
+        (
+            "spring",
+            "group describe orders greeter-share",
+            "no ACL Describe on Group greeter-share",
+        ),
+        (
+            "spring",
+            "topic consume orders greetings -p 7",
+            "greetings-7 doesn't exist",
+        ),
+        (
+            "spring",
+            "group seek orders greeter-spring --to start --execute",
+            "stop its consumers first",
+        ),
+        (
+            "spring",
+            "group seek orders greeter-spring --offset 999999",
+            "has no offset 999999",
+        ),
     ] {
         plugin.expect(&as_user(application, words), 1, &[error])?;
     }
@@ -80,15 +154,30 @@ pub fn seek(plugin: &Plugin<'_>) -> Result<()> {
     let all = records(plugin, "")?;
     for application in ["spring", "share"] {
         let group = format!("orders greeter-{application}");
-        let lag = || Ok::<_, anyhow::Error>(plugin.json(&as_user(application, &format!("group describe {group}")))?.get("lag").cloned());
-        let seek = |flags: &str| plugin.eventually(&as_user(application, &format!("group seek {group} {flags}")), 0, &[]);
+        let lag = || {
+            Ok::<_, anyhow::Error>(
+                plugin
+                    .json(&as_user(application, &format!("group describe {group}")))?
+                    .get("lag")
+                    .cloned(),
+            )
+        };
+        let seek =
+            |flags: &str| plugin.eventually(&as_user(application, &format!("group seek {group} {flags}")), 0, &[]);
 
         seek("--to end --execute")?;
         println!("{}", seek("--to start")?);
-        ensure!(lag()? == Some(json!(0)), "the preview has changed the offsets of {application}");
+        ensure!(
+            lag()? == Some(json!(0)),
+            "the preview has changed the offsets of {application}"
+        );
 
         seek("--to 2020-01-01T00:00:00Z --execute")?;
-        ensure!(lag()? == Some(json!(all.len())), "{application} isn't {} records behind", all.len());
+        ensure!(
+            lag()? == Some(json!(all.len())),
+            "{application} isn't {} records behind",
+            all.len()
+        );
     }
     Ok(())
 }
@@ -98,7 +187,11 @@ pub fn stuck_consumer(plugin: &Plugin<'_>) -> Result<()> {
     const SECRET: &str = "greeter-stuck-kafka-credentials";
     let context = plugin.context;
     let role = json!({"type": "Consumer", "topic": {"name": "greetings"}, "group": {"name": "greeter-stuck"}});
-    context.apply(&resource("KafkaUser", "greeter-stuck", &json!({"authentication": {"type": "Mtls"}, "roles": [role]})))?;
+    context.apply(&resource(
+        "KafkaUser",
+        "greeter-stuck",
+        &json!({"authentication": {"type": "Mtls"}, "roles": [role]}),
+    ))?;
     resources::wait_ready(context, TEAM, "pku/greeter-stuck", READY)?;
 
     let client = Client::start(context, TEAM, "stuck", &[SECRET])?;
@@ -110,7 +203,10 @@ pub fn stuck_consumer(plugin: &Plugin<'_>) -> Result<()> {
     client.run(10, &consume)?;
 
     let words = as_user("stuck", "group describe orders greeter-stuck");
-    println!("{}", plugin.eventually(&words, 3, &["Consumer", "console-consumer at", "has no offset"])?);
+    println!(
+        "{}",
+        plugin.eventually(&words, 3, &["Consumer", "console-consumer at", "has no offset"])?
+    );
 
     let owner = Plugin::install(context, OWNER)?;
     owner.expect("groups orders --lagging", 3, &["greeter-stuck", "unknown"])?;

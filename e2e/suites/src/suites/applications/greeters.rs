@@ -29,17 +29,41 @@ struct Greeter {
 }
 
 const ALL: [Greeter; 7] = [
-    Greeter { name: "spring", role: Role::ProducerAndConsumer, command: "'/code:/code/spring.jar:/jars/spring/*' greeter.Greeter" },
-    Greeter { name: "streams", role: Role::Streams, command: "'/code/java.jar:/jars/streams.jar:/opt/kafka/libs/*' Shouter" },
-    Greeter { name: "share", role: Role::Consumer, command: "'/code/java.jar:/opt/kafka/libs/*' ShareReader" },
-    Greeter { name: "librdkafka", role: Role::ProducerAndConsumer, command: "exec /opt/conda/bin/python -u /code/with_librdkafka.py" },
-    Greeter { name: "kafka-python", role: Role::ProducerAndConsumer, command: "exec /opt/conda/bin/python -u /code/with_kafka_python.py" },
+    Greeter {
+        name: "spring",
+        role: Role::ProducerAndConsumer,
+        command: "'/code:/code/spring.jar:/jars/spring/*' greeter.Greeter",
+    },
+    Greeter {
+        name: "streams",
+        role: Role::Streams,
+        command: "'/code/java.jar:/jars/streams.jar:/opt/kafka/libs/*' Shouter",
+    },
+    Greeter {
+        name: "share",
+        role: Role::Consumer,
+        command: "'/code/java.jar:/opt/kafka/libs/*' ShareReader",
+    },
+    Greeter {
+        name: "librdkafka",
+        role: Role::ProducerAndConsumer,
+        command: "exec /opt/conda/bin/python -u /code/with_librdkafka.py",
+    },
+    Greeter {
+        name: "kafka-python",
+        role: Role::ProducerAndConsumer,
+        command: "exec /opt/conda/bin/python -u /code/with_kafka_python.py",
+    },
     Greeter {
         name: "kafkajs",
         role: Role::ProducerAndConsumer,
         command: "cd /tmp; cp /code/*.mjs .; ln -s /app/node_modules .; exec /opt/conda/bin/node with-kafkajs.mjs",
     },
-    Greeter { name: "franz-go", role: Role::ProducerAndConsumer, command: "exec /app/franz-go" },
+    Greeter {
+        name: "franz-go",
+        role: Role::ProducerAndConsumer,
+        command: "exec /app/franz-go",
+    },
 ];
 
 /// A topic or user of the team.
@@ -67,7 +91,9 @@ impl Greeter {
         match self.role {
             Role::ProducerAndConsumer => json!([producer("greetings"), consumer]),
             Role::Consumer => json!([consumer]),
-            Role::Streams => json!([producer("greetings-loud"), consumer, {"type": "Streams", "applicationId": self.user()}]),
+            Role::Streams => {
+                json!([producer("greetings-loud"), consumer, {"type": "Streams", "applicationId": self.user()}])
+            }
         }
     }
 
@@ -117,7 +143,8 @@ impl Greeters<'_> {
 
     pub fn create_users(&self) -> Result<()> {
         for topic in ["greetings", "greetings-loud"] {
-            self.context.apply(&resource("KafkaTopic", topic, &json!({"partitions": 3})))?;
+            self.context
+                .apply(&resource("KafkaTopic", topic, &json!({"partitions": 3})))?;
         }
         for greeter in &ALL {
             let spec = json!({"authentication": {"type": "ScramSha512"}, "roles": greeter.roles()});
@@ -129,24 +156,35 @@ impl Greeters<'_> {
         applications::compile_java(code.path())?;
 
         let mut words = vec!["create".to_owned(), "configmap".to_owned(), "code".to_owned()];
-        let scripts = PYTHON_PROGRAMS.into_iter().chain([NODE_PROGRAM, "spring/application.properties"]);
-        let files = scripts.map(|file| applications::examples().join(file)).chain([code.path().to_owned()]);
+        let scripts = PYTHON_PROGRAMS
+            .into_iter()
+            .chain([NODE_PROGRAM, "spring/application.properties"]);
+        let files = scripts
+            .map(|file| applications::examples().join(file))
+            .chain([code.path().to_owned()]);
         words.extend(files.map(|path| format!("--from-file={}", path.display())));
         self.kubectl(&words.iter().map(String::as_str).collect::<Vec<_>>())?;
 
-        self.kubectl(&["wait", "--for=condition=Ready", "pku,pkt", "--all", "--timeout=3m"]).map(drop)
+        self.kubectl(&["wait", "--for=condition=Ready", "pku,pkt", "--all", "--timeout=3m"])
+            .map(drop)
     }
 
     pub fn start(&self) -> Result<()> {
         let pods: Vec<Value> = ALL.iter().map(Greeter::pod).collect();
-        self.context.apply(&json!({"apiVersion": "v1", "kind": "List", "items": pods}).to_string())?;
+        self.context
+            .apply(&json!({"apiVersion": "v1", "kind": "List", "items": pods}).to_string())?;
 
         // A new share group begins at the end of each partition.
         self.context.wait_until("every application reads", READY, || {
             std::thread::sleep(Duration::from_secs(3));
             for greeter in &ALL {
                 let read = self.printed(greeter, "read ")?.len();
-                ensure!(read >= 4 * LEAST_GREETINGS, "{} has read {read}: {}", greeter.name, self.last_lines(greeter));
+                ensure!(
+                    read >= 4 * LEAST_GREETINGS,
+                    "{} has read {read}: {}",
+                    greeter.name,
+                    self.last_lines(greeter)
+                );
             }
             Ok(Some(()))
         })
@@ -158,11 +196,16 @@ impl Greeters<'_> {
 
     fn printed(&self, greeter: &Greeter, prefix: &str) -> Result<BTreeSet<String>> {
         let log = self.kubectl(&["logs", greeter.name, "-c", "app"])?;
-        Ok(log.lines().filter_map(|line| line.strip_prefix(prefix)).map(str::to_owned).collect())
+        Ok(log
+            .lines()
+            .filter_map(|line| line.strip_prefix(prefix))
+            .map(str::to_owned)
+            .collect())
     }
 
     fn last_lines(&self, greeter: &Greeter) -> String {
-        self.kubectl(&["logs", greeter.name, "-c", "app", "--tail=15"]).unwrap_or_default()
+        self.kubectl(&["logs", greeter.name, "-c", "app", "--tail=15"])
+            .unwrap_or_default()
     }
 
     fn written(&self) -> Result<BTreeSet<String>> {
@@ -179,26 +222,40 @@ impl Greeters<'_> {
         disturbance()?;
         let during = self.written()?;
 
-        let after = self.context.wait_until("every writer continues", Duration::from_mins(2), || {
-            std::thread::sleep(Duration::from_secs(3));
-            let all = self.written()?;
-            for writer in ALL.iter().filter(|greeter| greeter.role == Role::ProducerAndConsumer) {
-                let new = all.difference(&during).filter(|greeting| greeting.starts_with(writer.name));
-                ensure!(new.count() >= LEAST_GREETINGS, "{}: {}", writer.name, self.last_lines(writer));
-            }
-            Ok(Some(all))
-        })?;
+        let after = self
+            .context
+            .wait_until("every writer continues", Duration::from_mins(2), || {
+                std::thread::sleep(Duration::from_secs(3));
+                let all = self.written()?;
+                for writer in ALL.iter().filter(|greeter| greeter.role == Role::ProducerAndConsumer) {
+                    let new = all
+                        .difference(&during)
+                        .filter(|greeting| greeting.starts_with(writer.name));
+                    ensure!(
+                        new.count() >= LEAST_GREETINGS,
+                        "{}: {}",
+                        writer.name,
+                        self.last_lines(writer)
+                    );
+                }
+                Ok(Some(all))
+            })?;
 
         let expected: BTreeSet<String> = after.difference(&before).cloned().collect();
         for reader in &ALL {
-            self.context.wait_until(&format!("{} has read all", reader.name), Duration::from_mins(2), || {
-                let missing = expected.difference(&self.printed(reader, "read ")?).count();
-                ensure!(missing == 0, "{missing} are missing: {}", self.last_lines(reader));
-                Ok(Some(()))
-            })?;
+            self.context
+                .wait_until(&format!("{} has read all", reader.name), Duration::from_mins(2), || {
+                    let missing = expected.difference(&self.printed(reader, "read ")?).count();
+                    ensure!(missing == 0, "{missing} are missing: {}", self.last_lines(reader));
+                    Ok(Some(()))
+                })?;
         }
 
-        println!("          all {} applications have read {} new records", ALL.len(), expected.len());
+        println!(
+            "          all {} applications have read {} new records",
+            ALL.len(),
+            expected.len()
+        );
         Ok(())
     }
 
@@ -207,20 +264,29 @@ impl Greeters<'_> {
         let set_overlap = |overlap: &str| {
             let patch = json!({"spec": {"authentication": {"rotation": {"request": "now", "overlap": overlap}}}});
             for greeter in &ALL {
-                self.kubectl(&["patch", "pku", &greeter.user(), "--type=merge", "-p", &patch.to_string()])?;
+                self.kubectl(&[
+                    "patch",
+                    "pku",
+                    &greeter.user(),
+                    "--type=merge",
+                    "-p",
+                    &patch.to_string(),
+                ])?;
             }
             Ok::<(), anyhow::Error>(())
         };
 
         self.exchange_records(|| {
             set_overlap("1h")?;
-            self.context.wait_until("the Secrets have the other mechanism", READY, || {
-                for greeter in &ALL {
-                    let mechanism = resources::secret_text(self.context, TEAM, &greeter.secret(), "sasl.mechanism")?;
-                    ensure!(mechanism == "SCRAM-SHA-256", "{} has {mechanism}", greeter.name);
-                }
-                Ok(Some(()))
-            })
+            self.context
+                .wait_until("the Secrets have the other mechanism", READY, || {
+                    for greeter in &ALL {
+                        let mechanism =
+                            resources::secret_text(self.context, TEAM, &greeter.secret(), "sasl.mechanism")?;
+                        ensure!(mechanism == "SCRAM-SHA-256", "{} has {mechanism}", greeter.name);
+                    }
+                    Ok(Some(()))
+                })
         })?;
 
         self.stop()?;

@@ -37,10 +37,13 @@ fn run(context: &Context) -> Result<Report> {
         return Ok(report);
     }
 
-    report.test("the manual prints the examples as they are, and their linters pass", || {
-        recipes::check()?;
-        applications::lint()
-    });
+    report.test(
+        "the manual prints the examples as they are, and their linters pass",
+        || {
+            recipes::check()?;
+            applications::lint()
+        },
+    );
 
     let greeters = &Greeters { context };
     let plugin = &Plugin::install(context, TEAM)?;
@@ -52,19 +55,32 @@ fn run(context: &Context) -> Result<Report> {
         greeters.exchange_records(|| Ok(()))
     });
     if has_started {
-        report.test("a team describes its groups and topics, and reads records", || commands::describe(plugin));
-        report.test("a team writes records, and a denied command names its ACL", || commands::produce(plugin));
+        report.test("a team describes its groups and topics, and reads records", || {
+            commands::describe(plugin)
+        });
+        report.test("a team writes records, and a denied command names its ACL", || {
+            commands::produce(plugin)
+        });
         report.test("Java logs in with the PKCS#12 stores", || key_stores::log_in(context));
         report.test("no application loses a record in a rolling restart", || {
             greeters.exchange_records(|| restart_brokers(context))
         });
-        report.test("every application lives through a rotation of its password", || greeters.rotate());
-        report.test("a team resets the offsets of a consumer group and a share group", || {
-            greeters.stop()?;
-            commands::seek(plugin)
+        report.test("every application lives through a rotation of its password", || {
+            greeters.rotate()
         });
-        report.test("a consumer that never commits has an unknown lag", || commands::stuck_consumer(plugin));
-        report.test("plan, status and the page show a team that is locked out", || team::lock_out(plugin));
+        report.test(
+            "a team resets the offsets of a consumer group and a share group",
+            || {
+                greeters.stop()?;
+                commands::seek(plugin)
+            },
+        );
+        report.test("a consumer that never commits has an unknown lag", || {
+            commands::stuck_consumer(plugin)
+        });
+        report.test("plan, status and the page show a team that is locked out", || {
+            team::lock_out(plugin)
+        });
     }
 
     let report = resources::end(context, TEAM, report)?;
@@ -78,7 +94,8 @@ fn start(context: &Context) -> Result<()> {
 
     let mut pool = resources::pool("nodes", "Broker", 3);
     resources::merge(&mut pool, &json!({"roles": ["Controller", "Broker"]}));
-    let listener = |name: &str, port: u16, kind: &str| json!({"name": name, "port": port, "authentication": {"type": kind}});
+    let listener =
+        |name: &str, port: u16, kind: &str| json!({"name": name, "port": port, "authentication": {"type": kind}});
     let cluster = json!({
         "apiVersion": "productionkafka.dev/v1alpha1", "kind": "ProductionKafka",
         "metadata": {"name": "orders", "namespace": OWNER},

@@ -23,7 +23,10 @@ pub fn check() -> Result<()> {
 
         for block in blocks {
             let code = without_indentation(block);
-            ensure!(examples.iter().any(|example| example.contains(&code)), "no example has:\n{block}");
+            ensure!(
+                examples.iter().any(|example| example.contains(&code)),
+                "no example has:\n{block}"
+            );
         }
     }
     Ok(())

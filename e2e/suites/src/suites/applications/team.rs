@@ -1,6 +1,6 @@
 //! A member of the team, who has only the permissions that the manual names.
 
-use super::{OWNER, TEAM};
+use super::fixture::{OWNER, TEAM};
 use crate::harness::plugin::Plugin;
 use crate::harness::{documented, resources};
 use crate::suites::plugin::page::StatusPage;
@@ -12,7 +12,9 @@ use serde_json::json;
 pub fn create_kubeconfig(plugin: &Plugin<'_>) -> Result<()> {
     let page = std::fs::read_to_string(paths::repository().join("docs/groups-and-records.md"))?;
     let role = documented::blocks(&page, "yaml").pop().context("the manual's Role")?;
-    plugin.context.apply(&role.replace("namespace: kafka", &format!("namespace: {OWNER}")))?;
+    plugin
+        .context
+        .apply(&role.replace("namespace: kafka", &format!("namespace: {OWNER}")))?;
 
     let account = format!("--serviceaccount {TEAM}:member");
     let script = format!(
@@ -37,13 +39,24 @@ pub fn lock_out(team: &Plugin<'_>) -> Result<()> {
     std::fs::write(owner.folder().join("edit.json"), cluster.to_string())?;
 
     let plan = owner.sh("productionkafka plan edit.json; true")?;
-    anyhow::ensure!(plan.contains("locked out") && plan.contains("greeters/greeter-spring"), "{plan}");
+    anyhow::ensure!(
+        plan.contains("locked out") && plan.contains("greeters/greeter-spring"),
+        "{plan}"
+    );
 
     let patch = json!({"spec": {"teams": [mistyped]}}).to_string();
     context.kubectl(&["-n", OWNER, "patch", "pk", "orders", "--type=merge", "-p", &patch])?;
     println!("{}", owner.eventually("status", 3, &["Critical (UsersLockedOut)"])?);
-    println!("{}", team.eventually("status --kubeconfig team", 3, &["UsersLockedOut", "userPrefixes"])?);
+    println!(
+        "{}",
+        team.eventually("status --kubeconfig team", 3, &["UsersLockedOut", "userPrefixes"])?
+    );
 
     let page = StatusPage::start(&owner, "owner", "-A")?;
-    page.filter(&format!("ProductionKafka/{OWNER}/orders"), "greeters/greeter-s", "3 matching", "greeter-kafkajs")
+    page.filter(
+        &format!("ProductionKafka/{OWNER}/orders"),
+        "greeters/greeter-s",
+        "4 matching",
+        "greeter-kafkajs",
+    )
 }

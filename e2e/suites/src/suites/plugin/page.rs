@@ -59,7 +59,9 @@ impl<'a> StatusPage<'a> {
     /// Types `filter` on the page of an entry, and expects that it then shows one text and not the other.
     pub fn filter(&self, entry: &str, filter: &str, shows: &str, hides: &str) -> Result<()> {
         let filter = json!({"text": filter, "shows": shows, "hides": hides});
-        self.open(&json!([{"name": "filter", "url": format!("{}?show={entry}", self.url), "shows": hides, "filter": filter}]))
+        self.open(
+            &json!([{"name": "filter", "url": format!("{}?show={entry}", self.url), "shows": hides, "filter": filter}]),
+        )
     }
 
     pub fn healthy(&self) -> Result<()> {
